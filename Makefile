@@ -14,7 +14,7 @@ SEEDS ?= 1000
 SEED ?= 0
 KILLS ?= 50
 ROUNDS ?= 3
-FUNCTIONS := planner provisioner publisher janitor trigger
+FUNCTIONS := $(filter-out pack,$(patsubst functions/%/main.go,%,$(wildcard functions/*/main.go)))
 
 .PHONY: help build install demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim sim-mutants mutants api test-emulators test-diff-oracle fuzz schema synth clean
 
