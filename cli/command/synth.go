@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/image"
 )
@@ -88,7 +89,7 @@ STACK it prints that stack's template.`,
 	return cmd
 }
 
-// includeImages builds the container images of stacks into the assembly.
+// includeImages builds the container images of stacks into the assembly, and the files that commands make.
 func (env *environment) includeImages(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) error {
 	builder := &image.Builder{Command: env.getenv(imageBuilder)}
 	images := map[string]*image.Image{}
@@ -99,6 +100,11 @@ func (env *environment) includeImages(ctx context.Context, asm *assembly.Assembl
 	}()
 	for _, s := range stacks {
 		for _, a := range s.Assets {
+			if asset.Made(a) {
+				if err := asset.Include(ctx, a); err != nil {
+					return diag.From(err).InStack(s.Name)
+				}
+			}
 			if a.Kind != assembly.AssetImage || images[a.ID] != nil {
 				continue
 			}

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -322,11 +321,6 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 		ask := Ask{Who: a.place.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
 		if roles[i], no = a.policy.Decide(ask); no != nil {
 			denied = append(denied, *no)
-		}
-		for _, asked := range s.Assets {
-			if err := asset.Check(asked); err != nil && sub.Deploys() {
-				denied = append(denied, diag.From(err).InStack(s.Name)...)
-			}
 		}
 	}
 	if denied.HasErrors() {

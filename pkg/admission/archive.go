@@ -65,11 +65,14 @@ func (a *archive) assembly() (*assembly.Assembly, error) {
 	return asm, nil
 }
 
-// lacking names the images that a deploy of the stacks needs and that came neither in the archive nor beside it.
+// lacking names the images, and the files made by commands, that a deploy of the stacks needs and that came neither in the archive nor beside it.
 func (a *archive) lacking(stacks []*assembly.Stack, beside map[string]string) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, s := range stacks {
 		for _, i := range s.Assets {
+			if err := asset.Check(i); err != nil && len(a.reader.Files(i.Path)) != 1 {
+				diags = append(diags, diag.From(err).InStack(s.Name)...)
+			}
 			if i.Kind != assembly.AssetImage || beside[i.ID] != "" {
 				continue
 			}

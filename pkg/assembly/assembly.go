@@ -37,6 +37,7 @@ type Stack struct {
 	Parameters            map[string]string
 	Tags                  map[string]string
 	TerminationProtection bool
+	NotificationARNs      []string
 	// DependsOn lists the Names of the stacks this one depends on, by artifact dependency. Where two stacks
 	// of different environments share a name, Dependencies tells them apart.
 	DependsOn []string
@@ -82,7 +83,7 @@ type Asset struct {
 	Kind        AssetKind
 	DisplayName string
 	// Path is the absolute path of the source: a file, or a directory to zip; of an image, the directory to build it in, or
-	// the archive that it is in.
+	// the archive that it is in; of a file that a command makes, where an upload has it.
 	Path string
 	// Packaging is "file" or "zip".
 	Packaging    string
@@ -91,7 +92,7 @@ type Asset struct {
 	// Image build settings, as the manifest has them. Image assets only. They may hold secrets, and are left out of JSON:
 	// ReadImageBuild has them in order.
 	Image map[string]any `json:"-"`
-	// Manifest is the absolute path of the asset manifest that has it. Image assets only.
+	// Manifest is the absolute path of the asset manifest that has it. Only of images, and of files that a command makes.
 	Manifest string `json:",omitempty"`
 }
 

@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,7 +70,7 @@ func (r *reader) assets(dir, file string) ([]Asset, error) {
 		if isTemplate(f.Value.Source.Path) {
 			continue
 		}
-		a, err := r.fileAsset(filepath.Dir(path), f.Key, f.Value)
+		a, err := r.fileAsset(path, f.Key, f.Value)
 		if err != nil {
 			return nil, err
 		}
@@ -89,7 +90,7 @@ func isTemplate(path string) bool {
 	return strings.HasSuffix(path, ".template.json") || strings.HasSuffix(path, ".template.yaml")
 }
 
-func (r *reader) fileAsset(dir, id string, f fileAsset) (Asset, error) {
+func (r *reader) fileAsset(manifest, id string, f fileAsset) (Asset, error) {
 	a := Asset{
 		ID:           id,
 		Kind:         AssetFile,
@@ -105,9 +106,12 @@ func (r *reader) fileAsset(dir, id string, f fileAsset) (Asset, error) {
 	default:
 		return a, badAsset(id, fmt.Sprintf("its packaging %q is neither file nor zip", a.Packaging))
 	}
-	if len(a.Executable) == 0 {
+	if len(a.Executable) > 0 {
+		// What the command makes is published as it is.
+		a.Manifest, a.Packaging, a.Path = manifest, "file", filepath.Join(r.root, fmt.Sprintf("made.%x", sha256.Sum256([]byte(id))))
+	} else {
 		var err error
-		if a.Path, err = resolve(r.root, dir, f.Source.Path, "the source of asset "+label(a)); err != nil {
+		if a.Path, err = resolve(r.root, filepath.Dir(manifest), f.Source.Path, "the source of asset "+label(a)); err != nil {
 			return a, err
 		}
 	}

@@ -59,6 +59,7 @@ type artifactProperties struct {
 	Parameters            map[string]string `json:"parameters"`
 	Tags                  map[string]string `json:"tags"`
 	TerminationProtection bool              `json:"terminationProtection"`
+	NotificationARNs      []string          `json:"notificationArns"`
 	// Asset manifest.
 	File string `json:"file"`
 	// Nested assembly.

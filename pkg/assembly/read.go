@@ -135,6 +135,7 @@ func (r *reader) stack(dir, id string, a *artifact, byID map[string]*artifact) (
 		Parameters:            a.Properties.Parameters,
 		Tags:                  a.Properties.Tags,
 		TerminationProtection: a.Properties.TerminationProtection,
+		NotificationARNs:      a.Properties.NotificationARNs,
 	}
 	if s.DisplayName == "" {
 		s.DisplayName = id

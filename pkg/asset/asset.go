@@ -81,6 +81,9 @@ type Publisher struct {
 	Source Source
 	// TempDir is where directories are zipped; "" is the system's.
 	TempDir string
+	// Commands allows it to run the commands that make files. That is for the machine on which the app has run; a Source holds what they
+	// have made there.
+	Commands bool
 	// Images publishes container images; without it they are refused.
 	Images Images
 }
@@ -88,10 +91,10 @@ type Publisher struct {
 // Publish brings one asset to all of its destinations. What is there is left as it is, so that a second call
 // does nothing and a call that was cut short can be repeated.
 //
-// It refuses, as diag.Diagnostics, files made by an executable, a destination with a placeholder it can't fill in, and (see
+// It refuses, as diag.Diagnostics, files made by a command (see Commands), a destination with a placeholder it can't fill in, and (see
 // MissingSource) a source that is not there.
 func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Outcome, error) {
-	if err := supported(a); err != nil {
+	if err := Check(a); err != nil && !p.Commands && p.Source == nil {
 		return Outcome{}, err
 	}
 	if a.Kind == assembly.AssetImage {
@@ -147,22 +150,15 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 	return out, nil
 }
 
-// supported refuses the kinds of asset that Publish can't publish.
-func supported(a assembly.Asset) error {
-	if a.Kind == assembly.AssetImage || len(a.Executable) == 0 {
-		return nil
-	}
-	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the asset " + label(a) + " cannot be published",
-		Detail: "it is made by a command, and Slipway does not run the commands of an assembly that make files",
-		Next:   "Let the app write a file or a directory as asset.",
-	}}
-}
-
 // open returns the body to store: the file, or the directory as a zip archive in a temporary file.
 func (p *Publisher) open(ctx context.Context, a assembly.Asset) (body io.ReadSeeker, size int64, cleanup func(), err error) {
 	if p.Source != nil {
 		return p.fetch(ctx, a)
+	}
+	if Made(a) {
+		if a.Path, err = Make(ctx, a); err != nil {
+			return nil, 0, nil, err
+		}
 	}
 	info, err := os.Stat(a.Path)
 	if err != nil {

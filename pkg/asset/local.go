@@ -40,11 +40,16 @@ func (b LocalBucket) Put(ctx context.Context, bucket, key string, body io.ReadSe
 }
 
 // Write is Put for what can be read once. The object is written beside its place, made durable and then renamed into it.
-func (b LocalBucket) Write(ctx context.Context, bucket, key string, body io.Reader, size int64) (err error) {
+func (b LocalBucket) Write(ctx context.Context, bucket, key string, body io.Reader, size int64) error {
 	path, err := b.path(bucket, key)
 	if err != nil {
 		return err
 	}
+	return writeWhole(ctx, path, body, size)
+}
+
+// writeWhole writes a file as a whole or not at all.
+func writeWhole(ctx context.Context, path string, body io.Reader, size int64) (err error) {
 	if err := ctx.Err(); err != nil {
 		return err
 	}

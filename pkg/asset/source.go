@@ -34,10 +34,6 @@ type Source interface {
 // Copy writes the content of a file to w. What was written before an error is not its content.
 type Copy func(ctx context.Context, w io.Writer, path string) error
 
-// Check refuses, as diag.Diagnostics, the kinds of asset that Publish can't publish: files that a command has to make. It
-// looks at the asset alone.
-func Check(a assembly.Asset) error { return supported(a) }
-
 // fetch is open for an asset whose files are in a Source: what is to be stored is put together in a temporary file, and
 // nothing is stored of what was damaged on the way.
 func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSeeker, size int64, cleanup func(), err error) {

@@ -7,11 +7,13 @@ import (
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
@@ -54,4 +56,20 @@ func (f facts) SSMParameter(ctx context.Context, account, region, name string) (
 		return "", errors.New("SSM parameter " + name + " is a SecureString: use a dynamic reference, {{resolve:ssm-secure:…}}, instead")
 	}
 	return aws.ToString(out.Parameter.Value), nil
+}
+
+// TypeSchema tells the plan of a type that is registered or activated in the account. Its client is made here: few stacks have one.
+func (f facts) TypeSchema(ctx context.Context, account, region, typeName string) ([]byte, error) {
+	out, err := cloudformation.NewFromConfig(f.aws.Config(account, region)).DescribeType(ctx, &cloudformation.DescribeTypeInput{
+		Type: "RESOURCE", TypeName: &typeName,
+	})
+	switch {
+	case awscall.Code(err) == "TypeNotFoundException":
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("describing the type in %s: %w", region, err)
+	case out.DeprecatedStatus == "DEPRECATED" || out.Schema == nil:
+		return nil, nil // it has been deregistered
+	}
+	return []byte(*out.Schema), nil
 }

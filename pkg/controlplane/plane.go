@@ -24,7 +24,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
-	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -82,15 +81,11 @@ func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provi
 		own[typeName] = buckets.Wrap(p)
 	}
 	return &provider.Registry{
-		Custom:       &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk},
-		Direct:       own,
-		Unhandled:    services.Unhandled(),
-		CloudControl: buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}),
-		Provisionable: func(typeName string) bool {
-			t, ok := schema.Lookup(typeName)
-			// Cloud Control would hand a nested stack to CloudFormation.
-			return ok && t.Provisionable && typeName != "AWS::CloudFormation::Stack"
-		},
+		Custom:        &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk},
+		Direct:        own,
+		Unhandled:     services.Unhandled(),
+		CloudControl:  buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}),
+		Provisionable: cloudcontrol.Provisionable,
 	}
 }
 

@@ -88,6 +88,9 @@ func unknownType(r *template.Resource) diag.Diagnostic {
 		Severity: diag.Error, LogicalID: r.LogicalID, Path: "Type", Summary: "unknown resource type " + r.Type,
 		Next: "Correct the type, or remove the resource.",
 	}
+	if !strings.HasPrefix(r.Type, "AWS::") {
+		d.Next = "Correct the type, or register or activate it in the stack's account and region; for --local, put its schema into .slipway/types."
+	}
 	if near := schema.Suggest(r.Type); len(near) > 0 {
 		d.Detail = "did you mean " + strings.Join(near, " or ") + "?"
 	}

@@ -127,6 +127,9 @@ func (d *differ) visit(r *template.Resource) {
 	default:
 		d.compare(&change, r, was, desired)
 		d.unsettled(&change, r, was, desired)
+		if d.in.Again[id] && change.Action != ActionReplace {
+			change.Action, change.Speculative = ActionUpdate, false
+		}
 		d.recreate(&change, was)
 		d.spread(&change, r)
 	}

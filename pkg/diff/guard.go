@@ -268,10 +268,13 @@ func Stateful(r *state.Resource) bool {
 
 // Coexist reports whether two recorded resources of one logical id can stand side by side: their type allows it
 // and they don't claim the same fixed name.
-func Coexist(a, b *state.Resource) bool {
+func Coexist(a, b *state.Resource) bool { return CoexistAmong(nil, a, b) }
+
+// CoexistAmong is Coexist in an account with types of its own.
+func CoexistAmong(types schema.Registered, a, b *state.Resource) bool {
 	if a.ResourceType != b.ResourceType {
 		return true
 	}
-	t, _ := schema.Lookup(a.ResourceType)
+	t, _ := types.Lookup(a.ResourceType)
 	return t == nil || !t.DeleteBeforeCreate && collision(t, a.Properties, b.Properties) == ""
 }

@@ -40,6 +40,8 @@ type Input struct {
 	// Recreate are recorded resources that are to be replaced although nothing about them changes, with the layer that
 	// makes them then: "sdk" or "cc-api", as the record's provisionedBy says.
 	Recreate map[string]string
+	// Again are nested stacks that are updated although their properties may be the same.
+	Again map[string]bool
 	// Unvalidated leaves it to AWS what values a property may have: what the schemas forbid is a warning.
 	Unvalidated bool
 	// Closed: the account takes nothing that the schemas forbid. AWS may take what is schema.Problem.Doubtful.

@@ -177,6 +177,9 @@ func (o *outputs) export(out *template.Output) {
 func (o *outputs) unnamable(marks []intrinsic.Mark) string {
 	for _, m := range marks {
 		for _, name := range m.Secrets {
+			if intrinsic.Foreign(name) {
+				return "a secret of another stack"
+			}
 			if strings.Contains(name, ".") {
 				return "the secret attribute " + name
 			}

@@ -119,7 +119,8 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	engine.States.Prefix = opts.Bucket.Prefix
 	engine.Providers = wrapped(accounts.Providers(clk, responses{plane: p}), opts.WrapProvider)
 	engine.Assets = &asset.Publisher{
-		Bucket: asset.AtMost(asset.Uploads, accounts.AssetBuckets()), Images: &image.Publisher{Registry: accounts.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
+		Commands: true,
+		Bucket:   asset.AtMost(asset.Uploads, accounts.AssetBuckets()), Images: &image.Publisher{Registry: accounts.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
 	engine.Facts = accounts.Facts()
 	engine.Roles = accounts

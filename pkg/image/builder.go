@@ -24,10 +24,6 @@ const (
 	Builds = 4
 	// answerWithin is for how long a builder may think about a question.
 	answerWithin = time.Minute
-	// silentFor is for how long one may work without a word.
-	silentFor = 30 * time.Minute
-	// grace is what a builder that is asked to end has for it.
-	grace = 3 * time.Second
 )
 
 // Builder makes the images of assets with docker, or with a command that takes its place: podman, finch, nerdctl, buildx.
@@ -178,7 +174,7 @@ func (b *Builder) executed(ctx context.Context, a assembly.Asset) (tag string, e
 }
 
 func (b *Builder) command() string        { return cmp.Or(b.Command, "docker") }
-func (b *Builder) silence() time.Duration { return cmp.Or(b.Silence, silentFor) }
+func (b *Builder) silence() time.Duration { return cmp.Or(b.Silence, child.SilentFor) }
 
 // logIn gives the builder the password of a registry, once: what is built often begins with an image of the registry that it
 // goes to. Without it the build may fail, and then says so.
@@ -227,9 +223,6 @@ func (f *failure) Error() string {
 
 func (f *failure) Unwrap() error { return f.err }
 
-// errSilent is in the chain of the error of a command that was given up.
-var errSilent = errors.New("it was given up")
-
 // process is what is to be run.
 type process struct {
 	line, env []string
@@ -242,32 +235,14 @@ type process struct {
 
 // start runs a command until it ends, or has printed nothing for too long.
 func (b *Builder) start(ctx context.Context, silence time.Duration, p process) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	timer := time.AfterFunc(silence, func() { stop(errSilent) })
-	defer timer.Stop()
-	out := &child.Output{To: b.Output, Wrote: func() { timer.Reset(silence) }}
-	cmd := exec.CommandContext(ctx, p.line[0], p.line[1:]...)
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = p.dir, p.stdin, out, out
-	if p.stdout != nil {
-		cmd.Stdout = io.MultiWriter(p.stdout, out)
-	}
-	if p.env != nil {
-		cmd.Env = append(os.Environ(), p.env...)
-	}
-	cmd.WaitDelay = grace
-	child.Group(cmd)
-	err := cmd.Run()
-	if ctx.Err() != nil {
-		child.Kill(cmd)
-	}
+	last, err := child.Command{Line: p.line, Env: p.env, Dir: p.dir, Stdin: p.stdin, Stdout: p.stdout, Output: b.Output, Silence: silence}.Run(ctx)
 	switch {
-	case errors.Is(context.Cause(ctx), errSilent):
-		return &failure{fmt.Errorf("%s %s has printed nothing for %s: %w", p.line[0], verb(p.line), silence, errSilent), masked(out.Tail(), p.hide)}
-	case err == nil, errors.Is(err, exec.ErrWaitDelay):
+	case errors.Is(err, child.ErrSilent):
+		return &failure{fmt.Errorf("%s %s has printed nothing for %s: %w", p.line[0], verb(p.line), silence, err), masked(last, p.hide)}
+	case err == nil:
 		return nil
 	}
-	return &failure{fmt.Errorf("%s %s: %w", p.line[0], verb(p.line), err), masked(out.Tail(), p.hide)}
+	return &failure{fmt.Errorf("%s %s: %w", p.line[0], verb(p.line), err), masked(last, p.hide)}
 }
 
 // verb is the part of a command line that may be shown: arguments may be secret.
@@ -294,7 +269,7 @@ func explained(a assembly.Asset, err error) error {
 	switch {
 	case errors.As(err, &none):
 		d.Next = "Start Docker, or name another builder in CDK_DOCKER: podman, finch, nerdctl or buildx."
-	case errors.Is(err, errSilent):
+	case errors.Is(err, child.ErrSilent):
 		d.Next = "See whether the builder answers and what the build waits for, then deploy again."
 	case len(a.Executable) > 0:
 		d.Next = "Run its command by hand, or synthesize the app again."

@@ -95,6 +95,17 @@ func (e *evaluation) getAZs(arg any, path string) any {
 	return out
 }
 
+// What another stack publishes is named, in Unknown.Refs and Mark.Secrets, by one of these and the export's name or StackOutput.Key.
+const (
+	ExportPrefix = "export:"
+	OutputPrefix = "output:"
+)
+
+// Foreign reports whether a name is that of a value of another stack.
+func Foreign(name string) bool {
+	return strings.HasPrefix(name, ExportPrefix) || strings.HasPrefix(name, OutputPrefix)
+}
+
 // importValue evaluates Fn::ImportValue
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-importvalue.html).
 func (e *evaluation) importValue(arg any, path string) any {
@@ -107,15 +118,16 @@ func (e *evaluation) importValue(arg any, path string) any {
 	if !ok || name == "" {
 		return e.fail(path, "Fn::ImportValue takes the name of an export", "found "+kindOf(v))
 	}
+	e.marking.reads(ExportPrefix + name)
 	if value, ok := e.scope.Imports[name]; ok {
 		return value
 	}
 	if e.scope.PendingImports[name] {
-		return unknown([]string{"export:" + name})
+		return unknown([]string{ExportPrefix + name})
 	}
 	if e.needs != nil {
 		e.needs.imported(name)
-		return unknown([]string{"export:" + name})
+		return unknown([]string{ExportPrefix + name})
 	}
 	return e.fail(path, "no stack exports "+name, "")
 }
@@ -182,15 +194,16 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 		return e.fail(child(path, "Region"), "the region is not the name of a region", "")
 	}
 	key := o.Key()
+	e.marking.reads(OutputPrefix + key)
 	if v, ok := e.scope.StackOutputs[key]; ok {
 		return v
 	}
 	if e.scope.PendingStackOutputs[key] {
-		return unknown([]string{"output:" + key})
+		return unknown([]string{OutputPrefix + key})
 	}
 	if e.needs != nil {
 		e.needs.output(o)
-		return unknown([]string{"output:" + key})
+		return unknown([]string{OutputPrefix + key})
 	}
 	return e.fail(path, "the stack "+o.Stack+" in "+o.Region+" has no output "+o.Output, "")
 }

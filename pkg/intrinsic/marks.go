@@ -34,7 +34,20 @@ func (r *Resolver) marking() *marking {
 	if r.scope.Template != nil {
 		m.origins.Mappings = r.scope.Template.Mappings
 	}
+	m.origins.imported = r.importedSecrets
 	return m
+}
+
+// importedSecrets names the secrets of other stacks that a value reads. Their names may be computed, so only an evaluation tells.
+func (r *Resolver) importedSecrets(v any) (names []string) {
+	note := func(name string) bool {
+		if Foreign(name) && r.scope.Secret(name) {
+			names = append(names, name)
+		}
+		return false
+	}
+	_, _ = r.resolve(v, "", &marking{inside: true, origins: Origins{Secret: note}}) // the value's own evaluation tells what is wrong
+	return names
 }
 
 // marking notes which functions have read a secret. All its methods may be called on nil, which notes nothing.
@@ -82,7 +95,7 @@ func (m *marking) refers(v any) bool {
 func (m *marking) mark(expression any) {
 	mark := m.origins.Of(expression)
 	for _, name := range mark.Secrets {
-		if id, _, attribute := strings.Cut(name, "."); attribute {
+		if id, _, attribute := strings.Cut(name, "."); attribute && !Foreign(name) {
 			// The secret may be another one as soon as its resource is.
 			m.origins.resolved(map[string]any{"Ref": id}, &mark.Waits)
 		}

@@ -17,6 +17,9 @@ type Origins struct {
 	Mappings map[string]any
 	// Resolve resolves an expression that refers to no secret.
 	Resolve func(v any, path string) (any, error)
+
+	// imported names the secrets of other stacks that a value reads; nil: none.
+	imported func(v any) []string
 }
 
 // NameOf names what a reference reads: "Name" for a parameter, "LogicalID.Attribute" for an attribute.
@@ -29,13 +32,7 @@ func NameOf(ref template.Reference) string {
 
 // Of describes the value of an expression: all but the Path of its Mark.
 func (o Origins) Of(expression any) Mark {
-	var m Mark
-	o.References(expression, func(ref template.Reference) {
-		if o.Secret(NameOf(ref)) {
-			m.Secrets = append(m.Secrets, NameOf(ref))
-		}
-	})
-	m.Secrets = distinct(m.Secrets)
+	m := Mark{Secrets: o.secrets(expression)}
 	m.Origin = o.origin(expression, &m.Waits)
 	m.Waits = distinct(m.Waits)
 	return m
@@ -51,11 +48,17 @@ func (o Origins) References(v any, visit func(template.Reference)) {
 	template.WalkReferences(o.choose(v), "", visit)
 }
 
-// refers reports whether a value refers to a secret.
-func (o Origins) refers(v any) bool {
-	found := false
-	o.References(v, func(ref template.Reference) { found = found || o.Secret(NameOf(ref)) })
-	return found
+// secrets names, sorted, those that a value refers to.
+func (o Origins) secrets(v any) (names []string) {
+	if o.imported != nil {
+		names = o.imported(v)
+	}
+	o.References(v, func(ref template.Reference) {
+		if o.Secret(NameOf(ref)) {
+			names = append(names, NameOf(ref))
+		}
+	})
+	return distinct(names)
 }
 
 // Branch is what an Fn::If comes to; any other value is returned as it is.
@@ -106,7 +109,7 @@ func (o Origins) Vanishes(v any) bool {
 // origin is an expression with everything resolved that refers to no secret. Digests of it are stored, so its form stays.
 func (o Origins) origin(v any, waits *[]string) any {
 	v = o.Branch(v)
-	if !o.refers(v) {
+	if len(o.secrets(v)) == 0 {
 		return o.resolved(v, waits)
 	}
 	if name, arg, ok := template.Intrinsic(v); ok {

@@ -68,7 +68,7 @@ type Scope struct {
 	PendingStackOutputs map[string]bool
 	// Zones lists the availability zones of each region, sorted.
 	Zones map[string][]string
-	// Secret tells which parameters and attributes (NameOf) are secrets, for ResolveMarked; nil: none.
+	// Secret tells which parameters and attributes (NameOf) and which values of other stacks (Foreign) are secrets, for ResolveMarked; nil: none.
 	Secret func(name string) bool
 	// Schema looks a resource type up (schema.Lookup): what Ref returns and which attributes are parts of
 	// the identifier. nil: schema.Lookup.

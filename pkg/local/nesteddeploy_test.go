@@ -390,7 +390,7 @@ func TestStacksThatAreNestedTooDeeplyAreRefused(t *testing.T) {
 }
 
 func TestOutputsThatANestedStackCanNotGiveAreRefused(t *testing.T) {
-	for output, says := range map[string]string{"Missing": "the nested stack has no output Missing", "Hidden": "is made from a NoEcho parameter"} {
+	for output, says := range map[string]string{"Missing": "the nested stack has no output Missing", "Hidden": "reads a secret back from a resource"} {
 		p := openPlane(t, Options{Dir: t.TempDir()})
 		app := nestedApp(t, map[string]object{
 			"Parent": {"Resources": object{
@@ -398,7 +398,7 @@ func TestOutputsThatANestedStackCanNotGiveAreRefused(t *testing.T) {
 			}},
 			"Child": {
 				"Parameters": object{"P": object{"Type": "String", "NoEcho": true}}, "Resources": object{"T": topicNamed("x")},
-				"Outputs": object{"Hidden": object{"Value": ref("P")}},
+				"Outputs": object{"Hidden": object{"Value": "has ***"}},
 			},
 		})
 		h := deployWith(t, p, app, run.Options{})

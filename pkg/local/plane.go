@@ -129,7 +129,7 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 		Objects: store, Log: &carried.Log{Store: log, Memory: &carried.Memory{}, Clock: clock.Real{}}, Clock: clk, Outside: clock.Real{}, Logger: opts.Logger,
 		States:    &state.Store{Objects: store, Clock: clk},
 		Providers: providers(endpoint, clk, opts.WrapProvider),
-		Assets: &asset.Publisher{Bucket: bucket{asset.LocalBucket{Dir: filepath.Join(opts.Dir, localdir.Assets)}, opts.Dir}, Missing: asset.SkipMissing,
+		Assets: &asset.Publisher{Bucket: bucket{asset.LocalBucket{Dir: filepath.Join(opts.Dir, localdir.Assets)}, opts.Dir}, Missing: asset.SkipMissing, Commands: true,
 			Images: &image.Publisher{
 				Registry: image.Folder{Dir: filepath.Join(opts.Dir, localdir.Assets, "_images")}, // no bucket has such a name
 				Source:   &image.Builder{Command: opts.ImageBuilder}, Lenient: true,

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -37,7 +36,6 @@ func TestThePlanRefusesWhatWillFail(t *testing.T) {
 		{name: "an output that can't be resolved", resources: object{}, want: []string{"Outputs.Out", "the index is out of range"}},
 		{name: "the name of the stack", stack: "my_stack", want: []string{"my_stack", "the name of the stack is not allowed"}},
 		{name: "a nested stack", resources: object{"N": resource("AWS::CloudFormation::Stack", object{"TemplateURL": "https://example.com/t.json"})}, want: []string{"template", "is not in the cloud assembly"}, compared: true},
-		{name: "a file that a command makes", want: []string{"the asset img cannot be published", "made by a command"}, compared: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			template := object{"Resources": object{"First": resource("AWS::SSM::Parameter", object{"Type": "String", "Value": "v"})}}
@@ -55,9 +53,6 @@ func TestThePlanRefusesWhatWillFail(t *testing.T) {
 				stack = "S"
 			}
 			asm := writeApp(t, map[string]object{stack: template}, nil)
-			if c.name == "a file that a command makes" {
-				asm.Stacks[0].Assets = append(asm.Stacks[0].Assets, assembly.Asset{ID: "img", DisplayName: "img", Kind: assembly.AssetFile, Executable: []string{"make", "it"}})
-			}
 			p := openPlane(t, Options{Dir: t.TempDir()})
 			for _, sub := range []run.Submission{
 				{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Lenient: true}},

@@ -20,7 +20,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/sandbox/published"
-	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -51,10 +50,7 @@ func providers(endpoint string, clk clock.Clock, wrap func(provider.Provider) pr
 		CloudControl: wrap(buckets.Wrap(provider.Named{Provider: snapshots(&cc.Provider{
 			Clock: clk, Client: cc.Cached(cloudControl(endpoint, shared)),
 		})})),
-		Provisionable: func(typeName string) bool {
-			t, ok := schema.Lookup(typeName)
-			return ok && t.Provisionable
-		},
+		Provisionable: cc.Provisionable,
 	}
 }
 
@@ -93,6 +89,11 @@ func (f facts) SSMParameter(ctx context.Context, account, region, name string) (
 		return "", fmt.Errorf("the simulated account has no such parameter: %w", err)
 	}
 	return value, nil
+}
+
+// TypeSchema tells the plan of a type that is registered in the sandbox.
+func (f facts) TypeSchema(_ context.Context, _, _, typeName string) ([]byte, error) {
+	return f.sandbox.TypeSchema(typeName), nil
 }
 
 // Attribute implements run.Attributes. What the sandbox has not made is taken for infrastructure outside of it, of which nothing

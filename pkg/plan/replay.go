@@ -28,6 +28,8 @@ type ReplayInput struct {
 	Force bool
 	// Orphans are resources that the replay leaves as they are. One that was created leaves the record as an orphan.
 	Orphans []string
+	// Types are the resource types that only the account describes.
+	Types schema.Registered
 }
 
 // Replay is how a rollback journal is replayed.
@@ -242,7 +244,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 		undone.Action = ActionReplace
 		if !r.in.Lives(was) {
 			old = oldGone
-			if !diff.Coexist(current, was) {
+			if !diff.CoexistAmong(r.in.Types, current, was) {
 				old = oldMakesWay
 			}
 			undone.Type = was.ResourceType
@@ -292,7 +294,7 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 		settle(EntryLost, "the record holds another resource under its name: "+current.PhysicalID)
 	case op.AttemptedProperties == nil:
 		settle(EntryReverted, "nothing was sent for it")
-	case op.ResourceType != was.ResourceType || replaces(op):
+	case op.ResourceType != was.ResourceType || r.replaces(op):
 		settle(EntryReverted, "it was to be replaced, and its old half has not been touched")
 	case masked(was.Properties, nil) != "" && r.in.Force:
 		settle(EntryLost, withheld(masked(was.Properties, nil)))
@@ -361,8 +363,8 @@ func (r *replay) undo(segment int, undone Undone, policy string, old oldHalf, re
 }
 
 // replaces reports whether a failed update was a replacement: then its old half was not touched.
-func replaces(op state.FailedOperation) bool {
-	t, _ := schema.Lookup(op.ResourceType)
+func (r *replay) replaces(op state.FailedOperation) bool {
+	t, _ := r.in.Types.Lookup(op.ResourceType)
 	action, _ := diff.Reassess(t, op.ResourceType, op.PreviousState.Properties, op.AttemptedProperties)
 	return action == diff.ActionReplace
 }

@@ -4,10 +4,13 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"math"
 	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
 // Route names the layer that owns a resource, as the state record's provisionedBy does
@@ -28,6 +31,8 @@ type Request struct {
 	LogicalID string
 	Type      string
 
+	// Registered describes the type where only the registry of the account does, and is nil otherwise.
+	Registered *schema.Type
 	// PhysicalID is empty for a create.
 	PhysicalID string
 	// Properties are the resolved desired properties, without intrinsics: JSON values with json.Number for
@@ -66,6 +71,12 @@ type Request struct {
 	WantAttributes []string
 	// Release is closed once others wait for the step to return: what goes on by itself answers with a handle then. nil is never.
 	Release <-chan struct{}
+}
+
+// Schema describes the type of the resource; nothing is in it where nobody does.
+func (r Request) Schema() *schema.Type {
+	embedded, _ := schema.Lookup(r.Type)
+	return cmp.Or(r.Registered, embedded, &schema.Type{})
 }
 
 // AskAgain is how long the response of a custom resource's handler is left alone before it is looked for once more: about a tenth of the

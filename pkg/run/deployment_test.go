@@ -28,6 +28,8 @@ type appStack struct {
 	dependsOn []string
 	assets    []string
 	protected bool
+	values    map[string]string
+	nested    map[string]run.NestedTemplate
 }
 
 // submitApp submits a deployment and makes its execution.
@@ -41,7 +43,11 @@ func (w *world) submitApp(a app) *machine {
 	for _, s := range a.stacks {
 		r := run.StackRequest{StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Assets: s.assets, TerminationProtection: s.protected}
 		if s.template != nil {
-			r.TemplateKey = w.store(s.template)
+			r.TemplateKey, r.Nested = w.store(s.template), s.nested
+			var err error
+			if r.Parameters, r.NoEcho, err = w.engine.SealParameters(w.Context(), req.RunID, encoded(s.template), s.values); err != nil {
+				w.Fatal(err)
+			}
 		}
 		req.Stacks = append(req.Stacks, r)
 		for _, id := range s.assets {

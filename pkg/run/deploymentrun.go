@@ -52,6 +52,7 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 		return e.header().refuse(ctx, h, diags)
 	}
 	if h.Command == runlog.CommandDeploy {
+		req.Again = planning.Again(plans)
 		var reads [][]string
 		var outputs []diff.OutputSet
 		for _, p := range plans {

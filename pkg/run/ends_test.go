@@ -289,7 +289,11 @@ func (w *world) accounted(except ...string) {
 		if rec != nil {
 			for id, r := range rec.Resources {
 				named[r.PhysicalID] = true
-				if _, live := w.cloud.live[r.PhysicalID]; !live && !slices.Contains(except, r.PhysicalID) {
+				_, live := w.cloud.live[r.PhysicalID]
+				if strings.Contains(r.PhysicalID, ":nested-stack/") {
+					live = w.record(state.NestedStackName(stack, id)) != nil
+				}
+				if !live && !slices.Contains(except, r.PhysicalID) {
 					w.Errorf("%s is recorded as %s, which does not exist", id, r.PhysicalID)
 				}
 			}

@@ -181,3 +181,23 @@ func TestANestedStackThatGoesIsPlannedAsADestroy(t *testing.T) {
 		same(w, "retained", map[string]bool{"T": retained, "Leaf": retained, "L": retained}, got)
 	}
 }
+
+func TestNestedStacksKnowTheirTopics(t *testing.T) {
+	w := secretWorld(t)
+	notifying := func(topics ...any) appStack {
+		inner, below := w.nesting(one("T", showing(object{"Fn::Select": []any{1, ref("AWS::NotificationARNs")}})), nil, nil)
+		s, r := giver(firstPassword), object{"Topic": showing("topic")}
+		s.name, s.template = "App", with(hidden(nil, nil), resources(r))
+		r["Kid"], s.nested = w.nesting(one("Kid", inner), nil, below)
+		r["Kid"].(object)["Properties"].(object)["NotificationARNs"] = topics
+		return s
+	}
+	second := func() any { return w.record("App~Kid~Kid").Resources["T"].Properties["DisplayName"] }
+	w.succeeded(w.deployAll(notifying("first", ref("Topic"))))
+	equal(t, w.record("App").Resources["Topic"].PhysicalID, second(), "the topic is %v")
+	w.succeeded(w.deployAll(notifying("first", ref("Topic"))), did(counts{Unchanged: 2}))
+	w.succeeded(w.deployAll(notifying("first", "other")))
+	equal(t, "other", second(), "the topic is %v")
+	w.failed(w.deployAll(notifying("first")), unbegun, warns("T"))
+	w.failed(w.deployAll(notifying("first", ref("Password"))), unbegun, warns("Kid", "can't be made from a secret"))
+}

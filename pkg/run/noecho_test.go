@@ -97,7 +97,12 @@ func concealed(w *world) {
 // has checks what a live resource has at a property, and that the record does not tell it.
 func (w *world) has(id, property, want string) {
 	w.Helper()
-	r := w.record("App").Resources[id]
+	w.hasIn("App", id, property, want)
+}
+
+func (w *world) hasIn(stack, id, property, want string) {
+	w.Helper()
+	r := w.record(stack).Resources[id]
 	if got := w.cloud.live[r.PhysicalID].Properties[property]; got != want {
 		w.Errorf("%s has the %s %q, want %q", id, property, got, want)
 	}

@@ -97,7 +97,7 @@ func (e *Engine) closer() closing.Closer {
 // worker carries out operations.
 func (e *Engine) worker() operation.Worker {
 	return operation.Worker{
-		Log: e.Log, Clock: e.Clock, Providers: providersOf(e), Sealing: e.sealing(), Events: e.events(), Logger: e.logger(),
+		Log: e.Log, States: e.States, Clock: e.Clock, Providers: providersOf(e), Sealing: e.sealing(), Events: e.events(), Logger: e.logger(),
 		Holder: e.Holder, AtWork: cmp.Or(e.Work, &e.own), Waves: e.waves(), HolderAlive: e.Executions.HolderAlive, Assets: e.Assets, Uploads: e.Uploads,
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -30,7 +31,7 @@ type Options struct {
 	// Eventual makes the account eventually consistent: for some seconds not every service has heard of what was written. How long
 	// depends on Seed, and is shortened by WaitSpeed.
 	Eventual bool
-	// Types looks up resource types; nil is the embedded index.
+	// Types looks up resource types; nil is the embedded index, and the schemas in the folder "types".
 	Types func(name string) (*schema.Type, bool)
 }
 
@@ -55,6 +56,7 @@ type Sandbox struct {
 	eventual  bool
 	waits     float64
 	types     func(string) (*schema.Type, bool)
+	schemas   map[string][]byte // of registered types
 	shapes    map[string]*shape
 	relations relations
 	latencies latencies
@@ -73,7 +75,9 @@ func Open(ctx context.Context, dir string, opts Options) (*Sandbox, error) {
 		s.clock = clock.Real{}
 	}
 	if s.types == nil {
-		s.types = schema.Lookup
+		if err := s.register(filepath.Join(dir, typesFolder)); err != nil {
+			return nil, err
+		}
 	}
 	if s.seed == 0 {
 		var b [8]byte

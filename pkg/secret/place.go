@@ -46,7 +46,7 @@ type Place struct {
 func (s Scope) Walk(v any, visit func(Place, any) any) any { return s.walk(v, nil, visit) }
 
 func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
-	origins := intrinsic.Origins(s)
+	origins := s.origins()
 	mark := origins.Of(v)
 	if len(mark.Secrets) == 0 {
 		return v
@@ -81,7 +81,7 @@ func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {
 // others lists what an expression refers to besides secrets. A secret may be another one as soon as its resource is.
 func (s Scope) others(expression any) []any {
 	var out []any
-	intrinsic.Origins(s).References(expression, func(ref template.Reference) {
+	s.origins().References(expression, func(ref template.Reference) {
 		secret := s.Secret(NameOf(ref))
 		switch {
 		case ref.Attribute == "" && secret:
@@ -92,4 +92,8 @@ func (s Scope) others(expression any) []any {
 		}
 	})
 	return out
+}
+
+func (s Scope) origins() intrinsic.Origins {
+	return intrinsic.Origins{Secret: s.Secret, Conditions: s.Conditions, Mappings: s.Mappings, Resolve: s.Resolve}
 }

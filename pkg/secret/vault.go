@@ -29,23 +29,32 @@ func key(root, handle string) string { return prefix(root) + handle }
 
 // Put seals a JSON value and returns its handle, which tells nothing about it.
 func (v *Vault) Put(ctx context.Context, root string, value any) (handle string, err error) {
-	plain, err := format.Marshal(value)
-	if err != nil {
-		return "", fmt.Errorf("encoding for the vault of run %s: %w", root, err)
-	}
 	var random [16]byte
 	if _, err := rand.Read(random[:]); err != nil {
 		return "", fmt.Errorf("drawing a handle: %w", err)
 	}
 	handle = hex.EncodeToString(random[:])
-	sealed, err := v.Sealer.Seal(ctx, plain, key(root, handle))
-	if err != nil {
-		return "", fmt.Errorf("sealing for the vault of run %s: %w", root, err)
-	}
-	if _, err := v.Objects.Put(ctx, key(root, handle), sealed, objectstore.Condition{IfNoneMatch: true}); err != nil {
-		return "", fmt.Errorf("writing to the vault of run %s: %w", root, err)
+	if err := v.PutAt(ctx, root, handle, value); err != nil {
+		return "", err
 	}
 	return handle, nil
+}
+
+// PutAt seals a JSON value under a handle that its readers can work out. It may be repeated: what is there stays.
+func (v *Vault) PutAt(ctx context.Context, root, handle string, value any) error {
+	plain, err := format.Marshal(value)
+	if err != nil {
+		return fmt.Errorf("encoding for the vault of run %s: %w", root, err)
+	}
+	sealed, err := v.Sealer.Seal(ctx, plain, key(root, handle))
+	if err != nil {
+		return fmt.Errorf("sealing for the vault of run %s: %w", root, err)
+	}
+	_, err = v.Objects.Put(ctx, key(root, handle), sealed, objectstore.Condition{IfNoneMatch: true})
+	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+		return fmt.Errorf("writing to the vault of run %s: %w", root, err)
+	}
+	return nil
 }
 
 // Get opens what is under a handle; numbers in untyped members become json.Number. ErrNotInVault when there is

@@ -40,7 +40,7 @@ type Package struct {
 // assembly, which refer to each other, and the assets of these stacks but for container images, which travel layer by
 // layer. What else is in the directory stays there: CDK leaves the assets of earlier runs in a cdk.out.
 //
-// It refuses, as diag.Diagnostics, assets that a control plane can't publish, files that are missing, and paths that
+// It refuses, as diag.Diagnostics, commands that fail to make their asset, files that are missing, and paths that
 // would be refused at the other end.
 func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) (*Package, error) {
 	g := gathering{asm: asm, paths: map[string]string{}}
@@ -56,7 +56,7 @@ func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stac
 	}
 	for _, s := range stacks {
 		for _, a := range s.Assets {
-			if err := g.asset(a); err != nil {
+			if err := g.asset(ctx, a); err != nil {
 				return nil, diag.From(err).InStack(s.Name)
 			}
 		}
@@ -103,8 +103,18 @@ func (g *gathering) nested(s *assembly.Stack, templates map[string]string) error
 	return nil
 }
 
-func (g *gathering) asset(a assembly.Asset) error {
-	if err := asset.Check(a); err != nil || a.Kind == assembly.AssetImage {
+func (g *gathering) asset(ctx context.Context, a assembly.Asset) error {
+	if a.Kind == assembly.AssetImage {
+		return nil
+	}
+	base, err := g.asm.Rel(a.Path)
+	if err != nil {
+		return fmt.Errorf("packing the asset %s: %w", a.ID, err)
+	}
+	if asset.Made(a) {
+		if g.paths[base] == "" { // stacks may share it
+			g.paths[base], err = asset.Make(ctx, a)
+		}
 		return err
 	}
 	files, err := asset.Files(a.Path)
@@ -114,10 +124,6 @@ func (g *gathering) asset(a assembly.Asset) error {
 			Detail: a.Path + " does not exist", Next: "Synthesize the app again, or copy the whole cloud assembly.",
 		}}
 	}
-	if err != nil {
-		return fmt.Errorf("packing the asset %s: %w", a.ID, err)
-	}
-	base, err := g.asm.Rel(a.Path)
 	if err != nil {
 		return fmt.Errorf("packing the asset %s: %w", a.ID, err)
 	}

@@ -47,6 +47,13 @@ var _ API = (*cloudcontrol.Client)(nil)
 
 var _ provider.Provider = (*Provider)(nil)
 
+// Provisionable is for provider.Registry. A type that the embedded index lacks is registered in the account: the plan has seen to that,
+// and to its handlers. A nested stack Cloud Control would hand to CloudFormation.
+func Provisionable(typeName string) bool {
+	t, embedded := schema.Lookup(typeName)
+	return !embedded || t.Provisionable && typeName != "AWS::CloudFormation::Stack"
+}
+
 // Cached is provider.Clients of this API.
 func Cached(build func(account, region string) API) func(account, region string) API {
 	return provider.Clients(build)
@@ -73,7 +80,8 @@ type handle struct {
 
 // Create implements provider.Provider.
 func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	desired, err := encode(Coerce(req.Type, req.Properties))
+	t := req.Schema()
+	desired, err := encode(coerceObject(t, t.Properties, req.Properties))
 	if err != nil {
 		return provider.Progress{}, invalid("the desired state of %s can't be written as JSON", req.LogicalID, err)
 	}
@@ -90,8 +98,8 @@ func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.P
 
 // Update implements provider.Provider. When nothing is left to send it is done without a call.
 func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	t, _ := schema.Lookup(req.Type)
-	patch := Patch(t, Coerce(req.Type, req.Previous), Coerce(req.Type, req.Properties), req.Attributes)
+	t := req.Schema()
+	patch := Patch(t, coerceObject(t, t.Properties, req.Previous), coerceObject(t, t.Properties, req.Properties), req.Attributes)
 	if len(patch) == 0 {
 		return p.readBack(ctx, req, req.PhysicalID)
 	}

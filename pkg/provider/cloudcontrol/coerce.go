@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -16,10 +17,7 @@ import (
 // schema does not know, or what can't become what it asks for, stays as it is: the service then says so.
 // The result shares no map or list with props, except inside free JSON.
 func Coerce(typeName string, props map[string]any) map[string]any {
-	t, ok := schema.Lookup(typeName)
-	if !ok {
-		t = &schema.Type{}
-	}
+	t := provider.Request{Type: typeName}.Schema()
 	return coerceObject(t, t.Properties, props)
 }
 

@@ -48,6 +48,8 @@ type Request struct {
 	// PlanRun binds the run to a plan that was shown: a stack whose record or template has changed since is
 	// refused.
 	PlanRun string `json:"planRun,omitempty"`
+	// Again are the nested stacks that run even where their resources stay as they are. A deployment tells the runs of its stacks.
+	Again []string `json:"again,omitempty"`
 	// Holder is the process that submits the run, where it can be known that it is gone (--local, --direct): a
 	// run whose execution it has not come to start is then closed by the next process.
 	Holder string `json:"holder,omitempty"`
@@ -82,6 +84,8 @@ type Stack struct {
 	Defaults              map[string]string `json:"defaults,omitempty"`
 	Tags                  map[string]string `json:"tags,omitempty"`
 	TerminationProtection bool              `json:"terminationProtection,omitempty"`
+	// NotificationARNs are what AWS::NotificationARNs comes to.
+	NotificationARNs []string `json:"notificationArns,omitempty"`
 	// Role is what the calls for the stack are made under; nil for the credentials of the process.
 	Role *acting.Role `json:"role,omitempty"`
 	// Nested are the templates of the stacks nested in it, by logical ID: what Options.Recursive looks into.

@@ -85,7 +85,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 		r := run.StackRequest{
 			StackRef:    d.Place(s),
 			DisplayName: s.DisplayName, DependsOn: s.DependsOn, Tags: s.Tags,
-			TerminationProtection: s.TerminationProtection, Role: d.Role,
+			TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs, Role: d.Role,
 		}
 		if sub.Deploys() {
 			var err error

@@ -13,9 +13,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/internal/typesource"
 	"github.com/slipway-cdk/slipway/pkg/schema/internal/archive"
 )
 
@@ -40,13 +39,9 @@ func run(from, region, out, handlers string) error {
 	if err != nil {
 		return err
 	}
-	spec, err := readSpec(specFile)
+	sources, err := typesource.Read(specFile, lintFile, region)
 	if err != nil {
-		return fmt.Errorf("reading %s: %w", specFile, err)
-	}
-	registry, err := readRegistry(lintFile, region)
-	if err != nil {
-		return fmt.Errorf("reading %s: %w", lintFile, err)
+		return err
 	}
 	returns, err := readReturns(returnsFile)
 	if err != nil {
@@ -58,9 +53,8 @@ func run(from, region, out, handlers string) error {
 	}
 	docs := map[string][]byte{}
 	var raw int
-	stats := &statistics{}
-	for _, name := range union(spec.resources, registry.types) {
-		t := mergeType(name, spec, registry, stats)
+	for _, name := range sources.Names() {
+		t := sources.Type(name)
 		if r, read := returns[name]; read {
 			r.apply(t)
 		}
@@ -72,9 +66,7 @@ func run(from, region, out, handlers string) error {
 		docs[name] = doc
 		raw += len(doc)
 	}
-	metadata, err := json.Marshal(schema.SourceVersions{
-		ServiceSpec: spec.version, CfnLint: registry.version, SchemaDate: registry.date, Region: region,
-	})
+	metadata, err := json.Marshal(sources.Versions)
 	if err != nil {
 		return fmt.Errorf("encoding the source versions: %w", err)
 	}
@@ -82,8 +74,8 @@ func run(from, region, out, handlers string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%s\n%d types, %d KiB of JSON, %d KiB packed\n%s", metadata, len(docs), raw>>10, len(packed)>>10, stats)
-	permissions, err := archive.Pack(string(metadata), permissionsOf(registry))
+	fmt.Printf("%s\n%d types, %d KiB of JSON, %d KiB packed\n%s", metadata, len(docs), raw>>10, len(packed)>>10, sources.Differences())
+	permissions, err := archive.Pack(string(metadata), sources.Permissions())
 	if err != nil {
 		return err
 	}
@@ -99,18 +91,4 @@ func only(dir, pattern string) (string, error) {
 		return "", fmt.Errorf("want one %s in %s, found %d: run fetch.sh first", pattern, dir, len(found))
 	}
 	return found[0], nil
-}
-
-func union[A, B any](a map[string]A, b map[string]B) []string {
-	var names []string
-	for name := range a {
-		names = append(names, name)
-	}
-	for name := range b {
-		if _, both := a[name]; !both {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
 }

@@ -111,7 +111,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	case result == runlog.ResultFailed:
 		err = c.finishFailure(ctx, h, file, ops, l, rolledBack)
 	default:
-		err = c.finishDeploy(ctx, h, req, file, l)
+		err = c.finishDeploy(ctx, h, req, file, ops, l)
 	}
 	if len(file.Held) == 0 {
 		warnLeftovers(h, l)

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -21,7 +22,7 @@ import (
 
 // finishDeploy resolves the outputs against the final record and saves everything that a successful deploy
 // leaves.
-func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.Request, file planning.File, l *ledger.Ledger) error {
+func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.Request, file planning.File, ops map[string]runlog.Op, l *ledger.Ledger) error {
 	t, err := stored.Template(ctx, c.Objects, file.TemplateKey)
 	if err != nil {
 		return err
@@ -33,6 +34,13 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	in := diff.Input{Record: l.Record, Template: t, Conditions: file.Facts.Conditions, Scope: v.Scope()}
 	in.Dependencies = template.Dependencies(t, file.Facts.Conditions)
 	set := diff.EvaluateOutputs(in)
+	hidden, err := v.Outputs(ctx, h.Root, set, ledger.Readable(l.Record), ops)
+	if err != nil {
+		return err
+	}
+	if err := (relay.Relay{States: c.States, Vault: c.Sealing.Vault}).Give(ctx, h.Root, l, hidden); err != nil {
+		return err
+	}
 	outputs, warnings := diff.Carry(in, set)
 	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
 	exported := l.Record.ExportList(outputExports(set, l.Stands, outputs))

@@ -27,6 +27,7 @@ type Earlier struct {
 	unknown map[string]bool            // intrinsic.StackOutput key
 	Gone    map[string]bool            // export name that the deploy takes away
 	written map[string]Written         // what others read by its name, by NameOf
+	Secrets map[string]Promised        // by intrinsic.Foreign name
 	custom  map[string]bool            // names.Stack of a stack that calls a custom resource
 }
 
@@ -35,7 +36,7 @@ func None() *Earlier {
 	return &Earlier{
 		values: map[string]any{}, pending: map[string]bool{}, Owners: map[string]runlog.StackRef{},
 		outputs: map[string]any{}, unknown: map[string]bool{}, Gone: map[string]bool{},
-		written: map[string]Written{}, custom: map[string]bool{},
+		written: map[string]Written{}, custom: map[string]bool{}, Secrets: map[string]Promised{},
 	}
 }
 

@@ -63,6 +63,8 @@ type Set struct {
 	StackOutputs map[string]any      `json:"stackOutputs,omitempty"`
 	OutputsFrom  []state.OutputRead  `json:"outputsFrom,omitempty"`
 	Zones        map[string][]string `json:"zones,omitempty"`
+	// Types are the resource types that only the registry of the account describes.
+	Types schema.Registered `json:"types,omitempty"`
 
 	// clear are the bound values of the NoEcho parameters; given the texts of the others, as they were given.
 	clear map[string]any
@@ -84,9 +86,9 @@ type Set struct {
 func (f Set) Scope(t *template.Template) *intrinsic.Scope {
 	return &intrinsic.Scope{
 		Template: t, Parameters: f.values(), Conditions: f.Conditions, Pseudo: f.Pseudo,
-		Imports: f.Imports, PendingImports: f.pendingImports,
-		StackOutputs: f.StackOutputs, PendingStackOutputs: f.pendingOutputs,
-		Zones: f.Zones, Schema: schema.Lookup,
+		Imports: f.revealed(intrinsic.ExportPrefix, f.Imports), PendingImports: f.pendingImports,
+		StackOutputs: f.revealed(intrinsic.OutputPrefix, f.StackOutputs), PendingStackOutputs: f.pendingOutputs,
+		Zones: f.Zones, Schema: f.Types.Lookup,
 	}
 }
 
@@ -127,14 +129,14 @@ func (f *Set) Open(ctx context.Context, vault *secret.Vault, root string) error 
 	return vault.Get(ctx, root, f.NoEcho.Handle, &f.clear)
 }
 
-// ParameterDigest tells two sets of values apart, for the binding of a run to its plan. What is read from SSM parameters is
-// none of them: another stack of the deployment may write it in between.
+// ParameterDigest tells two sets of values apart, for the binding of a run to its plan. What is read from SSM parameters or
+// other stacks is none of them: another stack of the deployment may write it in between.
 func (f Set) ParameterDigest(t *template.Template) (string, error) {
 	digests := maps.Clone(f.NoEcho.Digests)
 	maps.DeleteFunc(digests, func(name, _ string) bool {
 		declared := t.Parameters[name]
 		if declared == nil {
-			return false
+			return true
 		}
 		_, ssm := declared.SSMType()
 		return ssm
@@ -164,6 +166,7 @@ func (f Set) Generation(given map[string]string) state.Generation {
 // out, which everything after it works on. l holds what is deployed of it. An error is a failure of a
 // store.
 func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Stack, t *template.Template, l *ledger.Ledger, pseudo intrinsic.Pseudo, earlier *Earlier) (Set, *template.Template, diag.Diagnostics, error) {
+	pseudo.NotificationARNs = s.NotificationARNs
 	f := Set{Pseudo: pseudo}
 	params, err := g.parameters(ctx, req.VaultRun(), s, t, l.Generation)
 	if err != nil {
@@ -208,8 +211,12 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 		return f, nil, nil, err
 	}
 	diags = append(diags, more...)
-	diags = append(diags, readsSecret(s, f)...)
-	return f, t, diags, nil
+	if more, err = g.fetchSecrets(ctx, req.VaultRun(), earlier, &f); err != nil {
+		return f, nil, nil, err
+	}
+	diags = append(diags, more...)
+	f.Types, more = g.Types(ctx, s.StackRef, liveTypes(t, f.Conditions))
+	return f, t, append(diags, more...), nil
 }
 
 // PseudoOf gives the pseudo parameters of a stack: one that cdkd has deployed keeps the stack id that its names
@@ -246,8 +253,8 @@ func namedAfter(rec *state.Record, name string) bool {
 	return false
 }
 
-// noEcho is what a run knows of a stack's NoEcho parameters. The values themselves are only in memory and in the
-// run vault.
+// noEcho is what a run knows of a stack's NoEcho parameters, and of the secrets that it reads of other stacks. The values
+// themselves are only in memory and in the run vault.
 type noEcho struct {
 	// Handle is where the vault has the bound values, by name.
 	Handle string `json:"handle,omitempty"`

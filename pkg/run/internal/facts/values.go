@@ -7,10 +7,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -23,7 +21,7 @@ func (g Gatherer) fetchImports(ctx context.Context, req request.Request, s reque
 	for _, name := range names {
 		if earlier != nil {
 			if owner, ok := earlier.Owners[name]; ok {
-				f.Reads = append(f.Reads, owner.Name)
+				f.Reads = append(f.Reads, state.OutermostStack(owner.Name))
 			}
 		}
 		if earlier != nil && earlier.pending[name] {
@@ -113,28 +111,6 @@ func (g Gatherer) fetchOutputs(ctx context.Context, s request.Stack, wanted []in
 		f.OutputsFrom = append(f.OutputsFrom, state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output})
 	}
 	return diags, nil
-}
-
-// readsSecret refuses what another stack publishes as "***".
-func readsSecret(s request.Stack, f Set) diag.Diagnostics {
-	var diags diag.Diagnostics
-	refuse := func(what string) {
-		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, Stack: s.Name, Summary: what + " is made from a NoEcho parameter, so its value was not kept",
-			Next: "Give this stack a parameter of its own, or take a dynamic reference to a secret.",
-		})
-	}
-	for _, name := range names.Sorted(f.Imports) {
-		if f.Imports[name] == secret.Mask {
-			refuse("the export " + name)
-		}
-	}
-	for _, key := range names.Sorted(f.StackOutputs) {
-		if f.StackOutputs[key] == secret.Mask {
-			refuse("the output " + key)
-		}
-	}
-	return diags
 }
 
 // ssmParameters reads the SSM parameters whose values the template's parameters take. What an earlier stack of the deployment

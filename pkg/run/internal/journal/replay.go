@@ -11,13 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Replay plans the run of a rollback: it undoes what the stack's rollback journal tells, whichever tool has
 // written it. There is no template in it. Without a journal there is nothing to do. With of only the runs are undone whose ids
 // begin with it.
-func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StackRef, l *ledger.Ledger, of string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
+func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StackRef, l *ledger.Ledger, types schema.Registered, of string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
 	journal, etag, err := j.States.LoadJournal(ctx, s.Name, s.Region)
 	switch {
 	case state.IsNotFound(err):
@@ -37,7 +38,7 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StackRe
 	}
 	replay = plan.BuildReplay(plan.ReplayInput{
 		Journal: journal, Record: l.Stands, Leftovers: l.Leftovers(), Lives: lives,
-		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans,
+		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
 	})
 	return replay, etag, replayWarnings(replay), nil
 }

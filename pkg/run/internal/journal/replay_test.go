@@ -19,7 +19,7 @@ func TestAReplayIsShownByWhatBecomesOfTheResources(t *testing.T) {
 		return plan.Operation{ID: id + suffix, LogicalID: id, Action: action, Undoes: undoes}
 	}
 	const undo, old = plan.UndoSuffix, plan.UndoSuffix + plan.OldSuffix
-	changes := Changes(plan.Replay{
+	changes := Changes(nil, plan.Replay{
 		Plan: plan.Plan{Operations: []plan.Operation{
 			op("R", undo, plan.ActionReplace, "r"), op("R", old, plan.ActionDelete, ""), // its second half is not shown
 			op("X", undo, plan.ActionReplace, "x"),

@@ -11,7 +11,7 @@ import (
 )
 
 // Changes shows a replay as a plan is shown: what becomes of the resources, not of the journal's entries.
-func Changes(r plan.Replay, rec *state.Record) []diff.Change {
+func Changes(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Change {
 	var out []diff.Change
 	for _, op := range r.Plan.Operations {
 		if plan.RoleOf(op.ID) == (plan.Role{Old: true, Undo: true}) && op.Undoes == "" && slices.ContainsFunc(r.Plan.Operations, func(first plan.Operation) bool {
@@ -25,12 +25,12 @@ func Changes(r plan.Replay, rec *state.Record) []diff.Change {
 		c.Stateful = op.Action == plan.ActionDelete && current != nil && diff.Stateful(current)
 		switch {
 		case undone.Action == plan.ActionReplace:
-			c.Action, c.Changes = diff.ActionReplace, propertyChanges(current, undone.Before)
+			c.Action, c.Changes = diff.ActionReplace, propertyChanges(types, current, undone.Before)
 			if ledger.TypeOf(current) != ledger.TypeOf(undone.Before) {
 				c.OldType = ledger.TypeOf(current)
 			}
 		case op.Action == plan.ActionUpdate:
-			c.Action, c.Changes = diff.ActionUpdate, propertyChanges(current, undone.Before)
+			c.Action, c.Changes = diff.ActionUpdate, propertyChanges(types, current, undone.Before)
 		case op.Action == plan.ActionRecord:
 			c.RecordOnly = true
 		case op.Action == plan.ActionDelete || op.Action == plan.ActionForget:
@@ -43,11 +43,11 @@ func Changes(r plan.Replay, rec *state.Record) []diff.Change {
 	return out
 }
 
-func propertyChanges(from, to *state.Resource) []diff.PropertyChange {
+func propertyChanges(types schema.Registered, from, to *state.Resource) []diff.PropertyChange {
 	if from == nil || to == nil || from.ResourceType != to.ResourceType {
 		return nil
 	}
-	t, _ := schema.Lookup(to.ResourceType)
+	t, _ := types.Lookup(to.ResourceType)
 	_, changes := diff.Reassess(t, to.ResourceType, from.Properties, to.Properties)
 	return changes
 }

@@ -7,6 +7,7 @@ package nested
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -15,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -22,6 +24,9 @@ import (
 
 // Type is the resource type of nested stacks.
 const Type = wave.NestedStack
+
+// OutputPrefix begins the attribute that an output of a nested stack is to the stack around it.
+const OutputPrefix = "Outputs."
 
 // Failed is the code of a nested stack's failure. It is told by its run, and no other moment changes it.
 const Failed = "StackFailed"
@@ -50,6 +55,11 @@ func nameOf(physicalID string) (string, bool) {
 func RefOf(parent runlog.StackRef, logicalID string) runlog.StackRef {
 	parent.Name = state.NestedStackName(parent.Name, logicalID)
 	return parent
+}
+
+// RunsAgain reports whether a nested stack has to run even where the properties of its resource stay.
+func RunsAgain(req request.Request, parent runlog.StackRef, logicalID string) bool {
+	return slices.Contains(req.Again, names.Stack(RefOf(parent, logicalID)))
 }
 
 // Text is the value of a parameter as the nested stack takes it: a list is joined with commas. ok is false for what no parameter
@@ -81,6 +91,17 @@ func Tags(v any) map[string]string {
 		}
 	}
 	return tags
+}
+
+// Topics are the NotificationARNs of a nested stack: those among its properties, else those of the stack around it. known is false where
+// one is no text yet.
+func Topics(properties map[string]any, around []string) (arns []string, known bool) {
+	stated, own := properties["NotificationARNs"]
+	if !own {
+		return around, true
+	}
+	text, known := Text(stated)
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' }), known
 }
 
 // Among adds the provider of nested stacks to those of other resources.

@@ -137,7 +137,7 @@ func (p Provider) ended(ctx context.Context, req provider.Request, h runlog.Head
 func Attributes(rec *state.Record) map[string]any {
 	attributes := make(map[string]any, len(rec.Outputs))
 	for name, value := range rec.Outputs {
-		attributes["Outputs."+name] = value
+		attributes[OutputPrefix+name] = value
 	}
 	return attributes
 }

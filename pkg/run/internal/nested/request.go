@@ -43,6 +43,7 @@ func (p Provider) request(ctx context.Context, around request.Request, in wave.O
 		req.Command = runlog.CommandDestroy
 	default:
 		req.Command, s.Tags, s.Passed.Hold = runlog.CommandDeploy, Tags(in.Properties["Tags"]), !in.Creates()
+		s.NotificationARNs, _ = Topics(in.Properties, parent.NotificationARNs)
 		err = p.template(ctx, req.Root, &s, parent.Nested[step.LogicalID], in.Properties["Parameters"], step.Properties["Parameters"])
 	}
 	req.Stacks = []request.Stack{s}

@@ -149,7 +149,8 @@ func start(ctx context.Context, p provider.Provider, action plan.Action, req pro
 // requestOf builds the provider's request and decodes the record before.
 func requestOf(in wave.Operation, op runlog.Op) (provider.Request, *state.Resource, error) {
 	req := provider.Request{
-		Stack: in.Stack, Region: in.Region, Account: in.Account,
+		Registered: in.Schema,
+		Stack:      in.Stack, Region: in.Region, Account: in.Account,
 		LogicalID: op.LogicalID, Type: op.Type,
 		Properties: in.Properties, Token: op.Token, Attempt: op.Attempt, NameSuffix: in.NameSuffix, NameEnd: in.NameEnd,
 		WantAttributes: in.WantAttributes, Wait: in.Wait, Repeat: in.Repeats,

@@ -41,7 +41,7 @@ func (w Worker) fail(ctx context.Context, p provider.Provider, req provider.Requ
 	if !errors.As(cause, &perr) {
 		perr = &provider.Error{Kind: provider.KindFailed, Err: cause}
 	}
-	perr = quote.Without(perr, req.Type, req.Properties, req.Previous)
+	perr = quote.Without(perr, req.Schema(), req.Properties, req.Previous)
 	op.Young = retry.Young(call.written, op.StartedAt) && provider.MayPass(perr)
 	if perr.Kind == provider.KindPropagation && !call.newAccess && !op.Young {
 		// What it relies on has been there for long: it will not do later either.

@@ -1,12 +1,17 @@
 package operation
 
 import (
+	"context"
 	"fmt"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -39,4 +44,31 @@ func unfinished(op runlog.Op, input wave.Operation) (runlog.Op, error) {
 	}
 	op.Action, op.PhysicalID, op.After = string(plan.ActionUpdate), after.PhysicalID, raw
 	return op, nil
+}
+
+// secretOutputs makes secret attributes of the outputs that a nested stack has recorded as "***". It returns the handle under which the
+// vault has those that are known in this deployment, and the digests of all by path.
+func (w Worker) secretOutputs(ctx context.Context, input wave.Operation, p *provider.Progress) (handle string, digests map[string]string, err error) {
+	var wanted []string
+	for _, attribute := range names.Sorted(p.Attributes) {
+		if relay.Masked(p.Attributes[attribute]) {
+			wanted = append(wanted, strings.TrimPrefix(attribute, nested.OutputPrefix))
+		}
+	}
+	from := nested.RefOf(runlog.StackRef{Region: input.Region, Name: input.Stack}, input.Operation.LogicalID)
+	outputs, err := relay.Relay{States: w.States, Vault: w.Sealing.Vault}.Take(ctx, input.Root, from, wanted...)
+	if err != nil {
+		return "", nil, err
+	}
+	digests, values := map[string]string{}, map[string]any{}
+	for name, o := range outputs {
+		digests[sealing.AttributePath(nested.OutputPrefix+name).Key()] = o.Digest
+		if o.Value != nil {
+			values[nested.OutputPrefix+name] = o.Value
+		}
+	}
+	if len(values) > 0 {
+		handle, err = w.Sealing.Vault.Put(ctx, input.Root, values)
+	}
+	return handle, digests, err
 }

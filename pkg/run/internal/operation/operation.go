@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Worker carries out operations.
@@ -27,6 +28,7 @@ type Worker struct {
 	Clock     clock.Clock
 	Providers live.Providers
 	Sealing   sealing.Vault
+	States    *state.Store
 	Events    events.Writer
 	Logger    *slog.Logger
 	// Holder names this process in leases, and AtWork has what it is working on.

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -16,10 +17,13 @@ import (
 
 // succeed records what the resource is now, without what its provider calls secret.
 func (w Worker) succeed(ctx context.Context, op runlog.Op, input wave.Operation, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
-	if !p.NoEcho || p.Skipped != "" {
+	conceal := w.Sealing.ConcealAttributes
+	if input.Nested() && relay.Masked(p.Attributes) {
+		conceal = w.secretOutputs
+	} else if !p.NoEcho || p.Skipped != "" {
 		return succeeded(op, input, route, before, p)
 	}
-	handle, digests, err := w.Sealing.ConcealAttributes(ctx, input, &p)
+	handle, digests, err := conceal(ctx, input, &p)
 	if err != nil {
 		return op, err
 	}

@@ -22,9 +22,6 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	earlier := facts.None()
 	var plans []*Stack
 	var diags diag.Diagnostics
-	if command == runlog.CommandDeploy {
-		diags = publishable(req)
-	}
 	if command != runlog.CommandRollback { // which begins with what a dead run has left, and reads after that
 		for _, s := range req.Stacks {
 			ctx = planner.ahead(ctx, s)
@@ -65,13 +62,22 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 			continue
 		}
 		plans = append(plans, p)
-		earlier.Add(s, p.Outputs, p.writes, p.View.Changes)
+		p.announce(s, earlier)
 		if more, err = planner.planNested(ctx, req, s, p, earlier); err != nil {
 			return nil, nil, err
 		}
 		diags = append(append(diags, more...), moved(append([]*Stack{p}, p.Children...), req.Options)...)
 	}
+	if !diags.HasErrors() {
+		diags = append(diags, supply(plans, earlier)...)
+	}
 	return plans, append(diags, unmatched(req.Options.RecreateVia, plans)...), nil
+}
+
+// announce tells the stacks after a planned one what it will publish.
+func (p *Stack) announce(s request.Stack, earlier *facts.Earlier) {
+	earlier.Add(s, p.Outputs, p.writes, p.View.Changes)
+	earlier.Promise(s.StackRef, p.hidden, p.Outputs.Exports)
 }
 
 // ahead asks at once for what the plan of a stack is made from.

@@ -103,6 +103,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		c.in = diff.Input{
 			Record: l.Stands, Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
+			Schema: c.facts.Types.Lookup, Again: c.again(),
 		}
 		var found, more diag.Diagnostics
 		if c.in.Recreate, found = c.recreated(o.RecreateVia, t, l.Stands); found.HasErrors() {
@@ -137,19 +138,25 @@ func (c *comparison) refuse(ctx context.Context) error {
 		c.add(c.routes(changes, c.template, rec, c.req.Options))
 	}
 	c.places.Answered = sensitive.Answering(changes)
+	if c.earlier != nil {
+		for _, id := range c.nestedStacks() {
+			c.places.Answered[id] = true // whether it can is told when all stacks are planned
+		}
+	}
 	for _, change := range changes {
-		before := ledger.Recorded(rec, change.LogicalID)
+		marks := c.result.Secrets[change.LogicalID]
 		if !change.Speculative || change.Action != diff.ActionUpdate || followsReplacement(change, changes) {
-			c.add(c.places.Missing(change, c.result.Secrets[change.LogicalID], before))
+			c.plan.needs = append(c.plan.needs, c.places.Needs(change, marks, ledger.Recorded(rec, change.LogicalID))...)
 			continue
 		}
 		// It may come to nothing: its turn will tell, unless all but the secret is known already.
-		more, err := c.places.Outdated(ctx, change.LogicalID, c.result.Secrets[change.LogicalID], before)
+		more, err := c.places.Outdated(ctx, change.LogicalID, marks)
 		if err != nil {
 			return err
 		}
-		c.add(more)
+		c.plan.needs = append(c.plan.needs, more...)
 	}
+	c.add(c.places.Missing(c.plan.needs...))
 	if !c.diags.HasErrors() && !c.req.Options.ForceStatefulRecreation {
 		c.add(guardStateful(changes, c.req.Options.Severity()))
 	}
@@ -163,7 +170,7 @@ func (c *comparison) write(context.Context) error {
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
 	file.Plan = plan.Build(plan.Input{
 		Changes: c.result.Changes, Dependencies: c.result.Dependencies, Record: l.Stands, Unchanged: c.result.Unchanged,
-		DeleteEdges: template.DeleteEdges(deployed(l.Stands)), Leftovers: inTheWayFirst(l.Leftovers(), l, c.result.Changes),
+		DeleteEdges: template.DeleteEdges(deployed(l.Stands)), Leftovers: inTheWayFirst(c.facts.Types, l.Leftovers(), l, c.result.Changes),
 	})
 	file.Plan.Operations = append(file.Plan.Operations, handlersChoice(file.Plan, l.Stands)...)
 	file.Plan = finishing(file.Plan, l.Stands)
@@ -193,11 +200,15 @@ func (c *comparison) publish(ctx context.Context) error {
 	if c.earlier != nil { // in the run of its own a nested stack plans itself
 		var more diag.Diagnostics
 		p.nested, more = nestedIn(c.places, c.ledger.Stands, c.result)
-		p.come, p.gone = residents(c.stack.Name, c.result.Changes, c.ledger.Stands, c.result.Desired)
+		p.come, p.gone = residents(c.facts.Types, c.stack.Name, c.result.Changes, c.ledger.Stands, c.result.Desired)
+		p.places, p.marks, p.needs = c.places, c.result.Secrets, append(p.needs, c.readsOfNested()...)
 		c.add(more)
 	}
 	c.in.Scope = c.result.Scope
 	p.Outputs = diff.EvaluateOutputs(c.in)
+	if err := c.secretOutputs(ctx); err != nil {
+		return err
+	}
 	p.View.Outputs = p.Outputs.Changes
 	more, err := c.Exports.Guard(ctx, c.req, c.stack, p.Outputs, exports.MovedOutputs(c.template, c.result.Changes))
 	if err != nil {

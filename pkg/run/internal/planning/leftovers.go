@@ -13,7 +13,7 @@ import (
 // inTheWayFirst marks the old halves that have the name which a resource of a plan is to get: they go before it comes, not
 // with the cleanup after it. That happens when a replacement is taken back before its old half was cleaned up. A
 // resource that is made where none is recorded may get the name of any old half of its logical id.
-func inTheWayFirst(list []plan.Leftover, l *ledger.Ledger, changes []diff.Change) []plan.Leftover {
+func inTheWayFirst(types schema.Registered, list []plan.Leftover, l *ledger.Ledger, changes []diff.Change) []plan.Leftover {
 	for _, c := range changes {
 		for i, old := range list {
 			if old.LogicalID != c.LogicalID || old.Type != c.Type {
@@ -23,7 +23,7 @@ func inTheWayFirst(list []plan.Leftover, l *ledger.Ledger, changes []diff.Change
 			case diff.ActionCreate:
 				list[i].DeleteFirst = true
 			case diff.ActionReplace:
-				list[i].DeleteFirst = old.DeleteFirst || namedAs(c, old.PhysicalID, l.Cleanup[i].Resource.Properties)
+				list[i].DeleteFirst = old.DeleteFirst || namedAs(types, c, old.PhysicalID, l.Cleanup[i].Resource.Properties)
 			}
 		}
 	}
@@ -31,12 +31,12 @@ func inTheWayFirst(list []plan.Leftover, l *ledger.Ledger, changes []diff.Change
 }
 
 // namedAs reports whether a change gives its resource a name that the old half with these properties has.
-func namedAs(c diff.Change, physicalID string, properties map[string]any) bool {
+func namedAs(types schema.Registered, c diff.Change, physicalID string, properties map[string]any) bool {
 	var names []string
 	if rule, ok := provider.NameRuleOf(c.Type); ok {
 		names = append(names, rule.Property)
 	}
-	if t, ok := schema.Lookup(c.Type); ok {
+	if t, ok := types.Lookup(c.Type); ok {
 		names = append(names, t.PrimaryIdentifier...)
 	}
 	return slices.ContainsFunc(c.Changes, func(p diff.PropertyChange) bool {

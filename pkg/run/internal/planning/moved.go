@@ -23,15 +23,15 @@ type resident struct {
 }
 
 // residents finds those that come and those that go. rec and desired are what a stack has and is to have.
-func residents(stack string, changes []diff.Change, rec *state.Record, desired map[string]map[string]any) (come, gone []resident) {
+func residents(types schema.Registered, stack string, changes []diff.Change, rec *state.Record, desired map[string]map[string]any) (come, gone []resident) {
 	for _, c := range changes {
 		r := resident{stack: stack, id: c.LogicalID, typeName: c.Type}
 		switch before := ledger.Recorded(rec, c.LogicalID); {
 		case c.Action == diff.ActionCreate && !c.Adopted:
-			r.names = givenNames(c.Type, desired[c.LogicalID])
+			r.names = givenNames(types, c.Type, desired[c.LogicalID])
 			come = append(come, r)
 		case c.Action == diff.ActionDelete && before != nil:
-			r.names, r.stateful = append(givenNames(c.Type, before.Properties), before.PhysicalID), diff.Stateful(before)
+			r.names, r.stateful = append(givenNames(types, c.Type, before.Properties), before.PhysicalID), diff.Stateful(before)
 			gone = append(gone, r)
 		}
 	}
@@ -39,12 +39,12 @@ func residents(stack string, changes []diff.Change, rec *state.Record, desired m
 }
 
 // givenNames are the names among the properties of a resource.
-func givenNames(typeName string, properties map[string]any) []string {
+func givenNames(types schema.Registered, typeName string, properties map[string]any) []string {
 	var members, names []string
 	if rule, ok := provider.NameRuleOf(typeName); ok {
 		members = append(members, rule.Property)
 	}
-	if t, ok := schema.Lookup(typeName); ok {
+	if t, ok := types.Lookup(typeName); ok {
 		members = append(members, t.PrimaryIdentifier...)
 	}
 	for _, member := range members {

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -29,6 +31,8 @@ type nestedStack struct {
 	parameters     map[string]string
 	unknown        []string
 	tags           map[string]string
+	topics         []string
+	topicsPending  bool
 	// undecided says why nothing is known of its parameters.
 	undecided string
 }
@@ -46,6 +50,7 @@ func nestedIn(v *sensitive.Places, rec *state.Record, result diff.Result) ([]nes
 		}
 		live[id] = true
 		n := nestedStack{logicalID: id}
+		diags = append(diags, n.notifies(result.Desired[id], result.SecretPaths(id), v.Stack.NotificationARNs)...)
 		diags = append(diags, n.take(result.Desired[id], result.SecretPaths(id))...)
 		found = append(found, n)
 	}
@@ -97,6 +102,28 @@ func (n *nestedStack) take(properties map[string]any, secrets []secret.Path) dia
 	return diags
 }
 
+// notifies reads the NotificationARNs of a nested stack. They stand in its request, where no secret may.
+func (n *nestedStack) notifies(properties map[string]any, secrets []secret.Path, around []string) diag.Diagnostics {
+	if slices.ContainsFunc(secrets, func(p secret.Path) bool { return p[0] == "NotificationARNs" }) {
+		return diag.Diagnostics{{
+			Severity: diag.Error, LogicalID: n.logicalID, Path: "Properties.NotificationARNs",
+			Summary: "the topics of a nested stack can't be made from a secret", Next: "Pass the value as one of its Parameters.",
+		}}
+	}
+	var known bool
+	n.topics, known = nested.Topics(properties, around)
+	n.topicsPending = !known
+	return nil
+}
+
+// readsTopics reports whether a template, or one that is nested in it, refers to its NotificationARNs.
+func (planner Planner) readsTopics(ctx context.Context, key string, inner map[string]request.Nested) bool {
+	// What can't be read here is refused where it is planned.
+	found, err := planner.Objects.Get(ctx, key)
+	return err == nil && bytes.Contains(found.Body, []byte("AWS::NotificationARNs")) ||
+		slices.ContainsFunc(names.Sorted(inner), func(id string) bool { return planner.readsTopics(ctx, inner[id].TemplateKey, inner[id].Nested) })
+}
+
 // nestedRequest describes a nested stack as if it had been selected itself.
 func nestedRequest(s request.Stack, n nestedStack) request.Stack {
 	inner := s.Nested[n.logicalID]
@@ -105,7 +132,7 @@ func nestedRequest(s request.Stack, n nestedStack) request.Stack {
 	return request.Stack{
 		StackRef: ref, DisplayName: s.DisplayName + "/" + n.logicalID,
 		TemplateKey: inner.TemplateKey, Defaults: inner.Defaults, Nested: inner.Nested, Parameters: n.parameters, Tags: n.tags,
-		Passed: &request.Passed{Unknown: n.unknown},
+		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown},
 	}
 }
 
@@ -130,34 +157,36 @@ func (planner Planner) planNested(ctx context.Context, req request.Request, s re
 		}
 		cp.View.Nested.Parent, cp.View.Nested.LogicalID, cp.View.Nested.Gone = s.Name, n.logicalID, n.gone && !destroys(req)
 		if cp.View.Nested.Undecided == "" && !n.gone {
-			diags = append(diags, unreadable(s.Name, n.logicalID, p.file.Attributes[n.logicalID], cp.Outputs, req.Options.Severity())...)
+			diags = append(diags, unreadable(s.Name, n.logicalID, p.file.Attributes[n.logicalID], cp.Outputs, cp.hidden, req.Options.Severity())...)
 		}
 		p.Children = append(p.Children, cp)
-		earlier.Add(child, cp.Outputs, cp.writes, cp.View.Changes)
+		cp.nestIn(p)
+		cp.announce(child, earlier)
 		more, err = planner.planNested(ctx, req, child, cp, earlier)
 		if err != nil {
 			return nil, err
 		}
 		diags = append(diags, more...)
-		p.Children = append(p.Children, cp.Children...)
+		p.Children, p.Reads = append(p.Children, cp.Children...), append(p.Reads, cp.Reads...)
 	}
 	return diags, nil
 }
 
-// unreadable refuses to read outputs that a nested stack does not have, or whose values are secret and so not kept.
-func unreadable(parent, id string, attributes []string, outputs diff.OutputSet, severity diag.Severity) diag.Diagnostics {
+// unreadable refuses to read outputs that a nested stack does not have, or that hold what a service has echoed of a secret.
+func unreadable(parent, id string, attributes []string, outputs diff.OutputSet, hidden relay.Outputs, severity diag.Severity) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, attribute := range attributes {
-		name, isOutput := strings.CutPrefix(attribute, "Outputs.")
+		name, isOutput := strings.CutPrefix(attribute, nested.OutputPrefix)
+		_, relayed := hidden[name]
 		value, known := outputs.Values[name]
 		text, _ := value.(string)
 		d := diag.Diagnostic{Severity: severity, Stack: parent, LogicalID: id}
 		switch {
-		case !isOutput:
+		case !isOutput, relayed:
 			continue
 		case strings.Contains(text, secret.Mask):
-			d.Summary = "the output " + name + " of the nested stack is made from a NoEcho parameter, so its value is not kept"
-			d.Next = "Refer to the parameter itself in the stack around it, or take a dynamic reference to a secret."
+			d.Summary = "the output " + name + " of the nested stack reads a secret back from a resource, so its value is not kept"
+			d.Next = "Refer to the NoEcho parameter itself in the output, or take a dynamic reference to a secret."
 		case !known && !slices.Contains(outputs.Unknown, name) && !slices.Contains(outputs.Failed, name):
 			d.Summary = "the nested stack has no output " + name
 			d.Next = "Add it to the nested template, or correct the name."
@@ -180,6 +209,9 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 			Summary: "the template of the nested stack is not in the cloud assembly", Detail: "it is read there, and not from its TemplateURL",
 			Next: "Make the nested stack with NestedStack of the CDK, and synthesize the app again.",
 		}}, nil
+	}
+	if n.topicsPending && planner.readsTopics(ctx, child.TemplateKey, child.Nested) {
+		why = "its NotificationARNs are known after the deploy of its parent"
 	}
 	if child.TemplateKey == "" {
 		why = "its template is not in the cloud assembly"
@@ -225,7 +257,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 		cp.View.Command = string(runlog.CommandDestroy)
 	}
 	warnings = append(warnings, cp.destroy(l, destroys(req) && req.Options.DeleteRetained)...)
-	_, cp.gone = residents(child.Name, cp.View.Changes, l.Stands, nil)
+	_, cp.gone = residents(nil, child.Name, cp.View.Changes, l.Stands, nil)
 	for i := range cp.View.Changes {
 		c := &cp.View.Changes[i]
 		c.Retain = c.Retain || n.retained

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -101,25 +100,6 @@ func checkStackName(s request.Stack, l *ledger.Ledger) diag.Diagnostics {
 // stackName is what CloudFormation calls a stack
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html).
 var stackName = regexp.MustCompile(`^[a-zA-Z][-a-zA-Z0-9]{0,127}$`)
-
-// publishable refuses the assets that can't be published, whatever their stacks look like. A plan that is only looked at warns.
-func publishable(req request.Request) diag.Diagnostics {
-	var diags diag.Diagnostics
-	for _, a := range req.Assets {
-		err := asset.Check(a.Asset)
-		if err == nil {
-			continue
-		}
-		for _, d := range diag.From(err) {
-			d.Severity = req.Options.Severity()
-			if i := slices.IndexFunc(req.Stacks, func(s request.Stack) bool { return slices.Contains(s.Assets, a.ID) }); i >= 0 {
-				d.Stack = req.Stacks[i].Name
-			}
-			diags = append(diags, d)
-		}
-	}
-	return diags
-}
 
 const PolicySnapshot = "Snapshot"
 

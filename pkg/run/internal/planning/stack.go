@@ -68,6 +68,10 @@ type Stack struct {
 	undecided string
 	Reads     []string
 	writes    map[string]facts.Written
+	secrets
+	// parent is the plan of the stack around a nested one. again: that has to run it, whatever becomes of its resource.
+	parent *Stack
+	again  bool
 }
 
 // Stack plans one stack: it loads the record, gathers the facts, diffs, and checks every type and property.
@@ -125,7 +129,11 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 				return nil, nil, err
 			}
 		}
-		replay, etag, diags, err := planner.Journal.Replay(ctx, req.Options, s.StackRef, l, cmp.Or(passed.Of, passed.Deployment))
+		var unread diag.Diagnostics
+		if p.file.Facts.Types, unread = planner.Facts.Types(ctx, s.StackRef, facts.RecordedTypes(l.Record)); unread.HasErrors() {
+			return p, append(warnings, unread...).InStack(s.Name), nil
+		}
+		replay, etag, diags, err := planner.Journal.Replay(ctx, req.Options, s.StackRef, l, p.file.Facts.Types, cmp.Or(passed.Of, passed.Deployment))
 		if passed.Of != "" {
 			diags = nil // the secrets of the run are still known
 		}
@@ -138,7 +146,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		}
 		p.Binding.Journal = etag
 		p.file.Initial, p.file.Plan, p.file.Replay = false, replay.Plan, &replay
-		p.View.Changes, p.View.Replay = journal.Changes(replay, l.Stands), replay.Entries
+		p.View.Changes, p.View.Replay = journal.Changes(p.file.Facts.Types, replay, l.Stands), replay.Entries
 		return p, append(warnings, diags...).InStack(s.Name), err
 	}
 	if diags := checkStackName(s, l); diags.HasErrors() {

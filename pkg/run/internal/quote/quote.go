@@ -19,12 +19,11 @@ const shortestQuote = 6
 // Without masks what a service's message quotes of the properties that it was sent: events, headers and logs
 // hold no property value, secret or not. What a message is about stays readable: names and identifiers, which
 // events tell anyway, references to other resources, and values that are one of a fixed set.
-func Without(perr *provider.Error, typeName string, properties ...map[string]any) *provider.Error {
+func Without(perr *provider.Error, t *schema.Type, properties ...map[string]any) *provider.Error {
 	message := perr.Message
 	if message == "" && perr.Err != nil {
 		message = perr.Err.Error()
 	}
-	t, _ := schema.Lookup(typeName)
 	var values []string
 	for _, p := range properties {
 		values = quotable(values, t, nil, p)
@@ -63,7 +62,7 @@ func tellable(t *schema.Type, path []string, text string) bool {
 	if strings.HasPrefix(text, "arn:") {
 		return true
 	}
-	if t == nil {
+	if t.Name == "" {
 		return len(path) == 1 && path[0] == "ServiceToken"
 	}
 	at := strings.Join(path, "/")

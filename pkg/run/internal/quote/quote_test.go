@@ -25,17 +25,17 @@ func TestMessagesDoNotQuoteProperties(t *testing.T) {
 		"a value at either end is masked":       {"open sesame", "***"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := Without(&provider.Error{Kind: provider.KindInvalid, Message: c.message}, "AWS::Lambda::Function", properties)
+			got := Without(&provider.Error{Kind: provider.KindInvalid, Message: c.message}, provider.Request{Type: "AWS::Lambda::Function"}.Schema(), properties)
 			if got.Message != c.want || got.Kind != provider.KindInvalid {
 				t.Errorf("got %q, want %q", got.Message, c.want)
 			}
 		})
 	}
-	got := Without(&provider.Error{Err: errors.New("bad: secret text")}, "Custom::Thing", map[string]any{"Text": "secret text"})
+	got := Without(&provider.Error{Err: errors.New("bad: secret text")}, provider.Request{Type: "Custom::Thing"}.Schema(), map[string]any{"Text": "secret text"})
 	if got.Message != "bad: ***" {
 		t.Errorf("the text of a wrapped error is %q", got.Message)
 	}
-	got = Without(&provider.Error{Message: "the-token-1, the-token-2, the-token-3"}, "My::Own::Type", map[string]any{
+	got = Without(&provider.Error{Message: "the-token-1, the-token-2, the-token-3"}, provider.Request{Type: "My::Own::Type"}.Schema(), map[string]any{
 		"ServiceToken": "the-token-1", "Other": "the-token-2", "In": map[string]any{"ServiceToken": "the-token-3"},
 	})
 	if got.Message != "the-token-1, ***, ***" {
@@ -44,7 +44,7 @@ func TestMessagesDoNotQuoteProperties(t *testing.T) {
 }
 
 func TestAValueIsLookedForInMessagesFromSixCharactersOn(t *testing.T) {
-	got := Without(&provider.Error{Message: "neither sixsix nor fives"}, "My::Own::Type", map[string]any{"A": "sixsix", "B": "fives"})
+	got := Without(&provider.Error{Message: "neither sixsix nor fives"}, provider.Request{Type: "My::Own::Type"}.Schema(), map[string]any{"A": "sixsix", "B": "fives"})
 	if got.Message != "neither *** nor fives" {
 		t.Errorf("it becomes %q", got.Message)
 	}

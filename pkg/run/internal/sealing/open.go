@@ -50,7 +50,7 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input wave.O
 		named = resolved.Secrets
 		req.Properties = inReferences(expressions, resolved.Value, req.Properties).(map[string]any)
 		if req.Previous != nil {
-			req.Previous = sentBefore(req.Previous, expressions, resolved.Value.(map[string]any), seen(input, req.Type))
+			req.Previous = sentBefore(req.Previous, expressions, resolved.Value.(map[string]any), seen(input, req.Schema()))
 		}
 	}
 	redactor := secret.NewRedactor(append(known, open.values()...), named)
@@ -65,7 +65,7 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input wave.O
 // text: because this run does not have it, or because it is too short to tell anything by.
 func echoes(input wave.Operation, clear map[string]any) map[string]bool {
 	hide := map[string]bool{}
-	if input.Secrets == nil {
+	if input.Secrets == nil || input.Nested() { // which masks its outputs itself
 		return hide
 	}
 	for _, key := range names.Sorted(input.Secrets.Masked) {

@@ -46,14 +46,13 @@ func inReferences(expression, resolved, standing any) any {
 
 // seen tells what was last read of a property, nil where nothing was. A property that can't be changed has the value that it
 // had, and a custom resource gets all properties with every update: there the value now stands for the one before.
-func seen(in wave.Operation, typeName string) func(property string, now any) any {
-	t, known := schema.Lookup(typeName)
+func seen(in wave.Operation, t *schema.Type) func(property string, now any) any {
 	var before state.Resource
 	if len(in.Before) > 0 && stored.Unmarshal(in.Before, &before) != nil {
 		before.ObservedProperties = nil
 	}
 	return func(property string, now any) any {
-		if provider.IsCustom(typeName) || known && slices.Contains(t.CreateOnly, property) {
+		if provider.IsCustom(t.Name) || slices.Contains(t.CreateOnly, property) {
 			return now
 		}
 		return before.ObservedProperties[property]

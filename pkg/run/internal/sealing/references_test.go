@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -75,7 +76,7 @@ func TestWhatWasSentBeforeAnUpdate(t *testing.T) {
 		"AWS::Athena::WorkGroup": {"Name": "new", "Description": "old", "Plain": "p"}, // its name can't be changed
 		"Custom::Thing":          {"Name": "new", "Description": "new", "Plain": "p"},
 	} {
-		got := sentBefore(recorded, recorded, object{"Name": "new", "Description": "new", "Plain": "p"}, seen(wave.Operation{Before: before}, typeName))
+		got := sentBefore(recorded, recorded, object{"Name": "new", "Description": "new", "Plain": "p"}, seen(wave.Operation{Before: before}, provider.Request{Type: typeName}.Schema()))
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("%s (-want +got):\n%s", typeName, d)
 		}

@@ -90,7 +90,7 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input wave.Operation, 
 	ref := runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}
 	digests = map[string]string{}
 	for _, name := range names.Sorted(p.Attributes) {
-		path, digest := attributePath(name), ""
+		path, digest := AttributePath(name), ""
 		if vault.Vault != nil {
 			if digest, err = vault.Digest(ctx, ref, PlaceKey(input.Operation.LogicalID, path), p.Attributes[name]); err != nil {
 				return "", nil, err
@@ -114,8 +114,8 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input wave.Operation, 
 // PlaceKey is a place's key in the sidecar: "LogicalID.Path", the path's own dots escaped.
 func PlaceKey(id string, p secret.Path) string { return id + "." + p.Key() }
 
-// attributePath is the place of a secret attribute among the digests of its resource.
-func attributePath(attribute string) secret.Path { return secret.Path{"@" + attribute} }
+// AttributePath is the place of a secret attribute among the digests of its resource.
+func AttributePath(attribute string) secret.Path { return secret.Path{"@" + attribute} }
 
 // AttributeKey is that place's key in the sidecar.
-func AttributeKey(id, attribute string) string { return PlaceKey(id, attributePath(attribute)) }
+func AttributeKey(id, attribute string) string { return PlaceKey(id, AttributePath(attribute)) }

@@ -1,23 +1,29 @@
 package sensitive
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Answering are the custom resources whose handler a plan asks.
+// Answering are the custom resources whose handler a plan asks, and the nested stacks that it runs.
 func Answering(changes []diff.Change) map[string]bool {
 	asked := map[string]bool{}
 	for _, c := range changes {
 		switch c.Action {
 		case diff.ActionCreate, diff.ActionUpdate, diff.ActionReplace:
-			asked[c.LogicalID] = !c.Speculative && provider.IsCustom(c.Type)
+			asked[c.LogicalID] = !c.Speculative && (provider.IsCustom(c.Type) || c.Type == wave.NestedStack)
 		}
 	}
 	return asked
@@ -30,6 +36,46 @@ func (v *Places) isAttribute(name string) bool {
 	}
 	_, secret := v.Masked[sealing.AttributeKey(id, attribute)]
 	return secret
+}
+
+func (v *Places) isNestedOutput(name string) bool {
+	id, _, _ := strings.Cut(name, ".")
+	r := v.Template.Resources[id]
+	return r != nil && r.Type == wave.NestedStack
+}
+
+// Open returns the resources with the secret attributes that some operations of the run were answered with, in memory only, and notes
+// these as Answered.
+func (v *Places) Open(ctx context.Context, root string, concealed map[string]intrinsic.Resource, ops map[string]runlog.Op) (map[string]intrinsic.Resource, error) {
+	if len(ops) == 0 {
+		return concealed, nil
+	}
+	resources := maps.Clone(concealed)
+	v.Answered = map[string]bool{}
+	for _, id := range names.Sorted(ops) {
+		op := ops[id]
+		r, recorded := resources[op.LogicalID]
+		if op.Attributes == "" || !recorded || r.PhysicalID != op.PhysicalID {
+			continue
+		}
+		if v.Vault.Vault == nil {
+			return nil, sealing.ErrNoVault
+		}
+		var attributes map[string]any
+		// A run may be settled after its deployment has ended: then they are not known any more.
+		if err := v.Vault.Vault.Get(ctx, root, op.Attributes, &attributes); err != nil && !errors.Is(err, secret.ErrNotInVault) {
+			return nil, fmt.Errorf("reading the attributes of %s: %w", op.LogicalID, err)
+		}
+		r.Attributes = maps.Clone(r.Attributes)
+		for attribute, value := range attributes {
+			// Only what is known to be secret is taken: nothing else would be concealed.
+			if name := op.LogicalID + "." + attribute; v.isAttribute(name) {
+				r.Attributes[attribute], v.Answered[name] = value, true
+			}
+		}
+		resources[op.LogicalID] = r
+	}
+	return resources, nil
 }
 
 func (v *Places) hasSecretAttributes() bool {

@@ -11,82 +11,74 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
-	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// keptPlaces are the places that derive from a secret whose value is not known in this run, by its name.
-func (v *Places) keptPlaces(marks []intrinsic.Mark) map[string][]secret.Path {
-	out := map[string][]secret.Path{}
-	for _, m := range marks {
-		for _, name := range m.Secrets {
-			if v.keeps(name) {
-				out[name] = append(out[name], m.Path)
-			}
-		}
-	}
-	return out
-}
+// Need says that the value of a secret has to be written to a resource, and why.
+type Need struct{ Secret, LogicalID, Path, Why string }
 
-// Missing refuses a change that must write a value which is kept, and so not known: it names the secret.
-func (v *Places) Missing(c diff.Change, marks []intrinsic.Mark, before *state.Resource) diag.Diagnostics {
+// Needs lists, sorted, the secrets that a change must write.
+func (v *Places) Needs(c diff.Change, marks []intrinsic.Mark, before *state.Resource) []Need {
 	if c.Action == diff.ActionDelete || c.Action == diff.ActionNone {
 		return nil
 	}
-	var diags diag.Diagnostics
-	kept := v.keptPlaces(marks)
-	for _, name := range names.Sorted(kept) {
-		why := ""
-		for _, path := range kept[name] {
-			if reason := mustWrite(c, before, path); reason != "" {
-				why = strings.Join(path, ".") + " has to be written: " + reason
-				break
+	var needs []Need
+	for _, m := range marks {
+		for _, name := range m.Secrets {
+			if reason := v.mustWrite(c, before, m.Path); reason != "" {
+				needs = append(needs, Need{Secret: name, LogicalID: c.LogicalID, Why: strings.Join(m.Path, ".") + " has to be written: " + reason})
 			}
 		}
-		if why == "" {
-			continue
-		}
-		d := v.needed(name, why)
-		d.LogicalID = c.LogicalID
-		diags = append(diags, d)
 	}
-	return diags
+	slices.SortStableFunc(needs, func(a, b Need) int { return strings.Compare(a.Secret, b.Secret) })
+	return slices.CompactFunc(needs, func(a, b Need) bool { return a.Secret == b.Secret })
 }
 
-// Outdated refuses an update that must write a value which is kept, because what it is made from besides has changed for
-// certain.
-func (v *Places) Outdated(ctx context.Context, id string, marks []intrinsic.Mark, before *state.Resource) (diags diag.Diagnostics, err error) {
-	if before == nil {
-		return nil, nil
-	}
+// Outdated lists the secrets that an update which may come to nothing must write for certain: their place is new, or what it is made
+// from has changed.
+func (v *Places) Outdated(ctx context.Context, id string, marks []intrinsic.Mark) (needs []Need, err error) {
 	for _, m := range marks {
-		i := slices.IndexFunc(m.Secrets, v.keeps)
-		if i < 0 {
-			continue
-		}
 		digest, err := v.digest(ctx, id, m)
 		if err != nil {
 			return nil, err
 		}
-		if digest != "" && digest != v.Masked[sealing.PlaceKey(id, m.Path)] {
-			diags = append(diags, v.outdated(id, m, m.Secrets[i]))
+		if was, recorded := v.Masked[sealing.PlaceKey(id, m.Path)]; digest != "" && digest != was || !recorded && v.fromStacks(m) {
+			needs = append(needs, outdated(id, m)...)
 		}
 	}
-	return diags, nil
+	return needs, nil
 }
 
-// outdated is the refusal of a place that must be written anew from a secret which this run does not have.
-func (v *Places) outdated(id string, m intrinsic.Mark, name string) diag.Diagnostic {
-	d := v.needed(name, "what is made from it has changed")
-	d.LogicalID, d.Path = id, "Properties."+strings.Join(m.Path, ".")
-	return d
+// fromStacks reports whether all secrets of a place are outputs of other stacks. Unlike a handler, a stack can be asked for certain.
+func (v *Places) fromStacks(m intrinsic.Mark) bool {
+	return !slices.ContainsFunc(m.Secrets, func(name string) bool { return !intrinsic.Foreign(name) && !v.isNestedOutput(name) })
+}
+
+func outdated(id string, m intrinsic.Mark) []Need {
+	needs := make([]Need, len(m.Secrets))
+	for i, name := range m.Secrets {
+		needs[i] = Need{Secret: name, LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."), Why: "what is made from it has changed"}
+	}
+	return needs
+}
+
+// Missing refuses the needs of values that are kept, and so not known: it names the secret.
+func (v *Places) Missing(needs ...Need) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, n := range needs {
+		if v.keeps(n.Secret) {
+			d := v.needed(n.Secret, n.Why)
+			d.LogicalID, d.Path = n.LogicalID, n.Path
+			diags = append(diags, d)
+		}
+	}
+	return diags
 }
 
 // mustWrite says why a change writes what is at a path, "" when it does not.
-func mustWrite(c diff.Change, before *state.Resource, path secret.Path) string {
+func (v *Places) mustWrite(c diff.Change, before *state.Resource, path secret.Path) string {
 	switch c.Action {
 	case diff.ActionCreate:
 		return "the resource is created"
@@ -94,8 +86,8 @@ func mustWrite(c diff.Change, before *state.Resource, path secret.Path) string {
 		return "the resource is replaced"
 	}
 	for _, pc := range c.Changes {
-		if top, _, _ := strings.Cut(pc.Path, "."); top == path[0] {
-			return path[0] + " changes"
+		if top, _, _ := strings.Cut(pc.Path, "."); len(path) == 0 || top == path[0] {
+			return top + " changes"
 		}
 	}
 	// Only Cloud Control is sent what has changed, and what it can't read back: all other providers are sent
@@ -103,9 +95,9 @@ func mustWrite(c diff.Change, before *state.Resource, path secret.Path) string {
 	if before != nil && before.ProvisionedBy != string(provider.RouteCloudControl) {
 		return "an update of " + c.Type + " sends all properties"
 	}
-	if t, ok := schema.Lookup(c.Type); ok {
+	if t, ok := v.Facts.Types.Lookup(c.Type); ok {
 		for _, p := range t.WriteOnly {
-			if top, _, _ := strings.Cut(strings.TrimPrefix(p, "/"), "/"); top == path[0] {
+			if top, _, _ := strings.Cut(strings.TrimPrefix(p, "/"), "/"); len(path) == 0 || top == path[0] {
 				return "AWS never gives it back, so an update sends it again"
 			}
 		}
@@ -115,7 +107,7 @@ func mustWrite(c diff.Change, before *state.Resource, path secret.Path) string {
 
 // MissingAtTurn is missing for an operation whose turn has come: what the plan could not tell yet.
 func (v *Places) MissingAtTurn(op plan.Operation, marks []intrinsic.Mark, before *state.Resource, compared map[string]any) diag.Diagnostics {
-	if len(v.keptPlaces(marks)) == 0 {
+	if len(marks) == 0 {
 		return nil
 	}
 	c := diff.Change{LogicalID: op.LogicalID, Type: op.Type}
@@ -125,16 +117,26 @@ func (v *Places) MissingAtTurn(op plan.Operation, marks []intrinsic.Mark, before
 	case plan.ActionReplace:
 		c.Action = diff.ActionReplace
 	case plan.ActionUpdate:
-		t, _ := schema.Lookup(op.Type)
+		t, _ := v.Facts.Types.Lookup(op.Type)
 		c.Action, c.Changes = diff.Reassess(t, op.Type, before.Properties, compared)
 	default:
 		return nil
 	}
-	return v.Missing(c, marks, before)
+	return v.Missing(v.Needs(c, marks, before)...)
 }
 
 // needed is the refusal of what would need a secret that this run does not have.
 func (v *Places) needed(name, why string) diag.Diagnostic {
+	if intrinsic.Foreign(name) {
+		return facts.NotRelayed(name, why)
+	}
+	if v.isNestedOutput(name) {
+		return diag.Diagnostic{
+			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
+			Detail: "it is made from a secret that the nested stack does not have in this deployment, and " + why,
+			Next:   "Change what the secret comes from too, so that it is asked again.",
+		}
+	}
 	if v.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
 		return diag.Diagnostic{
@@ -154,7 +156,7 @@ func (v *Places) needed(name, why string) diag.Diagnostic {
 func (v *Places) keeps(name string) bool {
 	if v.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
-		return !v.Answered[id]
+		return !v.Answered[id] && !v.Answered[name]
 	}
 	return v.Facts.NoEcho.Keeps(name)
 }

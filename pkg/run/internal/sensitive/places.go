@@ -6,7 +6,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
@@ -29,7 +28,7 @@ type Places struct {
 	Template *template.Template
 	Facts    facts.Set
 	Masked   map[string]string // the sidecar's digests, by sealing.PlaceKey
-	// Answered are the secret attributes whose values this run has or will have, by resource: their handler answers in it.
+	// Answered are the secret attributes whose values this run has, by name, and the resources that will answer with theirs.
 	Answered map[string]bool
 }
 
@@ -49,7 +48,7 @@ func (v *Places) digest(ctx context.Context, id string, m intrinsic.Mark) (strin
 	}
 	values := make([]string, len(m.Secrets))
 	for i, name := range m.Secrets {
-		if values[i] = v.digestOf(name); values[i] == "" && v.isAttribute(name) {
+		if values[i] = v.digestOf(name); values[i] == "" {
 			return "", nil
 		}
 	}
@@ -94,7 +93,7 @@ func (v *Places) Conceal(ctx context.Context, in *wave.Operation, properties map
 			compared = secret.ReplaceIn(compared, m.Path, recorded)
 			secrets.Same = append(secrets.Same, m.Path)
 		}
-		if i := slices.IndexFunc(m.Secrets, v.keeps); i < 0 {
+		if !slices.ContainsFunc(m.Secrets, v.keeps) {
 			in.Properties = secret.ReplaceIn(in.Properties, m.Path, secret.Hide(value, known))
 			if err := v.sources(in, m, resolve); err != nil {
 				return nil, err
@@ -102,7 +101,7 @@ func (v *Places) Conceal(ctx context.Context, in *wave.Operation, properties map
 		} else if same {
 			in.Properties = secret.ReplaceIn(in.Properties, m.Path, recorded)
 		} else {
-			return nil, diag.Diagnostics{v.outdated(in.Operation.LogicalID, m, m.Secrets[i])}
+			return nil, v.Missing(outdated(in.Operation.LogicalID, m)...)
 		}
 		if secrets.Masked[secret.Path(m.Path).Key()], err = v.digest(ctx, in.Operation.LogicalID, m); err != nil {
 			return nil, err
@@ -135,10 +134,11 @@ func (v *Places) hasSecrets() bool {
 			return true
 		}
 	}
-	return v.hasSecretAttributes()
+	return len(v.Facts.NoEcho.Digests) > 0 || v.hasSecretAttributes()
 }
 
 func (v *Places) isNoEcho(name string) bool {
 	p := v.Template.Parameters[name]
-	return p != nil && p.NoEcho
+	_, held := v.Facts.NoEcho.Digests[name]
+	return held || p != nil && p.NoEcho
 }

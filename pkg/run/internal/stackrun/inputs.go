@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
@@ -81,6 +82,7 @@ func (s *Turn) input(ctx context.Context, planned plan.Operation) (wave.Operatio
 func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operation, error) {
 	in := s.About()
 	in.Operation, in.Attempt, in.Format = planned, s.Attempt(planned.ID), s.ledger.Record.Version
+	in.Schema = s.File.Facts.Types[planned.Type]
 	written := s.written(planned)
 	in.NewAccess, in.Written, in.Uncounted = written.access, written.at, retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)
@@ -115,11 +117,11 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 	if props == nil {
 		props = map[string]any{}
 	}
-	if t, ok := schema.Lookup(planned.Type); ok {
+	t, known := s.File.Facts.Types.Lookup(planned.Type)
+	if known {
 		props = diff.WithStackTags(t, props, s.File.StackTags)
 	}
-	v := s.sensitive()
-	compared, err := v.Conceal(ctx, &in, props, marks, before, resolver.Resolve)
+	compared, err := s.places.Conceal(ctx, &in, props, marks, before, resolver.Resolve)
 	if err != nil {
 		return in, err
 	}
@@ -137,8 +139,10 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 		return in, intrinsic.InResource(err, planned.LogicalID)
 	}
 	in.WantAttributes, in.Wait = s.File.Attributes[planned.LogicalID], s.Request.Options.Wait
-	in.Operation = turned(planned, before, compared)
-	if err := v.MissingAtTurn(in.Operation, marks, before, compared).Err(); err != nil {
+	if !in.Nested() || !nested.RunsAgain(s.Request, s.Header.Stack, planned.LogicalID) {
+		in.Operation = turned(t, planned, before, compared)
+	}
+	if err := s.places.MissingAtTurn(in.Operation, marks, before, compared).Err(); err != nil {
 		return in, err
 	}
 	if in.Operation.Action == plan.ActionCreate {
@@ -169,17 +173,13 @@ func policyOf(resolver *intrinsic.Resolver, name string, v any) (string, error) 
 	return text, nil
 }
 
-// sensitive judges the secret places of the run's template.
-func (s *Turn) sensitive() *sensitive.Places {
-	return &sensitive.Places{Vault: s.Sealing, Stack: s.Request.Stacks[0], Template: s.tmpl, Facts: s.File.Facts, Masked: s.ledger.Masked, Answered: s.answered()}
-}
-
 // resolver resolves against the record as it stands now. A resource that is not in the record is pending.
 func (s *Turn) resolver(ctx context.Context) (*intrinsic.Resolver, error) {
 	if s.resolves == nil {
-		scope := s.sensitive().Scope()
+		s.places = &sensitive.Places{Vault: s.Sealing, Stack: s.Request.Stacks[0], Template: s.tmpl, Facts: s.File.Facts, Masked: s.ledger.Masked}
+		scope := s.places.Scope()
 		var err error
-		if scope.Resources, err = s.openAttributes(ctx, s.resources()); err != nil {
+		if scope.Resources, err = s.places.Open(ctx, s.Header.Root, s.resources(), s.answers()); err != nil {
 			return nil, err
 		}
 		s.resolves = intrinsic.NewResolver(scope)
@@ -227,7 +227,7 @@ func nameFor(l *ledger.Ledger, in *wave.Operation, planned plan.Operation, repla
 // turned is what an operation on a standing resource really is, now that its properties are known: ActionRecord
 // when nothing differs, an update where a replacement was only possible, or the other way round. What was
 // planned without doubt stays what it is.
-func turned(planned plan.Operation, before *state.Resource, props map[string]any) plan.Operation {
+func turned(t *schema.Type, planned plan.Operation, before *state.Resource, props map[string]any) plan.Operation {
 	if before == nil || planned.Action != plan.ActionUpdate && planned.Action != plan.ActionReplace {
 		return planned
 	}
@@ -240,7 +240,6 @@ func turned(planned plan.Operation, before *state.Resource, props map[string]any
 	if planned.Action == plan.ActionReplace && !planned.Speculative || before.ResourceType != planned.Type {
 		return planned
 	}
-	t, _ := schema.Lookup(planned.Type)
 	switch action, _ := diff.Reassess(t, planned.Type, before.Properties, props); action {
 	case diff.ActionNone:
 		planned.Action, planned.DeleteFirst = plan.ActionRecord, false

@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
@@ -53,45 +50,11 @@ func (s *Turn) takeBack(ctx context.Context, entry plan.Undone, in *wave.Operati
 	return sensitive.Restore(in, forward, s.File.Masked, op.Status == runlog.OpSucceeded)
 }
 
-// openAttributes returns the resources, those whose handler has answered in this run with their secret attributes: in memory, and for
-// this decision only.
-func (s *Turn) openAttributes(ctx context.Context, concealed map[string]intrinsic.Resource) (map[string]intrinsic.Resource, error) {
-	if len(s.secretive) == 0 {
-		return concealed, nil
-	}
-	resources := maps.Clone(concealed)
-	for _, id := range names.Sorted(s.secretive) {
-		op := s.Ops[id]
-		r, recorded := resources[op.LogicalID]
-		if op.Attributes == "" || !recorded || r.PhysicalID != op.PhysicalID {
-			continue
-		}
-		if s.Sealing.Vault == nil {
-			return nil, sealing.ErrNoVault
-		}
-		var attributes map[string]any
-		if err := s.Sealing.Vault.Get(ctx, s.Header.Root, op.Attributes, &attributes); err != nil {
-			return nil, fmt.Errorf("reading the attributes of %s: %w", op.LogicalID, err)
-		}
-		r.Attributes = maps.Clone(r.Attributes)
-		for name, value := range attributes {
-			// Only what is known to be secret is taken: the rest of this turn conceals nothing else.
-			if _, masked := s.ledger.Masked[sealing.AttributeKey(op.LogicalID, name)]; masked {
-				r.Attributes[name] = value
-			}
-		}
-		resources[op.LogicalID] = r
-	}
-	return resources, nil
-}
-
-// answered are the resources whose secret attributes this run has.
-func (s *Turn) answered() map[string]bool {
-	told := map[string]bool{}
+// answers are the operations that were answered with secret attributes.
+func (s *Turn) answers() map[string]runlog.Op {
+	ops := map[string]runlog.Op{}
 	for id := range s.secretive {
-		if op := s.Ops[id]; op.Attributes != "" {
-			told[op.LogicalID] = true
-		}
+		ops[id] = s.Ops[id]
 	}
-	return told
+	return ops
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/orphans"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/recording"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
@@ -36,7 +37,9 @@ type Turn struct {
 	// What this turn has made once and uses again: the resolver over the record as it stands, and the inputs of
 	// ready operations, which nothing in this turn can change any more.
 	resolves *intrinsic.Resolver
-	inputs   map[string]wave.Operation
+	// places judges what that resolver marks as secret.
+	places *sensitive.Places
+	inputs map[string]wave.Operation
 }
 
 // Decide renews the lock, folds results, saves the state, and chooses the next wave.

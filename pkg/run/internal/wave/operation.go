@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -42,6 +43,8 @@ type Operation struct {
 	Role *acting.Role `json:"role,omitempty"`
 	// Properties are the resolved desired properties.
 	Properties map[string]any `json:"properties,omitempty"`
+	// Schema describes a type that only the account knows.
+	Schema *schema.Type `json:"schema,omitempty"`
 	// Before is the resource's record now; it is absent for a create.
 	Before json.RawMessage `json:"before,omitempty"`
 	// Attempted are the properties that a failed update may have left the resource with, in part or altogether.

@@ -1,4 +1,4 @@
-package main
+package typesource
 
 import (
 	"archive/zip"
@@ -41,6 +41,9 @@ type regType struct {
 		Updatable *bool  `json:"tagUpdatable"`
 		Property  string `json:"tagProperty"`
 	} `json:"tagging"`
+
+	// followed counts references; beyond limit, unless that is 0, they lead nowhere.
+	followed, limit int
 }
 
 // regHandler is what the registry says of a handler.
@@ -204,6 +207,9 @@ func readable(wheel *zip.ReadCloser) (map[string]bool, error) {
 func (t *regType) resolve(s *regSchema) (*regSchema, string) {
 	name := ""
 	for depth := 0; s != nil && s.Ref != "" && depth < 10; depth++ {
+		if t.followed++; t.limit > 0 && t.followed > t.limit {
+			return nil, ""
+		}
 		local, found := strings.CutPrefix(s.Ref, "#/definitions/")
 		if found {
 			name, s = local, t.Definitions[local]

@@ -1,4 +1,4 @@
-package main
+package typesource
 
 import (
 	"encoding/json"
@@ -18,6 +18,8 @@ type merger struct {
 	stats *statistics
 	named map[pair]string
 	out   map[string]*schema.Definition
+	// within are the lists and maps around the value at hand, up to the next object.
+	within []*regSchema
 }
 
 // pair identifies an object: the definition in one source and the schema in the other that describe it.
@@ -52,6 +54,11 @@ func (m *merger) property(s *specProperty, r *regSchema, hint string) *schema.Pr
 }
 
 func (m *merger) value(s *specType, r *regSchema, hint string) *schema.Property {
+	if s == nil && slices.Contains(m.within, r) {
+		return &schema.Property{Kind: schema.KindJSON} // a list or a map of itself
+	}
+	defer func(around []*regSchema) { m.within = around }(m.within)
+	m.within = append(m.within, r)
 	fromSpec, fromReg := m.specShapes(s), m.regShapes(r, 0)
 	all := m.match(fromSpec, fromReg)
 	both := len(fromSpec) > 0 && len(fromReg) > 0
@@ -345,7 +352,8 @@ func (m *merger) define(a alternative) string {
 	for n := 2; m.out[name] != nil; n++ {
 		name = fmt.Sprintf("%s%d", strings.ReplaceAll(a.name, ".", ""), n)
 	}
-	m.named[key] = name
+	defer func(around []*regSchema) { m.within = around }(m.within)
+	m.named[key], m.within = name, nil
 	m.out[name] = &schema.Definition{} // taken: the definition may refer to itself
 	var properties map[string]*specProperty
 	if key.spec != nil {

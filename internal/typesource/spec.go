@@ -1,4 +1,4 @@
-package main
+package typesource
 
 import (
 	"archive/tar"

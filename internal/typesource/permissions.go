@@ -1,4 +1,4 @@
-package main
+package typesource
 
 import (
 	"regexp"
@@ -9,11 +9,11 @@ import (
 // action is an IAM action. Some schemas have wildcards, names without a service, or the service in capitals.
 var action = regexp.MustCompile(`^[a-z0-9-]+:[A-Za-z0-9]+$`)
 
-// permissionsOf lists the actions of each type's handlers, in one line: those of a list handler left out, as nothing that Slipway does
+// Permissions lists the actions of each type's handlers, in one line: those of a list handler left out, as nothing that Slipway does
 // with a resource lists the others.
-func permissionsOf(r *registry) map[string][]byte {
+func (s *Sources) Permissions() map[string][]byte {
 	out := map[string][]byte{}
-	for name, t := range r.types {
+	for name, t := range s.registry.types {
 		var actions []string
 		for handler, h := range t.Handlers {
 			if handler == "list" {

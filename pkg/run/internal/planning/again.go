@@ -1,0 +1,83 @@
+package planning
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Again names the nested stacks that have to run even where their template and their parameters stay: another stack needs a secret output
+// of theirs, or what they read of other stacks has changed. Only the plan of the whole deployment sees that.
+func Again(plans []*Stack) (stacks []string) {
+	for _, p := range withNested(plans) {
+		if p.again {
+			stacks = append(stacks, names.Stack(p.ref()))
+		}
+	}
+	return stacks
+}
+
+// again are those of them that the compared stack has, by logical id.
+func (c *comparison) again() map[string]bool {
+	ids := map[string]bool{}
+	for _, id := range c.nestedStacks() {
+		ids[id] = nested.RunsAgain(c.req, c.stack.StackRef, id)
+	}
+	return ids
+}
+
+func (c *comparison) nestedStacks() (ids []string) {
+	for id, r := range c.template.Resources {
+		if r.Type == nested.Type {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+func withNested(plans []*Stack) (all []*Stack) {
+	for _, p := range plans {
+		all = append(append(all, p), p.Children...)
+	}
+	return all
+}
+
+func (p *Stack) ref() runlog.StackRef {
+	return runlog.StackRef{Account: p.View.Account, Region: p.View.Region, Name: p.View.Stack}
+}
+
+// nestIn ties the plan of a nested stack to that of its parent. It is made without the parent's secrets; where these are passed as they
+// were, what is made from them is as it was recorded.
+func (p *Stack) nestIn(parent *Stack) {
+	p.parent = parent
+	if p.passedAnew() {
+		return
+	}
+	for name, o := range p.hidden {
+		o.Digest = cmp.Or(o.Digest, relay.Recorded(p.file.Masked, name))
+		p.hidden[name] = o
+	}
+}
+
+// passedAnew reports whether the resource of a nested stack changes, and that of every stack around it.
+func (p *Stack) passedAnew() bool {
+	return p.parent == nil || p.parent.passedAnew() &&
+		slices.ContainsFunc(p.parent.View.Changes, func(c diff.Change) bool { return c.LogicalID == p.View.Nested.LogicalID })
+}
+
+// followsOthers reports whether a stack reads values of other stacks, or has topics that it may have inherited, and has changes that may come from these.
+func (p *Stack) followsOthers() bool {
+	if len(p.file.Facts.Foreign()) == 0 && len(p.file.Facts.Pseudo.NotificationARNs) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(p.Outputs.Changes, func(c diff.OutputChange) bool { return !c.Unknown }) ||
+		slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
+			return !c.Speculative || slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool { return slices.ContainsFunc(pc.NewRefs, intrinsic.Foreign) })
+		})
+}

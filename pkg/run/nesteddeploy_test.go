@@ -1,0 +1,100 @@
+package run_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// levels is App, a stack in it, and one in that. With another version the innermost changes T, replaces R, and has another resource in
+// place of one; the others read R. Bad comes last in the stack of that depth, from 1 on.
+func (w *world) levels(version string, bad int) appStack {
+	var s appStack
+	r, out := object{"T": showing(version), "R": topic(object{"TopicName": version}), "Only" + version: showing("x")}, ref("R")
+	for depth := 3; ; depth-- {
+		if depth == bad {
+			r["Bad"] = with(showing("bad"), object{"DependsOn": slices.Sorted(maps.Keys(r))})
+		}
+		s.name, s.template = "App", object{"Resources": r, "Outputs": object{"Out": object{"Value": out}}}
+		if depth == 1 {
+			return s
+		}
+		out = att("Kid", "Outputs.Out")
+		r = object{fmt.Sprint("Reader", depth-1): showing(out)}
+		r["Kid"], s.nested = w.nesting(s.template, nil, s.nested)
+	}
+}
+
+// asLevelsAre: the cloud and the outputs of all levels are as they are now.
+func (w *world) asLevelsAre() so {
+	now := func() string {
+		return string(encoded([]any{w.cloud.live, w.record("App").Outputs, w.record("App~Kid").Outputs, w.record("App~Kid~Kid").Outputs}))
+	}
+	was := now()
+	return func(*world, runlog.Header) string { return unlike("the levels", was, now()) }
+}
+
+func (w *world) noJournals() {
+	w.Helper()
+	for key := range w.objects.Bodies("cdkd/") {
+		if strings.HasSuffix(key, "rollback-journal.json") {
+			w.Errorf("%s is left", key)
+		}
+	}
+}
+
+func TestNestedStacksCleanUpLastAndGoInsideOut(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deployAll(w.levels("1", 0)), did(counts{Created: 7}))
+	w.succeeded(w.deployAll(w.levels("2", 0)), did(counts{Created: 1, Updated: 5, Replaced: 1, Deleted: 1}),
+		calls("create Only2", "create R", "update T", "update Reader2", "update Reader1", "delete Only1", "delete R"))
+	w.noJournals()
+	w.cloud.forget()
+	w.succeeded(w.destroyStacks("App"), calls("delete Reader1", "delete Reader2", "delete Only2", "delete R", "delete T"), unrecorded)
+	same(w, "the innermost record", nil, w.record("App~Kid~Kid"))
+}
+
+func TestAFailureAtAnyDepthIsTakenBackAtAllOfThem(t *testing.T) {
+	for bad := 1; bad <= 3; bad++ {
+		w := newWorld(t, "depth ", bad)
+		w.failed(w.deployAll(w.levels("1", bad)), lives(0), unrecorded)
+		w.succeeded(w.deployAll(w.levels("1", 0)))
+		first := w.asLevelsAre()
+		w.failed(w.deployAll(w.levels("2", bad)), first)
+		w.succeeded(w.deployAll(w.levels("1", 0)), calls())
+
+		left := app{command: runlog.CommandDeploy, stacks: []appStack{w.levels("2", bad)}, options: run.Options{NoRollback: true}}
+		w.failed(w.finish(w.submitApp(left)), lives(7))
+		w.succeeded(w.finish(w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "App"}}})), first)
+
+		w.failed(w.finish(w.submitApp(left)), lives(7))
+		w.succeeded(w.deployAll(w.levels("2", 0)), lives(5))
+		w.noJournals()
+	}
+}
+
+func TestANestedStackThatCanNotGoKeepsThoseAroundIt(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deployAll(w.levels("1", 0)))
+	w.cloud.script("delete T", script{fails: fails(provider.KindInvalid)})
+	w.holds(w.destroyStacks("App"), lives(1), recorded("Kid"), because("Kid", "nested stack App~Kid~Kid: deleting T"))
+	w.cloud.script("delete T", script{})
+	w.succeeded(w.destroyStacks("App"), lives(0), unrecorded)
+}
+
+func TestANameDoesNotMoveIntoANestedStack(t *testing.T) {
+	w, named := newWorld(t), topic(object{"TopicName": "fixed"})
+	w.succeeded(w.deployAll(taker(object{"T": named})))
+	r := object{}
+	s := taker(r)
+	r["Kid"], s.nested = w.nesting(one("Moved", named), nil, nil)
+	w.failed(w.deployAll(s), unbegun, says("App~Kid"))
+	r["Kid"], s.nested = w.nesting(one("Moved", topic(object{"TopicName": "other"})), nil, nil)
+	w.succeeded(w.deployAll(s), calls("create Moved", "delete T"))
+}

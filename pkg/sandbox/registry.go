@@ -1,0 +1,72 @@
+package sandbox
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/slipway-cdk/slipway/internal/typesource"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+const (
+	// typesFolder holds the schemas of the types that are registered in every simulated account, one JSON file each.
+	typesFolder = "types"
+	// maxSchema is the longest schema that DescribeType answers with.
+	maxSchema = 16 << 20
+)
+
+// register adds the types of a folder, which need not be there, to the embedded ones.
+func (s *Sandbox) register(dir string) error {
+	files, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("reading the registered types: %w", err)
+	}
+	registered := schema.Registered{}
+	s.types, s.schemas = registered.Lookup, map[string][]byte{}
+	for _, file := range files {
+		if filepath.Ext(file.Name()) != ".json" {
+			continue
+		}
+		path := filepath.Join(dir, file.Name())
+		if err := s.registerFile(path, registered); err != nil {
+			return diag.Diagnostic{
+				Severity: diag.Error, Summary: path + " can't be registered as a resource type", Detail: err.Error(),
+				Next: "Put there what `aws cloudformation describe-type --query Schema --output text` prints, or remove the file.",
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Sandbox) registerFile(path string, into schema.Registered) error {
+	document, err := input.File(path, maxSchema)
+	if err != nil {
+		return err
+	}
+	if document, err = input.JSON(document); err != nil {
+		return err
+	}
+	var head struct {
+		Name string `json:"typeName"`
+	}
+	if err := input.Decode(document, &head); err != nil {
+		return err
+	}
+	if !typePattern.MatchString(head.Name) {
+		return errors.New("it has no typeName like Company::Service::Thing")
+	}
+	if _, taken := into.Lookup(head.Name); taken {
+		return errors.New(head.Name + " is known already")
+	}
+	s.schemas[head.Name] = document
+	into[head.Name], err = typesource.Parse(head.Name, document)
+	return err
+}
+
+// TypeSchema is what DescribeType says of a registered type, nil for any other.
+func (s *Sandbox) TypeSchema(typeName string) []byte { return s.schemas[typeName] }
