@@ -142,7 +142,7 @@ func TestConditionsOfANoEchoParameterKeepTheirOutcome(t *testing.T) {
 	}
 }
 
-func TestWhatIsMadeFromASecretCanNotBeImported(t *testing.T) {
+func TestWhatIsMadeFromASecretIsImportedAndNotRecorded(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	app := writeApp(t, map[string]object{
 		"Producer": {
@@ -159,8 +159,11 @@ func TestWhatIsMadeFromASecretCanNotBeImported(t *testing.T) {
 		}
 	}
 	h := submit(t, p, app, run.Submission{Command: runlog.CommandDeploy, Parameters: values})
-	if text := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "the export hidden is made from a NoEcho parameter") {
-		t.Errorf("%s", text)
+	if text := story(t, p, h); h.Result != runlog.ResultSucceeded {
+		t.Fatal(text)
+	}
+	if r := recordOf(t, p, "Consumer").Resources["Topic"]; r.Properties["DisplayName"] != "***" || r.ObservedProperties["DisplayName"] != "***" {
+		t.Errorf("recorded is %+v", r)
 	}
 }
 

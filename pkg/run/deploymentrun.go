@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/exports"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
@@ -53,11 +52,7 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	}
 	if h.Command == runlog.CommandDeploy {
 		req.Again = planning.Again(plans)
-		var reads [][]string
-		var outputs []diff.OutputSet
-		for _, p := range plans {
-			reads, outputs = append(reads, p.Reads), append(outputs, p.Outputs)
-		}
+		reads, outputs := planning.Exchanged(plans)
 		if order.Stacks, diags, err = e.exports().FreedFirst(ctx, exports.ReadersAfter(req.Stacks, reads), outputs); err != nil {
 			return step.Step{}, err
 		}

@@ -53,7 +53,7 @@ func TestNestedStacksCleanUpLastAndGoInsideOut(t *testing.T) {
 	w := newWorld(t)
 	w.succeeded(w.deployAll(w.levels("1", 0)), did(counts{Created: 7}))
 	w.succeeded(w.deployAll(w.levels("2", 0)), did(counts{Created: 1, Updated: 5, Replaced: 1, Deleted: 1}),
-		calls("create Only2", "create R", "update T", "update Reader2", "update Reader1", "delete Only1", "delete R"))
+		calls("create Only2", "create R", "update T", "update Reader2", "update Reader1", "delete R", "delete Only1"))
 	w.noJournals()
 	w.cloud.forget()
 	w.succeeded(w.destroyStacks("App"), calls("delete Reader1", "delete Reader2", "delete Only2", "delete R", "delete T"), unrecorded)

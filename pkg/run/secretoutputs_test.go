@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -245,7 +246,7 @@ func TestANestedStackFollowsWhatItImports(t *testing.T) {
 func TestASecretOutputArrivesWhicheverCallOfTheVaultBreaks(t *testing.T) {
 	keys := newWorld(t).vault().Sealer
 	play := func(t *testing.T, b breakage) *world {
-		w := newWorld(t)
+		w := newWorld(t, b.name)
 		w.engine.Vault = &secret.Vault{Objects: w.engine.Objects, Sealer: keys}
 		m := w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{
 			w.family(firstPassword, "R"), {name: "Other", template: one("O", showing(importOf("out")))},
@@ -258,8 +259,11 @@ func TestASecretOutputArrivesWhicheverCallOfTheVaultBreaks(t *testing.T) {
 		concealed(w)
 		return w
 	}
-	others := func(_ int, name string) bool {
-		return !strings.Contains(name, "/vault/") || strings.HasPrefix(name, "delete")
+	// The first write and the first read of every secret.
+	all := play(t, breakage{}).faults.names
+	for k, name := range all {
+		if strings.Contains(name, "/vault/") && !strings.HasPrefix(name, "delete") && slices.Index(all, name) == k && !most(k, name) {
+			play(t, breakage{name: name, call: k + 1, after: writes(name)})
+		}
 	}
-	breaking(t, play(t, breakage{}).faults.names, others, func(t *testing.T, b breakage) { play(t, b) })
 }

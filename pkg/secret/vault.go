@@ -21,6 +21,9 @@ type Vault struct {
 // ErrNotInVault: the vault has nothing under the handle, because it was emptied or never had it.
 var ErrNotInVault = errors.New("the run vault does not have it")
 
+// ErrVaultUnread: the store of the vault has failed. That says nothing of what is in it.
+var ErrVaultUnread = errors.New("its store has failed")
+
 // runsPrefix is before the objects of every run.
 const runsPrefix = "slipway/runs/"
 
@@ -65,7 +68,7 @@ func (v *Vault) Get(ctx context.Context, root, handle string, into any) error {
 		return fmt.Errorf("reading from the vault of run %s: %w", root, ErrNotInVault)
 	}
 	if err != nil {
-		return fmt.Errorf("reading from the vault of run %s: %w", root, err)
+		return fmt.Errorf("reading from the vault of run %s: %w: %w", root, ErrVaultUnread, err)
 	}
 	plain, err := v.Sealer.Open(ctx, obj.Body, key(root, handle))
 	if err != nil {

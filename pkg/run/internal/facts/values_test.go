@@ -5,18 +5,21 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 func TestWhatIsPublishedAsAMaskIsNotRead(t *testing.T) {
 	f := Set{Imports: map[string]any{"a": "x", "b": secret.Mask}, StackOutputs: map[string]any{"c": secret.Mask, "d": "has *** in it"}}
 	var got []string
-	for _, d := range readsSecret(request.Stack{}, f) {
+	diags, err := Gatherer{}.fetchSecrets(t.Context(), "run", nil, &f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range diags {
 		got = append(got, d.Summary)
 	}
 	want := []string{
-		"the export b is made from a NoEcho parameter, so its value was not kept", "the output c is made from a NoEcho parameter, so its value was not kept",
+		"the export b is made from a NoEcho value, so it was not kept", "the output c is made from a NoEcho value, so it was not kept",
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("refused (-want +got):\n%s", d)

@@ -2,6 +2,7 @@ package operation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -36,6 +38,9 @@ func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runl
 	if p, req, err = w.Sealing.Reveal(ctx, p, input, req); err != nil {
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
+		}
+		if errors.Is(err, secret.ErrVaultUnread) {
+			return op, err // as where any other store fails: what is in flight must not count as failed
 		}
 		return Failed(op, sealing.Unresolvable(err)), nil
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // Again names the nested stacks that have to run even where their template and their parameters stay: another stack needs a secret output
-// of theirs, or what they read of other stacks has changed. Only the plan of the whole deployment sees that.
+// of theirs, or they have work of their own. Only the plan of the whole deployment sees that.
 func Again(plans []*Stack) (stacks []string) {
 	for _, p := range withNested(plans) {
 		if p.again {
@@ -71,13 +71,14 @@ func (p *Stack) passedAnew() bool {
 		slices.ContainsFunc(p.parent.View.Changes, func(c diff.Change) bool { return c.LogicalID == p.View.Nested.LogicalID })
 }
 
-// followsOthers reports whether a stack reads values of other stacks, or has topics that it may have inherited, and has changes that may come from these.
-func (p *Stack) followsOthers() bool {
-	if len(p.file.Facts.Foreign()) == 0 && len(p.file.Facts.Pseudo.NotificationARNs) == 0 {
+// hasWork reports whether a compared stack has something to do that does not hang on what its parent passes: what it reads elsewhere has
+// changed, or an earlier run has left its cleanup.
+func (p *Stack) hasWork() bool {
+	if p.places == nil {
 		return false
 	}
-	return slices.ContainsFunc(p.Outputs.Changes, func(c diff.OutputChange) bool { return !c.Unknown }) ||
-		slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
-			return !c.Speculative || slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool { return slices.ContainsFunc(pc.NewRefs, intrinsic.Foreign) })
-		})
+	foreign := func(pc diff.PropertyChange) bool { return slices.ContainsFunc(pc.NewRefs, intrinsic.Foreign) }
+	return p.leftovers ||
+		slices.ContainsFunc(p.Outputs.Changes, func(c diff.OutputChange) bool { return !c.Unknown }) ||
+		slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool { return !c.Speculative || slices.ContainsFunc(c.Changes, foreign) })
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
@@ -72,6 +73,14 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 		diags = append(diags, supply(plans, earlier)...)
 	}
 	return plans, append(diags, unmatched(req.Options.RecreateVia, plans)...), nil
+}
+
+// Exchanged lists, plan by plan, the stacks that values come from, and what is published.
+func Exchanged(plans []*Stack) (reads [][]string, outputs []diff.OutputSet) {
+	for _, p := range plans {
+		reads, outputs = append(reads, p.Reads), append(outputs, p.Outputs)
+	}
+	return reads, outputs
 }
 
 // announce tells the stacks after a planned one what it will publish.

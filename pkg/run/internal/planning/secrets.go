@@ -70,8 +70,8 @@ func supply(plans []*Stack, earlier *facts.Earlier) diag.Diagnostics {
 		for _, n := range p.needs {
 			s.follow(p, n.Secret, fmt.Sprintf("%s of stack %s has to be written with what is made from it", n.LogicalID, p.View.Stack))
 		}
-		if p.followsOthers() {
-			s.run(p, "nested stack "+p.View.Stack+" has to follow what it reads of other stacks")
+		if p.hasWork() {
+			s.run(p, "nested stack "+p.View.Stack+" has changes")
 		}
 	}
 	return s.diags

@@ -72,6 +72,8 @@ type Stack struct {
 	// parent is the plan of the stack around a nested one. again: that has to run it, whatever becomes of its resource.
 	parent *Stack
 	again  bool
+	// leftovers: earlier runs have left something to clean up.
+	leftovers bool
 }
 
 // Stack plans one stack: it loads the record, gathers the facts, diffs, and checks every type and property.
@@ -91,7 +93,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	}
 	p := &Stack{
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(command)},
-		Binding: shown.Binding{StateETag: l.StateETag, TemplateKey: s.TemplateKey},
+		Binding: shown.Binding{StateETag: l.StateETag, TemplateKey: s.TemplateKey}, leftovers: len(l.Cleanup) > 0,
 	}
 	warnings = append(warnings, planner.warnOverwritten(ctx, s.StackRef, l)...)
 	claimed, err := planner.checkClaims(ctx, s, l, req.Options)

@@ -65,7 +65,7 @@ func TestWhatAChangeWrites(t *testing.T) {
 		{"what is given back", diff.Change{Action: diff.ActionUpdate, Type: "AWS::SecretsManager::Secret", Changes: changes("Description")}, cc, secret.Path{"KmsKeyId"}, false},
 		{"no record", diff.Change{Action: diff.ActionUpdate, Changes: changes("Other")}, nil, secret.Path{"Name"}, false},
 	} {
-		if got := mustWrite(c.change, c.before, c.path); (got != "") != c.writes {
+		if got := new(Places).mustWrite(c.change, c.before, c.path); (got != "") != c.writes {
 			t.Errorf("%s: %q", c.name, got)
 		}
 	}
