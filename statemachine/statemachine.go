@@ -18,6 +18,11 @@ var Run []byte
 //go:embed settle.asl.json
 var Settle []byte
 
+// Rollout is the definition that carries a rollout: replay, wait, replay.
+//
+//go:embed rollout.asl.json
+var Rollout []byte
+
 // The placeholders in the definitions.
 const (
 	PlannerFunction     = "PlannerFunction"
@@ -25,6 +30,8 @@ const (
 	PublisherFunction   = "PublisherFunction"
 	JanitorFunction     = "JanitorFunction"
 	SettleStateMachine  = "SettleStateMachine"
+	RolloutFunction     = "RolloutFunction"
+	RunStateMachine     = "RunStateMachine"
 	// Partition is that of the ARNs in them: aws, aws-cn or aws-us-gov.
 	Partition = "Partition"
 )

@@ -5,7 +5,7 @@ set -eu
 cd "$(dirname "$0")"
 filled=$(mktemp -d)
 trap 'rm -rf "$filled"' EXIT
-for definition in run.asl.json settle.asl.json ../infra/died.asl.json; do
+for definition in run.asl.json settle.asl.json rollout.asl.json ../infra/died.asl.json; do
 	sed 's/\${Partition}/aws/' "$definition" >"$filled/${definition##*/}"
 	set -- "$@" --json-path "$filled/${definition##*/}"
 done

@@ -146,6 +146,8 @@ const (
 	CodeExecutionAlreadyExists   = "ExecutionAlreadyExists"
 	CodeInvalidExecutionInput    = "InvalidExecutionInput"
 	CodeInvalidName              = "InvalidName"
+	CodeInvalidOutput            = "InvalidOutput"
+	CodeTaskTimedOut             = "TaskTimedOut"
 	CodeInvalidArn               = "InvalidArn"
 	CodeStateMachineDoesNotExist = "StateMachineDoesNotExist"
 	CodeValidation               = "ValidationException"

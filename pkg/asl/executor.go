@@ -54,6 +54,7 @@ type Executor struct {
 	timers  clock.Clock
 	random  *rand.Rand
 	work    sync.WaitGroup // executions and invocations
+	tokens  sync.Map       // of the tasks that wait: where their results go
 
 	starting sync.Mutex // held while an execution is created and entered into runs
 	mu       sync.Mutex

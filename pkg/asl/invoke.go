@@ -22,7 +22,7 @@ func (v *visit) invoke(arguments map[string]any) (any, error) {
 		return nil, err
 	}
 	e := v.run.e
-	ctx, release := newDeadline(e.base, e.timers, v.state.timeout)
+	ctx, release := newDeadline(e.base, e.timers, v.timeout)
 	answers := make(chan answer, 1)
 	e.work.Go(func() {
 		defer release()

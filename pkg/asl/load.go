@@ -51,6 +51,7 @@ type loader struct {
 	problems      []error
 	seen          map[string]bool // state names of the whole machine
 	inMap         bool
+	hasToken      bool // in the Parameters of a task that waits for its token
 }
 
 func (l *loader) refuse(state, format string, args ...any) {
@@ -211,7 +212,7 @@ var contextMembers = []string{
 
 // contextPath refuses a path to a member of the context object that is not provided.
 func (l *loader) contextPath(state, field string, p path) {
-	if !p.context {
+	if !p.context || l.hasToken && p.text == "$$.Task.Token" {
 		return
 	}
 	var names []string

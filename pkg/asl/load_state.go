@@ -68,6 +68,7 @@ func (l *loader) transition(s *state, o *object) {
 // resources are the tasks that the executor runs, by what follows the partition in their ARNs.
 var resources = map[string]resource{
 	":states:::lambda:invoke":                {"lambda", "invoke", map[string]bool{"FunctionName": true, "Payload": true}},
+	":states:::lambda:" + invokeAndWait:      {"lambda", invokeAndWait, map[string]bool{"FunctionName": true, "Payload": true}},
 	":states:::states:startExecution":        {"states", "startExecution", map[string]bool{"StateMachineArn": true, "Name": false, "Input": false}},
 	":states:::states:startExecution.sync:2": {"states", "startExecution.sync:2", map[string]bool{"StateMachineArn": true, "Name": false, "Input": false}},
 }
@@ -84,7 +85,9 @@ func (l *loader) task(s *state, o *object) {
 		}
 		s.resource = r
 	}
+	l.hasToken = s.resource.action == invokeAndWait
 	s.parameters = o.template("Parameters")
+	l.hasToken = false
 	if parameters, ok := o.members["Parameters"].(map[string]any); ok {
 		l.taskParameters(s, parameters)
 	} else if !o.has("Parameters") {
@@ -93,6 +96,12 @@ func (l *loader) task(s *state, o *object) {
 	s.resultSelector = o.template("ResultSelector")
 	s.resultPath = o.resultPath()
 	s.timeout = o.seconds("TimeoutSeconds", 1, maxSeconds)
+	if o.has("TimeoutSecondsPath") {
+		p := l.path(s.name, "TimeoutSecondsPath", o.text("TimeoutSecondsPath"), false)
+		if s.timeoutPath = &p; s.timeout != 0 {
+			l.refuse(s.name, "TimeoutSeconds and TimeoutSecondsPath stand side by side")
+		}
+	}
 	l.errorHandlers(s, o)
 }
 

@@ -97,7 +97,7 @@ var refusals = []struct{ name, definition string }{
 
 	{"a function's own ARN", `"Type":"Task","Resource":"arn:aws:lambda:eu-west-1:111122223333:function:f","Parameters":{}`},
 	{"an SDK integration", `"Type":"Task","Resource":"arn:aws:states:::aws-sdk:s3:getObject","Parameters":{}`},
-	{"a task token", `"Type":"Task","Resource":"arn:aws:states:::lambda:invoke.waitForTaskToken","Parameters":{}`},
+	{"a task token", `"Type":"Task","Resource":"arn:aws:states:::states:startExecution.waitForTaskToken","Parameters":{}`},
 	{"startExecution.sync", `"Type":"Task","Resource":"arn:aws:states:::states:startExecution.sync","Parameters":{}`},
 	{"no Resource", `"Type":"Task","Parameters":{}`},
 	{"no Parameters", `"Type":"Task","Resource":"arn:aws:states:::lambda:invoke"`},
@@ -106,7 +106,7 @@ var refusals = []struct{ name, definition string }{
 	{"InvocationType", task(`"FunctionName":"f","Payload":{},"InvocationType":"Event"`)},
 	{"TraceHeader", `"Type":"Task","Resource":"arn:aws:states:::states:startExecution","Parameters":{"StateMachineArn":"m","TraceHeader":"h"}`},
 	{"HeartbeatSeconds", task(f, `"HeartbeatSeconds":1`)},
-	{"TimeoutSecondsPath", task(f, `"TimeoutSecondsPath":"$.t"`)},
+	{"two timeouts", task(f, `"TimeoutSeconds":1,"TimeoutSecondsPath":"$.t"`)},
 	{"Credentials", task(f, `"Credentials":{}`)},
 	{"an intrinsic function", task(`"FunctionName":"f","Payload":{"a.$":"States.Format('{}', $.a)"}`)},
 	{"an intrinsic function as a path", `"Type":"Pass","InputPath":"States.UUID()"`},

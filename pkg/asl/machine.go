@@ -43,8 +43,9 @@ type state struct {
 	catchers              []catcher
 
 	// Task
-	resource resource
-	timeout  time.Duration // 0: none
+	resource    resource
+	timeout     time.Duration // 0: none
+	timeoutPath *path
 
 	// Map
 	itemsPath    path

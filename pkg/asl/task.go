@@ -11,8 +11,14 @@ var errTimedOut = errors.New("task timed out")
 
 // task runs a Task state once.
 func (v *visit) task() (doc, error) {
+	if v.state.resource.action == invokeAndWait {
+		v.token = v.run.e.uuid()
+	}
 	arguments, err := v.effective()
 	if err != nil {
+		return doc{}, err
+	}
+	if v.timeout, err = v.taskTimeout(); err != nil {
 		return doc{}, err
 	}
 	parameters, err := v.within(arguments, "The state/task '"+v.state.name+"' provided parameters")
@@ -21,7 +27,7 @@ func (v *visit) task() (doc, error) {
 	}
 	of := TaskDetails{ResourceType: v.state.resource.service, Resource: v.state.resource.action}
 	if err := v.add(Event{Type: TaskScheduled, TaskScheduled: &TaskScheduledDetails{
-		TaskDetails: of, Region: v.run.arn.region, Parameters: parameters.text, TimeoutInSeconds: int64(v.state.timeout.Seconds()),
+		TaskDetails: of, Region: v.run.arn.region, Parameters: parameters.text, TimeoutInSeconds: int64(v.timeout.Seconds()),
 	}}); err != nil {
 		return doc{}, err
 	}
@@ -47,6 +53,8 @@ func (v *visit) call(of TaskDetails, arguments map[string]any) (any, error) {
 	switch of.Resource {
 	case "invoke":
 		return v.invoke(arguments)
+	case invokeAndWait:
+		return v.awaitToken(of, arguments)
 	case "startExecution":
 		x, err := v.startExecution(arguments)
 		if err != nil {
@@ -150,7 +158,7 @@ func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (an
 		return nil, err
 	}
 	e := v.run.e
-	ctx, release := newDeadline(v.ctx, e.timers, v.state.timeout)
+	ctx, release := newDeadline(v.ctx, e.timers, v.timeout)
 	defer release()
 	err = v.add(Event{Type: TaskSubmitted, TaskSubmitted: &TaskOutputDetails{TaskDetails: of, Output: submitted.text}})
 	if err == nil {

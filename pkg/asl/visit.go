@@ -23,6 +23,9 @@ type visit struct {
 	entered int64 // the event
 	since   time.Time
 	last    int64 // the last event
+	// timeout and token are those of a task's try; zero for none.
+	timeout time.Duration
+	token   string
 }
 
 // enter runs the state and returns its output and the name of the next one, "" after an end.
@@ -98,6 +101,9 @@ func (v *visit) context() any {
 		"Execution":    map[string]any{"Id": x.ARN, "Name": x.Name, "Input": v.run.input.value, "StartTime": timestamp(x.StartedAt)},
 		"State":        map[string]any{"Name": v.state.name, "EnteredTime": timestamp(v.since)},
 		"StateMachine": map[string]any{"Id": x.Machine, "Name": v.run.arn.machine},
+	}
+	if v.token != "" {
+		c["Task"] = map[string]any{"Token": v.token}
 	}
 	if v.item != nil {
 		c["Map"] = map[string]any{"Item": map[string]any{"Index": integer(int64(v.item.index)), "Value": v.item.value}}

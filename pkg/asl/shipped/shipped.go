@@ -12,6 +12,8 @@ import (
 type Names struct {
 	Planner, Provisioner, Publisher, Janitor string
 	Run, Settle                              string
+	// Rollout is "" where there are no rollouts.
+	RolloutFunction, Rollout string
 }
 
 // Machines loads the machines, by their ARNs. They never change and may be shared.
@@ -19,10 +21,13 @@ func Machines(of Names) (map[string]*asl.Machine, error) {
 	substitutions := map[string]string{
 		statemachine.PlannerFunction: of.Planner, statemachine.ProvisionerFunction: of.Provisioner,
 		statemachine.PublisherFunction: of.Publisher, statemachine.JanitorFunction: of.Janitor,
-		statemachine.SettleStateMachine: of.Settle,
+		statemachine.SettleStateMachine: of.Settle, statemachine.RolloutFunction: of.RolloutFunction, statemachine.RunStateMachine: of.Run,
 	}
 	out := map[string]*asl.Machine{}
-	for arn, definition := range map[string][]byte{of.Run: statemachine.Run, of.Settle: statemachine.Settle} {
+	for arn, definition := range map[string][]byte{of.Run: statemachine.Run, of.Settle: statemachine.Settle, of.Rollout: statemachine.Rollout} {
+		if arn == "" {
+			continue
+		}
 		m, err := asl.Load(definition, substitutions)
 		if err != nil {
 			return nil, fmt.Errorf("loading %s: %w", arn, err)

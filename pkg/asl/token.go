@@ -1,0 +1,77 @@
+package asl
+
+import (
+	"context"
+	"time"
+)
+
+// invokeAndWait is the task that invokes a function and then waits until somebody answers for its token
+// (https://docs.aws.amazon.com/step-functions/latest/dg/connect-to-resource.html#connect-wait-token).
+const invokeAndWait = "invoke.waitForTaskToken"
+
+// SendTaskSuccess ends the task that waits under a token, with output as its result. Where none does in this executor, the error
+// is an *APIError with CodeTaskTimedOut.
+func (e *Executor) SendTaskSuccess(token string, output []byte) error {
+	result, err := decode(output)
+	if err != nil {
+		return &APIError{CodeInvalidOutput, "Invalid Output: not JSON"}
+	}
+	waiting, ok := e.tokens.LoadAndDelete(token)
+	if !ok {
+		return &APIError{CodeTaskTimedOut, "Task Timed Out: 'Provided task does not exist anymore'"}
+	}
+	waiting.(chan any) <- result
+	return nil
+}
+
+// awaitToken runs lambda:invoke.waitForTaskToken. The answer may come before the function has returned.
+func (v *visit) awaitToken(of TaskDetails, arguments map[string]any) (any, error) {
+	e := v.run.e
+	answered := make(chan any, 1)
+	e.tokens.Store(v.token, answered)
+	defer e.tokens.Delete(v.token)
+	began := e.timers.Now()
+	invoked, err := v.invoke(arguments)
+	if err != nil {
+		return nil, err
+	}
+	submitted, err := newDoc(invoked)
+	if err != nil {
+		return nil, err
+	}
+	if err := v.add(Event{Type: TaskSubmitted, TaskSubmitted: &TaskOutputDetails{TaskDetails: of, Output: submitted.text}}); err != nil {
+		return nil, err
+	}
+	left := v.timeout
+	if left > 0 {
+		left = max(left-e.timers.Now().Sub(began), 1)
+	}
+	ctx, release := newDeadline(v.ctx, e.timers, left)
+	defer release()
+	select {
+	case result := <-answered:
+		return result, nil
+	case <-ctx.Done():
+	}
+	if v.ctx.Err() != nil {
+		return nil, context.Cause(v.ctx)
+	}
+	return nil, errTimedOut
+}
+
+// taskTimeout is how long the task may take, 0 for as long as it likes.
+func (v *visit) taskTimeout() (time.Duration, error) {
+	p := v.state.timeoutPath
+	if p == nil {
+		return v.state.timeout, nil
+	}
+	data, err := v.filter(v.state.inputPath, v.raw.value)
+	if err != nil {
+		return 0, err
+	}
+	d, err := v.secondsAt(*p, data)
+	if err != nil || d == 0 {
+		return 0, v.runtime("The TimeoutSecondsPath parameter does not reference a positive integer: %s", p.text)
+	}
+	return d, nil
+}
