@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 	"github.com/slipway-cdk/slipway/statemachine"
@@ -33,6 +34,9 @@ var samples = map[string]struct {
 	"publisher.json":         {func() any { return &run.PublishInput{} }, statemachine.Run, "Publish asset"},
 	"janitor.json":           {func() any { return &run.SettleInput{} }, statemachine.Settle, "Settle run"},
 	"janitor-sweep.json":     {into: func() any { return &run.SettleInput{} }}, // sent by a schedule
+	"rollout-admit.json":     {func() any { return &durable.Input{} }, statemachine.Rollout, "Admit upload"},
+	"rollout-advance.json":   {func() any { return &durable.Input{} }, statemachine.Rollout, "Advance by replay"},
+	"rollout-park.json":      {func() any { return &durable.Input{} }, statemachine.Rollout, "Wait for news"},
 	// Sent by EventBridge.
 	"trigger-object-created.json":  {into: func() any { return &trigger.Event{} }},
 	"trigger-not-in-an-inbox.json": {into: func() any { return &trigger.Event{} }},

@@ -17,7 +17,7 @@ func newCallers(s settings, kept stores, m machines) {
 	scope := controlplane.CallerScope{
 		Plane: *s.prefix, Partition: *awscdk.Aws_PARTITION(), Region: *awscdk.Aws_REGION(), Account: *awscdk.Aws_ACCOUNT_ID(),
 		StateMachine: *m.run.AttrArn(), Table: *kept.table.Ref(), UploadsBucket: *kept.uploads.Ref(), VaultKey: *kept.vault.AttrArn(),
-		UploadsKey: *s.uploadsKey, TableKey: *s.tableKey,
+		UploadsKey: *s.uploadsKey, TableKey: *s.tableKey, RolloutStateMachine: *m.rollout.AttrArn(),
 	}
 	var statements []any
 	for _, st := range controlplane.CallerPolicy(scope).Statement {

@@ -30,7 +30,7 @@ func TestWhatIsPutIntoAnInboxIsToldToTheTrigger(t *testing.T) {
 
 func TestNothingThatIsToldIsLost(t *testing.T) {
 	f := readTemplate(t)
-	for id, r := range f.of(t, "AWS::Events::Rule", 3) {
+	for id, r := range f.of(t, "AWS::Events::Rule", 5) {
 		targets := at(r.Properties, "Targets").([]any)
 		for _, target := range targets {
 			if rendered(at(target, "DeadLetterConfig.Arn")) != "[Undelivered.Arn]" || at(target, "RetryPolicy.MaximumRetryAttempts") == nil {
@@ -38,7 +38,7 @@ func TestNothingThatIsToldIsLost(t *testing.T) {
 			}
 		}
 	}
-	for id, r := range f.of(t, "AWS::Lambda::EventInvokeConfig", 2) {
+	for id, r := range f.of(t, "AWS::Lambda::EventInvokeConfig", 3) {
 		fn := strings.TrimSuffix(id, "Invocations")
 		if rendered(r.Properties["FunctionName"]) != "["+fn+"]" || rendered(at(r.Properties, "DestinationConfig.OnFailure.Destination")) != "[Undelivered.Arn]" {
 			t.Errorf("%s: what the function can't do is lost: %s", id, text(r.Properties))
@@ -55,7 +55,7 @@ func TestFunctionsRunInAVPCIfThereIsOne(t *testing.T) {
 		t.Errorf("the condition is %s", got)
 	}
 	const want = `{"Fn::If":["InVpc",{"SecurityGroupIds":{"Ref":"SecurityGroupIds"},"SubnetIds":{"Ref":"SubnetIds"}},{"Ref":"AWS::NoValue"}]}`
-	for id, r := range f.of(t, "AWS::Lambda::Function", 5) {
+	for id, r := range f.of(t, "AWS::Lambda::Function", 6) {
 		if got := text(r.Properties["VpcConfig"]); got != want {
 			t.Errorf("%s: the VPC is %s", id, got)
 		}
@@ -75,7 +75,7 @@ func TestFunctionsRunInAVPCIfThereIsOne(t *testing.T) {
 
 func TestKeysOfTheTeamsOwnAreUsedThroughTheirServiceOnly(t *testing.T) {
 	f := readTemplate(t)
-	for _, role := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole"} {
+	for _, role := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"} {
 		for _, s := range f.statements(role) {
 			for _, on := range at(s, "Resource").([]any) {
 				if ref := rendered(on); strings.HasSuffix(ref, "KeyArn]") && !strings.HasSuffix(rendered(at(s, "Condition.StringLike.kms:ViaService")), ".*.amazonaws.com*") {
@@ -105,7 +105,7 @@ func TestTheCallersPolicyIsTheOneThatIsPrinted(t *testing.T) {
 	}
 	want := controlplane.CallerPolicy(controlplane.CallerScope{
 		Plane: "[NamePrefix]", Partition: "[AWS::Partition]", Region: "[AWS::Region]", Account: "[AWS::AccountId]", StateMachine: "[RunMachine.Arn]", Table: "[RunLog]",
-		UploadsBucket: "[Uploads]", VaultKey: "[Vault.Arn]", UploadsKey: "[UploadsKeyArn]", TableKey: "[TableKeyArn]",
+		UploadsBucket: "[Uploads]", VaultKey: "[Vault.Arn]", UploadsKey: "[UploadsKeyArn]", TableKey: "[TableKeyArn]", RolloutStateMachine: "[RolloutMachine.Arn]",
 	})
 	if text(got) != text(want) {
 		t.Errorf("the template's is\n%s\nwant\n%s", text(got), text(want))

@@ -19,7 +19,7 @@ func newDescriptor(s settings, kept stores, fns functions, m machines) {
 			"stateMachineArn": m.run.AttrArn(), "table": kept.table.Ref(), "uploadsBucket": kept.uploads.Ref(),
 			"region": awscdk.Aws_REGION(), "account": awscdk.Aws_ACCOUNT_ID(),
 			"stateBucket": s.stateBucket, "stateBucketRegion": s.stateBucketRegion,
-			"vaultKey": kept.vault.AttrArn(), "janitor": fns.janitor.AttrArn(),
+			"vaultKey": kept.vault.AttrArn(), "janitor": fns.janitor.AttrArn(), "rolloutStateMachineArn": m.rollout.AttrArn(),
 		}, nil),
 	})
 }

@@ -21,7 +21,7 @@ func TestCommandsLearnWhereThePartsAre(t *testing.T) {
 	want := controlplane.Descriptor{
 		Version: controlplane.DescriptorVersion, Release: release, StateMachine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run",
 		Table: "[RunLog]", UploadsBucket: "[Uploads]", Region: "eu-west-1", Account: "111122223333", StateBucket: "[StateBucketName]",
-		StateBucketRegion: "[StateBucketRegion]", VaultKey: "[Vault.Arn]", Janitor: "[Janitor.Arn]",
+		StateBucketRegion: "[StateBucketRegion]", VaultKey: "[Vault.Arn]", Janitor: "[Janitor.Arn]", RolloutStateMachine: "[RolloutMachine.Arn]",
 	}
 	if d != want {
 		t.Errorf("the descriptor is %+v, want %+v", d, want)

@@ -23,17 +23,17 @@ type function struct {
 	role awsiam.CfnRole
 }
 
-type functions struct{ planner, provisioner, publisher, janitor, trigger function }
+type functions struct{ planner, provisioner, publisher, janitor, trigger, rollout function }
 
 // all are the functions in the order of the dashboard.
 func (f functions) all() []function {
-	return []function{f.planner, f.provisioner, f.publisher, f.janitor, f.trigger}
+	return []function{f.planner, f.provisioner, f.publisher, f.janitor, f.trigger, f.rollout}
 }
 
 // archives are the files of the functions' code, by the function's name.
 type archives map[string]string
 
-var functionNames = []string{"planner", "provisioner", "publisher", "janitor", "trigger"}
+var functionNames = []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout"}
 
 // findArchives finds the archives of all functions in a directory.
 func findArchives(dir string) (archives, error) {
@@ -105,6 +105,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			// It makes two calls, and is told again.
 			60, 0,
 		}, []condition{s.uploadsKeyUse("kms:Decrypt")}, readUploads(kept, controlplane.InboxPrefix), findUploads(kept), s.startRuns(), tellFailure(undelivered)),
+		rollout: newRolloutFunction(s, kept, undelivered, found),
 	}
 }
 

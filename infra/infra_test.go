@@ -58,8 +58,8 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 	f := readTemplate(t)
 	codes := map[string]bool{}
 	// A slice of a wave is five minutes at most, and a janitor works four on each of twenty operations at a time.
-	timeouts := map[string]string{"Planner": "600", "Provisioner": "360", "Publisher": "900", "Janitor": "900", "Trigger": "60"}
-	for id, r := range f.of(t, "AWS::Lambda::Function", 5) {
+	timeouts := map[string]string{"Planner": "600", "Provisioner": "360", "Publisher": "900", "Janitor": "900", "Trigger": "60", "Rollout": "900"}
+	for id, r := range f.of(t, "AWS::Lambda::Function", 6) {
 		p := r.Properties
 		for path, want := range map[string]string{
 			"Runtime": `"provided.al2023"`, "Architectures": `["arm64"]`, "Timeout": timeouts[id], "TracingConfig.Mode": `"Active"`,
@@ -91,13 +91,13 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 			t.Errorf("%s: the environment is %+v: %v", id, env, err)
 		}
 	}
-	if len(codes) != 5 {
+	if len(codes) != 6 {
 		t.Errorf("the functions share their code: %v", codes)
 	}
 }
 
 func TestLogsAreForgotten(t *testing.T) {
-	for id, r := range readTemplate(t).of(t, "AWS::Logs::LogGroup", 8) {
+	for id, r := range readTemplate(t).of(t, "AWS::Logs::LogGroup", 10) {
 		if text(r.Properties["RetentionInDays"]) != `{"Ref":"LogRetentionDays"}` {
 			t.Errorf("%s is kept for %v", id, r.Properties["RetentionInDays"])
 		}
@@ -142,11 +142,11 @@ func TestWhatKeepsDataIsEncryptedAndOutlivesTheStack(t *testing.T) {
 
 // allResources are the actions that support no narrower resource than all, because AWS lists no resource type for them
 // in its service authorization reference; and those on network interfaces, for which Lambda asks so.
-var allResources = regexp.MustCompile(`^(ecr:GetAuthorizationToken$|xray:(Put|Get)|logs:(Create|Get|Update|Delete|List)LogDeliver|logs:PutResourcePolicy|logs:Describe|ec2:(DescribeAvailabilityZones$|DescribeNetworkInterfaces$|DescribeSubnets$|(Create|Delete)NetworkInterface$|(Una|A)ssignPrivateIpAddresses$)|cloudformation:(Create|Update|Delete|Get)Resource)`)
+var allResources = regexp.MustCompile(`^(states:SendTaskSuccess$|ecr:GetAuthorizationToken$|xray:(Put|Get)|logs:(Create|Get|Update|Delete|List)LogDeliver|logs:PutResourcePolicy|logs:Describe|ec2:(DescribeAvailabilityZones$|DescribeNetworkInterfaces$|DescribeSubnets$|(Create|Delete)NetworkInterface$|(Una|A)ssignPrivateIpAddresses$)|cloudformation:(Create|Update|Delete|Get)Resource)`)
 
 func TestRolesAllowNoMoreThanTheyNeed(t *testing.T) {
 	f := readTemplate(t)
-	for id, r := range f.of(t, "AWS::IAM::Role", 10) {
+	for id, r := range f.of(t, "AWS::IAM::Role", 12) {
 		if r.Properties["ManagedPolicyArns"] != nil {
 			t.Errorf("%s has managed policies", id)
 		}
@@ -257,6 +257,9 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 			"[SettleMachine.Arn]": " StartExecution", states + "stateMachine:[NamePrefix]-run": " StartExecution",
 			states + "execution:[NamePrefix]-run:*": " DescribeExecution StopExecution",
 		}},
+		{"RolloutRole", "lambda", map[string]string{}},
+		{"RolloutRole", "cloudformation", map[string]string{}},
+		{"RolloutMachineRole", "lambda", map[string]string{"[Rollout.Arn]": " InvokeFunction"}},
 		{"DiedMachineRole", "states", map[string]string{"[SettleMachine.Arn]": " StartExecution"}},
 		{"RuleRole", "states", map[string]string{"[DiedMachine.Arn]": " StartExecution"}},
 	} {
@@ -268,7 +271,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 
 func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) {
 	f := readTemplate(t)
-	machines := f.of(t, "AWS::StepFunctions::StateMachine", 3)
+	machines := f.of(t, "AWS::StepFunctions::StateMachine", 4)
 	placeholder := regexp.MustCompile(`\$\{([^}]*)\}`)
 	for id, r := range machines {
 		p := r.Properties
@@ -288,7 +291,7 @@ func TestStateMachinesAreTheShippedOnesWithEveryPlaceholderFilled(t *testing.T) 
 		if !json.Valid([]byte(definition)) {
 			t.Errorf("%s: the definition is not JSON", id)
 		}
-		if want := map[string]string{"RunMachine": string(statemachine.Run), "SettleMachine": string(statemachine.Settle)}[id]; want != "" {
+		if want := map[string]string{"RunMachine": string(statemachine.Run), "SettleMachine": string(statemachine.Settle), "RolloutMachine": string(statemachine.Rollout)}[id]; want != "" {
 			if definition != want {
 				t.Errorf("%s is not the shipped definition", id)
 			}
@@ -335,7 +338,7 @@ func TestADeadExecutionIsSettled(t *testing.T) {
 		}
 	}
 	send := at(f.Resources["UndeliveredPolicy"].Properties, "PolicyDocument.Statement.0")
-	if rendered(at(send, "Condition.ArnEquals.aws:SourceArn")) != `[{"Fn::GetAtt":["RunDied","Arn"]},{"Fn::GetAtt":["Sweep","Arn"]},{"Fn::GetAtt":["InboxObject","Arn"]}]` || text(at(send, "Action")) != `["sqs:SendMessage"]` {
+	if rendered(at(send, "Condition.ArnEquals.aws:SourceArn")) != `[{"Fn::GetAtt":["RunDied","Arn"]},{"Fn::GetAtt":["Sweep","Arn"]},{"Fn::GetAtt":["InboxObject","Arn"]},{"Fn::GetAtt":["RolloutSweep","Arn"]},{"Fn::GetAtt":["RolloutStopped","Arn"]}]` || text(at(send, "Action")) != `["sqs:SendMessage"]` {
 		t.Errorf("the queue's policy is %s", text(send))
 	}
 }
@@ -371,7 +374,7 @@ func TestTheSweepComesRoundEveryFiveMinutes(t *testing.T) {
 
 func TestAlarmsReachTheTopicIfThereIsOne(t *testing.T) {
 	f := readTemplate(t)
-	for id, r := range f.of(t, "AWS::CloudWatch::Alarm", 8) {
+	for id, r := range f.of(t, "AWS::CloudWatch::Alarm", 9) {
 		if got := text(r.Properties["AlarmActions"]); got != `{"Fn::If":["HasAlarmTopic",[{"Ref":"AlarmTopicArn"}],{"Ref":"AWS::NoValue"}]}` {
 			t.Errorf("%s: the actions are %s", id, got)
 		}
@@ -424,7 +427,7 @@ func TestTheAssemblyHoldsTheFunctions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(asm.Stacks) != 1 || asm.Stacks[0].Name != stackName || len(asm.Stacks[0].Assets) != 5 {
+	if len(asm.Stacks) != 1 || asm.Stacks[0].Name != stackName || len(asm.Stacks[0].Assets) != 6 {
 		t.Errorf("the assembly has %d stacks", len(asm.Stacks))
 	}
 }

@@ -18,6 +18,7 @@ var installed = strings.NewReplacer(
 	"[StateBucketName]", "state-bucket", "[ExecutionRoleNames]", "slipway-execution-*", "[Uploads]", "uploads-bucket",
 	"[Uploads.Arn]", "arn:aws:s3:::uploads-bucket", "[RunLog]", "run-log", "[RunLog.Arn]", "arn:aws:dynamodb:us-east-1:210987654321:table/run-log",
 	"[Vault.Arn]", "arn:aws:kms:us-east-1:210987654321:key/vault", "[RunMachine.Arn]", "arn:aws:states:us-east-1:210987654321:stateMachine:slipway-run",
+	"[RolloutMachine.Arn]", "arn:aws:states:us-east-1:210987654321:stateMachine:slipway-rollout",
 	"[Undelivered.Arn]", "arn:aws:sqs:us-east-1:210987654321:undelivered", "[UploadsKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/uploads",
 	"[StateBucketKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/state", "[TableKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/table",
 )
@@ -70,7 +71,7 @@ func recorded(t *testing.T) []calls.Recorded {
 	return out
 }
 
-var principals = []string{"planner", "provisioner", "publisher", "janitor", "trigger", "caller", "responses"}
+var principals = []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout", "caller", "responses"}
 
 func TestEveryRecordedCallIsAllowed(t *testing.T) {
 	f := readTemplate(t)
@@ -137,6 +138,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"*", "kms:*", "*:key/table", "DynamoDB asks for the use of a key of the team's own, on behalf of the function"},
 	{"*", "kms:*", "*:key/uploads", "S3 asks for the use of a key of the team's own, on behalf of the function"},
 	{"janitor", "sqs:SendMessage", "*", "Lambda sends what the function was told and could not do"},
+	{"rollout", "sqs:SendMessage", "*", "Lambda sends what the function was told and could not do"},
 	{"trigger", "sqs:SendMessage", "*", "Lambda sends what the function was told and could not do"},
 	{"planner", "cloudformation:UpdateResource", "*", "settles a dead run in the midst of a change; the recording has one in the midst of a creation"},
 	{"planner", "cloudformation:DeleteResource", "*", "settles a dead run in the midst of a deletion, or takes away what a creation has left"},
@@ -221,7 +223,7 @@ func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.
 // narrower. docs/control-plane.md has each of them.
 var everything = map[string][]string{
 	"https://docs.aws.amazon.com/service-authorization/latest/reference/": {
-		"xray:", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",
+		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",
 		"cloudformation:DeleteResource", "cloudformation:GetResource", "cloudformation:GetResourceRequestStatus",
 	},
 	"https://docs.aws.amazon.com/step-functions/latest/dg/cw-logs.html":   {"logs:"},
@@ -248,7 +250,7 @@ func TestWhatIsForEverythingHasNothingNarrower(t *testing.T) {
 		t.Fatal(err)
 	}
 	seen := map[string]bool{}
-	for id := range f.of(t, "AWS::IAM::Role", 10) {
+	for id := range f.of(t, "AWS::IAM::Role", 12) {
 		for _, s := range f.statements(id) {
 			for _, a := range at(s, "Action").([]any) {
 				for _, on := range at(s, "Resource").([]any) {

@@ -17,12 +17,12 @@ import (
 var diedDefinition []byte
 
 type machines struct {
-	run, settle, died awsstepfunctions.CfnStateMachine
+	run, settle, died, rollout awsstepfunctions.CfnStateMachine
 }
 
 // all are the machines in the order of the dashboard.
 func (m machines) all() []awsstepfunctions.CfnStateMachine {
-	return []awsstepfunctions.CfnStateMachine{m.run, m.settle, m.died}
+	return []awsstepfunctions.CfnStateMachine{m.run, m.settle, m.died, m.rollout}
 }
 
 // newMachines makes the machines from the last that is called to the first.
@@ -43,14 +43,19 @@ func newMachines(s settings, fns functions) machines {
 		startSettling,
 		// The runs of a deployment's stacks, and the successor of a long run.
 		statement{Sid: "StartRuns", Action: []string{"states:StartExecution"}, Resource: []any{s.runMachineARN()}},
-		// A run waits for its successor through a rule that Step Functions manages
-		// (https://docs.aws.amazon.com/step-functions/latest/dg/connect-stepfunctions.html).
 		statement{Sid: "WaitForSuccessor", Action: []string{"states:DescribeExecution", "states:StopExecution"}, Resource: []any{s.runExecutionsARN()}},
-		statement{Sid: "ManagedRule", Action: []string{"events:PutTargets", "events:PutRule", "events:DescribeRule"}, Resource: []any{
-			arn("events", "rule/StepFunctionsGetEventsForStepFunctionsExecutionRule"),
-		}})
+		managedRule())
+	m.rollout = newRolloutMachine(s, fns.rollout, m.run)
 	m.died = newMachine(s, "DiedMachine", "died", diedDefinition, map[string]any{statemachine.SettleStateMachine: m.settle.AttrArn()}, startSettling)
 	return m
+}
+
+// managedRule lets a machine wait for another execution, through a rule that Step Functions manages
+// (https://docs.aws.amazon.com/step-functions/latest/dg/connect-stepfunctions.html).
+func managedRule() statement {
+	return statement{Sid: "ManagedRule", Action: []string{"events:PutTargets", "events:PutRule", "events:DescribeRule"}, Resource: []any{
+		arn("events", "rule/StepFunctionsGetEventsForStepFunctionsExecutionRule"),
+	}}
 }
 
 // newMachine is a standard state machine in the stack's partition. Its log tells of errors, without what goes in and out of

@@ -107,6 +107,7 @@ func newOutputs(s settings, kept stores, fns functions, m machines) {
 		{"ProvisionerRoleArn", "The provisioner's role: needs the permissions for the resources of your stacks", fns.provisioner.role.AttrArn()},
 		{"PublisherRoleArn", "The publisher's role: writes assets where a stack has no role of its own", fns.publisher.role.AttrArn()},
 		{"JanitorRoleArn", "The janitor's role: recovers what a dead run has begun", fns.janitor.role.AttrArn()},
+		{"RolloutRoleArn", "The role of rollouts: calls their functions, under execution roles that trust it", fns.rollout.role.AttrArn()},
 	} {
 		awscdk.NewCfnOutput(s.stack, jsii.String(o.id), &awscdk.CfnOutputProps{Description: jsii.String(o.description), Value: o.value})
 	}

@@ -22,6 +22,7 @@ func check(app awscdk.App) {
 		{"Undelivered", "SQS4", "Its policy refuses what does not come over TLS. It is an AWS::SQS::QueueInlinePolicy, which the rule does not look at: Cloud Control can provision it, and not AWS::SQS::QueuePolicy."},
 		{"RunMachine", "SF1", "A run's events are in the table, which is what people read; the log of every state of every run would cost more than the run. Errors are logged, and never what goes in and out of a state."},
 		{"SettleMachine", "SF1", "As of the machine of runs: errors are logged, and never what goes in and out of a state."},
+		{"RolloutMachine", "SF1", "As of the machine of runs: errors are logged, and never what goes in and out of a state."},
 		{"DiedMachine", "SF1", "As of the machine of runs: errors are logged, and never what goes in and out of a state."},
 	} {
 		suppress(stack.Node().FindChild(jsii.String(s.construct)), s.rule, s.reason)
@@ -31,16 +32,16 @@ func check(app awscdk.App) {
 		pattern, reason string
 		in              []string
 	}{
-		{`^Resource::\*$`, "X-Ray, ECR's passwords, the delivery of state machine logs, availability zones and Cloud Control's actions support no narrower resource; docs/control-plane.md has each with its source.",
-			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RunMachineRole", "SettleMachineRole", "DiedMachineRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/runs|custom-resource-responses)/\*$`, "Records, runs and responses are objects whose keys have the names of stacks, runs and requests in them.",
-			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "ResponsesRole"}},
-		{`^Resource::arn:<AWS::Partition>:states:<AWS::Region>:<AWS::AccountId>:execution:<NamePrefix>-run:\*$`, "Executions have the names of stacks and runs; they are those of one state machine.",
-			[]string{"PlannerRole", "JanitorRole", "RunMachineRole"}},
+		{`^Resource::\*$`, "X-Ray, ECR's passwords, answers to task tokens, the delivery of state machine logs, availability zones and Cloud Control's actions support no narrower resource; docs/control-plane.md has each with its source.",
+			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RunMachineRole", "SettleMachineRole", "DiedMachineRole", "RolloutRole", "RolloutMachineRole"}},
+		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|templates)|custom-resource-responses)/\*$`, "Records, runs and responses are objects whose keys have the names of stacks, runs and requests in them.",
+			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "ResponsesRole", "RolloutRole"}},
+		{`^Resource::arn:<AWS::Partition>:states:<AWS::Region>:<AWS::AccountId>:execution:<NamePrefix>-(run|rollout):\*$`, "Executions have the names of stacks and runs; they are those of one state machine.",
+			[]string{"PlannerRole", "JanitorRole", "RunMachineRole", "RolloutRole", "RolloutMachineRole"}},
 		{`^Resource::arn:<AWS::Partition>:iam::\*:role/<ExecutionRoleNames>$`, "The roles that stacks are deployed under, in any account: by the pattern of their names that the installation chooses, and only those that trust this control plane.",
-			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole"}},
+			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"}},
 		{`^Resource::<Uploads.Arn>/(uploads|inbox|uploads/\*/reports)/\*$`, "Uploads are objects below the ids of callers and the names of inboxes.",
-			[]string{"PlannerRole", "PublisherRole", "TriggerRole"}},
+			[]string{"PlannerRole", "PublisherRole", "TriggerRole", "RolloutRole"}},
 		{`^Resource::arn:<AWS::Partition>:ssm:\*:(:parameter/aws/service|<AWS::AccountId>:parameter/cdk-bootstrap)/\*$`, "The public parameters of AWS and of CDK's bootstrap, in the regions of the stacks.",
 			[]string{"PlannerRole"}},
 		{`^Resource::arn:<AWS::Partition>:s3:::cdk-\*-assets-<AWS::AccountId>-\*(/\*)?$`, "The asset buckets of CDK's bootstrap, whatever their qualifier and region, of this account alone.",

@@ -5,6 +5,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsstepfunctions"
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -21,7 +22,11 @@ func newUndelivered(s settings) awssqs.CfnQueue {
 // newRules are the rules of EventBridge.
 func newRules(s settings, kept stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
 	queue := undelivered.AttrArn()
-	rules := []awsevents.CfnRule{newDeathRule(s, m, queue), newSweepRule(s, fns.janitor, queue), newInboxRule(s, kept, fns.trigger, queue)}
+	sweep := newSweepRule(s, "Sweep", fns.janitor, queue, &awsevents.CfnRuleProps{
+		Description: jsii.String("Slipway: settles what nobody has told of"), ScheduleExpression: jsii.String(sweepSchedule),
+	})
+	rules := []awsevents.CfnRule{newDeathRule(s, m, queue), sweep, newInboxRule(s, kept, fns.trigger, queue)}
+	rules = append(rules, newRolloutRules(s, fns.rollout, m.rollout, queue)...)
 	// The functions' own retries come after EventBridge's: it has delivered once Lambda has taken the event.
 	newFailureTarget(s, fns.trigger, queue, 6*60*60)
 	newFailureTarget(s, fns.janitor, queue, 5*60)
@@ -62,15 +67,8 @@ func newDeathRule(s settings, m machines, queue *string) awsevents.CfnRule {
 	role := newRole(s, "RuleRole", eventsService, "Slipway: the rule that has dead runs settled",
 		statement{Sid: "Start", Action: []string{"states:StartExecution"}, Resource: []any{m.died.AttrArn()}})
 	return awsevents.NewCfnRule(s.stack, jsii.String("RunDied"), &awsevents.CfnRuleProps{
-		Description: jsii.String("Slipway: settles runs whose execution has died"),
-		EventPattern: map[string]any{
-			"source":      []any{"aws.states"},
-			"detail-type": []any{"Step Functions Execution Status Change"},
-			"detail": map[string]any{
-				"stateMachineArn": []any{m.run.AttrArn()},
-				"status":          []any{"FAILED", "TIMED_OUT", "ABORTED"},
-			},
-		},
+		Description:  jsii.String("Slipway: settles runs whose execution has died"),
+		EventPattern: endings(m.run, "FAILED", "TIMED_OUT", "ABORTED"),
 		Targets: []any{&awsevents.CfnRule_TargetProperty{
 			Id: jsii.String("settle"), Arn: m.died.AttrArn(), RoleArn: role.AttrArn(), InputPath: jsii.String("$.detail"),
 			DeadLetterConfig: deadLetters(queue),
@@ -80,20 +78,29 @@ func newDeathRule(s settings, m machines, queue *string) awsevents.CfnRule {
 	})
 }
 
-// newSweepRule has the janitor look for what was not told: notices of dead executions are best effort
+// endings is the pattern of the notices that executions of a machine have ended in some ways.
+func endings(machine awsstepfunctions.CfnStateMachine, statuses ...any) map[string]any {
+	return map[string]any{
+		"source":      []any{"aws.states"},
+		"detail-type": []any{"Step Functions Execution Status Change"},
+		"detail":      map[string]any{"stateMachineArn": []any{machine.AttrArn()}, "status": statuses},
+	}
+}
+
+// sweepSchedule is how often it is looked for what was not told: notices of dead executions are best effort
 // (https://docs.aws.amazon.com/step-functions/latest/dg/eventbridge-integration.html).
-func newSweepRule(s settings, janitor function, queue *string) awsevents.CfnRule {
-	rule := awsevents.NewCfnRule(s.stack, jsii.String("Sweep"), &awsevents.CfnRuleProps{
-		Description:        jsii.String("Slipway: settles what nobody has told of"),
-		ScheduleExpression: jsii.String("rate(5 minutes)"),
-		Targets: []any{&awsevents.CfnRule_TargetProperty{
-			Id: jsii.String("sweep"), Arn: janitor.AttrArn(), Input: jsii.String(`{"action":"sweep"}`),
-			DeadLetterConfig: deadLetters(queue),
-			// The next sweep does what this one could not.
-			RetryPolicy: retries(5*60, 3),
-		}},
-	})
-	mayInvoke(s, "SweepPermission", janitor, rule)
+const sweepSchedule = "rate(5 minutes)"
+
+// newSweepRule has a function sweep whenever a rule says so.
+func newSweepRule(s settings, id string, fn function, queue *string, when *awsevents.CfnRuleProps) awsevents.CfnRule {
+	when.Targets = []any{&awsevents.CfnRule_TargetProperty{
+		Id: jsii.String("sweep"), Arn: fn.AttrArn(), Input: jsii.String(`{"action":"sweep"}`),
+		DeadLetterConfig: deadLetters(queue),
+		// The next sweep does what this one could not.
+		RetryPolicy: retries(5*60, 3),
+	}}
+	rule := awsevents.NewCfnRule(s.stack, jsii.String(id), when)
+	mayInvoke(s, id+"Permission", fn, rule)
 	return rule
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 )
@@ -47,7 +48,7 @@ func carrier(dir string, where ...string) inprocess.Carrier {
 	}
 }
 
-// newRunsCarry is the command of the process that carries a detached run. People have no use for it.
+// newRunsCarry is the command of the process that carries a detached run, or rollout. People have no use for it.
 func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:    "carry RUN",
@@ -60,6 +61,9 @@ func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 				carry := plane.Capabilities().Carry
 				if carry == nil {
 					return diag.Errorf("a run is carried here only with --local or --direct", "")
+				}
+				if order.ValidID(args[0]) {
+					return env.followRollout(ctx, plane, views.NewRolloutDocument(args[0]), false)
 				}
 				follower, _ := env.follower(plane, "Run "+args[0], views.Expectation{})
 				following, stop := context.WithCancel(ctx)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -25,6 +26,7 @@ const (
 
 // Main runs the command line of this process and returns its exit code.
 func Main() int {
+	isolated.Serve()
 	saveMemory()
 	env := &environment{
 		streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),

@@ -148,7 +148,7 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 			}
 		}
 	}
-	for _, dir := range []string{".", "../../pkg", "../../functions", "../../infra"} {
+	for _, dir := range []string{".", "../../pkg", "../../internal/rollouts", "../../functions", "../../infra"} {
 		eachText(t, dir, check)
 	}
 	pages, err := filepath.Glob("../../docs/*.md")

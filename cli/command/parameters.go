@@ -46,6 +46,11 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 	if err != nil || len(list) == 0 {
 		return nil, err
 	}
+	return assign(list, stacks)
+}
+
+// assign is resolve for values that have been read.
+func assign(list []given, stacks []*assembly.Stack) (map[string]map[string]string, error) {
 	declared := make(map[string][]string, len(stacks))
 	for _, s := range stacks {
 		t, err := template.Parse(s.Template)

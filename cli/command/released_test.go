@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/rollouts/story"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -117,6 +118,7 @@ func environmentLines(t *testing.T) []string {
 	}
 	views.NewStreams(os.Stdin, os.Stdout, os.Stderr, read)
 	caller(read)
+	read(tokenVariable)
 	statebucket.Choose("", read, nil)
 	for _, name := range []string{"SLIPWAY_APP", "CDKD_APP"} {
 		if _, err := synth.Run(context.Background(), synth.Options{Env: []string{name + "=testdata/assembly"}}); err == nil {
@@ -165,6 +167,9 @@ var documents = map[string]struct {
 	"removed":   {removedDocument{}, []string{"sandbox reset"}},
 	"checks":    {views.DoctorDocument{}, []string{"doctor"}},
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},
+	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},
+	"rollouts":  {[]story.Summary{}, []string{"rollout list"}},
+	"rollout":   {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel"}},
 	"version":   {version{}, []string{"version"}},
 }
 

@@ -58,8 +58,8 @@ waves of what can make progress now, and shows every step.`,
 			root.AddCommand(c)
 		}
 	}
-	add(commandsDeploy, newDeploy(env, global), newDiff(env, global), newDestroy(env, global), newRollback(env, global), newPublishAssets(env, global), newCancel(env, global, "cancel"))
-	add(commandsInspect, newSynth(env, global), newList(env, global), newRollout(env), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
+	add(commandsDeploy, newDeploy(env, global), newDiff(env, global), newDestroy(env, global), newRollback(env, global), newRollout(env, global), newPublishAssets(env, global), newCancel(env, global, "cancel"))
+	add(commandsInspect, newSynth(env, global), newList(env, global), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
 	add(commandsLocal, newSandbox(env, global))
 	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newCompletion(env))
 	root.SetHelpCommandGroupID(commandsOther)

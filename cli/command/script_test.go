@@ -10,6 +10,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -18,6 +19,7 @@ var update = flag.Bool("update", false, "rewrite golden files")
 // TestMain gives the scripts a slipway that runs on a fake plane, scripted by fake.json in its directory, or on the real one of
 // --local where SIMULATED is set.
 func TestMain(m *testing.M) {
+	isolated.Serve()
 	if os.Getenv(processTest) != "" {
 		os.Exit(Main()) // a test runs this binary as the command itself
 	}

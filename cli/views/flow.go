@@ -1,29 +1,38 @@
 package views
 
-import "github.com/slipway-cdk/slipway/pkg/rollout"
+import (
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
 
-// FlowDocument is what rollout validate has found.
+// FlowDocument is what rollout validate has found, in the words of a rollout's reports. Problem is the first of Problems.
 type FlowDocument struct {
-	Valid   bool         `json:"valid"`
-	Problem *FlowProblem `json:"problem,omitempty"`
+	Valid    bool           `json:"valid"`
+	Problem  *rollout.Data  `json:"problem,omitempty"`
+	Problems []rollout.Data `json:"problems,omitempty"`
 }
 
-// FlowProblem is why a flow definition can't be rolled out, in the words of a rollout's report.
-type FlowProblem struct {
-	Reason      string `json:"reason"`
-	Error       string `json:"error"`
-	Position    []int  `json:"position"`
-	StepType    string `json:"step_type,omitempty"`
-	StageName   string `json:"stage_name,omitempty"`
-	Environment string `json:"environment,omitempty"`
+// ProgramDocument is what rollout assemble has made.
+type ProgramDocument struct {
+	Program string `json:"program"`
 }
 
-// NewFlowDocument describes what a check has found; nil is nothing.
-func NewFlowDocument(p *rollout.Problem) FlowDocument {
-	if p == nil {
-		return FlowDocument{Valid: true}
+// Flow tells what is wrong with the flow definition in a file.
+func (s *Streams) Flow(file string, problems []rollout.Data, asJSON bool) error {
+	switch {
+	case asJSON && len(problems) == 0:
+		return WriteJSON(s.Out, FlowDocument{Valid: true})
+	case asJSON:
+		return WriteJSON(s.Out, FlowDocument{Problem: &problems[0], Problems: problems})
+	case len(problems) == 0:
+		s.Notice("%s can be rolled out.", file)
 	}
-	return FlowDocument{Problem: &FlowProblem{
-		Reason: p.Reason, Error: p.Message, Position: p.Position, StepType: p.Type, StageName: p.Stage, Environment: p.Environment,
-	}}
+	for _, p := range problems {
+		s.flowFailure(file+" can't be rolled out", p)
+	}
+	return nil
+}
+
+func (s *Streams) flowFailure(what string, d rollout.Data) {
+	s.Diagnostics(diag.Diagnostics{{Severity: diag.Error, Summary: what + ": " + d.Error, Detail: d.Reason, Path: d.Path()}})
 }

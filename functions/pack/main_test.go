@@ -53,7 +53,7 @@ func TestFunctionsLinkNoTablesOfShapesThatCanBeHadWithout(t *testing.T) {
 		// The first four come with config, and are small; CloudWatch's are needed to speak the protocol of the emulators.
 		return slices.Contains([]string{"signin", "sso", "ssooidc", "sts", "cloudwatch"}, pkg)
 	}
-	for _, name := range []string{"planner", "provisioner", "publisher", "janitor", "trigger"} {
+	for _, name := range []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout"} {
 		for _, pkg := range linked(t, name) {
 			service, tables := strings.CutSuffix(pkg, "/schemas")
 			if tables && !unavoidable(service) {

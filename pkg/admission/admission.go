@@ -2,6 +2,7 @@ package admission
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -119,6 +119,8 @@ type admitting struct {
 	place   place
 	runID   string
 	command runlog.Command
+	// account is where environment-agnostic stacks go; "" is the control plane's own.
+	account string
 }
 
 // caller is who asks, for locks and logs: what is proven, and how it calls itself.
@@ -130,28 +132,14 @@ func (a *admitting) caller(name string) string {
 	return name + " as " + who
 }
 
-// read reads the submission, which must be for this run and no older than a day.
+// read reads the submission, which must be for this run.
 func (a *admitting) read(ctx context.Context) (Submission, error) {
 	var s Submission
 	if a.ref.Key != SubmissionKey(a.place.who.Principal, a.runID) {
 		return s, refusal("the upload is not a submission of this run", fmt.Sprintf("it is %q", clip(a.ref.Key)), "")
 	}
-	obj, err := upload.OpenObject(ctx, a.desk.Bucket, a.desk.Name, a.desk.Account, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
-	if err != nil {
+	if err := a.document(ctx, &s); err != nil {
 		return s, err
-	}
-	switch {
-	case obj.Size > maxSubmission:
-		return s, refusal("the submission is too large", fmt.Sprintf("it has %d bytes, and %d is the most", obj.Size, maxSubmission), "")
-	case !obj.Modified.IsZero() && a.desk.Engine.Clock.Now().Sub(obj.Modified) > submissionLife:
-		return s, refusal("the submission has expired", "it was uploaded more than a day ago and not begun", "Run the command again.")
-	}
-	body, err := io.ReadAll(io.NewSectionReader(obj, 0, obj.Size))
-	if err != nil {
-		return s, err
-	}
-	if err := strictly(body, &s); err != nil {
-		return s, refusal("the submission can't be read", err.Error(), "Use the release of Slipway that the control plane was made with.")
 	}
 	switch {
 	case s.Version != submissionVersion:
@@ -160,6 +148,28 @@ func (a *admitting) read(ctx context.Context) (Submission, error) {
 		return s, refusal("the submission is for another run", "", "")
 	}
 	return s, nil
+}
+
+// document reads the upload, which must be no older than a day.
+func (a *admitting) document(ctx context.Context, into any) error {
+	obj, err := upload.OpenObject(ctx, a.desk.Bucket, a.desk.Name, a.desk.Account, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
+	if err != nil {
+		return err
+	}
+	switch {
+	case obj.Size > maxSubmission:
+		return refusal("the submission is too large", fmt.Sprintf("it has %d bytes, and %d is the most", obj.Size, maxSubmission), "")
+	case !obj.Modified.IsZero() && a.desk.Engine.Clock.Now().Sub(obj.Modified) > submissionLife:
+		return refusal("the submission has expired", "it was uploaded more than a day ago and not begun", "Run the command again.")
+	}
+	body, err := io.ReadAll(io.NewSectionReader(obj, 0, obj.Size))
+	if err != nil {
+		return err
+	}
+	if err := strictly(body, into); err != nil {
+		return refusal("the submission can't be read", err.Error(), "Use the release of Slipway that the control plane was made with.")
+	}
+	return nil
 }
 
 // submission makes the request of what a caller has submitted.
@@ -174,6 +184,11 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
 		return run.Request{}, refusal("the submission says not what to plan", "", "")
 	}
+	return a.submitted(ctx, s, sub)
+}
+
+// submitted makes the request for the stacks of a submission.
+func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submission) (run.Request, error) {
 	if !sub.Deploys() {
 		return a.request(ctx, nil, s.described(), sub, s.Region, s.Role)
 	}
@@ -198,8 +213,10 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 	if err := readable(stacks, s.Parameters); err != nil {
 		return run.Request{}, err
 	}
-	if sub.Parameters, err = a.unseal(ctx, s); err != nil {
-		return run.Request{}, err
+	if len(s.Sealed) > 0 {
+		if sub.Parameters, err = a.unseal(ctx, s); err != nil {
+			return run.Request{}, err
+		}
 	}
 	return a.deploy(ctx, arch, asm, stacks, sub, s.Images, s.Region, s.Role)
 }
@@ -237,9 +254,6 @@ func (s Submission) among(asm *assembly.Assembly) ([]*assembly.Stack, error) {
 
 // unseal returns all parameters of a submission, those of NoEcho parameters opened.
 func (a *admitting) unseal(ctx context.Context, s Submission) (map[string]map[string]string, error) {
-	if len(s.Sealed) == 0 {
-		return s.Parameters, nil
-	}
 	if a.desk.Engine.Vault == nil {
 		return nil, refusal("sealed parameters can't be opened", "this control plane has no vault key", "")
 	}
@@ -310,7 +324,7 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	if len(stacks) == 0 {
 		return run.Request{}, refusal("the submission is about no stack", "", "")
 	}
-	desk := submit.Desk{Engine: d.Engine, Account: d.Account, Region: region, RunID: a.runID}
+	desk := submit.Desk{Engine: d.Engine, Account: cmp.Or(a.account, d.Account), Region: region, RunID: a.runID}
 	var denied diag.Diagnostics
 	roles := make([]*run.Role, len(stacks))
 	for i, s := range stacks {
@@ -335,57 +349,4 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 		req.Stacks[i].Role = roles[i]
 	}
 	return req, nil
-}
-
-// What AWS allows for the names of stacks
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html), accounts and regions. They
-// become parts of keys.
-var (
-	stackName  = regexp.MustCompile(`^[A-Za-z][-A-Za-z0-9]{0,127}$`)
-	accountID  = regexp.MustCompile(`^[0-9]{12}$`)
-	regionName = regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`)
-)
-
-// illegal says what is wrong with where a stack is.
-func illegal(s runlog.StackRef) string {
-	switch {
-	case !stackName.MatchString(s.Name):
-		return "that is no name of a stack"
-	case !accountID.MatchString(s.Account):
-		return "its account is no account"
-	case !regionName.MatchString(s.Region):
-		return "its region is no region"
-	}
-	return ""
-}
-
-func refusal(summary, detail, next string) diag.Diagnostics {
-	if next == "" {
-		next = "Run the command again, with the release of Slipway that the control plane has."
-	}
-	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
-}
-
-// asRefusal tells what is wrong with an upload from what is wrong with a service.
-func asRefusal(err error) error {
-	var no *upload.Refusal
-	var diags diag.Diagnostics
-	switch {
-	case errors.As(err, &diags):
-		return diags
-	case errors.As(err, &no):
-		return refusal("the upload is refused", strings.TrimPrefix(no.Error(), "the upload is refused: "), "Make the archive again from a cdk.out that the app has synthesized.")
-	case errors.Is(err, upload.ErrNoUpload):
-		return refusal("the upload is gone", err.Error(), "Upload it again: uploads are kept for a limited time.")
-	}
-	return err
-}
-
-// clip keeps text from an upload short enough for a message.
-func clip(s string) string {
-	s = state.Printable(s)
-	if len(s) > 200 {
-		s = strings.ToValidUTF8(s[:200], "") + "…"
-	}
-	return s
 }

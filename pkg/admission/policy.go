@@ -48,7 +48,7 @@ type Rule struct {
 	Accounts []string `json:"accounts,omitempty"`
 	// Regions are those of the stacks: any when there are none.
 	Regions []string `json:"regions,omitempty"`
-	// Commands are deploy, destroy, rollback, plan and cancel; deploy, plan and cancel when there are none. Who may do
+	// Commands are deploy, destroy, rollback, plan, cancel and approve; deploy, plan and cancel when there are none. Who may do
 	// something may plan and cancel it as well.
 	Commands []string `json:"commands,omitempty"`
 	// Roles are execution roles that the stacks may be worked on with; the first that fits the account is taken, unless
@@ -57,6 +57,10 @@ type Rule struct {
 	// Options are switches that destroy data or pass a protection, which are not allowed unless they are named here, or
 	// all of them by "*".
 	Options []string `json:"options,omitempty"`
+	// Functions are the ARNs of the functions that rollouts may call, under the rule's role of their account. Origins are where
+	// rollouts may send events and probes: "https://*.example.com".
+	Functions []string `json:"functions,omitempty"`
+	Origins   []string `json:"origins,omitempty"`
 }
 
 // Role is an execution role; in JSON its ARN alone will do.
@@ -88,7 +92,7 @@ func (r Role) account() string {
 
 // commands that a policy can name.
 func knownCommands() []string {
-	return []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel)}
+	return []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel), string(CommandApprove)}
 }
 
 // guarded are the options that a rule has to name, with what tells that a request has them.
@@ -110,6 +114,7 @@ func guarded(o run.Options) map[string]bool {
 func Open() Policy {
 	return Policy{Version: policyVersion, Rules: []Rule{{
 		Name: "there is no " + PolicyKey, Principals: []string{"*"}, Stacks: []string{"*"}, Commands: knownCommands(), Options: []string{"*"},
+		Origins: []string{"https://*"},
 	}}}
 }
 
@@ -155,7 +160,7 @@ func ParsePolicy(b []byte) (Policy, error) {
 }
 
 func (r Rule) check() error {
-	for _, list := range [][]string{r.Principals, r.Inboxes, r.Stacks, r.Accounts, r.Regions} {
+	for _, list := range [][]string{r.Principals, r.Inboxes, r.Stacks, r.Accounts, r.Regions, r.Functions, r.Origins} {
 		for _, pattern := range list {
 			if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
 				return fmt.Errorf("%q is not a pattern", pattern)

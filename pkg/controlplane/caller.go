@@ -11,6 +11,7 @@ type CallerScope struct {
 	Plane                      string
 	Partition, Region, Account string
 	StateMachine               string // ARN
+	RolloutStateMachine        string // ARN; "" for none
 	Table                      string // name
 	UploadsBucket              string // name
 	VaultKey                   string // ARN; "" for none
@@ -24,7 +25,7 @@ type CallerScope struct {
 func (d Descriptor) Scope(plane string) CallerScope {
 	return CallerScope{
 		Plane: plane, Partition: d.Partition(), Region: d.Region, Account: d.Account, StateMachine: d.StateMachine,
-		Table: d.Table, UploadsBucket: d.UploadsBucket, VaultKey: d.VaultKey,
+		Table: d.Table, UploadsBucket: d.UploadsBucket, VaultKey: d.VaultKey, RolloutStateMachine: d.RolloutStateMachine,
 	}
 }
 
@@ -66,6 +67,9 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 			If("ForAllValues:StringLike", "dynamodb:LeadingKeys", readable...),
 		iampolicy.Allow("ListRuns", []string{"dynamodb:Query"}, table+"/index/"+dynamo.RunsIndex, table+"/index/"+dynamo.OpenIndex).
 			If("ForAllValues:StringEquals", "dynamodb:LeadingKeys", dynamo.RunsPartition),
+	}
+	if s.RolloutStateMachine != "" {
+		statements = append(statements, iampolicy.Allow("SendToRollouts", []string{"states:StartExecution"}, s.RolloutStateMachine))
 	}
 	if s.VaultKey != "" {
 		// The values of NoEcho parameters are sealed before they are uploaded; only the control plane opens them.

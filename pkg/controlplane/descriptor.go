@@ -30,6 +30,8 @@ type Descriptor struct {
 	Release string `json:"release"`
 	// StateMachine is the ARN of the state machine that carries runs.
 	StateMachine string `json:"stateMachineArn"`
+	// RolloutStateMachine is the ARN of the one that carries rollouts, "" where there is none.
+	RolloutStateMachine string `json:"rolloutStateMachineArn,omitempty"`
 	// Table is the name of the run log's table.
 	Table string `json:"table"`
 	// UploadsBucket is the name of the bucket that assemblies are uploaded to (uploads/) and dropped into (inbox/).

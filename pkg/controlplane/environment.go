@@ -23,6 +23,8 @@ const (
 	// RunStateMachineVariable is the ARN of the state machine that carries runs. Its account is the control
 	// plane's own.
 	RunStateMachineVariable = "RUN_STATE_MACHINE_ARN"
+	// RolloutStateMachineVariable is the ARN of the state machine that carries rollouts.
+	RolloutStateMachineVariable = "ROLLOUT_STATE_MACHINE_ARN"
 	// JournalDaysVariable is for how many days after its end a run's events and operation journal are kept;
 	// 90 without it, 0 for ever.
 	JournalDaysVariable = "JOURNAL_DAYS"
@@ -48,6 +50,8 @@ type Environment struct {
 	VaultKey          string // "" is no vault
 	UploadsBucket     string // "" is none: nothing is admitted
 	RunStateMachine   arn.ARN
+	// RolloutStateMachine is "" for all but the function of rollouts.
+	RolloutStateMachine string
 	// ResponsesRole signs the URLs for the responses of custom resources; "" is the function's own role.
 	ResponsesRole string
 	// JournalRetention is how long a closed run's events and operation journal are kept; 0 is for ever.
@@ -64,8 +68,8 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 	e := Environment{
 		StateBucket: get(StateBucketVariable), StateBucketRegion: get(StateBucketRegionVariable), TableName: get(TableNameVariable),
 		VaultKey: get(VaultKeyVariable), UploadsBucket: get(UploadsBucketVariable), ResponsesRole: get(ResponsesRoleVariable),
-		JournalRetention: journalDays * 24 * time.Hour,
-		FunctionName:     get("AWS_LAMBDA_FUNCTION_NAME"), LogStream: get("AWS_LAMBDA_LOG_STREAM_NAME"),
+		JournalRetention: journalDays * 24 * time.Hour, RolloutStateMachine: get(RolloutStateMachineVariable),
+		FunctionName: get("AWS_LAMBDA_FUNCTION_NAME"), LogStream: get("AWS_LAMBDA_LOG_STREAM_NAME"),
 	}
 	var errs []error
 	for _, v := range []string{StateBucketVariable, TableNameVariable, RunStateMachineVariable} {

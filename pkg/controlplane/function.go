@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambda"
 	"github.com/aws/aws-lambda-go/lambda/messages"
 	"github.com/aws/aws-lambda-go/lambdacontext"
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -50,6 +51,13 @@ var _ lambda.Handler = (*Function)(nil)
 
 // Serve is the main of a function: it serves invocations until Lambda ends the process.
 func Serve(handle Handler) {
+	ServeOn(func(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, error) {
+		return New(cfg, env, logger), nil
+	}, handle)
+}
+
+// ServeOn is Serve with a plane that open makes.
+func ServeOn(open func(aws.Config, Environment, *slog.Logger) (*Plane, error), handle Handler) {
 	logger := slog.New(slog.NewJSONHandler(os.Stderr, nil)).With("function", lambdacontext.FunctionName)
 	lambda.Start(&Function{
 		Handle: handle, Logger: logger,
@@ -63,7 +71,7 @@ func Serve(handle Handler) {
 			if err != nil {
 				return nil, fmt.Errorf("loading the AWS configuration: %w", err)
 			}
-			return New(cfg, env, logger), nil
+			return open(cfg, env, logger)
 		},
 	})
 }
@@ -122,7 +130,7 @@ func (f *Function) logger(ctx context.Context, payload []byte) *slog.Logger {
 	if lc, ok := lambdacontext.FromContext(ctx); ok {
 		with = append(with, "requestId", lc.AwsRequestID)
 	}
-	for _, a := range []struct{ name, value string }{{"runId", asked.RunID}, {"action", asked.Action}, {"op", asked.Op}} {
+	for _, a := range []struct{ name, value string }{{"runId", asked.RunID}, {"rollout", asked.Rollout}, {"action", asked.Action}, {"op", asked.Op}} {
 		if a.value != "" {
 			with = append(with, a.name, clip(a.value))
 		}
@@ -139,10 +147,11 @@ func (f *Function) logger(ctx context.Context, payload []byte) *slog.Logger {
 
 // about is what an invocation is about.
 type about struct {
-	RunID  string `json:"runId"`
-	Action string `json:"action"`
-	Op     string `json:"op"`
-	Wave   int    `json:"wave"`
+	RunID   string `json:"runId"`
+	Rollout string `json:"rollout"`
+	Action  string `json:"action"`
+	Op      string `json:"op"`
+	Wave    int    `json:"wave"`
 }
 
 // aboutOf reads it, as far as the payload can be read: the handler refuses what can't be.

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/kms"
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -32,14 +33,27 @@ import (
 type Plane struct {
 	Engine *run.Engine
 
-	env   Environment
-	log   *dynamo.Store
-	clock clock.Clock
+	env    Environment
+	bucket *sdk.Client
+	log    *dynamo.Store
+	clock  clock.Clock
 }
 
 // New connects the engine. It calls nothing: clients connect when they are first used. cfg must have the
 // function's own region and credentials.
 func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
+	p := Stores(cfg, env, logger)
+	e, aws := p.Engine, &Accounts{Base: cfg, Own: env.Account(), Clock: p.clock}
+	e.Providers = aws.Providers(p.clock, responses(cfg, env, p.bucket))
+	e.Assets = &asset.Publisher{Bucket: aws.AssetBuckets()}
+	e.Facts, e.Roles, e.Secrets = aws.Facts(), aws, aws.Secrets()
+	e.Macros = aws.Macros(macro.Bucket{Client: p.bucket, Name: env.StateBucket}, p.clock, ownRoleMacros)
+	p.admitUploads(cfg, aws)
+	return p
+}
+
+// Stores is New for an engine that asks for runs and carries none out: a program that needs no more links no provider.
+func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	clk := clock.Real{}
 	bucket := s3.NewClient(cfg, env.StateBucketRegion)
 	objects := once.New(&s3.Store{
@@ -47,29 +61,20 @@ func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	}, 32<<20, run.WrittenOnce)
 	files := ahead.Store{Store: objects}
 	log := &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: env.TableName, Objects: objects, Clock: clk}
-	aws := &Accounts{Base: cfg, Own: env.Account(), Clock: clk}
 	var vault *secret.Vault
 	if env.VaultKey != "" {
 		vault = &secret.Vault{Objects: objects, Sealer: &secret.KMS{Client: kms.NewFromConfig(cfg), KeyID: env.VaultKey, Objects: objects}}
 	}
-	p := &Plane{
-		env: env, log: log, clock: clk,
+	return &Plane{
+		env: env, bucket: bucket, log: log, clock: clk,
 		Engine: &run.Engine{
 			Objects: files, Log: log, Clock: clk, Holder: holder(env), Logger: logger,
 			States:      &state.Store{Objects: files, Clock: clk},
 			StateFormat: env.StateFormat,
-			Providers:   aws.Providers(clk, responses(cfg, env, bucket)),
-			Assets:      &asset.Publisher{Bucket: aws.AssetBuckets()},
-			Facts:       aws.Facts(),
-			Roles:       aws,
-			Macros:      aws.Macros(macro.Bucket{Client: bucket, Name: env.StateBucket}, clk, ownRoleMacros),
 			Vault:       vault,
-			Secrets:     aws.Secrets(),
 			Executions:  executions{client: sfn.NewFromConfig(cfg), env: env},
 		},
 	}
-	p.admitUploads(cfg, aws)
-	return p
 }
 
 // Providers are the direct ones, and Cloud Control for every other type that it can provision. There is no fallback: a

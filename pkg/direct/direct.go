@@ -128,6 +128,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	engine.Secrets = accounts.Secrets()
 	p.Plane = p.carrying(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.handingOver(opts.Carrier), !opts.CDKStorage
+	p.RolloutDir, p.Accounts = filepath.Join(opts.Dir, "rollouts"), accounts.Config
 	if opts.Role != "" {
 		p.Role = &run.Role{ARN: opts.Role}
 	}

@@ -44,8 +44,10 @@ func (p *Plane) settleDead(ctx context.Context) error {
 		if err := json.Unmarshal(x.Input, &of); err != nil {
 			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
 		}
-		if err := p.settle(ctx, of.RunID); err != nil {
-			return err
+		if x.Machine != rolloutMachine { // a rollout is resumed, not settled
+			if err := p.settle(ctx, of.RunID); err != nil {
+				return err
+			}
 		}
 		if _, err := p.executor.Stop(ctx, x.ARN, "Slipway.ProcessEnded", "The process that ran this execution has ended."); err != nil {
 			return fmt.Errorf("ending execution %s: %w", x.ARN, err)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 
+	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -16,6 +17,8 @@ const (
 	provisionerFunction = "slipway-provisioner"
 	publisherFunction   = "slipway-publisher"
 	janitorFunction     = "slipway-janitor"
+	rolloutFunction     = "slipway-rollout"
+	rolloutMachine      = "arn:aws:states:us-east-1:000000000000:stateMachine:slipway-rollout"
 	runMachine          = "arn:aws:states:us-east-1:000000000000:stateMachine:slipway-run"
 	settleMachine       = "arn:aws:states:us-east-1:000000000000:stateMachine:slipway-settle"
 	runExecutions       = "arn:aws:states:us-east-1:000000000000:execution:slipway-run:"
@@ -25,7 +28,7 @@ const (
 func machines() (map[string]*asl.Machine, error) {
 	return shipped.Machines(shipped.Names{
 		Planner: plannerFunction, Provisioner: provisionerFunction, Publisher: publisherFunction, Janitor: janitorFunction,
-		Run: runMachine, Settle: settleMachine,
+		Run: runMachine, Settle: settleMachine, RolloutFunction: rolloutFunction, Rollout: rolloutMachine,
 	})
 }
 
@@ -64,6 +67,8 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 		out, err = engine.HandlePublisher(ctx, payload)
 	case janitorFunction:
 		out, err = engine.HandleJanitor(ctx, payload)
+	case rolloutFunction:
+		out, err = durable.Handle(ctx, payload, f.plane.rollouts().Do)
 	default:
 		return nil, asl.ErrFunctionNotFound
 	}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/asl"
@@ -56,6 +57,10 @@ type Plane struct {
 	Logger *slog.Logger
 	// Carrier starts the processes of detached runs; without it a run can't be detached.
 	Carrier Carrier
+	// RolloutDir keeps the assemblies of open rollouts; without it there are no rollouts. Accounts is how they reach their functions,
+	// nil where AWS is simulated.
+	RolloutDir string
+	Accounts   func(account, region string) aws.Config
 	// Poll is how often it is looked whether another process's run has ended; 20 ms when zero.
 	Poll time.Duration
 
@@ -105,7 +110,11 @@ func (p *Plane) States() *state.Store { return p.Engine.States }
 
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
-	return plane.Capabilities{Carry: p.Carry, SettleDead: p.SettleDead}
+	c := plane.Capabilities{Carry: p.Carry, SettleDead: p.SettleDead}
+	if p.RolloutDir != "" {
+		c.Rollouts = p.rollouts()
+	}
+	return c
 }
 
 // History returns the history of a run's execution, where Executions keeps histories.

@@ -143,7 +143,7 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 	}
 	p.Plane = &inprocess.Plane{
 		Engine: p.engine, Account: p.account, Region: p.region, Holder: p.process, Executions: &executions{db: p.db},
-		Clock: clk, Logger: opts.Logger, Carrier: opts.Carrier, Unwritable: p.unwritable,
+		Clock: clk, Logger: opts.Logger, Carrier: opts.Carrier, Unwritable: p.unwritable, RolloutDir: filepath.Join(opts.Dir, localdir.Rollouts),
 	}
 	return p.Start()
 }

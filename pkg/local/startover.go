@@ -23,14 +23,19 @@ func (p *Plane) StartOver(ctx context.Context) error {
 			continue
 		}
 		var of struct {
-			RunID string `json:"runId"`
+			RunID   string `json:"runId"`
+			Rollout string `json:"rollout"`
 		}
 		if err := json.Unmarshal(x.Input, &of); err != nil {
 			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
 		}
-		h, err := p.Log().Header(ctx, of.RunID)
-		if err != nil {
-			return fmt.Errorf("reading the header of run %s: %w", of.RunID, err)
+		what, cancel := "rollout "+of.Rollout, "rollout cancel "+of.Rollout
+		if of.Rollout == "" {
+			h, err := p.Log().Header(ctx, of.RunID)
+			if err != nil {
+				return fmt.Errorf("reading the header of run %s: %w", of.RunID, err)
+			}
+			what, cancel = "run "+h.Root, "cancel "+h.Root
 		}
 		where := " --local"
 		if p.dir != localdir.DefaultName {
@@ -38,9 +43,9 @@ func (p *Plane) StartOver(ctx context.Context) error {
 		}
 		return diag.Diagnostics{{
 			Severity: diag.Error,
-			Summary:  "run " + h.Root + " is at work in the simulated AWS",
+			Summary:  what + " is at work in the simulated AWS",
 			Detail:   "nothing was removed",
-			Next:     "Wait for its end, or end it with `slipway cancel " + h.Root + where + "`, then repeat this command.",
+			Next:     "Wait for its end, or end it with `slipway " + cancel + where + "`, then repeat this command.",
 		}}
 	}
 	if err := p.Close(); err != nil {

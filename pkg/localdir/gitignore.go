@@ -68,7 +68,7 @@ func onlyOurs(dir string) (bool, error) {
 		switch name := e.Name(); {
 		case slices.ContainsFunc([]string{Database, Simulation, Key, lockName}, func(own string) bool { return strings.HasPrefix(name, own) }):
 			certain = true
-		case name == Assets, name == Logs, name == Processes, strings.HasPrefix(name, ignore):
+		case name == Assets, name == Logs, name == Processes, name == Rollouts, strings.HasPrefix(name, ignore):
 			// Others have such names too.
 		default:
 			return false, nil

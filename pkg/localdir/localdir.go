@@ -25,6 +25,8 @@ const (
 	Assets    = "assets"
 	Logs      = "logs"
 	Processes = "processes"
+	// Rollouts holds the assemblies of open rollouts.
+	Rollouts = "rollouts"
 
 	lockName = "folder.lock"
 	ignore   = ".gitignore"

@@ -55,7 +55,7 @@ func finish(dir string) error {
 		return err
 	}
 	if mark, err := os.ReadFile(filepath.Join(dir, ignore)); only && err == nil && string(mark) == ignoreAll {
-		names = append(names, Assets, Logs)
+		names = append(names, Assets, Logs, Rollouts)
 	}
 	for _, name := range append(names, discarded) {
 		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {

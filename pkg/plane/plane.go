@@ -51,6 +51,8 @@ type Capabilities struct {
 	// the runs whose process is gone.
 	Carry      func(ctx context.Context, runID string) error
 	SettleDead func(ctx context.Context) error
+	// Rollouts take a version through environments in stages.
+	Rollouts Rollouts
 	// Ready waits for what the plane has been looking for since it was opened, and returns what the user should know of it.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
 	// WatchUploads has uploads shown: watch is called before each of them, sent with how many bytes of how many are there,

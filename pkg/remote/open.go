@@ -59,6 +59,9 @@ func Connect(cfg aws.Config, d controlplane.Descriptor, who string) *Plane {
 		Start:   &machine{client: sfn.NewFromConfig(cfg), arn: d.StateMachine},
 		Console: func(execution string) string { return consoleLink(d, execution) },
 	}
+	if d.RolloutStateMachine != "" {
+		p.StartRollout = &machine{client: sfn.NewFromConfig(cfg), arn: d.RolloutStateMachine}
+	}
 	if d.VaultKey != "" {
 		p.Sealer = &secret.KMS{Client: kms.NewFromConfig(cfg), KeyID: d.VaultKey, Objects: unreachable{}}
 	}
@@ -74,7 +77,7 @@ func notes() string {
 	return filepath.Join(dir, "slipway", "uploads")
 }
 
-// machine is the run state machine.
+// machine is a state machine.
 type machine struct {
 	client *sfn.Client
 	arn    string

@@ -32,7 +32,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// Starter starts executions of the run state machine. An execution of the name that is there already, with the same
+// Starter starts executions of a state machine. An execution of the name that is there already, with the same
 // input or an older one, is success.
 type Starter interface {
 	StartExecution(ctx context.Context, name string, input []byte) error
@@ -56,6 +56,8 @@ type Plane struct {
 	// Runs is the run log. Only what callers may read is read.
 	Runs  runlog.Store
 	Start Starter
+	// StartRollout starts executions of the rollout state machine; nil where the control plane has none.
+	StartRollout Starter
 	// Sealer seals the values of NoEcho parameters with the control plane's vault key; nil where it has none.
 	Sealer secret.Sealer
 	Clock  clock.Clock
@@ -100,7 +102,11 @@ func (p *Plane) States() *state.Store { return &state.Store{Objects: unreachable
 
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
-	return plane.Capabilities{Reports: p, WatchUploads: p.WatchUploads, FollowEvery: p.FollowEvery()}
+	c := plane.Capabilities{Reports: p, WatchUploads: p.WatchUploads, FollowEvery: p.FollowEvery()}
+	if p.StartRollout != nil && p.Sealer != nil {
+		c.Rollouts = rollouts{p}
+	}
+	return c
 }
 
 // Close implements plane.Plane. Nothing of a run is in this process.

@@ -67,12 +67,12 @@ func TestOneProgramDoesTheSame(t *testing.T) {
 		t.Fatal(err)
 	}
 	thread := &starlark.Thread{Load: modulesFor(modules), Print: func(*starlark.Thread, string) {}}
-	globals, err := execute(thread, "whole.star", source, universe)
+	globals, err := starlark.ExecFileOptions(options, thread, "whole.star", source, universe)
 	if err != nil {
 		t.Fatal(err)
 	}
 	globals.Freeze()
-	thread.SetLocal(runningKey, &running{ctx: t.Context(), host: w})
+	thread.SetLocal(runningKey, &running{thread: thread, ctx: t.Context(), host: w})
 	kwargs, err := keywords(w.with(flow(stage("staging", rolls))))
 	if err != nil {
 		t.Fatal(err)

@@ -98,7 +98,7 @@ def _service_reporter(emit, data, state):
 
     def report(services, deploy_one):
         for service in services:
-            about = _with(data, {"service": service})
+            about = _with(data, {"service": str(service)})
             emit("service_started", about)
             problem = deploy_one(service)
             if problem != None:
@@ -171,14 +171,10 @@ def _check_stage_shape(stage, path, position):
         return _invalid("the steps of %s are a %s: a list is expected" % (path, type(stage["steps"])), data)
     if len(stage["steps"]) == 0:
         return _invalid("the stage %s has an empty list of steps" % path, data)
-    for j, step in enumerate(stage["steps"]):
-        problem = _check_step_shape(step, "%s.steps[%d]" % (path, j), {"position": position + [j], "stage_name": stage["name"]})
-        if problem != None:
-            return problem
     return None
 
 def _check_flow_document(flow, environments):
-    """The first thing that keeps the document from being walked, None for nothing."""
+    """What is wrong with the document as a whole, None for nothing."""
     nowhere = {"position": []}
     if type(flow) != "dict":
         return _invalid("flow_definition is a %s: an object is expected" % type(flow), nowhere)
@@ -192,12 +188,6 @@ def _check_flow_document(flow, environments):
         return _invalid("flow_definition.steps is a %s: a list is expected" % type(flow["steps"]), nowhere)
     if len(flow["steps"]) == 0:
         return _invalid("flow_definition.steps is empty: there is no work", nowhere)
-    for i, step in enumerate(flow["steps"]):
-        problem = _check_step_shape(step, "steps[%d]" % i, {"position": [i]})
-        if problem == None and step["type"] == _STAGE_TYPE:
-            problem = _check_stage_shape(step, "steps[%d]" % i, [i])
-        if problem != None:
-            return problem
     return None
 
 # --- the plan -------------------------------------------------------------------------------------------------------
@@ -231,29 +221,45 @@ def _step_environment(action, flow, environments):
     action["environment"], action["services"] = environments[name], services
     return None
 
-def _plan(flow, environments, rollout):
-    """All that will be done, in order, and the first step that can't be."""
+def _passes(refused, refusal):
+    """Whether a check has found nothing. What it has found is kept."""
+    if refusal != None:
+        refused.append(refusal)
+    return refusal == None
+
+def _unroll(flow, rollout, refused):
+    """The stages and steps that have the form of one, in order."""
     actions = []
     for i, step in enumerate(flow["steps"]):
+        path = "steps[%d]" % i
+        if not _passes(refused, _check_step_shape(step, path, {"position": [i]})):
+            continue
         if step["type"] != _STAGE_TYPE:
             actions.append(_action("step", {"position": [i]}, rollout, step))
-            continue
-        stage = {"stage_name": step["name"], "position": [i]}
-        actions.append(_action("stage_started", stage, rollout))
-        for j, child in enumerate(step["steps"]):
-            actions.append(_action("step", {"stage_name": step["name"], "position": [i, j]}, rollout, child))
-        actions.append(_action("stage_succeeded", stage, rollout))
-    for action in _steps_of(actions):
-        step = action["step"]
-        action["data"]["step_type"] = step["type"]
-        if "environment" in step:
-            action["data"]["environment"] = str(step["environment"])
-        if step["type"] not in _STEPS and step["type"] != _APPROVAL_TYPE:
-            return actions, _refusal(action["data"], _engine_failure("unsupported_step_type", "nothing carries out steps of the type %s" % step["type"]))
-        problem = _step_environment(action, flow, environments)
-        if problem != None:
-            return actions, _refusal(action["data"], problem)
-    return actions, None
+        elif _passes(refused, _check_stage_shape(step, path, [i])):
+            stage = {"stage_name": step["name"], "position": [i]}
+            actions.append(_action("stage_started", stage, rollout))
+            for j, child in enumerate(step["steps"]):
+                data = {"stage_name": step["name"], "position": [i, j]}
+                if _passes(refused, _check_step_shape(child, "%s.steps[%d]" % (path, j), data)):
+                    actions.append(_action("step", data, rollout, child))
+            actions.append(_action("stage_succeeded", stage, rollout))
+    return actions
+
+def _resolve_step(action, flow, environments):
+    step, data = action["step"], action["data"]
+    data["step_type"] = step["type"]
+    if "environment" in step:
+        data["environment"] = str(step["environment"])
+    if step["type"] not in _STEPS and step["type"] != _APPROVAL_TYPE:
+        return _refusal(data, _engine_failure("unsupported_step_type", "nothing carries out steps of the type %s" % step["type"]))
+    problem = _step_environment(action, flow, environments)
+    return problem and _refusal(data, problem)
+
+def _plan(flow, environments, rollout, refused):
+    """All that can be done, in order. The rest is added to refused: first what has the wrong form."""
+    actions = _unroll(flow, rollout, refused)
+    return [action for action in actions if action["kind"] != "step" or _passes(refused, _resolve_step(action, flow, environments))]
 
 def _steps_of(actions):
     return [action for action in actions if action["kind"] == "step"]
@@ -264,7 +270,8 @@ def _owned_steps(actions, role, version_set):
     for action in _steps_of(actions):
         owner = _STEPS.get(action["step"]["type"], {}).get(role)
         if owner != None:
-            group = groups.setdefault(owner, {"data": action["data"], "steps": []})
+            group = groups.setdefault(owner, {"data": [], "steps": []})
+            group["data"].append(action["data"])
             group["steps"].append({
                 "step": action["step"],
                 "environment": action["environment"],
@@ -273,14 +280,16 @@ def _owned_steps(actions, role, version_set):
             })
     return groups.items()
 
-def _validate_flow(actions, version_set):
+def _validate_flow(actions, version_set, refused, all_problems):
+    """A validator's failure is about its first step, unless it has the index of another one. Under more it may have other failures."""
     for validate, group in _owned_steps(actions, "validate", version_set):
+        if refused and not all_problems:
+            return
         problem = validate(group["steps"])
         if problem != None:
             if not _is_failure(problem):
                 fail("a validator returned a %s: None or failure(reason, message) is expected" % type(problem))
-            return _refusal(group["data"], problem)
-    return None
+            refused.extend([_refusal(group["data"][one.get("index", 0)], one) for one in [problem] + problem.get("more", [])])
 
 def _built_handlers(build, steps):
     """The handlers that a builder makes for its step types, and what is wrong with them."""
@@ -308,7 +317,7 @@ def _bind_handlers(actions, version_set):
     for build, group in _owned_steps(actions, "build", version_set):
         built, problem = _built_handlers(build, group["steps"])
         if problem != None:
-            return handlers, _refusal(group["data"], problem)
+            return handlers, _refusal(group["data"][0], problem)
         handlers.update(built)
     return handlers, None
 
@@ -420,7 +429,8 @@ def _build_gate(on, rollout, ledger, ask):
 # --- the walk -------------------------------------------------------------------------------------------------------
 
 def _wait(step, environment, services, version_set, report):
-    sleep(step["seconds"] * time.second)
+    # A duration ends at 292 years, and more would come round to less.
+    sleep(min(max(step["seconds"], 0), 9000000000) * time.second)
 
 register(_WAIT_TYPE, run = _wait)
 
@@ -484,16 +494,18 @@ def _walk(actions, run):
                 return False
     return True
 
-def _prepare(flow, environments, version_set, rollout, flags, answerable):
-    """Plans the flow and binds its handlers. Nothing has been done when it refuses."""
-    refused = _check_flow_document(flow, environments)
-    if refused != None:
+def _prepare(flow, environments, version_set, rollout, flags, answerable, all_problems):
+    """Plans the flow and binds its handlers, or lists why not. Nothing has been done when it refuses."""
+    refused = []
+    if not _passes(refused, _check_flow_document(flow, environments)):
         return None, None, refused
-    actions, refused = _plan(flow, environments, rollout)
-    refused = refused or _check_hitl(actions, flags, answerable) or _validate_flow(actions, version_set)
-    if refused != None:
-        return None, None, refused
-    handlers, refused = _bind_handlers(actions, version_set)
+    actions = _plan(flow, environments, rollout, refused)
+    _passes(refused, _check_hitl(actions, flags, answerable))
+    _validate_flow(actions, version_set, refused, all_problems)
+    if refused:
+        return None, None, refused if all_problems else refused[:1]
+    handlers, refusal = _bind_handlers(actions, version_set)
+    _passes(refused, refusal)
     for at, action in enumerate(actions):
         if action["kind"] == "step" and action["step"]["type"] == _APPROVAL_TYPE:
             action["reason"] = _approval_reason(actions, at)
@@ -522,10 +534,10 @@ def main(w, *args, **kwargs):
     problem = gate("com.gitlab.cd.deployment_requested", rollout, nowhere)
     if problem != None:
         return _report_failure(emit, nowhere, problem)
-    actions, handlers, refused = _prepare(flow, environments, version_set, rollout, flags, token != None and rollout_id != None)
-    if refused != None:
-        return _report_failure(emit, refused["data"], refused["problem"])
+    actions, handlers, refused = _prepare(flow, environments, version_set, rollout, flags, token != None and rollout_id != None, kwargs.get("all_problems"))
+    for refusal in refused:
+        _report_failure(emit, refusal["data"], refusal["problem"])
     run = {"emit": emit, "gate": gate, "ask": ask, "handlers": handlers, "version_set": version_set, "ledger": ledger}
-    if _walk(actions, run):
+    if not refused and _walk(actions, run):
         emit("rollout_succeeded", {})
     return None

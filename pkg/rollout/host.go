@@ -34,12 +34,20 @@ type Call struct {
 	Seq   int
 	Kind  Kind
 	Input map[string]any
+	// At is where the program makes it: file, line and column.
+	At string
 }
 
 // Host answers the calls of programs.
 type Host interface {
 	Do(ctx context.Context, c Call) (any, error)
 }
+
+// HostFunc is a function as a Host.
+type HostFunc func(ctx context.Context, c Call) (any, error)
+
+// Do implements Host.
+func (f HostFunc) Do(ctx context.Context, c Call) (any, error) { return f(ctx, c) }
 
 // future is a call that is made when it is gathered.
 type future struct {
@@ -72,6 +80,7 @@ func (c Channel) Hash() (uint32, error) { return starlark.String(c).Hash() }
 type running struct {
 	ctx      context.Context //nolint:containedctx // it is of the one call that the thread makes
 	host     Host
+	thread   *starlark.Thread
 	calls    int
 	channels int
 }
@@ -86,7 +95,7 @@ func runningOf(thread *starlark.Thread) (*running, error) {
 }
 
 func (r *running) do(kind Kind, input map[string]any) (any, error) {
-	c := Call{Seq: r.calls, Kind: kind, Input: input}
+	c := Call{Seq: r.calls, Kind: kind, Input: input, At: position(r.thread.CallStack())}
 	r.calls++
 	return r.host.Do(r.ctx, c)
 }
@@ -107,7 +116,7 @@ func action(name string, kind Kind, tuple bool, arguments ...string) *starlark.B
 			if values[i] == nil {
 				continue
 			}
-			value, err := fromValue(values[i])
+			value, err := fromValue(values[i], 0)
 			if err != nil {
 				return nil, fmt.Errorf("%s of %s: %w", argument, b.Name(), err)
 			}

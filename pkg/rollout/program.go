@@ -8,6 +8,7 @@
 package rollout
 
 import (
+	"context"
 	"crypto/sha256"
 	_ "embed"
 	"encoding/hex"
@@ -27,13 +28,24 @@ const engineFile = "engine.star"
 
 // Driver is a program that knows how to carry out some types of steps. Its function deploy registers them.
 type Driver struct {
-	Name   string
-	Source string
+	Name   string `json:"name"`
+	Source string `json:"source"`
 }
+
+//go:embed stacks.star
+var stacksSource string
+
+// StacksSteps begins the step types of the built-in driver.
+const StacksSteps = "com.slipway.steps."
+
+// Stacks is the built-in driver. It needs a host that has the functions builtin://slipway.*.
+func Stacks() Driver { return Driver{Name: "stacks.star", Source: stacksSource} }
 
 // Program is the engine with the drivers of a rollout. It may run any number of rollouts.
 type Program struct {
 	drivers []Driver
+	// compiled has the engine and the drivers, once NewProgram has loaded them.
+	compiled map[Driver]*starlark.Program
 	// Hash tells programs apart: a rollout goes on only with the one that it has begun with.
 	Hash string
 }
@@ -46,29 +58,35 @@ var options = &syntax.FileOptions{}
 
 // NewProgram checks the drivers. An error names the driver, and the line where there is one.
 func NewProgram(drivers []Driver) (*Program, error) {
+	p := &Program{drivers: drivers, compiled: map[Driver]*starlark.Program{}, Hash: Hash(drivers)}
+	return p, limited(context.Background(), nil, func(thread *starlark.Thread) error {
+		_, err := p.load(thread)
+		return err
+	})
+}
+
+// Hash is that of the program with these drivers. None of them is run for it.
+func Hash(drivers []Driver) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%d:%s", len(engineSource), engineSource)
-	p := &Program{drivers: drivers}
 	for _, d := range drivers {
 		fmt.Fprintf(h, "%d:%s%d:%s", len(d.Name), d.Name, len(d.Source), d.Source)
 	}
-	p.Hash = hex.EncodeToString(h.Sum(nil))
-	_, err := p.load(&starlark.Thread{Name: "load", Print: func(*starlark.Thread, string) {}})
-	return p, err
+	return hex.EncodeToString(h.Sum(nil))
 }
 
 // lent are the names of the engine that drivers may use.
-var lent = []string{"register", "failure", "gl_run", "get_object"}
+var lent = []string{"register", "failure", "gl_run"}
 
 // load executes the engine and the drivers, which register their step types, and freezes them. It returns the engine's names.
 func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 	thread.Load = modulesFor(modules)
-	engine, err := execute(thread, engineFile, engineSource, universe)
+	engine, err := p.execute(thread, Driver{engineFile, engineSource}, universe)
 	if err != nil {
 		return nil, err
 	}
 	thread.Load = modulesFor(driverModules)
-	own := starlark.StringDict{}
+	own := starlark.StringDict{"get_object": driverModules["module:kubernetes"]["get_object"]}
 	for name, v := range universe {
 		own[name] = v
 	}
@@ -76,7 +94,7 @@ func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 		own[name] = engine[name]
 	}
 	for _, d := range p.drivers {
-		globals, err := execute(thread, d.Name, d.Source, own)
+		globals, err := p.execute(thread, d, own)
 		if err != nil {
 			return nil, fmt.Errorf("driver %s: %w", d.Name, err)
 		}
@@ -93,12 +111,15 @@ func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 	return engine, nil
 }
 
-func execute(thread *starlark.Thread, name, source string, predeclared starlark.StringDict) (starlark.StringDict, error) {
-	_, program, err := starlark.SourceProgramOptions(options, name, source, predeclared.Has)
-	if err != nil {
-		return nil, err
+func (p *Program) execute(thread *starlark.Thread, d Driver, predeclared starlark.StringDict) (starlark.StringDict, error) {
+	if p.compiled[d] == nil {
+		_, program, err := starlark.SourceProgramOptions(options, d.Name, d.Source, predeclared.Has)
+		if err != nil {
+			return nil, err
+		}
+		p.compiled[d] = program
 	}
-	globals, err := program.Init(thread, predeclared)
+	globals, err := p.compiled[d].Init(thread, predeclared)
 	return globals, described(err)
 }
 
@@ -120,27 +141,30 @@ func (e *ProgramError) Error() string {
 // Unwrap returns the cause.
 func (e *ProgramError) Unwrap() error { return e.Err }
 
-// described says where in a program an error has come up: in the innermost function of a driver, else of the engine.
+// described says where in a program an error has come up.
 func described(err error) error {
 	var eval *starlark.EvalError
 	if !errors.As(err, &eval) {
 		return err
 	}
-	out := &ProgramError{Err: eval.Unwrap()}
+	out := &ProgramError{Position: position(eval.CallStack), Err: eval.Unwrap()}
 	if out.Err == nil {
 		out.Err = errors.New(eval.Msg)
 	}
-	for i := range eval.CallStack {
-		pos := eval.CallStack.At(i).Pos
-		if !pos.IsValid() || strings.HasPrefix(pos.Filename(), "<") {
-			continue // a function of the host's
-		}
-		if out.Position == "" || pos.Filename() != engineFile {
-			out.Position = pos.String()
-		}
-		if pos.Filename() != engineFile {
-			break
+	return out
+}
+
+// position is where a program is: in the innermost function of a driver, else of the engine.
+func position(stack starlark.CallStack) string {
+	engine := ""
+	for i := range stack {
+		switch pos := stack.At(i).Pos; {
+		case !pos.IsValid() || strings.HasPrefix(pos.Filename(), "<"): // a function of the host's
+		case pos.Filename() != engineFile:
+			return pos.String()
+		case engine == "":
+			engine = pos.String()
 		}
 	}
-	return out
+	return engine
 }

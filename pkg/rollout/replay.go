@@ -58,13 +58,3 @@ func Answered(c Call, answer any) (Record, error) {
 	sum := sha256.Sum256(input)
 	return Record{Kind: c.Kind, Input: hex.EncodeToString(sum[:]), Answer: answer}, nil
 }
-
-// Next runs a rollout as far as its recorded answers go. It returns the call that comes then, nil when the rollout has ended.
-func (p *Program) Next(ctx context.Context, recorded []Record, arguments map[string]any, log func(string)) (*Call, error) {
-	err := p.Run(ctx, Replay(recorded), arguments, log)
-	var waiting *Waiting
-	if errors.As(err, &waiting) {
-		return &waiting.Call, nil
-	}
-	return nil, err
-}

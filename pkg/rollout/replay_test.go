@@ -14,13 +14,15 @@ func recorded(t *testing.T, w *world, p *Program, arguments object) []Record {
 	t.Helper()
 	var done []Record
 	for {
-		next, err := p.Next(t.Context(), done, arguments, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if next == nil {
+		err := p.Run(t.Context(), Replay(done), arguments, nil)
+		if err == nil {
 			return done
 		}
+		waiting, ok := errors.AsType[*Waiting](err)
+		if !ok {
+			t.Fatal(err)
+		}
+		next := &waiting.Call
 		if next.Seq != len(done) {
 			t.Fatalf("call %d comes after %d", next.Seq, len(done))
 		}
@@ -108,6 +110,24 @@ func TestARolloutCanBeLeft(t *testing.T) {
 	gone := errors.New("somebody has left")
 	w.crash = func(Call) error { cancel(gone); return nil }
 	if err := program(t, w).Run(ctx, w, w.with(flow(rolls)), nil); !errors.Is(err, gone) {
+		t.Errorf("it ends with %v", err)
+	}
+}
+
+func TestWhatJSONCanNotHoldDoesNotLeaveAProgram(t *testing.T) {
+	for body, want := range map[string]string{
+		"l = []\nl.append(l)\ngl_run(\"f\", {\"l\": l})": "it holds itself",
+		`gl_run("f", {"n": float("nan")})`:               "no number of JSON",
+	} {
+		if err := newWorld(t, handler(body)).run(flow(rolls)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s ends with %v", body, err)
+		}
+	}
+}
+
+func TestADriverIsStoppedWhileItLoads(t *testing.T) {
+	_, err := NewProgram([]Driver{{Name: "slow.star", Source: "def deploy():\n    for i in range(1000000000):\n        pass\n"}})
+	if !errors.Is(err, ErrTooLong) || !strings.HasPrefix(err.Error(), "slow.star:2:") {
 		t.Errorf("it ends with %v", err)
 	}
 }

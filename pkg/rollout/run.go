@@ -14,16 +14,42 @@ const maxSteps = 50_000_000
 // ErrTooLong: a program has computed more than any flow needs.
 var ErrTooLong = errors.New("the program computes without end")
 
+// Log gets what a program prints. at is the position in a driver, "" for the engine.
+type Log func(at, text string)
+
 // Run carries out a rollout. arguments are those of the engine's main: flow_definition, environments and version_set, and what
-// else is known of the rollout. log gets what the program prints.
+// else is known of the rollout. log may be nil.
 //
 // A rollout that fails for a reason that can be described ends without an error: its reports have the reason. An error is the
 // host's, or a *ProgramError.
-func (p *Program) Run(ctx context.Context, host Host, arguments map[string]any, log func(string)) error {
-	if log == nil {
-		log = func(string) {}
+func (p *Program) Run(ctx context.Context, host Host, arguments map[string]any, log Log) error {
+	kwargs, err := keywords(arguments)
+	if err != nil {
+		return err
 	}
-	thread := &starlark.Thread{Name: "rollout", Print: func(_ *starlark.Thread, text string) { log(text) }}
+	return limited(ctx, log, func(thread *starlark.Thread) error {
+		engine, err := p.load(thread)
+		if err != nil {
+			return err
+		}
+		thread.SetLocal(runningKey, &running{ctx: ctx, host: host, thread: thread})
+		_, err = starlark.Call(thread, engine["main"], starlark.Tuple{starlark.None}, kwargs)
+		return described(err)
+	})
+}
+
+// limited gives do a thread that ends with ctx, or when it has computed too much.
+func limited(ctx context.Context, log Log, do func(*starlark.Thread) error) error {
+	if log == nil {
+		log = func(_, _ string) {}
+	}
+	thread := &starlark.Thread{Name: "rollout", Print: func(t *starlark.Thread, text string) {
+		if at := t.CallFrame(1).Pos; at.Filename() != engineFile {
+			log(at.String(), text)
+		} else {
+			log("", text)
+		}
+	}}
 	thread.SetMaxExecutionSteps(maxSteps)
 	stopped := false
 	thread.OnMaxSteps = func(t *starlark.Thread) {
@@ -32,22 +58,13 @@ func (p *Program) Run(ctx context.Context, host Host, arguments map[string]any, 
 	}
 	defer context.AfterFunc(ctx, func() { thread.Cancel(context.Cause(ctx).Error()) })()
 
-	engine, err := p.load(thread)
-	if err == nil {
-		thread.SetLocal(runningKey, &running{ctx: ctx, host: host})
-		var kwargs []starlark.Tuple
-		if kwargs, err = keywords(arguments); err != nil {
-			return err
-		}
-		_, err = starlark.Call(thread, engine["main"], starlark.Tuple{starlark.None}, kwargs)
-		err = described(err)
-	}
+	err := do(thread)
 	var failed *ProgramError
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return context.Cause(ctx)
 	case stopped && errors.As(err, &failed):
-		failed.Err = ErrTooLong
+		return &ProgramError{Position: failed.Position, Err: ErrTooLong}
 	}
 	return err
 }

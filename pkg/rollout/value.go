@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 
 	"go.starlark.net/starlark"
 )
@@ -56,18 +57,27 @@ func toValue(v any) (starlark.Value, error) {
 	return nil, fmt.Errorf("a %T has no form in Starlark", v)
 }
 
-// fromValue makes a JSON value of a Starlark value. Keys become text.
-func fromValue(v starlark.Value) (any, error) {
+// maxDepth is how deeply a value may nest that leaves a program.
+const maxDepth = 64
+
+// fromValue makes a JSON value of a Starlark value. Keys become text, and texts UTF-8: it is the same after a way through JSON.
+func fromValue(v starlark.Value, depth int) (any, error) {
+	if depth > maxDepth {
+		return nil, fmt.Errorf("it holds itself, or has more than %d levels", maxDepth)
+	}
 	switch v := v.(type) {
 	case starlark.NoneType:
 		return nil, nil
 	case starlark.Bool:
 		return bool(v), nil
 	case starlark.String:
-		return string(v), nil
+		return strings.ToValidUTF8(string(v), "\uFFFD"), nil
 	case starlark.Int:
 		return json.Number(v.String()), nil
 	case starlark.Float:
+		if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
+			return nil, fmt.Errorf("%s is no number of JSON", v)
+		}
 		return json.Number(strconv.FormatFloat(float64(v), 'g', -1, 64)), nil
 	case Channel:
 		return string(v), nil
@@ -78,17 +88,17 @@ func fromValue(v starlark.Value) (any, error) {
 			if !isText {
 				key = item[0].String()
 			}
-			member, err := fromValue(item[1])
+			member, err := fromValue(item[1], depth+1)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", key, err)
 			}
-			out[key] = member
+			out[strings.ToValidUTF8(key, "\uFFFD")] = member
 		}
 		return out, nil
 	case starlark.Sequence:
 		out := make([]any, 0, v.Len())
 		for item := range starlark.Elements(v) {
-			one, err := fromValue(item)
+			one, err := fromValue(item, depth+1)
 			if err != nil {
 				return nil, err
 			}

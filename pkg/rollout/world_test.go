@@ -112,7 +112,7 @@ func (w *world) run(flow string) error {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	return p.Run(w.t.Context(), w, arguments, func(line string) { w.log = append(w.log, line) })
+	return p.Run(w.t.Context(), w, arguments, func(_, line string) { w.log = append(w.log, line) })
 }
 
 func (w *world) with(flow string) object {

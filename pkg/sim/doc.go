@@ -10,4 +10,5 @@
 // The files: scheduler.go and gate.go hold the play together; faults.go says what can go wrong; objects.go, log.go,
 // executions.go, cloud.go and direct.go are the world; graph.go makes templates, history.go what people do,
 // second.go what another tool does meanwhile; invariants.go judges; shrink.go, report.go and coverage.go tell.
+// rollout.go and rolloutsite.go play a rollout in the same world.
 package sim

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -23,19 +24,22 @@ import (
 
 // Names of the functions and machines. The ARNs only have to look like ARNs.
 const (
-	planner       = "planner"
-	provisioner   = "provisioner"
-	publisher     = "publisher"
-	janitor       = "janitor"
-	runMachine    = "arn:aws:states:eu-west-1:111111111111:stateMachine:run"
-	settleMachine = "arn:aws:states:eu-west-1:111111111111:stateMachine:settle"
-	runExecutions = "arn:aws:states:eu-west-1:111111111111:execution:run:"
+	planner         = "planner"
+	provisioner     = "provisioner"
+	publisher       = "publisher"
+	janitor         = "janitor"
+	runMachine      = "arn:aws:states:eu-west-1:111111111111:stateMachine:run"
+	settleMachine   = "arn:aws:states:eu-west-1:111111111111:stateMachine:settle"
+	rolloutFunction = "rollout"
+	rolloutMachine  = "arn:aws:states:eu-west-1:111111111111:stateMachine:rollout"
+	runExecutions   = "arn:aws:states:eu-west-1:111111111111:execution:run:"
 )
 
 // machines are the shipped definitions, loaded once: they never change.
 var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	return shipped.Machines(shipped.Names{
 		Planner: planner, Provisioner: provisioner, Publisher: publisher, Janitor: janitor, Run: runMachine, Settle: settleMachine,
+		RolloutFunction: rolloutFunction, Rollout: rolloutMachine,
 	})
 })
 
@@ -219,7 +223,7 @@ func (pl *plane) carry(ctx context.Context, inv *process, function string, paylo
 	out := make(chan answered, 1)
 	go func() {
 		defer pl.over(inv)
-		body, err := handler(e, function)(ctx, payload)
+		body, err := pl.handler(e, inv, function)(ctx, payload)
 		var failed *run.HandlerError
 		if errors.As(err, &failed) {
 			err = &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
@@ -236,8 +240,12 @@ func (pl *plane) carry(ctx context.Context, inv *process, function string, paylo
 	return out
 }
 
-func handler(e *run.Engine, function string) func(context.Context, []byte) ([]byte, error) {
+func (pl *plane) handler(e *run.Engine, inv *process, function string) func(context.Context, []byte) ([]byte, error) {
 	switch function {
+	case rolloutFunction:
+		return func(ctx context.Context, payload []byte) ([]byte, error) {
+			return durable.Handle(ctx, payload, pl.rollouts(e, inv).Do)
+		}
 	case planner:
 		return e.HandlePlanner
 	case provisioner:

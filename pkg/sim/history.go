@@ -307,8 +307,8 @@ func (w *world) startSweep(prompt bool) (*process, <-chan answered) {
 	return inv, w.plane.carry(context.Background(), inv, janitor, payload)
 }
 
-// recover ends the faults and lets everybody settle.
-func (w *world) recover() {
+// calm ends the faults.
+func (w *world) calm() {
 	w.s.mu.Lock()
 	w.s.faults.off = true
 	for _, pl := range w.hosts {
@@ -318,6 +318,11 @@ func (w *world) recover() {
 		}
 	}
 	w.s.mu.Unlock()
+}
+
+// recover ends the faults and lets everybody settle.
+func (w *world) recover() {
+	w.calm()
 	w.revive()
 	w.quiesce()
 	for range 3 {

@@ -55,6 +55,8 @@ type Options struct {
 	Skip map[int]bool
 	// Coverage counts call sites, where it is set.
 	Coverage *Coverage
+	// Rollout makes the history that of a rollout.
+	Rollout bool
 }
 
 // Result is what a history has come to.
@@ -115,6 +117,7 @@ type world struct {
 	others    map[string]bool
 	touched   map[string]bool
 	twins     []twin
+	staged    *staged
 	violation string
 	why       string
 	over      bool
@@ -163,7 +166,11 @@ func Run(seed uint64, opts Options) Result {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		w.direct()
+		if opts.Rollout {
+			w.rollOut()
+		} else {
+			w.direct()
+		}
 	}()
 	err := w.s.play(func() bool { return w.over || w.violation != "" })
 	if err != nil && w.violation == "" {

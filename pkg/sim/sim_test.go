@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -34,8 +35,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// play plays one history in a bubble.
+// play plays one history in a bubble: that of a rollout for the tests of rollouts.
 func play(t *testing.T, seed uint64, opts Options) (r Result) {
+	opts.Rollout = strings.HasPrefix(t.Name(), "TestRollouts")
 	synctest.Test(t, func(*testing.T) { r = Run(seed, opts) })
 	return r
 }

@@ -21,14 +21,19 @@ import (
 // and the exit code.
 func slipway(t *testing.T, plane string, args ...string) (out, told []byte, code int) {
 	t.Helper()
+	return slipwayIn(t, t.TempDir(), plane, args...)
+}
+
+// slipwayIn is slipway for a user with this home, and in it.
+func slipwayIn(t *testing.T, home, plane string, args ...string) (out, told []byte, code int) {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, need(t, programVariable), args...)
-	home := t.TempDir()
 	var stdout, stderr bytes.Buffer
 	cmd.Dir, cmd.Stdout, cmd.Stderr = home, &stdout, &stderr
 	cmd.Env = []string{
-		"PATH=" + os.Getenv("PATH"), "HOME=" + home, "SLIPWAY_PLANE=" + plane, "USER=me",
+		"PATH=" + os.Getenv("PATH"), "HOME=" + home, "SLIPWAY_PLANE=" + plane, "USER=me", "SLIPWAY_CALLBACK_TOKEN=token",
 		"AWS_ENDPOINT_URL=" + need(t, bridgeVariable), "AWS_REGION=" + region, "AWS_EC2_METADATA_DISABLED=true",
 		"AWS_ACCESS_KEY_ID=testing", "AWS_SECRET_ACCESS_KEY=testing",
 	}

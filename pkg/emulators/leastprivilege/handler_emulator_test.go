@@ -26,6 +26,9 @@ func (h handler) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err := json.NewDecoder(req.Body).Decode(&event); err != nil {
 		return nil, err
 	}
+	if event.ResponseURL == "" {
+		return answer(req, http.StatusOK, "null"), nil // a rollout's smoke test
+	}
 	body, err := json.Marshal(map[string]any{
 		"Status": "SUCCESS", "RequestId": event.RequestId, "StackId": event.StackId, "LogicalResourceId": event.LogicalResourceId, "PhysicalResourceId": "thing",
 	})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -157,6 +158,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 		w.want(w.byCaller(runlog.CommandDestroy, "", second, nil), runlog.ResultSucceeded, "the destroy")
 		w.inbox(i)
 	}
+	w.rollout()
 	w.compare()
 	// What comes after is counted, and not recorded.
 	w.count()
@@ -247,8 +249,9 @@ func (w *world) compare() {
 	w.Helper()
 	got, err := w.recorder.Calls()
 	w.must(err)
+	key := calls.General(iampolicy.Call{Resource: w.vaultKey}).Resource
 	for i := range got {
-		got[i].Resource = strings.ReplaceAll(got[i].Resource, w.vaultKey, "arn:aws:kms:"+region+":"+account+":key/vault")
+		got[i].Resource = strings.ReplaceAll(got[i].Resource, key, "arn:aws:kms:"+region+":"+account+":key/vault")
 	}
 	var made bytes.Buffer
 	w.must(calls.Write(&made, got))

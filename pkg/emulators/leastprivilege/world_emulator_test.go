@@ -31,7 +31,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
+	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/rollouts/hosted"
 	"github.com/slipway-cdk/slipway/pkg/asl"
+	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
@@ -43,7 +46,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/trigger"
-	"github.com/slipway-cdk/slipway/statemachine"
 )
 
 // The names in the recording: those that the evaluation gives to the template's parameters and resources.
@@ -73,6 +75,8 @@ type world struct {
 	router   *router
 	planes   map[string]*controlplane.Plane
 	executor *asl.Executor
+	env      controlplane.Environment
+	rollouts hosted.Desk
 	trigger  *trigger.Trigger
 	vaultKey string
 	bucket   *sdk.Client // as the administrator, who is not recorded
@@ -172,7 +176,7 @@ func newWorld(t *testing.T) *world {
 	w.router = &router{next: admin.HTTPClient.(*http.Client).Transport, sandbox: at}
 	w.router.handler = handler{w}
 	w.recorder = &calls.Recorder{Next: w.router, Principals: map[string]string{}, Place: calls.Place{Account: account}}
-	for _, p := range []string{"planner", "provisioner", "publisher", "janitor", "trigger", "caller", "responses"} {
+	for _, p := range []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout", "caller", "responses"} {
 		w.recorder.Principals[keyOf(p)] = p
 	}
 	w.setUp(admin)
@@ -224,13 +228,13 @@ func (w *world) connect() {
 	variables := map[string]string{
 		controlplane.StateBucketVariable: stateBucket, controlplane.TableNameVariable: table, controlplane.UploadsBucketVariable: uploads,
 		controlplane.RunStateMachineVariable: runMachine, controlplane.VaultKeyVariable: w.vaultKey, controlplane.PlaneNameVariable: "slipway",
-		controlplane.ResponsesRoleVariable: responses,
+		controlplane.ResponsesRoleVariable: responses, controlplane.RolloutStateMachineVariable: rolloutMachine,
 	}
 	get := func(name string) string { return variables[name] }
 	env, err := controlplane.ReadEnvironment(get)
 	w.must(err)
 	clk := clock.Scaled{Speed: young.WaitSpeed()}
-	w.invocations = map[string]int{}
+	w.env, w.invocations = env, map[string]int{}
 	for _, name := range []string{"planner", "provisioner", "publisher", "janitor"} {
 		p := controlplane.New(w.config(name), env, nil)
 		p.Engine.Clock = clk
@@ -240,16 +244,11 @@ func (w *world) connect() {
 		p.Engine.Executions = askedTwice{w: w, theirs: p.Engine.Executions}
 		w.planes[name] = p
 	}
-	functions := map[string]string{
-		statemachine.PlannerFunction: "planner", statemachine.ProvisionerFunction: "provisioner",
-		statemachine.PublisherFunction: "publisher", statemachine.JanitorFunction: "janitor",
-		statemachine.SettleStateMachine: "arn:aws:states:" + region + ":" + account + ":stateMachine:slipway-settle",
-	}
-	machines := map[string]*asl.Machine{}
-	for arn, definition := range map[string][]byte{runMachine: statemachine.Run, functions[statemachine.SettleStateMachine]: statemachine.Settle} {
-		machines[arn], err = asl.Load(definition, functions)
-		w.must(err)
-	}
+	machines, err := shipped.Machines(shipped.Names{
+		Planner: "planner", Provisioner: "provisioner", Publisher: "publisher", Janitor: "janitor", RolloutFunction: "rollout",
+		Run: runMachine, Settle: "arn:aws:states:" + region + ":" + account + ":stateMachine:slipway-settle", Rollout: rolloutMachine,
+	})
+	w.must(err)
 	w.executor = &asl.Executor{Machines: machines, Functions: w, Store: asl.NewMemoryStore(), Clock: clk, Holder: "test"}
 	w.Cleanup(func() { _ = w.executor.Close() })
 	w.trigger, err = trigger.New(w.config("trigger"), get, slog.New(slog.DiscardHandler))
@@ -319,6 +318,9 @@ func (w *world) Invoke(ctx context.Context, name string, payload []byte) ([]byte
 	handle := map[string]controlplane.Handler{
 		"planner": (*controlplane.Plane).Planner, "provisioner": (*controlplane.Plane).Provisioner,
 		"publisher": (*controlplane.Plane).Publisher, "janitor": (*controlplane.Plane).Janitor,
+		"rollout": func(_ *controlplane.Plane, ctx context.Context, payload []byte) ([]byte, error) {
+			return durable.Handle(ctx, payload, w.rollouts.Do)
+		},
 	}[name]
 	f := &controlplane.Function{Handle: handle, Open: func(context.Context) (*controlplane.Plane, error) { return w.planes[name], nil }}
 	out, err := f.Invoke(ctx, payload)
@@ -352,7 +354,7 @@ func (w *world) caller() *remote.Plane {
 	cfg := w.config("caller")
 	d := controlplane.Descriptor{
 		Version: controlplane.DescriptorVersion, Release: "test", StateMachine: runMachine, Table: table, UploadsBucket: uploads, Region: region,
-		Account: account, StateBucket: stateBucket, VaultKey: w.vaultKey,
+		Account: account, StateBucket: stateBucket, VaultKey: w.vaultKey, RolloutStateMachine: rolloutMachine,
 	}
 	b, err := json.Marshal(d)
 	w.must(err)

@@ -113,6 +113,8 @@ func (q request) target() ([]iampolicy.Call, error) {
 		switch operation {
 		case "StartExecution":
 			return call("states:StartExecution", text("stateMachineArn")), nil
+		case "SendTaskSuccess":
+			return call("states:SendTaskSuccess", "*"), nil
 		case "DescribeExecution", "StopExecution", "GetExecutionHistory":
 			return call("states:"+operation, text("executionArn")), nil
 		}

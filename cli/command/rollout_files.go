@@ -1,0 +1,123 @@
+package command
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/pflag"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// driverFlags name the drivers of a rollout.
+type driverFlags struct{ Files []string }
+
+func (f *driverFlags) register(fs *pflag.FlagSet) {
+	fs.StringArrayVar(&f.Files, "driver", nil, "`FILE` of a driver in Starlark; may be repeated")
+}
+
+// read returns the drivers in the order in which they were named. One is called by its file's name.
+func (f *driverFlags) read(ctx context.Context) ([]rollout.Driver, error) {
+	var drivers []rollout.Driver
+	for _, path := range f.Files {
+		source, err := readText(ctx, path)
+		if err != nil {
+			return nil, err
+		}
+		drivers = append(drivers, rollout.Driver{Name: filepath.Base(path), Source: string(source)})
+	}
+	return drivers, nil
+}
+
+func readPolicies(ctx context.Context, names []string) ([]order.Policy, error) {
+	var policies []order.Policy
+	for _, name := range names {
+		p := order.Policy{Name: name}
+		if !strings.HasPrefix(name, "arn:") {
+			p = order.Policy{Name: filepath.Base(name), Language: strings.TrimPrefix(strings.ToLower(filepath.Ext(name)), ".")}
+			if p.Language != order.CEL && p.Language != order.Rego {
+				return nil, usage(name+" is no policy", "--policy takes a file .cel or .rego, or the ARN of a function.")
+			}
+			source, err := readText(ctx, name)
+			if err != nil {
+				return nil, err
+			}
+			p.Source = string(source)
+		}
+		policies = append(policies, p)
+	}
+	return policies, nil
+}
+
+func readText(ctx context.Context, path string) ([]byte, error) {
+	body, err := input.FileOrPipe(ctx, path, limits.Settings)
+	if err == nil {
+		body, err = input.Text(body)
+	}
+	return body, unreadable(path, err, "Name a file that can be read.")
+}
+
+func unreadable(path string, err error, next string) error {
+	if err == nil {
+		return nil
+	}
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "cannot read " + path, Detail: err.Error(), Next: next}}
+}
+
+// readDocument reads a file of JSON or YAML as a JSON value. Without a path, into stays as it is.
+func readDocument(ctx context.Context, path string, into *any) error {
+	if path == "" {
+		return nil
+	}
+	body, err := readText(ctx, path)
+	if err != nil {
+		return err
+	}
+	// The name of a pipe says nothing.
+	if ext := strings.ToLower(filepath.Ext(path)); ext == ".yaml" || ext == ".yml" || ext == "" && !strings.HasPrefix(strings.TrimSpace(string(body)), "{") {
+		body, err = yamlAsJSON(body)
+	}
+	if err == nil {
+		body, err = input.JSON(body)
+	}
+	if err == nil {
+		err = format.Unmarshal(body, into)
+	}
+	return unreadable(path, err, "Correct the file.")
+}
+
+func yamlAsJSON(body []byte) ([]byte, error) {
+	var root yaml.Node
+	if err := yaml.Unmarshal(body, &root); err != nil || root.IsZero() {
+		return []byte("null"), err
+	}
+	keepTexts(&root, false)
+	var value any
+	if err := root.Decode(&value); err != nil {
+		return nil, err
+	}
+	return format.Marshal(value)
+}
+
+// keepTexts has as text what would not come through as it is written: keys, dates, the account 012345678901, the version 1.10.
+func keepTexts(n *yaml.Node, key bool) {
+	if n.Kind == yaml.ScalarNode {
+		var value any
+		_ = n.Decode(&value) // the whole is decoded next, which tells
+		written, _ := format.Marshal(value)
+		switch tag := n.ShortTag(); {
+		case key && tag != "!!merge", tag == "!!timestamp", (tag == "!!int" || tag == "!!float") && string(written) != n.Value:
+			n.Tag = "!!str"
+		}
+	}
+	for i, child := range n.Content {
+		keepTexts(child, n.Kind == yaml.MappingNode && i%2 == 0)
+	}
+}

@@ -1,0 +1,163 @@
+package command
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// flowFlags say what a rollout is made of, for validate and run.
+type flowFlags struct {
+	app     appFlags
+	drivers driverFlags
+
+	Environments, VersionSet                    string
+	Parameters, Policies, Functions, Repeatable []string
+}
+
+func (f *flowFlags) register(fs *pflag.FlagSet) {
+	f.app.register(fs)
+	grouped(fs, groupRun, func(fs *pflag.FlagSet) {
+		f.drivers.register(fs)
+		fs.StringVar(&f.Environments, "environments", "", "`FILE` with account, region, role and parameters of each environment")
+		fs.StringArrayVar(&f.Parameters, "parameters", nil, "value of a template parameter as `ENVIRONMENT/[STACK:]KEY=VALUE`; may be repeated")
+		fs.StringVar(&f.VersionSet, "version-set", "", "`FILE` with the versions, for drivers and policies (default: the app's templates)")
+		fs.StringArrayVar(&f.Policies, "policy", nil, "`POLICY` for every boundary: a file .cel or .rego, or the ARN of a function; may be repeated")
+		fs.StringArrayVar(&f.Functions, "function", nil, "let steps call `NAME=TARGET`, the ARN of a function or a program; may be repeated")
+		fs.StringArrayVar(&f.Repeatable, "repeatable", nil, "call the function `NAME` again where a crash has left its outcome unknown")
+	})
+}
+
+// order reads the files of a rollout.
+func (f *flowFlags) order(ctx context.Context, flow string) (o *order.Order, err error) {
+	o = &order.Order{Name: filepath.Base(flow), Organization: "1", VersionSet: versionsOf(nil)}
+	if err := readDocument(ctx, flow, &o.Flow); err != nil {
+		return nil, err
+	}
+	environments := map[string]any{}
+	for name := range order.Members(o.Flow, "environments") {
+		environments[name] = map[string]any{} // the plane's own account and region
+	}
+	o.Environments = environments
+	if err := errors.Join(readDocument(ctx, f.Environments, &o.Environments), readDocument(ctx, f.VersionSet, &o.VersionSet)); err != nil {
+		return nil, err
+	}
+	if o.Drivers, err = f.drivers.read(ctx); err != nil {
+		return nil, err
+	}
+	if o.Policies, err = readPolicies(ctx, f.Policies); err != nil {
+		return nil, err
+	}
+	o.Functions, err = f.functions()
+	return o, err
+}
+
+func (f *flowFlags) functions() (map[string]order.Function, error) {
+	functions := map[string]order.Function{}
+	for _, text := range f.Functions {
+		name, target, _ := strings.Cut(text, "=")
+		if _, twice := functions[name]; twice || name == "" || target == "" {
+			return nil, usage(fmt.Sprintf("--function can't be %q", text), "It takes NAME=ARN or NAME=PROGRAM, and each name once.")
+		}
+		one := order.Function{Repeatable: slices.Contains(f.Repeatable, name)}
+		var err error
+		if strings.HasPrefix(target, "arn:") {
+			one.ARN = target
+		} else if one.Program, err = filepath.Abs(target); err != nil {
+			return nil, err
+		}
+		functions[name] = one
+	}
+	for _, name := range f.Repeatable {
+		if _, ok := functions[name]; !ok {
+			return nil, usage("--repeatable names "+name+", and no --function does", "")
+		}
+	}
+	return functions, nil
+}
+
+// needsApp reports whether a flow or a stage has built-in steps that are about stacks.
+func needsApp(flow any) bool {
+	steps, _ := order.Members(flow)["steps"].([]any)
+	return slices.ContainsFunc(steps, func(step any) bool {
+		members := order.Members(step)
+		kind, _ := members["type"].(string)
+		return needsApp(step) || strings.HasPrefix(kind, rollout.StacksSteps) && members["url"] == nil && members["function"] == nil
+	})
+}
+
+// addApp synthesizes the app where the flow needs one or --app names one, and tells the order of its stacks. It takes the values of
+// parameters out of the order: they are secrets. p may be nil.
+func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *flowFlags, o *order.Order) (asm *assembly.Assembly, s order.Secrets, err error) {
+	values, err := f.values(o)
+	if err != nil || f.app.App == "" && !needsApp(o.Flow) {
+		return nil, s, err
+	}
+	if asm, err = env.synthesize(ctx, p, f.app, g); err != nil {
+		return nil, s, err
+	}
+	o.Stacks = order.StacksOf(asm)
+	stacks := order.Among(asm, o.Targets()...)
+	if f.VersionSet == "" {
+		o.VersionSet = versionsOf(stacks)
+	}
+	s.Parameters = map[string]map[string]map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if s.Parameters[name], err = assign(values[name], asm.Stacks); err != nil {
+			return nil, s, err
+		}
+	}
+	return asm, s, env.annotations(stacks, f.app)
+}
+
+// values takes the parameters out of the environments, and adds those of the command line.
+func (f *flowFlags) values(o *order.Order) (map[string][]given, error) {
+	values := map[string][]given{}
+	for name, environment := range order.Members(o.Environments) {
+		written := order.Members(environment)["parameters"]
+		if written == nil {
+			continue
+		}
+		delete(order.Members(environment), "parameters")
+		body, _ := format.Marshal(written) // it was JSON
+		list, problem := parseParameters(body)
+		if problem != "" {
+			return nil, usage("the parameters of the environment "+name+" can't be read: "+problem, `They are {"Key": "Value"} or {"Stack": {"Key": "Value"}}.`)
+		}
+		for _, one := range list {
+			one.from = "the environment " + name
+			values[name] = append(values[name], one)
+		}
+	}
+	for _, text := range f.Parameters {
+		name, rest, _ := strings.Cut(text, "/")
+		list, err := parameterFlags{Values: []string{rest}}.read(context.Background())
+		if err != nil || order.Members(o.Environments, name) == nil {
+			return nil, usage("--parameters takes ENVIRONMENT/KEY=VALUE or ENVIRONMENT/STACK:KEY=VALUE, with an environment that there is", "For example: --parameters staging/Size=3")
+		}
+		values[name] = append(values[name], list...)
+	}
+	return values, nil
+}
+
+// versionsOf is the version set of stacks: the digests of their templates, which name their assets.
+func versionsOf(stacks []*assembly.Stack) any {
+	services := []any{}
+	for _, s := range stacks {
+		artifact := map[string]any{"name": "template", "version": fmt.Sprintf("%x", sha256.Sum256(s.Template)), "source": map[string]any{"type": "cloud_assembly"}}
+		services = append(services, map[string]any{"name": s.DisplayName, "artifacts": []any{artifact}})
+	}
+	return map[string]any{"services": services}
+}

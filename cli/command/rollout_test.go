@@ -1,0 +1,231 @@
+//go:build unix
+
+package command
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+)
+
+// example is a copy of examples/rollout with a receiver, in which the command line runs as a process.
+type example struct {
+	*testing.T
+	dir      string
+	receiver *callbacktest.Receiver
+	reports  []string
+}
+
+func newExample(t *testing.T) *example {
+	e := &example{T: t, dir: t.TempDir(), receiver: callbacktest.New("7", "token")}
+	e.must(os.CopyFS(e.dir, os.DirFS("../../examples/rollout")))
+	server := httptest.NewServer(e.receiver)
+	t.Cleanup(server.Close)
+	e.reports = []string{"--callback", server.URL, "--rollout-id", "7"}
+	return e
+}
+
+func (e *example) must(err error) {
+	e.Helper()
+	if err != nil {
+		e.Fatal(err)
+	}
+}
+
+func (e *example) slipway(args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(e.Context(), os.Args[0], append(args, "--local", "--local-dir", filepath.Join(e.dir, "state"))...)
+	cmd.Dir, cmd.Env = e.dir, append(os.Environ(), processTest+"=1", tokenVariable+"=token")
+	return cmd
+}
+
+// edit replaces a text in a file.
+func (e *example) edit(file, old, new string) {
+	text, err := os.ReadFile(filepath.Join(e.dir, file))
+	e.must(errors.Join(err, os.WriteFile(filepath.Join(e.dir, file), bytes.ReplaceAll(text, []byte(old), []byte(new)), 0o700)))
+}
+
+// calls returns what the example's function was called with.
+func (e *example) calls() []string {
+	text, _ := os.ReadFile(filepath.Join(e.dir, "canary", "traffic.log"))
+	return strings.Fields(string(text))
+}
+
+func TestTheCanaryExample(t *testing.T) {
+	for name, test := range map[string]struct {
+		file, old, new, says string
+		weights              []int
+	}{
+		"promoted":       {"flow.yaml", "", "", "SUCCEEDED", []int{10, 50, 100}},
+		"unhealthy":      {"traffic.sh", "true", "false", "canary.reason.unhealthy", []int{10, 0}},
+		"weights fall":   {"flow.yaml", "web: 50", "web: 5", "canary.reason.weight_invalid", nil},
+		"function fails": {"traffic.sh", "echo", "echo broken >&2; exit 3; echo", "exit status 3: broken", []int{10}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newExample(t)
+			e.edit("canary/"+test.file, test.old, test.new)
+			out, err := e.slipway("rollout", "run", "canary/flow.yaml", "--driver", "canary/canary.star", "--version-set", "canary/versions.yaml",
+				"--function", "traffic=canary/traffic.sh").CombinedOutput()
+			var want []string
+			for _, weight := range test.weights {
+				want = append(want, fmt.Sprintf(`{"environment":"production","service":"web","version":"1.10","weight":%d}`, weight))
+			}
+			if (err == nil) != (test.old == "") || !bytes.Contains(out, []byte(test.says)) || !slices.Equal(e.calls(), want) {
+				t.Errorf("it ends with %v after %v:\n%s", err, e.calls(), out)
+			}
+		})
+	}
+}
+
+func TestEveryFaultOfAFlowIsReportedAndShownBeforeAnyWork(t *testing.T) {
+	const wait, stage = `type: com.gitlab.cd.steps.wait`, `type: com.gitlab.cd.steps.stage`
+	second := func(step string) string { return `steps: [{` + wait + `, seconds: 0}, ` + step + `]` }
+	e := newExample(t)
+	e.must(os.WriteFile(filepath.Join(e.dir, "none.yaml"), []byte("# none"), 0o600))
+	for i, test := range []struct{ flow, position, reason, flag string }{
+		{`[]`, "[]", "flow_definition_invalid", "-v"},
+		{second(`{}`), "[]", "environments_invalid", "--environments=none.yaml"},
+		{`environments:`, "[]", "environments_invalid", "-v"},
+		{`{}`, "[]", "flow_definition_invalid", "-v"},
+		{`steps: 1`, "[]", "flow_definition_invalid", "-v"},
+		{`steps: []`, "[]", "flow_definition_invalid", "-v"},
+		{second(`1`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{type: 1}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{` + wait + `}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{` + wait + `, seconds: 1.5}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{type: com.gitlab.cd.steps.approval, reason: 1}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{` + stage + `}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{` + stage + `, name: "\e[2J"}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{` + stage + `, name: s, steps: 1}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{` + stage + `, name: s, steps: []}`), "[1]", "flow_definition_invalid", "-v"},
+		{second(`{` + stage + `, name: s, steps: [1]}`), "[1 0]", "flow_definition_invalid", "-v"},
+		{second(`{type: other}`), "[1]", "unsupported_step_type", "-v"},
+		{second(`{` + wait + `, seconds: 0, environment: 1}`), "[1]", "environment_not_found", "-v"},
+		{second(`{` + wait + `, seconds: 0, environment: staging}`), "[1]", "service_environment_not_found", "--environments=environments.yaml"},
+		{second(`{}`), "[]", "rollout_identity_invalid", "--organization-id=1/2"},
+	} {
+		e.must(os.WriteFile(filepath.Join(e.dir, "flow.yaml"), []byte(test.flow), 0o600))
+		out, err := e.slipway(append([]string{"rollout", "run", "flow.yaml", test.flag}, e.reports...)...).CombinedOutput()
+		if taken := e.receiver.Taken(); err == nil || len(taken) != i+1 || taken[i] != "step_failed" {
+			t.Fatalf("%s ends with %v after %v:\n%s", test.flow, err, taken, out)
+		}
+		data, shown := e.receiver.Data[i], string(out)
+		if data["reason"] != "com.gitlab.cd.reason."+test.reason || fmt.Sprint(data["position"]) != test.position || strings.Contains(shown, "\x1b") ||
+			!strings.Contains(shown, test.reason) || !strings.Contains(shown, fmt.Sprint(data["error"])) || strings.Contains(shown, "steps[1]") != (test.position != "[]") {
+			t.Errorf("%s is reported as %v:\n%s", test.flow, data, out)
+		}
+	}
+}
+
+func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
+	if _, err := exec.LookPath("node"); err != nil {
+		t.Skip("CDK apps need Node.js, which is not installed")
+	}
+	app := filepath.Join(t.TempDir(), "cdk.out")
+	synth := newExample(t).slipway("synth", "--output", app)
+	synth.Dir = "../../examples/rollout"
+	if out, err := synth.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for round, kills := 0, 0; kills < 30; round++ {
+		if round == 20 {
+			t.Fatal("no rollout survives")
+		}
+		kills += newExample(t).killed(app, 30-kills)
+	}
+}
+
+// killed takes the guestbook through the example's flow, with a function after each deploy, and kills whoever carries it at random
+// moments. It returns how often, or 0 where a kill has met the function: that ends a rollout, rather than have it called twice.
+func (e *example) killed(app string, most int) (kills int) {
+	ctx := e.Context()
+	for _, in := range []string{"staging", "production"} {
+		deploy := "steps.deploy, environment: " + in + "}\n"
+		e.edit("flow.yaml", deploy, deploy+"      - {type: com.slipway.steps.smoke, function: f, payload: {in: "+in+"}}\n")
+	}
+	p, err := local.Open(ctx, local.Options{Dir: filepath.Join(e.dir, "state")})
+	e.must(err)
+	defer p.Close() //nolint:errcheck // it has only looked and decided
+	args := append([]string{"rollout", "run", "flow.yaml", "--environments", "environments.yaml", "--app", app, "--function", "f=canary/traffic.sh"}, e.reports...)
+	r := &views.RolloutDocument{}
+	for life := 50 * time.Millisecond; !r.Over(); args = []string{"rollout", "watch", "latest"} {
+		if e.live(e.slipway(append(args, "--until-approval")...), rand.N(life), kills < most) {
+			kills++
+		}
+		before := r.Summary
+		r.ID, err = findRollout(ctx, p, "latest")
+		e.must(errors.Join(err, readOn(ctx, p, r)))
+		// Lives are as long as it takes this machine to get a little further.
+		if life = life * 5 / 4; r.Summary != before {
+			life /= 3
+		}
+		if r.Approval != nil {
+			e.must(p.Capabilities().Rollouts.Decide(ctx, r.ID, order.Decision{Reply: r.Approval.Reply, Result: order.Approve}))
+		}
+	}
+	calls := e.calls()
+	if e.Logf("%s after %d kills: %+v", r.Status, kills, r.Failure); r.Failure != nil && strings.HasSuffix(r.Failure.Reason, "outcome_unknown") && len(slices.Compact(e.calls())) == len(calls) {
+		return 0
+	}
+	const step, stacks = "step_started step_succeeded ", "step_started service_started service_succeeded service_started service_succeeded step_succeeded "
+	want := "stage_started " + stacks + step + stacks + step + "stage_succeeded step_started approval_requested step_succeeded " +
+		"stage_started " + stacks + step + "stage_succeeded rollout_succeeded"
+	if got := strings.Join(e.receiver.Taken(), " "); got != want || fmt.Sprint(calls) != `[{"in":"staging"} {"in":"production"}]` {
+		e.Fatalf("the function has had %v, and the receiver %s", calls, got)
+	}
+	e.deployedOnce(p)
+	return kills
+}
+
+// live lets a command work for a time after its first word, and reports whether it was killed then.
+func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
+	said, err := cmd.StderrPipe()
+	e.must(errors.Join(err, cmd.Start()))
+	if _, _ = said.Read(make([]byte, 1)); mortal {
+		defer time.AfterFunc(d, func() { _ = cmd.Process.Kill() }).Stop()
+	}
+	text, _ := io.ReadAll(said)
+	if err := cmd.Wait(); cmd.ProcessState.Exited() && err != nil && !bytes.Contains(text, []byte("the rollout has failed")) {
+		e.Fatalf("%v: %s", err, text)
+	}
+	return !cmd.ProcessState.Exited()
+}
+
+// deployedOnce checks that four deployments have succeeded, and that both accounts have what their records name and no more.
+func (e *example) deployedOnce(p *local.Plane) {
+	runs, err := p.Log().ListRuns(e.Context(), runlog.Filter{})
+	e.must(err)
+	runs = slices.DeleteFunc(runs, func(h runlog.Header) bool {
+		return h.Kind != runlog.KindDeployment || h.Command != runlog.CommandDeploy || h.Result == runlog.ResultFailed
+	})
+	for account, region := range map[string]string{"111111111111": "eu-west-1", "222222222222": "eu-central-1"} {
+		live, err := p.Sandbox().List(e.Context(), sandbox.Filter{Account: account})
+		e.must(err)
+		recorded := 0
+		for _, stack := range []string{"GuestbookData", "GuestbookWeb"} {
+			rec, _, err := p.States().Load(e.Context(), stack, region)
+			e.must(err)
+			recorded += len(rec.Resources)
+		}
+		if len(live) != recorded || len(runs) != 4 {
+			e.Errorf("account %s has %d resources and records of %d, after %d deployments", account, len(live), recorded, len(runs))
+		}
+	}
+}

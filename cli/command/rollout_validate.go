@@ -1,0 +1,125 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/rollouts/policy"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+func newRolloutValidate(env *environment, global *globalFlags) *cobra.Command {
+	f, all := &flowFlags{}, false
+	cmd := &cobra.Command{
+		Use:   "validate FLOW",
+		Short: "Check a flow definition as a rollout would before its first step",
+		Long: `Validate checks a flow definition, JSON or YAML: its form, its environments, the stacks that it names, and what its
+drivers check. Nothing is done. It tells the first problem, and its place, as a rollout would report it.`,
+		Example: `  slipway rollout validate flow.yaml --environments environments.yaml --all
+  slipway rollout validate flow.json --driver canary.star`,
+		Args: oneArgument("the file of a FLOW"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			o, err := f.order(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			err = env.withOptionalPlane(ctx, global, func(p Plane) (err error) {
+				if o.Origin.Region = global.Region; p != nil {
+					o.Origin.Account, o.Origin.Region, err = p.Identity(ctx)
+				}
+				if err == nil {
+					_, _, err = env.addApp(ctx, p, *global, f, o)
+				}
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			problems, err := env.flowProblems(ctx, o, all)
+			if err != nil {
+				return err
+			}
+			if err := env.streams.Flow(args[0], problems, env.json); err != nil || len(problems) == 0 {
+				return err
+			}
+			return exitError{exitFailed}
+		},
+	}
+	f.register(cmd.Flags())
+	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) { fs.BoolVar(&all, "all", false, "tell every problem") })
+	jsonFlag(cmd, new(bool), "print a JSON document")
+	return cmd
+}
+
+func (env *environment) flowProblems(ctx context.Context, o *order.Order, all bool) ([]rollout.Data, error) {
+	for _, p := range o.Policies {
+		if err := policy.Check(ctx, p); p.Language != "" && err != nil {
+			return nil, err
+		}
+	}
+	o.ID = "0"
+	problems, err := rollout.Validation{All: all, Functions: builtin.Offline(o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
+		return isolated.Run(ctx, isolated.Job{Drivers: o.Program(), Arguments: arguments}, host, func(line string) { env.streams.Notice("%s", line) })
+	})
+	if errors.Is(err, rollout.ErrCalls) {
+		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the flow can't be checked here", Detail: err.Error(), Next: "A rollout checks it before its first step."}}
+	}
+	return problems, refusedDriver(err)
+}
+
+// refusedDriver says what keeps a driver from being used.
+func refusedDriver(err error) error {
+	if err == nil {
+		return nil
+	}
+	d := diag.Diagnostic{Severity: diag.Error, Summary: "the drivers can't be used", Detail: err.Error(), Next: "Correct the driver."}
+	if strings.HasSuffix(d.Detail, rollout.ErrNoDeploy.Error()) { // it may come from another process
+		d.Next = "Register its step types in a function deploy(): register(\"com.example.steps.roll\", run = …)."
+	}
+	return diag.Diagnostics{d}
+}
+
+func newRolloutAssemble(env *environment) *cobra.Command {
+	var drivers driverFlags
+	cmd := &cobra.Command{
+		Use:   "assemble",
+		Short: "Print the engine and drivers as one program",
+		Long: `Assemble prints one Starlark program of the engine and the drivers, for a host that takes a single one. There they share their
+names: two that bind the same one are refused.`,
+		Example:           `  slipway rollout assemble --driver canary.star --driver probes.star > program.star`,
+		Args:              cobra.NoArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			list, err := drivers.read(cmd.Context())
+			if err != nil {
+				return err
+			}
+			for i, d := range list {
+				list[i].Name = strings.TrimSuffix(d.Name, ".star")
+			}
+			program, err := rollout.Assemble(list)
+			if err != nil {
+				return refusedDriver(err)
+			}
+			if env.json {
+				return views.WriteJSON(env.streams.Out, views.ProgramDocument{Program: program})
+			}
+			_, err = fmt.Fprintln(env.streams.Out, program)
+			return err
+		},
+	}
+	grouped(cmd.Flags(), groupRun, drivers.register)
+	jsonFlag(cmd, new(bool), "print a JSON document")
+	return cmd
+}

@@ -1,0 +1,91 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func newRolloutWatch(env *environment, global *globalFlags) *cobra.Command {
+	untilApproval := false
+	cmd := &cobra.Command{
+		Use:   "watch ROLLOUT",
+		Short: "Follow a rollout to its end, and resume one that rests",
+		Long: `Watch shows the events of a rollout as they come, and exits as "rollout run" does. With --local and --direct it goes on
+with a rollout whose process has ended, from where that was.`,
+		Example: `  slipway rollout watch latest --local`,
+	}
+	untilApprovalFlag(cmd, &untilApproval)
+	return env.aboutRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+		return env.followRollout(ctx, p, r, untilApproval)
+	})
+}
+
+func untilApprovalFlag(cmd *cobra.Command, into *bool) {
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(into, "until-approval", false, "return when the rollout waits for an approval")
+	})
+}
+
+// lookEvery is how often a rollout is looked at.
+func lookEvery(p Plane) time.Duration {
+	return cmp.Or(p.Capabilities().FollowEvery, 100*time.Millisecond)
+}
+
+// followRollout shows a rollout until it has ended, and returns how as an exitError.
+func (env *environment) followRollout(ctx context.Context, p Plane, r *views.RolloutDocument, untilApproval bool) error {
+	for shown := 0; ; shown = len(r.Events) {
+		busy, err := p.Capabilities().Rollouts.Attend(ctx, r.ID)
+		if err == nil {
+			err = readOn(ctx, p, r)
+		}
+		env.streams.RolloutProgress(r, shown)
+		if err == nil && !busy && (r.Over() || untilApproval && r.Approval != nil) {
+			break
+		}
+		if err == nil {
+			err = env.clock.Sleep(ctx, lookEvery(p))
+		}
+		if err != nil {
+			env.streams.Notice("Rollout %s is left, and not ended: `slipway rollout watch %s` takes it up.", r.ID, r.ID)
+			return err
+		}
+	}
+	if err := env.streams.RolloutResult(r, env.json); err != nil || !r.Over() {
+		return err
+	}
+	return exitOf(runlog.Result(r.Status))
+}
+
+// leaveRollout has a rollout go on without this process, and says what was done to it. answered is the reply of
+// a request that the next command is not to find open.
+func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.RolloutDocument, done, answered string) error {
+	if !env.json {
+		env.streams.Text("Rollout %s %s.", r.ID, done)
+	}
+	if err := p.Capabilities().Rollouts.Detach(ctx, r.ID); err != nil {
+		return err
+	}
+	for until := env.clock.Now().Add(30 * time.Second); ; {
+		if err := readOn(ctx, p, r); err != nil {
+			return err
+		}
+		if r.Approval == nil || r.Approval.Reply != answered || env.clock.Now().After(until) {
+			break
+		}
+		if err := env.clock.Sleep(ctx, lookEvery(p)); err != nil {
+			return err
+		}
+	}
+	if env.json {
+		return views.WriteJSON(env.streams.Out, r)
+	}
+	env.streams.Notice("`slipway rollout watch %s` follows it.", r.ID)
+	return nil
+}

@@ -1,0 +1,119 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// RolloutDocument is a rollout with its events.
+type RolloutDocument struct {
+	story.Summary
+	Events []story.Event `json:"events"`
+}
+
+// NewRolloutDocument is a rollout of which nothing has been read.
+func NewRolloutDocument(id string) *RolloutDocument {
+	return &RolloutDocument{Summary: story.Summary{ID: id, Status: story.Running}, Events: []story.Event{}}
+}
+
+// Rollouts prints rollouts, one a line.
+func (s *Streams) Rollouts(list []story.Summary, asJSON bool) error {
+	if asJSON {
+		return WriteJSON(s.Out, list)
+	}
+	if len(list) == 0 {
+		s.Notice("No rollout is recorded here.")
+		return nil
+	}
+	var rows [][]string
+	for _, r := range list {
+		at := cmp.Or(r.Failure, r.Approval, r.Service, r.Step, r.Stage, &rollout.Data{})
+		rows = append(rows, []string{r.ID, r.Flow, r.Caller, moment(r.StartedAt), r.Status, place(*at)})
+	}
+	s.table([]string{"rollout", "flow", "by", "begun", "state", "at"}, rows)
+	return nil
+}
+
+// Rollout prints the events of a rollout, and where it stands.
+func (s *Streams) Rollout(r *RolloutDocument, asJSON bool) error {
+	if !asJSON {
+		s.rolloutEvents(s.Out, r, 0)
+	}
+	return s.RolloutResult(r, asJSON)
+}
+
+// RolloutProgress prints the events of a rollout after the first few.
+func (s *Streams) RolloutProgress(r *RolloutDocument, shown int) { s.rolloutEvents(s.Err, r, shown) }
+
+func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int) {
+	for _, e := range r.Events[shown:] {
+		if e.Type == story.Ended {
+			continue
+		}
+		what, paint := strings.ReplaceAll(lastWord(e.Type), "_", " "), to.palette().dim
+		switch {
+		case strings.HasSuffix(what, "failed"):
+			paint = to.palette().red
+		case strings.HasSuffix(what, "succeeded"):
+			paint = to.palette().green
+		case e.Type == rollout.ApprovalRequested || e.Type == story.Warned:
+			paint = to.palette().yellow
+		}
+		fmt.Fprintln(to, strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))))
+		if e.Type == rollout.ApprovalRequested && r.Approval != nil && r.Approval.Reply == e.Data.Reply {
+			s.Notice("`slipway rollout approve %s` lets it go on, `reject` ends it.", r.ID)
+		}
+	}
+}
+
+// rolloutEvent is what an event is about.
+func rolloutEvent(id string, e story.Event) string {
+	switch e.Type {
+	case story.Started:
+		return id + ", " + e.Message + ", by " + e.By
+	case story.RunStarted:
+		return e.Run
+	case story.PolicyDecided:
+		return words(": ", words(" ", lastWord(e.Trigger), e.Data.Stage), e.Result+" by "+e.By, e.Message)
+	case story.ApprovalDecided:
+		return words(": ", words(" by ", e.Result, e.By), e.Message)
+	}
+	return words(": ", place(e.Data), e.Message, cmp.Or(e.Data.Error, e.Data.Reason))
+}
+
+// place names a stage, a step or a service.
+func place(d rollout.Data) string {
+	if d.Environment == d.Stage {
+		d.Environment = ""
+	}
+	return words(" / ", d.Stage, words(" in ", lastWord(d.StepType), d.Environment), d.Service)
+}
+
+func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
+
+// words joins the texts that are not empty.
+func words(between string, texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), between)
+}
+
+// RolloutResult says where a rollout stands, and why it has failed.
+func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
+	if r.Failure != nil {
+		s.flowFailure("the rollout has failed", *r.Failure)
+	}
+	switch {
+	case asJSON:
+		return WriteJSON(s.Out, r)
+	case r.Over():
+		s.Text("Rollout %s: %s after %s.", r.ID, r.Status, Elapsed(r.FinishedAt.Sub(r.StartedAt)))
+	default:
+		s.Text("Rollout %s: %s.", r.ID, r.Status)
+	}
+	return nil
+}

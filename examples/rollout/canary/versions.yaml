@@ -1,0 +1,3 @@
+services:
+  - name: web
+    artifacts: [{name: image, version: 1.10}]

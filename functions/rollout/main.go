@@ -1,0 +1,7 @@
+// The rollout function admits messages about rollouts, advances them by replay, and closes out those whose execution has died. Its
+// payload is durable.Input, its environment that of package controlplane.
+package main
+
+import "github.com/slipway-cdk/slipway/internal/rollouts/hosted"
+
+func main() { hosted.Serve() }

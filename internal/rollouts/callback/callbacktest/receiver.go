@@ -1,0 +1,169 @@
+// Package callbacktest is a receiver of events by the rules of GitLab's API for rollouts, for tests. It shares no code with the sender.
+package callbacktest
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"unicode/utf8"
+)
+
+// Receiver knows one rollout.
+type Receiver struct {
+	Rollout, Token string
+	Expired        bool
+	// States are those of "rollout", and of the environments and of each "environment/service" that it knows: "" is pending.
+	States map[string]string
+
+	// Events are the types of those that were taken, each once, without their prefix; Data is theirs.
+	Events []string
+	Data   []map[string]any
+	// Changes lists the changes of States, Gates the positions that have waited for approval, Channels the tokens by channel.
+	Changes, Gates []string
+	Channels       map[string]string
+
+	mu   sync.Mutex
+	keys []string
+}
+
+// New makes a receiver that knows some environments and services.
+func New(rollout, token string, known ...string) *Receiver {
+	r := &Receiver{Rollout: rollout, Token: token, States: map[string]string{"rollout": ""}, Channels: map[string]string{}}
+	for _, name := range known {
+		r.States[name] = ""
+	}
+	return r
+}
+
+// Taken returns Events, while requests may come.
+func (r *Receiver) Taken() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.Events)
+}
+
+// RoundTrip implements http.RoundTripper, without a network.
+func (r *Receiver) RoundTrip(req *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	r.ServeHTTP(w, req)
+	return w.Result(), nil
+}
+
+// ServeHTTP implements http.Handler.
+func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var m message
+	switch key := req.Header.Get("Idempotency-Key"); {
+	case req.URL.EscapedPath() != "/api/v4/rollouts/"+r.Rollout || req.Header.Get("Authorization") != "Bearer "+r.Token || r.Expired:
+		w.WriteHeader(http.StatusUnauthorized)
+	case req.Method != http.MethodPost || key == "" || json.NewDecoder(req.Body).Decode(&m) != nil || !m.unwrap() || !m.valid():
+		w.WriteHeader(http.StatusBadRequest)
+	default:
+		if !slices.Contains(r.keys, key) {
+			r.keys = append(r.keys, key)
+			r.take(m)
+		}
+		w.WriteHeader(http.StatusAccepted)
+	}
+}
+
+type message struct {
+	Topic, Type string
+	Data        map[string]any
+	Value       *value
+	Tokens      []channelToken `json:"channel_tokens"`
+}
+
+type channelToken struct {
+	Name  string `json:"channel_name"`
+	Token string
+}
+
+type value struct {
+	Text    *string                   `json:"string_value"`
+	Integer float64                   `json:"integer_value"`
+	List    *struct{ Values []value } `json:"list_value"`
+	Dict    *struct {
+		Pairs []struct{ Key, Val value } `json:"key_values"`
+	} `json:"dict_value"`
+}
+
+func (v value) plain() any {
+	switch {
+	case v.Text != nil:
+		return *v.Text
+	case v.List != nil:
+		items := []any{}
+		for _, item := range v.List.Values {
+			items = append(items, item.plain())
+		}
+		return items
+	case v.Dict != nil:
+		members := map[string]any{}
+		for _, pair := range v.Dict.Pairs {
+			members[fmt.Sprint(pair.Key.plain())] = pair.Val.plain()
+		}
+		return members
+	}
+	return v.Integer
+}
+
+// unwrap makes the flat form of a message with a value.
+func (m *message) unwrap() bool {
+	if m.Value == nil {
+		return true
+	}
+	flat, err := json.Marshal(m.Value.plain())
+	return m.Data == nil && err == nil && json.Unmarshal(flat, m) == nil
+}
+
+func (m *message) event() string { return strings.TrimPrefix(m.Type, "com.gitlab.cd.") }
+
+func (m *message) text(name string) string {
+	s, _ := m.Data[name].(string)
+	return s
+}
+
+func (m *message) valid() bool {
+	for name, most := range map[string]int{"stage_name": 255, "environment": 255, "step_type": 255, "service": 255, "reply": 255, "error": 2000, "reason": 2000} {
+		if utf8.RuneCountInString(m.text(name)) > most {
+			return false
+		}
+	}
+	answerable := slices.ContainsFunc(m.Tokens, func(t channelToken) bool { return t.Name != "" && t.Name == m.text("reply") })
+	if m.event() == "approval_requested" && (m.text("reason") == "" || !answerable) {
+		return false
+	}
+	return m.Topic == "com.gitlab.cd.deployment" && m.Type != "" && m.Data != nil && (m.Data["position"] != nil || m.event() == "rollout_succeeded")
+}
+
+func (r *Receiver) take(m message) {
+	event, environment := m.event(), m.text("environment")
+	r.Events, r.Data = append(r.Events, event), append(r.Data, m.Data)
+	if r.States["rollout"] != "" {
+		return
+	}
+	for _, t := range m.Tokens {
+		r.Channels[t.Name] = t.Token
+	}
+	asks := event == "approval_requested" || event == "step_started" && m.text("step_type") == "com.gitlab.cd.steps.approval"
+	if at := fmt.Sprint(m.Data["position"]); asks && !slices.Contains(r.Gates, at) {
+		r.Gates = append(r.Gates, at)
+	}
+	r.move(environment, map[string]string{"step_started": "in_progress", "step_succeeded": "completed", "step_failed": "failed"}[event])
+	r.move(environment+"/"+m.text("service"),
+		map[string]string{"service_started": "deploying", "service_succeeded": "healthy", "service_failed": "failed: " + m.text("error")}[event])
+	r.move("rollout", map[string]string{"step_failed": "failed", "stage_failed": "failed", "rollout_succeeded": "completed"}[event])
+}
+
+// move changes the state of what is known and has not come to an end.
+func (r *Receiver) move(what, to string) {
+	if from, known := r.States[what]; known && to != "" && to != from && slices.Contains([]string{"", "in_progress", "deploying"}, from) {
+		r.States[what], r.Changes = to, append(r.Changes, what+" "+to)
+	}
+}

@@ -1,0 +1,42 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/asl"
+)
+
+// InProcess are the Executions of a machine that an executor of this process runs.
+type InProcess struct {
+	Executor *asl.Executor
+	Machine  string // its ARN
+}
+
+// Start implements Executions.
+func (x InProcess) Start(ctx context.Context, name string, input []byte) error {
+	if _, err := x.Executor.Start(ctx, x.Machine, name, input); !asl.IsExecutionAlreadyExists(err) {
+		return err
+	}
+	return nil
+}
+
+// Ending implements Executions.
+func (x InProcess) Ending(ctx context.Context, name string) (string, error) {
+	arn := strings.Replace(x.Machine, ":stateMachine:", ":execution:", 1) + ":" + name
+	if x.Executor.Carries(arn) {
+		return "", nil
+	}
+	e, err := x.Executor.Describe(ctx, arn)
+	if errors.Is(err, asl.ErrNotFound) {
+		return "", ErrUnstarted
+	}
+	return strings.TrimSpace(string(e.Status) + " " + e.Cause), err
+}
+
+// Wake implements Executions.
+func (x InProcess) Wake(_ context.Context, token string) error {
+	_ = x.Executor.SendTaskSuccess(token, []byte("{}")) // it fails where no task waits
+	return nil
+}

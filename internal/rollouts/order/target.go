@@ -1,0 +1,165 @@
+package order
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Stack is what tells a stack of the assembly from the others. Account and Region are "" where it may go anywhere.
+type Stack struct {
+	ID                    string `json:"id"`
+	Name                  string `json:"name"`
+	Path                  string `json:"path"`
+	Account               string `json:"account,omitempty"`
+	Region                string `json:"region,omitempty"`
+	TerminationProtection bool   `json:"terminationProtection,omitempty"`
+}
+
+// StacksOf describes the stacks of an assembly.
+func StacksOf(asm *assembly.Assembly) []Stack {
+	var out []Stack
+	for _, s := range asm.Stacks {
+		out = append(out, Stack{s.ID, s.Name, s.DisplayName, s.Account, s.Region, s.TerminationProtection})
+	}
+	return out
+}
+
+// Target is a service of an environment: a stack, and where it goes.
+type Target struct {
+	Environment, Service string
+	Stack                Stack
+	Place                runlog.StackRef
+	// Role is the ARN of the role that is asked for, "" for the plane's choice.
+	Role string
+}
+
+// Members returns the object at a path in a JSON value, nil where there is none.
+func Members(v any, path ...string) map[string]any {
+	object, _ := v.(map[string]any)
+	for _, name := range path {
+		object, _ = object[name].(map[string]any)
+	}
+	return object
+}
+
+// forms are those of the members that say where an environment is.
+var forms = map[string]*regexp.Regexp{
+	"account": regexp.MustCompile(`^[0-9]{12}$`),
+	"region":  regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`),
+	"role":    regexp.MustCompile(`^arn:[a-z-]+:iam::[0-9]{12}:role/.+$`),
+}
+
+// Target finds what a service of an environment is. The error is a *Failure.
+func (o *Order) Target(environment, service string) (Target, error) {
+	t := Target{Environment: environment, Service: service}
+	where, err := o.where(environment)
+	if err != nil {
+		return t, err
+	}
+	if t.Stack, err = o.stack(environment, service); err != nil {
+		return t, err
+	}
+	t.Place = runlog.StackRef{
+		Name:    t.Stack.Name,
+		Account: cmp.Or(where["account"], t.Stack.Account, o.Origin.Account),
+		Region:  cmp.Or(where["region"], t.Stack.Region, o.Origin.Region),
+	}
+	if made := cmp.Or(t.Stack.Account, t.Place.Account) + "/" + cmp.Or(t.Stack.Region, t.Place.Region); made != t.Place.Account+"/"+t.Place.Region {
+		return t, Failf("environment_invalid", "the stack %s was synthesized for %s, and the environment %s is %s/%s: leave out its env in the app",
+			t.Stack.Path, made, environment, t.Place.Account, t.Place.Region)
+	}
+	t.Role = cmp.Or(where["role"], o.Origin.Role)
+	return t, nil
+}
+
+// where reads account, region and role of an environment. Its other members may be other drivers'.
+func (o *Order) where(environment string) (map[string]string, error) {
+	given := Members(o.Environments, environment)
+	if given == nil {
+		return nil, Failf("environment_invalid", "the environment %s is no object with account, region and role", environment)
+	}
+	where := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(forms)) {
+		if v, ok := given[name]; ok {
+			if where[name] = fmt.Sprint(v); !forms[name].MatchString(where[name]) {
+				return nil, Failf("environment_invalid", "the environment %s has %q as its %s, which is none", environment, where[name], name)
+			}
+		}
+	}
+	where["account"] = cmp.Or(where["account"], accountOf(where["role"]))
+	return where, nil
+}
+
+func accountOf(role string) string {
+	_, rest, _ := strings.Cut(role, ":iam::")
+	account, _, _ := strings.Cut(rest, ":")
+	return account
+}
+
+// RoleIn is the role that the order asks for in an account, "" for none.
+func (o *Order) RoleIn(account string) string {
+	for _, name := range slices.Sorted(maps.Keys(Members(o.Environments))) {
+		if where, _ := o.where(name); accountOf(where["role"]) == account {
+			return where["role"]
+		}
+	}
+	return o.Origin.Role
+}
+
+// stack is the one that a service names by its member stack, or else by its own name.
+func (o *Order) stack(environment, service string) (Stack, error) {
+	settings, there := Members(o.Flow, "environments", environment, "services")[service]
+	if !there {
+		return Stack{}, Failf("stack_not_found", "the environment %s has no service %s", environment, service)
+	}
+	if Members(settings)["parameters"] != nil {
+		return Stack{}, Failf("step_invalid", "the service %s of %s has parameters: they belong to the environment, whose values are sealed", service, environment)
+	}
+	name, _ := Members(settings)["stack"].(string)
+	name = cmp.Or(name, service)
+	var named []Stack
+	var paths []string
+	for _, s := range o.Stacks {
+		if s.Path == name || s.ID == name {
+			return s, nil
+		}
+		if s.Name == name {
+			named = append(named, s)
+		}
+		paths = append(paths, s.Path)
+	}
+	if len(named) != 1 {
+		return Stack{}, Failf("stack_not_found", "%s in the environment %s is not one stack of the app, which has: %s", name, environment, cmp.Or(strings.Join(paths, ", "), "none"))
+	}
+	return named[0], nil
+}
+
+// Targets are the services of all environments that are stacks, dependencies first: all that the rollout can work on.
+func (o *Order) Targets() []Target {
+	var out []Target
+	for environment, settings := range Members(o.Flow, "environments") {
+		for service := range Members(settings, "services") {
+			if t, err := o.Target(environment, service); err == nil {
+				out = append(out, t)
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b Target) int {
+		return cmp.Or(slices.Index(o.Stacks, a.Stack)-slices.Index(o.Stacks, b.Stack), cmp.Compare(a.Environment, b.Environment), cmp.Compare(a.Service, b.Service))
+	})
+	return out
+}
+
+// Among returns the stacks of an assembly that are among the targets.
+func Among(asm *assembly.Assembly, targets ...Target) []*assembly.Stack {
+	return slices.DeleteFunc(slices.Clone(asm.Stacks), func(s *assembly.Stack) bool {
+		return !slices.ContainsFunc(targets, func(t Target) bool { return t.Stack.ID == s.ID })
+	})
+}

@@ -1,0 +1,70 @@
+package ownsite
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+func (s Site) folder(id string) string { return filepath.Join(s.Dir, id) }
+
+// Keep makes the folder of a rollout, with a copy of its assembly if it has one: production gets what staging has got, whatever is
+// synthesized meanwhile.
+func (s Site) Keep(id string, asm *assembly.Assembly) error {
+	if err := os.MkdirAll(s.folder(id), 0o700); err != nil || asm == nil {
+		return err
+	}
+	paths := asm.Documents()
+	for _, stack := range asm.Stacks {
+		for _, a := range stack.Assets {
+			paths = append(paths, a.Path)
+		}
+	}
+	from := needed{FS: os.DirFS(asm.Dir), names: map[string]bool{}}
+	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == "" }) {
+		name, err := asm.Rel(path)
+		if err != nil || !filepath.IsLocal(name) {
+			return diag.Diagnostics{{
+				Severity: diag.Error, Summary: "the assembly can't be kept for the rollout", Detail: path + " is outside of it, and may change between the stages",
+				Next: "Synthesize the app with its assets staged.",
+			}}
+		}
+		top, _, _ := strings.Cut(name, "/")
+		from.names[top] = true
+	}
+	if err := os.CopyFS(s.folder(id), from); err != nil {
+		return fmt.Errorf("keeping the assembly for rollout %s: %w", id, err)
+	}
+	return nil
+}
+
+// needed is an assembly with its documents and some of what else is at its top: CDK leaves the assets of earlier days there.
+type needed struct {
+	fs.FS
+	names map[string]bool
+}
+
+func (n needed) ReadDir(name string) ([]fs.DirEntry, error) {
+	entries, err := fs.ReadDir(n.FS, name)
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+		return name == "." && !n.names[e.Name()] && filepath.Ext(e.Name()) != ".json"
+	}), err
+}
+
+func (n needed) ReadLink(name string) (string, error)   { return fs.ReadLink(n.FS, name) }
+func (n needed) Lstat(name string) (fs.FileInfo, error) { return fs.Lstat(n.FS, name) }
+
+// Keeps reports whether this machine has the folder of a rollout.
+func (s Site) Keeps(id string) bool {
+	_, err := os.Stat(s.folder(id))
+	return err == nil
+}
+
+// Release implements durable.Site.
+func (s Site) Release(id string) error { return os.RemoveAll(s.folder(id)) }

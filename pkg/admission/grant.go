@@ -1,0 +1,102 @@
+package admission
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// CommandApprove is what a rule has to name for its principals to approve and reject in rollouts of its stacks.
+const CommandApprove runlog.Command = "approve"
+
+const rolloutsPrefix = "rollouts/"
+
+// RolloutKey is where a caller uploads a message about a rollout.
+func RolloutKey(who, id string) string {
+	return uploadsPrefix + who + "/" + rolloutsPrefix + id + ".json"
+}
+
+// Grant is what the policy allows the sender of such a message now. A rollout acts long after its message, and asks anew each time.
+// Refusals are diag.Diagnostics.
+type Grant struct{ a admitting }
+
+// Grant reads the policy for whoever has uploaded the message under a key. One whom it has no rule for is refused.
+func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
+	p, ok := placeOf(key)
+	if !ok || p.who.Principal == "" || !strings.HasPrefix(p.rest, rolloutsPrefix) {
+		return nil, refusal("the upload is no message about a rollout", "it is not below uploads/CALLER/"+rolloutsPrefix, "")
+	}
+	policy, err := ReadPolicy(ctx, d.Engine.Objects)
+	if err != nil {
+		return nil, err
+	}
+	policy.Rules = slices.DeleteFunc(policy.Rules, func(r Rule) bool { return !r.concerns(p.who) })
+	g := &Grant{admitting{desk: d, policy: policy, ref: run.UploadRef{Key: key}, place: p}}
+	if len(policy.Rules) == 0 {
+		return nil, g.denied("no rule of this control plane's policy is for " + p.who.String())
+	}
+	return g, nil
+}
+
+func (g *Grant) denied(why string) error {
+	return diag.Diagnostics{*denied(Ask{Who: g.a.place.who}, why)}
+}
+
+// Principal is who the sender is.
+func (g *Grant) Principal() string { return g.a.place.who.Principal }
+
+// Caller is the sender for people: how it calls itself, and who it is.
+func (g *Grant) Caller(name string) string { return g.a.caller(name) }
+
+// Sent reports whether the sender is that of another message, too.
+func (g *Grant) Sent(key string) bool {
+	p, ok := placeOf(key)
+	return ok && p.who == g.a.place.who
+}
+
+// Read reads the message, which must be no older than a day.
+func (g *Grant) Read(ctx context.Context, into any) error { return asRefusal(g.a.document(ctx, into)) }
+
+// Stack says whether an ask of the sender's is granted.
+func (g *Grant) Stack(ask Ask) error {
+	ask.Who, ask.Own = g.a.place.who, g.a.desk.Account
+	if why := illegal(ask.Stack); why != "" && ask.Command != CommandApprove && ask.Command != runlog.CommandCancel {
+		return refusal("the rollout names a stack that can't be", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
+	}
+	if _, no := g.a.policy.Decide(ask); no != nil {
+		return diag.Diagnostics{*no}
+	}
+	return nil
+}
+
+// Origin says whether requests may go to an origin.
+func (g *Grant) Origin(origin string) error {
+	if !slices.ContainsFunc(g.a.policy.Rules, func(r Rule) bool { return matches(r.Origins, origin) }) {
+		return g.denied("none of your rules has " + clip(origin) + " among its origins")
+	}
+	return nil
+}
+
+// Function returns the role under which a function of an account may be called. role is the one that is asked for, "" for the
+// policy's choice.
+func (g *Grant) Function(arn, account, role string) (run.Role, error) {
+	for _, r := range g.a.policy.Rules {
+		if found := r.role(Ask{Stack: runlog.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
+			return run.Role{ARN: found.ARN, ExternalID: found.ExternalID}, nil
+		}
+	}
+	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
+}
+
+// Request makes the request of a run as if the sender had submitted it, with environment-agnostic stacks going to an account.
+// s has what it is about; sub says what is done, and has the parameters.
+func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
+	a := g.a
+	a.runID, a.account = s.RunID, account
+	req, err := a.submitted(ctx, s, sub)
+	return req, asRefusal(err)
+}

@@ -1,0 +1,65 @@
+package admission
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/upload"
+)
+
+// What AWS allows for the names of stacks
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html), accounts and regions. They
+// become parts of keys.
+var (
+	stackName  = regexp.MustCompile(`^[A-Za-z][-A-Za-z0-9]{0,127}$`)
+	accountID  = regexp.MustCompile(`^[0-9]{12}$`)
+	regionName = regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`)
+)
+
+// illegal says what is wrong with where a stack is.
+func illegal(s runlog.StackRef) string {
+	switch {
+	case !stackName.MatchString(s.Name):
+		return "that is no name of a stack"
+	case !accountID.MatchString(s.Account):
+		return "its account is no account"
+	case !regionName.MatchString(s.Region):
+		return "its region is no region"
+	}
+	return ""
+}
+
+func refusal(summary, detail, next string) diag.Diagnostics {
+	if next == "" {
+		next = "Run the command again, with the release of Slipway that the control plane has."
+	}
+	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
+}
+
+// asRefusal tells what is wrong with an upload from what is wrong with a service.
+func asRefusal(err error) error {
+	var no *upload.Refusal
+	var diags diag.Diagnostics
+	switch {
+	case errors.As(err, &diags):
+		return diags
+	case errors.As(err, &no):
+		return refusal("the upload is refused", strings.TrimPrefix(no.Error(), "the upload is refused: "), "Make the archive again from a cdk.out that the app has synthesized.")
+	case errors.Is(err, upload.ErrNoUpload):
+		return refusal("the upload is gone", err.Error(), "Upload it again: uploads are kept for a limited time.")
+	}
+	return err
+}
+
+// clip keeps text from an upload short enough for a message.
+func clip(s string) string {
+	s = state.Printable(s)
+	if len(s) > 200 {
+		s = strings.ToValidUTF8(s[:200], "") + "…"
+	}
+	return s
+}

@@ -1,0 +1,144 @@
+//go:build emulators
+
+package endtoend
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/aws/aws-sdk-go-v2/service/sfn"
+	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+)
+
+// rolling is the command line of one machine, with a receiver.
+type rolling struct {
+	*world
+	home     string
+	where    []string
+	receiver *callbacktest.Receiver
+	url      string
+}
+
+func newRolling(t *testing.T) *rolling {
+	r := &rolling{world: newWorld(t), home: t.TempDir(), receiver: callbacktest.New("7", "token")}
+	server := httptest.NewServer(r.receiver)
+	t.Cleanup(server.Close)
+	r.url = server.URL
+	if err := os.CopyFS(r.home, os.DirFS("../../../examples/rollout")); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func (r *rolling) file(name, text string) string {
+	if err := os.WriteFile(filepath.Join(r.home, name), []byte(text), 0o600); err != nil {
+		r.Fatal(err)
+	}
+	return name
+}
+
+// rollout runs a command, after which the rollout must have a status; "" is any.
+func (r *rolling) rollout(status string, args ...string) (s story.Summary) {
+	r.Helper()
+	out, told, _ := slipwayIn(r.T, r.home, r.prefix, slices.Concat([]string{"rollout"}, args, r.where, []string{"--json"})...)
+	if err := json.Unmarshal(out, &s); err != nil || s.ID == "" || !strings.HasPrefix(s.Status, status) {
+		r.Fatalf("after rollout %s it is %s, want %s: %v\n%s", args[0], s.Status, status, err, told)
+	}
+	return s
+}
+
+func (r *rolling) reported(want string) {
+	r.Helper()
+	if got := strings.Join(r.receiver.Taken(), " "); got != want {
+		r.Errorf("the receiver has\n  %s, want\n  %s", got, want)
+	}
+}
+
+// The emulator has one account, so the environments are two regions.
+func TestARolloutTakesTheGuestbookToProduction(t *testing.T) {
+	for _, mode := range []string{"control plane", "direct"} {
+		t.Run(mode, func(t *testing.T) {
+			r := newRolling(t)
+			if mode == "direct" {
+				r.where = []string{"--direct", "--state-bucket", r.descriptor.StateBucket}
+			}
+			for _, in := range []string{"eu-west-1", "eu-central-1"} {
+				_, err := s3.NewClient(r.cfg, in).CreateBucket(t.Context(), &sdk.CreateBucketInput{
+					Bucket:                    aws.String("cdk-hnb659fds-assets-" + account + "-" + in),
+					CreateBucketConfiguration: &s3types.CreateBucketConfiguration{LocationConstraint: s3types.BucketLocationConstraint(in)},
+				})
+				if _, there := errors.AsType[*s3types.BucketAlreadyOwnedByYou](err); err != nil && !there {
+					t.Fatal(err)
+				}
+			}
+			run := []string{"run", "--app", guestbook(t).Dir, "--environments", r.file("places.yaml", `{
+				staging: {region: eu-west-1, parameters: {UploadRetentionDays: 7}}, production: {region: eu-central-1}}`)}
+			deployed := func(want string) {
+				t.Helper()
+				_, _, staging := r.plane.Engine.States.Load(t.Context(), webStack, "eu-west-1")
+				_, _, production := r.plane.Engine.States.Load(t.Context(), webStack, "eu-central-1")
+				if fmt.Sprint(staging == nil, production == nil) != want {
+					t.Errorf("staging: %v, production: %v; want %s", staging, production, want)
+				}
+			}
+			id := r.rollout("WAITING", append(run, "flow.yaml", "--policy", "staging-first.cel", "--callback", r.url, "--rollout-id", "7", "--until-approval")...).ID
+			deployed("true false")
+			r.rollout("", "approve", id)
+			r.rollout("SUCCEEDED", "watch", id)
+			deployed("true true")
+			const stacks = "step_started service_started service_succeeded service_started service_succeeded step_succeeded "
+			r.reported("stage_started " + stacks + stacks + "step_started step_succeeded stage_succeeded step_started approval_requested step_succeeded " +
+				"stage_started " + stacks + "stage_succeeded rollout_succeeded")
+
+			r.rollout("SUCCEEDED", append(run, r.file("away.yaml", `{
+				environments: {staging: &all {services: {GuestbookData: {}, GuestbookWeb: {}}}, production: *all},
+				steps: [{type: com.slipway.steps.destroy, environment: staging}, {type: com.slipway.steps.destroy, environment: production}]}`))...)
+			deployed("false false")
+		})
+	}
+}
+
+func TestARolloutCallsAFunctionAndIsClosedOutWhenItsExecutionIsStopped(t *testing.T) {
+	r := newRolling(t)
+	app := written(t, "Tested", `{"Outputs":{"Test":{"Value":{"Fn::GetAtt":["Test","Arn"]}}},"Resources":{
+		"Role":{"Type":"AWS::IAM::Role","Properties":{"AssumeRolePolicyDocument":{"Version":"2012-10-17",
+			"Statement":[{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":"lambda.amazonaws.com"}}]}}},
+		"Test":{"Type":"AWS::Lambda::Function","Properties":{"Runtime":"python3.13","Handler":"index.test","Timeout":60,"Role":{"Fn::GetAtt":["Role","Arn"]},
+			"Code":{"ZipFile":"def test(event, context):\n  assert event['well'], 'it is unwell'"}}}}}`)
+	run := func(steps string) []string {
+		return []string{"run", "--until-approval", "--app", app.Dir, r.file("flow.yaml",
+			`{environments: {e: {services: {Tested: {}}}}, steps: [{type: com.gitlab.cd.steps.stage, name: s, steps: [`+steps+`]}]}`)}
+	}
+	const smoke = `{type: com.slipway.steps.smoke, environment: e, service: Tested, output: Test, payload: {well: %t}}, `
+	s := r.rollout("FAILED", run(fmt.Sprintf(`{type: com.slipway.steps.deploy, environment: e}, `+smoke+smoke, true, false))...)
+	if s.Failure.Path() != "steps[0].steps[2]" || !strings.Contains(s.Failure.Error, "it is unwell") {
+		t.Errorf("it has failed for %+v", s.Failure)
+	}
+
+	id := r.rollout("WAITING", append(run(`{type: com.slipway.steps.destroy, environment: e}, {type: com.gitlab.cd.steps.approval}`), "--callback", r.url, "--rollout-id", "7")...).ID
+	running, err := r.machines.ListExecutions(t.Context(), &sfn.ListExecutionsInput{StateMachineArn: &r.descriptor.RolloutStateMachine, StatusFilter: types.ExecutionStatusRunning})
+	if err != nil || len(running.Executions) != 1 {
+		t.Fatalf("%+v run: %v", running, err)
+	}
+	if _, err := r.machines.StopExecution(t.Context(), &sfn.StopExecutionInput{ExecutionArn: running.Executions[0].ExecutionArn}); err != nil {
+		t.Fatal(err)
+	}
+	if s := r.rollout("FAILED", "watch", id); s.Failure.Reason != "com.slipway.reason.aborted" {
+		t.Errorf("it has failed for %+v", s.Failure)
+	}
+	r.reported("stage_started step_started service_started service_succeeded step_succeeded step_started approval_requested step_failed stage_failed")
+}

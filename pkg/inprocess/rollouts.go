@@ -1,0 +1,108 @@
+package inprocess
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/rollouts/ownsite"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+)
+
+// rollouts are those of a plane whose processes carry them. One whose process has ended rests until somebody looks after it.
+type rollouts struct {
+	*durable.Engine
+	plane *Plane
+	site  ownsite.Site
+}
+
+var _ plane.Rollouts = rollouts{}
+
+func (p *Plane) rollouts() rollouts {
+	site := ownsite.Site{Runs: p.Engine, Dir: p.RolloutDir, Accounts: p.Accounts}
+	return rollouts{plane: p, site: site, Engine: &durable.Engine{
+		Runs: p.Engine, Site: site, Program: isolated.Run, Simulated: p.Accounts == nil,
+		Executions: durable.InProcess{Executor: p.executor, Machine: rolloutMachine},
+	}}
+}
+
+// Begin implements plane.Rollouts.
+func (r rollouts) Begin(ctx context.Context, o *order.Order, secrets order.Secrets, asm *assembly.Assembly) error {
+	p := r.plane
+	o.Origin = order.Origin{Account: p.Account, Region: p.Region, OwnStorage: p.OwnStorage}
+	if p.Role != nil {
+		o.Origin.Role = p.Role.ARN
+	}
+	err := r.site.Keep(o.ID, asm)
+	if err == nil {
+		err = r.Engine.Begin(ctx, o, secrets)
+	}
+	if err != nil {
+		_ = r.site.Release(o.ID) // what has failed before is what counts
+	}
+	return err
+}
+
+// Attend implements plane.Rollouts.
+func (r rollouts) Attend(ctx context.Context, id string) (bool, error) {
+	busy, err := r.Resume(ctx, id, func() error {
+		if err := r.here(ctx, id); err != nil {
+			return err
+		}
+		if announce := r.plane.Announce; announce != nil {
+			if err := announce(ctx); err != nil {
+				return err
+			}
+		}
+		return r.plane.settleDead(ctx)
+	})
+	return busy, r.plane.reason(err)
+}
+
+// here refuses to go on with a rollout whose assembly and programs another machine has. Any machine can end one.
+func (r rollouts) here(ctx context.Context, id string) error {
+	if stop, err := r.Stopped(ctx, id); err != nil || stop != nil || r.site.Keeps(id) {
+		return err
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "rollout " + id + " rests, and can't go on here", Detail: "its files are on the machine that has begun it",
+		Next: "Run `slipway rollout watch " + id + "` there, or end it with `slipway rollout cancel " + id + "`.",
+	}}
+}
+
+var errRests = errors.New("nobody carries the rollout")
+
+// Detach implements plane.Rollouts. It returns when another process carries the rollout, or that has ended.
+func (r rollouts) Detach(ctx context.Context, id string) error {
+	carried := func() error {
+		_, err := r.Resume(ctx, id, func() error { return errRests })
+		return err
+	}
+	if err := carried(); !errors.Is(err, errRests) || r.plane.Carrier == nil {
+		return err
+	}
+	if err := r.here(ctx, id); err != nil {
+		return err
+	}
+	ended, err := r.plane.Carrier(ctx, id)
+	for gone := false; err == nil && !gone; err = (clock.Real{}).Sleep(ctx, r.plane.poll()) {
+		select {
+		case <-ended:
+			gone = true
+		default:
+		}
+		if err := carried(); !errors.Is(err, errRests) {
+			return err
+		}
+	}
+	if err == nil {
+		err = errors.New("it has ended; `slipway rollout watch " + id + "` tells why")
+	}
+	return fmt.Errorf("starting a process for rollout %s: %w", id, err)
+}

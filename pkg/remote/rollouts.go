@@ -1,0 +1,92 @@
+package remote
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// rollouts sends messages to the control plane, which carries its rollouts itself.
+type rollouts struct{ plane *Plane }
+
+var _ plane.Rollouts = rollouts{}
+
+// Begin implements plane.Rollouts.
+func (r rollouts) Begin(ctx context.Context, o *order.Order, secrets order.Secrets, asm *assembly.Assembly) (err error) {
+	p := r.plane
+	o.Origin = order.Origin{Account: p.Account, Region: p.Region}
+	if asm != nil {
+		stacks := order.Among(asm, o.Targets()...)
+		// It refuses an assembly that has secret values in it.
+		if err := p.parameters(ctx, &admission.Submission{}, stacks, run.Submission{}); err != nil {
+			return err
+		}
+		if o.Origin.Images, err = p.images(ctx, stacks); err != nil {
+			return err
+		}
+		if o.Origin.Assembly, err = p.upload(ctx, asm, stacks); err != nil {
+			return err
+		}
+	}
+	return r.send(ctx, order.Message{Rollout: o.ID, Caller: o.Caller, Order: o}, secrets)
+}
+
+// Decide implements plane.Rollouts.
+func (r rollouts) Decide(ctx context.Context, id string, d order.Decision) error {
+	return r.send(ctx, order.Message{Rollout: id, Caller: d.Name, Decision: &d}, order.Secrets{})
+}
+
+// Cancel implements plane.Rollouts.
+func (r rollouts) Cancel(ctx context.Context, id, by string) error {
+	return r.send(ctx, order.Message{Rollout: id, Caller: by, Cancel: true}, order.Secrets{})
+}
+
+// Attend implements plane.Rollouts.
+func (rollouts) Attend(context.Context, string) (bool, error) { return false, nil }
+
+// Detach implements plane.Rollouts.
+func (rollouts) Detach(context.Context, string) error { return nil }
+
+// send uploads a message, starts the execution that admits it, and waits for the receipt.
+func (r rollouts) send(ctx context.Context, m order.Message, secrets order.Secrets) (err error) {
+	p := r.plane
+	id := run.NewRunID(p.Clock.Now())
+	key := admission.RolloutKey(p.Who, id)
+	m.Version = order.Documents.Newest
+	if m.Sealed, err = secrets.Seal(ctx, p.Sealer, key); err != nil {
+		return err
+	}
+	body, err := format.Marshal(m)
+	if err != nil {
+		return fmt.Errorf("encoding the message about rollout %s: %w", m.Rollout, err)
+	}
+	if err := p.Uploads.Put(ctx, key, bytes.NewReader(body), int64(len(body))); err != nil {
+		return err
+	}
+	input, _ := format.Marshal(map[string]string{"upload": key}) // it is made of texts
+	// From here on it may be done: who is interrupted must learn that.
+	ctx = context.WithoutCancel(ctx)
+	if err := p.StartRollout.StartExecution(ctx, "message-"+id, input); err != nil {
+		return err
+	}
+	for began := p.Clock.Now(); err == nil && p.Clock.Now().Sub(began) < beginWithin; err = p.Clock.Sleep(ctx, beginEvery) {
+		if receipt, err := (story.Log{Store: p.Runs}).Receipt(ctx, key); err != nil {
+			return err
+		} else if receipt != nil {
+			return receipt.Refusal.Err()
+		}
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the control plane has not answered", Detail: fmt.Sprintf("its execution message-%s was started %s ago", id, beginWithin),
+		Next: "Run `slipway doctor`. It may still be done: `slipway rollout show " + m.Rollout + "` tells.",
+	}}
+}

@@ -1,0 +1,193 @@
+package remote_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/rollouts/hosted"
+	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+)
+
+const (
+	boss = "AIDABOSS"
+	// rules let ann deploy the app to two accounts, her boss approve that, and mallory do all to stacks of her own.
+	rules = `{"version":1,"rules":[
+		{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["111111111111","222222222222"],"origins":["https://*.acme.test"],
+			"functions":["arn:aws:lambda:*:333333333333:function:*"]},
+		{"principals":["` + boss + `"],"stacks":["web-*"],"accounts":["*"],"commands":["approve"]},
+		{"principals":["` + mallory + `"],"stacks":["hers"],"accounts":["*"],"commands":["deploy","approve"],"origins":["*://*"]}]}`
+
+	toStaging    = `{"type":"com.slipway.steps.deploy","environment":"staging"}`
+	approval     = `{"type":"com.gitlab.cd.steps.approval"}`
+	toProduction = `{"type":"com.slipway.steps.deploy","environment":"production"}`
+)
+
+// staging is a world with one rollout, which takes its turns when it is asked where it stands.
+type staging struct {
+	*world
+	desk    hosted.Desk
+	order   *order.Order
+	carrier string
+}
+
+func newStaging(t *testing.T, steps ...string) *staging {
+	s := &staging{world: newWorld(t), order: &order.Order{ID: order.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600}}
+	s.policy(rules)
+	uploads := s.plane.Engine.Admission.(*admission.Desk)
+	s.desk = hosted.Desk{Admission: uploads, Engine: &durable.Engine{Runs: s.plane.Engine, Site: hosted.Site{Admission: uploads}, Executions: s, Program: isolated.Here}}
+	const services = `{"services":{"web":{}}}`
+	s.must(format.Unmarshal([]byte(`{
+		"flow":{"environments":{"staging":`+services+`,"production":`+services+`},"steps":[`+strings.Join(steps, ",")+`]},
+		"environments":{"staging":{"account":"111111111111"},"production":{"account":"222222222222","region":"eu-west-1"}}}`), s.order))
+	return s
+}
+
+func (s *staging) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *staging) refused(err error, why string) {
+	s.Helper()
+	if err == nil || !strings.Contains(err.Error(), why) {
+		s.Errorf("it is met with %v, want %q", err, why)
+	}
+}
+
+func (s *staging) Start(_ context.Context, name string, _ []byte) error { s.carrier = name; return nil }
+func (*staging) Ending(context.Context, string) (string, error)         { return "", nil }
+func (*staging) Wake(context.Context, string) error                     { return nil }
+
+// StartExecution admits a message, twice.
+func (s *staging) StartExecution(ctx context.Context, _ string, input []byte) error {
+	payload := append([]byte(`{"action":"admit",`), input[1:]...)
+	_, first := durable.Handle(ctx, payload, s.desk.Do)
+	_, second := durable.Handle(ctx, payload, s.desk.Do)
+	return errors.Join(first, second)
+}
+
+func (s *staging) of(who string) plane.Rollouts {
+	p := s.as(who)
+	p.StartRollout = s
+	return p.Capabilities().Rollouts
+}
+
+func (s *staging) begin(who string) error {
+	asm := s.synthesized(webApp())
+	if s.order.Stacks == nil {
+		s.order.Stacks = order.StacksOf(asm)
+	}
+	return s.of(who).Begin(s.ctx, s.order, order.Secrets{Parameters: map[string]map[string]map[string]string{"production": {"web": {"Secret": password}}}}, asm)
+}
+
+func (s *staging) approve(who string) error {
+	return s.of(who).Decide(s.ctx, s.order.ID, order.Decision{Reply: "reply-1", Result: order.Approve, Name: "somebody", ID: "forged"})
+}
+
+// stands lets the rollout go on until it waits or has ended. It checks its status or its failure, and how many stacks there are then.
+func (s *staging) stands(want string, stacks int) []story.Event {
+	s.Helper()
+	var next struct{ Kind, Execution, RunID string }
+	for next.Kind != "PARK" && next.Kind != "ENDED" {
+		out, err := durable.Handle(s.ctx, toJSON(s, durable.Input{Action: "advance", Rollout: s.order.ID, Execution: s.carrier}), s.desk.Do)
+		if s.must(errors.Join(err, format.Unmarshal(out, &next))); next.Kind == "RUN" {
+			s.must(s.world.StartExecution(s.ctx, next.Execution, []byte(`{"runId":"`+next.RunID+`"}`)))
+		}
+	}
+	events, err := story.Log{Store: s.plane.Log()}.Events(s.ctx, s.order.ID, 0)
+	s.must(err)
+	var now story.Summary
+	if now.Add(events...); !strings.Contains(string(toJSON(s, now)), want) || len(s.records()) != stacks {
+		s.Fatalf("it stands at %s with %v, want %s", toJSON(s, now), s.records(), want)
+	}
+	return events
+}
+
+func TestARolloutIsApprovedByWhoThePolicyNames(t *testing.T) {
+	s := newStaging(t, toStaging, approval, toProduction)
+	s.refused(s.begin("AIDANOBODY"), "no rule of this control plane's policy is for")
+	s.must(s.begin(ann))
+	s.refused(s.begin(mallory), "there is another rollout")
+	s.stands("WAITING", 1)
+	s.refused(s.approve(ann), "allows approve")
+	s.refused(s.approve(mallory), "is for stack web-app")
+	s.refused(s.of(mallory).Cancel(s.ctx, s.order.ID, "m"), "is for stack web-app")
+	s.must(s.approve(boss))
+	told := string(toJSON(t, s.stands("SUCCEEDED", 2)))
+	infos, err := s.plane.Engine.Objects.List(s.ctx, "")
+	s.must(err)
+	for _, info := range infos {
+		obj, _ := s.plane.Engine.Objects.Get(s.ctx, info.Key)
+		told += string(obj.Body)
+	}
+	if strings.Contains(told, password) || strings.Contains(told, "forged") || !strings.Contains(told, "somebody as "+boss) {
+		t.Error(told)
+	}
+	live, err := s.plane.Sandbox().List(s.ctx, sandbox.Filter{})
+	if s.must(err); strings.Count(string(toJSON(t, live)), password) != 1 {
+		t.Errorf("production has not got its secret alone: %v", live)
+	}
+}
+
+func TestARolloutMayDoWhatItsCallerMayAtThatMoment(t *testing.T) {
+	s := newStaging(t, toStaging, approval, toProduction)
+	s.must(s.begin(ann))
+	s.stands("WAITING", 1)
+	s.policy(strings.Replace(rules, `,"222222222222"`, "", 1))
+	s.must(s.approve(boss))
+	s.stands("allows account 222222222222", 1)
+}
+
+func TestWhoHasBegunARolloutMayCancelIt(t *testing.T) {
+	s := newStaging(t, approval)
+	s.must(s.begin(mallory))
+	s.stands("WAITING", 0)
+	s.must(s.of(mallory).Cancel(s.ctx, s.order.ID, "m"))
+	s.stands("m as "+mallory+" has cancelled", 0)
+}
+
+func TestWhatThePolicyForbidsEndsARolloutBeforeItsFirstStep(t *testing.T) {
+	for step, why := range map[string]string{
+		`{"type":"com.slipway.steps.destroy","environment":"staging"}`:                           "allows destroy",
+		`{"type":"com.slipway.steps.deploy","environment":"staging","options":{"replace":true}}`: "the option replace",
+		`{"type":"com.slipway.steps.probe","url":"http://app.acme.test"}`:                        "among its origins",
+	} {
+		s := newStaging(t, toStaging, step)
+		s.must(s.begin(ann))
+		s.stands(why, 0)
+	}
+}
+
+func TestAnOrderGetsNothingByWhatItClaims(t *testing.T) {
+	s := newStaging(t, `{"type":"own"}`)
+	for f, why := range map[order.Function]string{
+		{Program: "true"}: "runs no program",
+		{ARN: "arn:aws:lambda:eu-west-1:111111111111:function:f"}: "among its functions",
+		{ARN: "arn:aws:lambda:eu-west-1:333333333333:function:f"}: "a role of its account",
+	} {
+		s.order.Functions = map[string]order.Function{"f": f}
+		s.refused(s.begin(ann), why)
+	}
+	s.order.Functions, s.order.Callback = nil, "https://other.test/.acme.test"
+	s.refused(s.begin(ann), "among its origins")
+
+	// A driver without checks, for a stack that the order calls by another name than the assembly does.
+	s.order.Stacks[0].Name, s.order.Callback = "hers", ""
+	s.order.Drivers = []rollout.Driver{{Name: "own", Source: "def deploy():\n  register('own', run = lambda *_: " +
+		"gl_run('builtin://slipway.deploy', {'environment': 'staging', 'service': 'web'}).get('failure'))"}}
+	s.must(s.begin(mallory))
+	s.stands("is for stack web-app", 0)
+}

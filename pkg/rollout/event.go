@@ -1,0 +1,82 @@
+package rollout
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+)
+
+// Topic is that of every event.
+const Topic = "com.gitlab.cd.deployment"
+
+// The types of events.
+const (
+	StageStarted      = "com.gitlab.cd.stage_started"
+	StageSucceeded    = "com.gitlab.cd.stage_succeeded"
+	StageFailed       = "com.gitlab.cd.stage_failed"
+	StepStarted       = "com.gitlab.cd.step_started"
+	StepSucceeded     = "com.gitlab.cd.step_succeeded"
+	StepFailed        = "com.gitlab.cd.step_failed"
+	ServiceStarted    = "com.gitlab.cd.service_started"
+	ServiceSucceeded  = "com.gitlab.cd.service_succeeded"
+	ServiceFailed     = "com.gitlab.cd.service_failed"
+	ApprovalRequested = "com.gitlab.cd.approval_requested"
+	RolloutSucceeded  = "com.gitlab.cd.rollout_succeeded"
+)
+
+// Event is what a rollout reports.
+type Event struct {
+	Type string `json:"type"`
+	Data Data   `json:"data"`
+}
+
+// Data is what an event is about. It has the members that are known by then.
+type Data struct {
+	// Position is the place of the step or stage: indexes from the top. An empty one is the whole rollout.
+	Position    []int  `json:"position,omitzero"`
+	Stage       string `json:"stage_name,omitempty"`
+	StepType    string `json:"step_type,omitempty"`
+	Environment string `json:"environment,omitempty"`
+	Service     string `json:"service,omitempty"`
+	// Reason is the code of a failure, whose message is Error; of a request for approval it says what that is for.
+	Reason string `json:"reason,omitempty"`
+	Error  string `json:"error,omitempty"`
+	// Resource is the canonical name of what is to be approved, Reply the channel for the answer, and DecisionID the decision of
+	// the policy that asks for it.
+	Resource   string `json:"resource,omitempty"`
+	Reply      string `json:"reply,omitempty"`
+	DecisionID string `json:"decision_id,omitempty"`
+}
+
+// Path is the place in the document: "steps[1].steps[0]".
+func (d Data) Path() string {
+	var parts []string
+	for _, i := range d.Position {
+		parts = append(parts, fmt.Sprintf("steps[%d]", i))
+	}
+	return strings.Join(parts, ".")
+}
+
+// Event returns what a call of KindReport or KindRequest sends.
+func (c Call) Event() (e Event, err error) {
+	if body, ok := c.Input["body"].(string); ok {
+		err = format.Unmarshal([]byte(body), &e)
+	} else {
+		err = c.Argument("value", &e)
+	}
+	return e, err
+}
+
+// Argument reads an argument of a call into a Go value, as from JSON.
+func (c Call) Argument(name string, into any) error {
+	body, err := format.Marshal(c.Input[name])
+	if err != nil {
+		return err
+	}
+	return format.Unmarshal(body, into)
+}
+
+// Accepted is the answer to a report or request that has arrived.
+func Accepted() any { return []any{http.StatusAccepted, map[string]any{}, "", nil} }

@@ -1,0 +1,186 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
+	rollouts "github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/asl"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+const rolloutID = "261129210000000001"
+
+// staged is what a history has that is one rollout.
+type staged struct {
+	receiver *callbacktest.Receiver
+	// away is when the receiver goes for an hour.
+	away time.Time
+	// called are the inputs that the function was called with.
+	called map[string]bool
+	// disturbed: somebody has tried to end it.
+	disturbed bool
+}
+
+// rolloutOrder is staging, an approval and production, each stage with the stacks of the history and a function.
+func (w *world) rolloutOrder() *rollouts.Order {
+	o := &rollouts.Order{
+		ID: rolloutID, Caller: "me@host", CreatedAt: start, Organization: "1", Callback: "https://receiver.test", ApprovalTimeout: 1 << 20,
+		Environments: map[string]any{"e": map[string]any{}}, Functions: map[string]rollouts.Function{"f": {ARN: "f"}},
+		Origin: rollouts.Origin{Account: account, Region: region},
+	}
+	var services []string
+	for _, s := range w.stacks {
+		o.Stacks, services = append(o.Stacks, rollouts.Stack{ID: s.name, Name: s.name}), append(services, `"`+s.name+`":{}`)
+	}
+	const stage = `{"type":"com.gitlab.cd.steps.stage","name":%[1]q,"steps":[{"type":"com.slipway.steps.deploy","environment":"e"},
+		{"type":"com.gitlab.cd.steps.wait","seconds":%d},{"type":"com.slipway.steps.smoke","function":"f","payload":{"in":%[1]q}}]}`
+	flow := fmt.Appendf(nil, `{"environments":{"e":{"services":{%s}}},"steps":[%s,{"type":"com.gitlab.cd.steps.approval"},%s]}`,
+		strings.Join(services, ","), fmt.Sprintf(stage, "staging", 60), fmt.Sprintf(stage, "production", 5))
+	if err := format.Unmarshal(flow, &o.Flow); err != nil {
+		panic(err) // it is the simulation's
+	}
+	return o
+}
+
+// rollOut plays the history of a rollout: people look after it, approve twice, and now and then end it.
+func (w *world) rollOut() {
+	ctx := context.Background()
+	w.staged = &staged{receiver: callbacktest.New(rolloutID, "token"), called: map[string]bool{}}
+	w.lagging = w.log
+	if w.rng.IntN(3) == 0 {
+		w.staged.away = start.Add(time.Duration(w.rng.IntN(120)) * time.Second)
+	}
+	for begun := false; !begun; {
+		begun = w.somebody(func(e *durable.Engine) error { return e.Begin(ctx, w.rolloutOrder(), rollouts.Secrets{Token: "token"}) })
+	}
+	for round := 0; w.rolloutOpen(); round++ {
+		if round == 40 {
+			w.calm()
+		}
+		w.disturb()
+		if s, _ := w.story(); s.Approval != nil {
+			for range 2 {
+				w.somebody(func(e *durable.Engine) error {
+					return e.Decide(ctx, rolloutID, rollouts.Decision{Reply: s.Approval.Reply, Result: rollouts.Approve})
+				})
+			}
+		}
+		w.lookAfter()
+		if round%8 == 7 {
+			w.startSweep(false)
+		}
+		w.pause(time.Duration(1+w.rng.IntN(20+20*round)) * time.Second)
+	}
+	w.quiesce()
+	w.recover()
+	w.next(phaseRedeployed)
+	w.quiesce()
+	w.recover()
+	w.settled("after the rollout")
+	w.judgeRollout()
+	w.s.mu.Lock()
+	w.over = true
+	w.s.mu.Unlock()
+}
+
+func (w *world) rolloutOpen() bool {
+	open, _ := w.objects.List(context.Background(), durable.Prefix+"open/")
+	return len(open) > 0
+}
+
+// somebody does something to the rollout, and may die of it. It reports whether that has succeeded.
+func (w *world) somebody(do func(*durable.Engine) error) bool {
+	w.revive()
+	pl := w.plane
+	p := pl.invocation("somebody", []byte("{}"))
+	p.prompt = true
+	done := make(chan bool, 1)
+	go func() {
+		defer pl.over(p)
+		done <- do(pl.rollouts(pl.engine(p), p)) == nil
+	}()
+	select {
+	case ok := <-done:
+		return ok
+	case <-p.died:
+		return false
+	}
+}
+
+// lookAfter is the sweep of a control plane, or a command that follows the rollout and ends when its execution has failed.
+func (w *world) lookAfter() {
+	w.somebody(func(e *durable.Engine) error {
+		if !w.local {
+			return e.Sweep(context.Background())
+		}
+		_, err := e.Resume(context.Background(), rolloutID, func() error { return nil })
+		if err != nil && !errors.Is(err, errStore) {
+			w.plane.kill()
+		}
+		return err
+	})
+}
+
+// disturb cancels the rollout, or stops its execution, in few histories.
+func (w *world) disturb() {
+	ctx := context.Background()
+	running, _ := w.executions.List(ctx, asl.Query{Machine: rolloutMachine, Status: asl.StatusRunning})
+	switch n := w.rng.IntN(60); {
+	case n == 0:
+		w.staged.disturbed = true
+		w.somebody(func(e *durable.Engine) error { return e.Cancel(ctx, rolloutID, "somebody") })
+	case n == 1 && len(running) > 0 && !w.local:
+		w.staged.disturbed = true
+		_, err := w.plane.executor.Stop(ctx, running[0].ARN, "Aborted", "")
+		w.s.note("somebody", "abort", running[0].Name+" "+outcome(err))
+	}
+}
+
+func (w *world) story() (s story.Summary, events []story.Event) {
+	events, err := story.Log{Store: w.log}.Events(context.Background(), rolloutID, 0)
+	if err != nil {
+		panic(err) // memory does not fail
+	}
+	s.Add(events...)
+	return s, events
+}
+
+// judgeRollout checks the story: that of the whole flow, or its beginning and one described failure.
+func (w *world) judgeRollout() {
+	s, events := w.story()
+	var told []string
+	for _, e := range events {
+		if e.Reported() {
+			told = append(told, strings.TrimPrefix(e.Type, "com.gitlab.cd."))
+		}
+	}
+	stage := "stage_started step_started " + strings.Repeat("service_started service_succeeded ", len(w.stacks)) +
+		"step_succeeded step_started step_succeeded step_started step_succeeded stage_succeeded "
+	whole := stage + "step_started approval_requested step_succeeded " + stage + "rollout_succeeded"
+	got, end := strings.Join(told, " "), rollout.RolloutSucceeded
+	good := got == whole && len(w.staged.called) == 2
+	if f := s.Failure; f != nil {
+		before, after, _ := strings.Cut(got, "step_failed")
+		good = strings.HasPrefix(whole, strings.TrimSuffix(before, "service_failed ")) && (after == "" || after == " stage_failed") && f.Error != ""
+		end = f.Reason
+	}
+	end = end[strings.LastIndexByte(end, '.')+1:]
+	switch {
+	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:
+		w.violate("a rollout succeeds once or describes its failure", "it is %s after %s", s.Status, got)
+	case !slices.Equal(w.staged.receiver.Events, told):
+		w.violate("the receiver has every event once, in order", "it has %v of %v", w.staged.receiver.Events, told)
+	case s.Failure != nil && end != "run_failed" && (end != "outcome_unknown" || w.s.faults.n == 0) && !w.staged.disturbed:
+		w.violate("a rollout fails for its work alone", "%+v", s.Failure)
+	}
+	w.s.met["rollout ends with "+end] = true
+}

@@ -1,0 +1,105 @@
+package sim
+
+import (
+	"context"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/rollouts/invoke"
+	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
+	rollouts "github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/rollouts/web"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// rollouts makes the engine of rollouts that reaches the world as one process.
+func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
+	s := site{InProcess: durable.InProcess{Executor: pl.executor, Machine: rolloutMachine}, pl: pl, p: p}
+	e.Vault = &secret.Vault{Sealer: unsealed{}}
+	return &durable.Engine{Runs: e, Site: s, Executions: s, Program: isolated.Here, Web: web.Client{Transport: s}, Random: rand.NewPCG(pl.w.seed, uint64(p.id))}
+}
+
+// unsealed keeps secrets as they are: a history has no randomness of its own.
+type unsealed struct{ secret.Sealer }
+
+func (unsealed) Seal(_ context.Context, b []byte, _ string) ([]byte, error) { return b, nil }
+func (unsealed) Open(_ context.Context, b []byte, _ string) ([]byte, error) { return b, nil }
+
+// site is all that a rollout reaches besides the stores, behind gates. It allows everything.
+type site struct {
+	durable.InProcess
+	pl *plane
+	p  *process
+}
+
+func (site) MayWork(context.Context, *rollouts.Order, builtin.Work) error { return nil }
+func (site) MayReach(context.Context, *rollouts.Order, string) error      { return nil }
+func (site) Release(string) error                                         { return nil }
+
+func (s site) Start(ctx context.Context, name string, input []byte) error {
+	return s.p.call(writes, "rollouts.Start", name, storeAnswers, func() error { return s.InProcess.Start(ctx, name, input) })
+}
+
+func (s site) Wake(ctx context.Context, token string) error {
+	return s.p.call(writes, "rollouts.Wake", token, storeAnswers, func() error { return s.InProcess.Wake(ctx, token) })
+}
+
+func (s site) Request(ctx context.Context, _ *rollouts.Order, work builtin.Work, runID string) (run.Request, error) {
+	w := s.pl.w
+	of := w.stacks[slices.IndexFunc(w.stacks, func(s *stack) bool { return s.name == work.Stack.ID })]
+	body, key := of.template()
+	req := run.Request{
+		Version: run.RequestVersion, RunID: runID, Command: work.Command, Caller: work.Caller, Region: region, Options: work.Options, CreatedAt: s.p.Now(),
+		Stacks: []run.StackRequest{{StackRef: work.Place, DisplayName: of.name, TemplateKey: key, Nested: w.nestedTemplates(of)}},
+	}
+	if s.pl.local {
+		req.Holder = s.pl.p.name
+	}
+	_, err := w.objects.Put(ctx, key, body, objectstore.Condition{})
+	return req, err
+}
+
+// Function is one that does not fail, though its caller may die before it or after.
+func (s site) Function(context.Context, *rollouts.Order, rollouts.Function) (invoke.Function, error) {
+	w := s.pl.w
+	return func(_ context.Context, input []byte) ([]byte, error) {
+		for called := false; !called; {
+			_ = s.p.call(writes, "function.Invoke", string(input), storeAnswers, func() error {
+				if w.staged.called[string(input)] {
+					w.violate("no function is called twice", "it is with %s", input)
+				}
+				w.staged.called[string(input)], called = true, true
+				return nil
+			})
+		}
+		return nil, nil
+	}, nil
+}
+
+// RoundTrip reaches the receiver, unless that is away, or the report or its answer is lost.
+func (s site) RoundTrip(req *http.Request) (answer *http.Response, err error) {
+	w := s.pl.w
+	err = s.p.call(provides, "receiver.Post", req.Header.Get("Idempotency-Key"), storeAnswers, func() error {
+		w.s.mu.Lock()
+		defer w.s.mu.Unlock()
+		if since := w.s.now.Sub(w.staged.away); since > 0 && since < time.Hour {
+			w.s.met["receiver away for an hour"] = true
+			return errStore
+		}
+		had := len(w.staged.receiver.Events)
+		if answer, err = w.staged.receiver.RoundTrip(req); len(w.staged.receiver.Events) == had {
+			w.s.met["report delivered twice"] = true
+		}
+		if hashed(w.seed, "answer lost", number(len(w.s.steps)))%16 == 0 {
+			return errStore
+		}
+		return err
+	})
+	return orZero(answer, err)
+}
