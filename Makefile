@@ -14,9 +14,10 @@ SEEDS ?= 1000
 SEED ?= 0
 KILLS ?= 50
 ROUNDS ?= 3
+LAMBDA_ARCH ?= arm64
 FUNCTIONS := $(filter-out pack,$(patsubst functions/%/main.go,%,$(wildcard functions/*/main.go)))
 
-.PHONY: help build install demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim sim-mutants mutants api test-emulators test-diff-oracle fuzz schema synth clean
+.PHONY: help build install packages test-packages test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim sim-mutants mutants api test-emulators test-diff-oracle fuzz schema synth clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
@@ -28,6 +29,9 @@ build: ## build bin/slipway
 
 install: ## put slipway where go install puts programs
 	$(GO) install -tags lambda.norpc -ldflags '$(LDFLAGS) -s -w' ./cli/slipway
+
+packages: synth ## archives, deb and rpm in dist/packages; needs goreleaser 2 and syft; TARGETS=linux_amd64,… builds only these
+	VERSION='$(VERSION)' TARGETS='$(TARGETS)' sh cli/packaging/build.sh
 
 demo: build ## deploy, change and destroy the guestbook example against the simulated AWS
 	@mkdir -p $(DEMO_DIR)
@@ -87,7 +91,7 @@ bench-waves: ## measure deploys against the ideal schedule of what AWS takes, 4 
 	$(GO) run ./pkg/local/bench/waves -rounds $(ROUNDS)
 
 lambdas: ## build the functions' arm64 zips under dist/
-	$(GO) run ./functions/pack -out dist $(FUNCTIONS)
+	$(GO) run ./functions/pack -arch $(LAMBDA_ARCH) -out dist $(FUNCTIONS)
 
 synth: lambdas ## synthesize the control plane's own app into infra/cdk.out
 	rm -rf infra/cdk.out
@@ -96,6 +100,14 @@ synth: lambdas ## synthesize the control plane's own app into infra/cdk.out
 test-emulators: ## run the suites against AWS emulators in a Python venv; SAM validates the control plane's template
 	pkg/emulators/run.sh
 	sh infra/validate.sh
+
+test-apps: ## compare six CDK apps with cdk synth, and deploy them with --local, --direct and an emulated control plane
+	examples/apps/install.sh
+	SLIPWAY_TEST_APPS=$(CURDIR)/examples/apps PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestApps/$(APP)' pkg/emulators/run.sh ministack
+
+test-packages: TARGETS = linux_$(shell $(GO) env GOARCH)
+test-packages: packages ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
+	SLIPWAY_TEST_PACKAGES=$(CURDIR)/dist/packages PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackage' pkg/emulators/run.sh ministack
 
 test-diff-oracle: ## compare replacement verdicts with cloudformation-diff and the registry schemas
 	sh pkg/diff/oracle/run.sh

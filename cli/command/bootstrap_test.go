@@ -25,7 +25,8 @@ const (
 		},
 		"Outputs": {
 			"PlannerRoleArn": {"Value": {"Fn::GetAtt": ["PlannerRole", "Arn"]}}, "ProvisionerRoleArn": {"Value": {"Fn::GetAtt": ["PlannerRole", "Arn"]}},
-			"PublisherRoleArn": {"Value": {"Fn::GetAtt": ["PlannerRole", "Arn"]}}, "JanitorRoleArn": {"Value": {"Fn::GetAtt": ["PlannerRole", "Arn"]}}
+			"PublisherRoleArn": {"Value": {"Fn::GetAtt": ["PlannerRole", "Arn"]}}, "JanitorRoleArn": {"Value": {"Fn::GetAtt": ["PlannerRole", "Arn"]}},
+			"RolloutRoleArn": {"Value": {"Fn::GetAtt": ["PlannerRole", "Arn"]}}
 		}
 	}`
 )

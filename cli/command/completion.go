@@ -2,9 +2,12 @@ package command
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/cli/views"
 )
 
 func newCompletion(env *environment) *cobra.Command {
@@ -36,4 +39,10 @@ func newCompletion(env *environment) *cobra.Command {
 			}
 		},
 	}
+}
+
+// Tree returns the commands to be described, not run: with the defaults that they have in an empty environment.
+func Tree() *cobra.Command {
+	unset := func(string) string { return "" }
+	return newRoot(&environment{streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, unset), getenv: unset})
 }

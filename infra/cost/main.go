@@ -72,16 +72,16 @@ func (c counted) bill() []line {
 	}
 }
 
-// sweeps is how often the janitor sweeps in a month of 30 days.
+// sweeps is how often the janitor sweeps in a month of 30 days. So does the function of rollouts, with one listing.
 const sweeps = 30 * 24 * 12
 
 // atRest is a month in which nothing is deployed: what is paid for being there, and the sweeps.
 func atRest() []line {
 	a := assumed["janitor"]
 	return []line{
-		{prices.Key, 1}, {prices.Alarm, 8}, {prices.Dashboard, 1},
-		{prices.Invocation, sweeps}, {prices.GBSecond, sweeps * a.memory * a.seconds},
-		{prices.Read, sweeps * 2}, {prices.Put, sweeps * 3}, {prices.Logged, sweeps * loggedEach},
+		{prices.Key, 1}, {prices.Alarm, 9}, {prices.Dashboard, 1},
+		{prices.Invocation, sweeps * 2}, {prices.GBSecond, sweeps * 2 * a.memory * a.seconds},
+		{prices.Read, sweeps * 2}, {prices.Put, sweeps * 4}, {prices.Logged, sweeps * 2 * loggedEach},
 	}
 }
 

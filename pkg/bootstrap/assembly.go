@@ -33,6 +33,9 @@ func named(stack, plane string) string {
 func FindAssembly(named, program, workDir string) (*assembly.Assembly, error) {
 	candidates := []string{named}
 	if named == "" {
+		if target, err := filepath.EvalSymlinks(program); err == nil {
+			program = target // what is on the PATH may be a link
+		}
 		candidates = []string{filepath.Join(filepath.Dir(program), "control-plane"), filepath.Join(workDir, "infra", "cdk.out")}
 	}
 	for _, dir := range candidates {

@@ -47,7 +47,7 @@ func CheckPolicies(policies []string) error {
 func RoleStack(stack, plane, region string, policies []string) (*assembly.Stack, error) {
 	role := RoleName(plane, region)
 	var trusted []any
-	for _, output := range []string{"PlannerRoleArn", "ProvisionerRoleArn", "PublisherRoleArn", "JanitorRoleArn"} {
+	for _, output := range []string{"PlannerRoleArn", "ProvisionerRoleArn", "PublisherRoleArn", "JanitorRoleArn", "RolloutRoleArn"} {
 		trusted = append(trusted, map[string]any{"Fn::GetStackOutput": map[string]any{"StackName": stack, "OutputName": output}})
 	}
 	template, err := json.Marshal(map[string]any{

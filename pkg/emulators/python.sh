@@ -1,10 +1,11 @@
 #!/bin/sh
 # Makes the Python environment of the emulators, pkg/emulators/.venv, and makes it again when the pinned versions change.
+# With an argument it does so for the requirements.txt of that folder.
 #
 #   PYTHON  the Python to make it with (3.10 or newer), default python3
 set -eu
 
-here=$(cd "$(dirname "$0")" && pwd)
+here=$(cd "${1:-$(dirname "$0")}" && pwd)
 venv=$here/.venv
 if ! cmp -s "$here/requirements.txt" "$venv/requirements.txt"; then
 	rm -rf "$venv"

@@ -25,6 +25,7 @@ EXPECTED = [
     ("ministack.services.lambda_svc", "_throttle_response", ["reason_code", "msg", "retry_after"]),
     ("ministack.core.lambda_runtime", "execution_credentials", ["config"]),
     ("ministack.core.lambda_runtime", "Worker._spawn", ["self"]),
+    ("ministack.services.ecr", "_get_authorization_token", ["data"]),
     ("ministack.app", "main", []),
 ]
 
@@ -111,8 +112,22 @@ def failure(kind, message):
     return {"body": {"errorType": kind, "errorMessage": message}, "error": True}
 
 
+def registry_at(address: str) -> None:
+    """Has ECR name MiniStack itself as the registry, which it serves, in place of a host of AWS."""
+    ecr = vars(importlib.import_module("ministack.services.ecr"))
+    respond = ecr["json_response"]
+
+    def answer(data: dict[str, list[dict[str, str]]], *more: object) -> object:
+        for access in data.get("authorizationData", []):
+            access["proxyEndpoint"] = address
+        return respond(data, *more)
+
+    ecr["json_response"] = answer
+
+
 def main():
     check()
+    registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
     # It keeps every new and every changed function pending for half a second; the suites make hundreds.
     services._LAMBDA_STATE_TRANSITION_DELAY = 0.05

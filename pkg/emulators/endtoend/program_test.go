@@ -27,16 +27,51 @@ func slipway(t *testing.T, plane string, args ...string) (out, told []byte, code
 // slipwayIn is slipway for a user with this home, and in it.
 func slipwayIn(t *testing.T, home, plane string, args ...string) (out, told []byte, code int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, need(t, programVariable), args...)
-	var stdout, stderr bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr = home, &stdout, &stderr
-	cmd.Env = []string{
+	u := userOf(t, plane).with("HOME=" + home)
+	u.dir = home
+	return u.run(t, args...)
+}
+
+// user runs a program in a folder.
+type user struct {
+	program, dir string
+	env          []string
+}
+
+// userOf is a new user of a control plane, at home.
+func userOf(t *testing.T, plane string) user {
+	t.Helper()
+	home := t.TempDir()
+	return user{program: need(t, programVariable), dir: home, env: []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + home, "SLIPWAY_PLANE=" + plane, "USER=me", "SLIPWAY_CALLBACK_TOKEN=token",
 		"AWS_ENDPOINT_URL=" + need(t, bridgeVariable), "AWS_REGION=" + region, "AWS_EC2_METADATA_DISABLED=true",
 		"AWS_ACCESS_KEY_ID=testing", "AWS_SECRET_ACCESS_KEY=testing",
+	}}
+}
+
+// with is the user with more in the environment.
+func (u user) with(variables ...string) user {
+	u.env = slices.Concat(u.env, variables)
+	return u
+}
+
+// must is run for what has to end well.
+func (u user) must(t *testing.T, args ...string) []byte {
+	t.Helper()
+	out, told, code := u.run(t, args...)
+	if code != 0 {
+		t.Fatalf("%s %v has ended with %d\n%s\n%s", u.program, args, code, out, told)
 	}
+	return out
+}
+
+func (u user) run(t *testing.T, args ...string) (out, told []byte, code int) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, u.program, args...)
+	var stdout, stderr bytes.Buffer
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = u.dir, u.env, &stdout, &stderr
 	err := cmd.Run()
 	var ended *exec.ExitError
 	if err != nil && !errors.As(err, &ended) {
@@ -69,8 +104,13 @@ func (r result) counts() (sum runlog.Counts) {
 // changes runs a command that changes stacks, with --yes and --json. It must end as wanted, with the exit code for it.
 func changes(t *testing.T, plane string, want runlog.Result, args ...string) (result, error) {
 	t.Helper()
+	return userOf(t, plane).changes(t, want, args...)
+}
+
+func (u user) changes(t *testing.T, want runlog.Result, args ...string) (result, error) {
+	t.Helper()
 	args = append(slices.Clone(args), "--yes", "--json")
-	out, told, code := slipway(t, plane, args...)
+	out, told, code := u.run(t, args...)
 	var r result
 	if err := json.Unmarshal(out, &r); err != nil {
 		return r, fmt.Errorf("slipway %s has ended with %d and printed %q: %w\n%s", args[0], code, out, err, told)

@@ -1,0 +1,3 @@
+declare const MESSAGE: string;
+
+export const handler = async (): Promise<string> => MESSAGE;

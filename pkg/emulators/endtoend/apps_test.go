@@ -1,0 +1,250 @@
+//go:build emulators
+
+package endtoend
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ecr"
+	ecrtypes "github.com/aws/aws-sdk-go-v2/service/ecr/types"
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+	gocmp "github.com/google/go-cmp/cmp"
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/v1/random"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// appsVariable is examples/apps, with what its install.sh installs.
+const appsVariable = "SLIPWAY_TEST_APPS"
+
+// example is one of these apps. It ends with the parameter /apps/NAME: its message, then what matches rest.
+type example struct {
+	name, rest string
+	// secret: it takes a Password, and brings it to /apps/login.
+	secret bool
+	// published looks at the assets that the words of the parameter name, and removes them.
+	published func(w *world, words []string)
+}
+
+func TestAppsAreSynthesizedAsByTheCDKAndLiveInEveryMode(t *testing.T) {
+	dir := os.Getenv(appsVariable)
+	if dir == "" {
+		t.Skip("make test-apps runs this")
+	}
+	shared := newWorld(t)
+	shared.furnish()
+	archive, builder := savedImage(t)
+	for _, app := range []example{
+		{name: "stages", rest: `Prod-Orders-Placed\S+`},
+		{name: "bundling", rest: `Bundling-Greeter\S+ \w{64}`, published: (*world).hasPage},
+		{name: "images", rest: `\w{64} worker-\w+`, published: (*world).hasImages},
+		{name: "nested", rest: `Nested-Middle\S+`, secret: true},
+		{name: "lookups", rest: `platform us-east-1a`},
+		{name: "exports", rest: `Giver-Jobs\S+`, secret: true},
+	} {
+		t.Run(app.name, func(t *testing.T) {
+			u := userOf(t, shared.prefix).with("CDK_DOCKER="+builder, "SLIPWAY_STATE_BUCKET="+shared.descriptor.StateBucket)
+			versions := synthesized(t, u, filepath.Join(dir, app.name), "archive="+archive)
+			for _, mode := range []string{"local", "direct", "plane"} {
+				t.Run(mode, func(t *testing.T) { app.lives(see(t, shared.cfg, shared.descriptor, shared.prefix), u, mode, versions) })
+			}
+		})
+	}
+}
+
+// synthesized returns the assemblies of an app by its message, of which the third is broken. The first must be that of the CDK CLI.
+func synthesized(t *testing.T, u user, dir, context string) map[string]string {
+	t.Helper()
+	caches := strings.Fields(string(user{program: "go"}.must(t, "env", "GOCACHE", "GOMODCACHE")))
+	u = u.with("GOCACHE="+caches[0], "GOMODCACHE="+caches[1], "GOPROXY=off", "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true",
+		"npm_config_offline=true", "JSII_RUNTIME_PACKAGE_CACHE_ROOT="+filepath.Join(dir, "../node_modules/.jsii"))
+	u.dir = dir
+	forget := func() { _ = os.Remove(filepath.Join(dir, "cdk.context.json")) } // each looks up for itself
+	defer forget()
+	out, versions := filepath.Join(t.TempDir(), "cdk.out"), map[string]string{}
+	synth := func(by user, more ...string) string {
+		by.must(t, append([]string{"synth", "--output", out, "-c", context}, more...)...)
+		kept := filepath.Join(t.TempDir(), "cdk.out")
+		if err := os.Rename(out, kept); err != nil {
+			t.Fatal(err)
+		}
+		return kept
+	}
+	cdk := u
+	cdk.program = filepath.Join(dir, "../node_modules/.bin/cdk")
+	forget()
+	theirs := synth(cdk, "--no-notices", "--quiet")
+	forget()
+	versions["one"] = synth(u)
+	if d := gocmp.Diff(filesOf(t, theirs), filesOf(t, versions["one"])); d != "" {
+		t.Errorf("the assembly (-cdk +slipway):\n%s", d)
+	}
+	versions["two"], versions["three"] = synth(u, "-c", "message=two"), synth(u, "-c", "message=three", "-c", "broken=true")
+	return versions
+}
+
+func filesOf(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	files, err := asset.Files(dir)
+	bodies := map[string]string{}
+	for _, f := range files {
+		body, unread := os.ReadFile(f.Path)
+		bodies[f.Name], err = string(body), errors.Join(err, unread)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return bodies
+}
+
+// lives deploys the app, again, changed, broken, and destroys it.
+func (app example) lives(w *world, u user, mode string, versions map[string]string) {
+	parameter, inventory := w.parameter, func() string { return fmt.Sprint(w.inventory()) }
+	switch mode {
+	case "local":
+		u = u.with("SLIPWAY_LOCAL=1")
+		parameter = func(name string) string { return u.simulatedParameter(w.T, name) }
+		inventory = func() string { return string(u.must(w.T, "sandbox", "list", "--json")) }
+	case "direct":
+		u = u.with("SLIPWAY_DIRECT=1")
+	}
+	change := func(want runlog.Result, args ...string) result {
+		w.Helper()
+		r, err := u.changes(w.T, want, args...)
+		if err != nil {
+			w.Fatal(err)
+		}
+		return r
+	}
+	// deploy leaves the message that stands, and a password of that name.
+	deploy := func(want runlog.Result, version, stands string, more ...string) result {
+		w.Helper()
+		if app.secret {
+			more = append(more, "--parameters", "Password=hunter-"+stands)
+		}
+		r := change(want, append([]string{"deploy", "**", "--app", versions[version]}, more...)...)
+		if slices.Contains(more, "--no-rollback") {
+			change(runlog.ResultSucceeded, "rollback", r.failed())
+		}
+		if got := parameter("/apps/" + app.name); !regexp.MustCompile("^" + stands + " " + app.rest + "$").MatchString(got) {
+			w.Errorf("version %s %v leaves %q", version, more, got)
+		}
+		if app.secret && parameter("/apps/login") != "admin:hunter-"+stands {
+			w.Errorf("version %s leaves the login %q", version, parameter("/apps/login"))
+		}
+		return r
+	}
+	before := inventory()
+	deploy(runlog.ResultSucceeded, "one", "one")
+	if c := deploy(runlog.ResultSucceeded, "one", "one").counts(); !nothing(c) {
+		w.Errorf("the second deploy: %+v", c)
+	}
+	deploy(runlog.ResultSucceeded, "two", "two")
+	deploy(runlog.ResultFailed, "three", "two")
+	deploy(runlog.ResultFailed, "three", "two", "--no-rollback")
+	if app.published != nil && mode != "local" {
+		app.published(w, strings.Fields(parameter("/apps/"+app.name)))
+	}
+	change(runlog.ResultSucceeded, "destroy", "**", "--app", versions["two"])
+	if d := gocmp.Diff(before, inventory()); d != "" {
+		w.Errorf("the destroy leaves (-before +after):\n%s", d)
+	}
+}
+
+// failed is the outermost stack whose run has failed.
+func (r result) failed() string {
+	for _, one := range r.Runs {
+		if one.Result == runlog.ResultFailed {
+			return state.OutermostStack(one.Stack)
+		}
+	}
+	return ""
+}
+
+func (u user) simulatedParameter(t *testing.T, name string) string {
+	t.Helper()
+	var shown struct{ Properties struct{ Value string } }
+	if err := json.Unmarshal(u.must(t, "sandbox", "show", "AWS::SSM::Parameter", name, "--json"), &shown); err != nil {
+		t.Fatal(err)
+	}
+	return shown.Properties.Value
+}
+
+func (w *world) parameter(name string) string {
+	w.Helper()
+	out, err := ssm.NewFromConfig(w.cfg).GetParameter(w.Context(), &ssm.GetParameterInput{Name: &name})
+	if err != nil {
+		w.Fatal(err)
+	}
+	return *out.Parameter.Value
+}
+
+const repository = "cdk-hnb659fds-container-assets-" + account + "-" + region
+
+// furnish makes what the apps expect of their account.
+func (w *world) furnish() {
+	registry := ecr.NewFromConfig(w.cfg)
+	_, noTeam := ssm.NewFromConfig(w.cfg).PutParameter(w.Context(), &ssm.PutParameterInput{Name: new("/apps/team"), Value: new("platform"), Type: "String"})
+	_, noRepository := registry.CreateRepository(w.Context(), &ecr.CreateRepositoryInput{RepositoryName: new(repository)})
+	access, err := registry.GetAuthorizationToken(w.Context(), nil)
+	if err = errors.Join(err, noTeam, noRepository); err != nil {
+		w.Fatal(err)
+	}
+	if at := *access.AuthorizationData[0].ProxyEndpoint; at != *w.cfg.BaseEndpoint {
+		w.Fatalf("images would go to %s, which is not the emulator", at)
+	}
+}
+
+// savedImage makes the archive of an image, and a builder that has no other.
+func savedImage(t *testing.T) (archive, builder string) {
+	t.Helper()
+	archive, builder = filepath.Join(t.TempDir(), "image.tar"), filepath.Join(t.TempDir(), "builder")
+	made, err := random.Image(1024, 3)
+	if err == nil {
+		script := fmt.Appendf(nil, "#!/bin/sh\n[ $1 = save ] && cp '%s' \"$3\"\n", archive)
+		err = errors.Join(tarball.WriteToFile(archive, name.MustParseReference("server"), made), os.WriteFile(builder, script, 0o700))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return archive, builder
+}
+
+func (w *world) hasImages(words []string) {
+	out, err := ecr.NewFromConfig(w.cfg).BatchDeleteImage(w.Context(), &ecr.BatchDeleteImageInput{
+		RepositoryName: new(repository), ImageIds: []ecrtypes.ImageIdentifier{{ImageTag: &words[1]}, {ImageTag: &words[2]}},
+	})
+	if err != nil || len(out.ImageIds) != 2 {
+		w.Errorf("the registry has of %v: %+v, %v", words[1:], out, err)
+	}
+}
+
+func (w *world) hasPage(words []string) {
+	client, bucket := s3.NewClient(w.cfg, ""), "cdk-hnb659fds-assets-"+account+"-"+region
+	out, err := client.GetObject(w.Context(), &sdk.GetObjectInput{Bucket: &bucket, Key: &words[2]})
+	if err != nil {
+		w.Fatal(err)
+	}
+	defer out.Body.Close()
+	if page, err := io.ReadAll(out.Body); string(page) != words[0] {
+		w.Errorf("the page says %q: %v", page, err)
+	}
+	if _, err := client.DeleteObject(w.Context(), &sdk.DeleteObjectInput{Bucket: &bucket, Key: &words[2]}); err != nil {
+		w.Fatal(err)
+	}
+}
