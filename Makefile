@@ -33,10 +33,10 @@ install: ## put slipway where go install puts programs
 packages: synth ## archives, deb and rpm in dist/packages; needs goreleaser 2 and syft; TARGETS=linux_amd64,… builds only these
 	VERSION='$(VERSION)' TARGETS='$(TARGETS)' sh cli/packaging/build.sh
 
-demo: build ## deploy, change and destroy the guestbook example against the simulated AWS
+demo: ## deploy, change and destroy the guestbook example against the simulated AWS
 	@mkdir -p $(DEMO_DIR)
-	$(GO) build -o $(DEMO_DIR)/guestbook ./examples/guestbook
-	@sh examples/demo.sh $(CURDIR)/$(BIN) $(CURDIR)/$(DEMO_DIR)
+	$(GO) build -tags localonly -ldflags '$(LDFLAGS) -s -w' -o $(DEMO_DIR)/bin/ ./cli/slipway ./examples/guestbook
+	@sh examples/demo.sh $(CURDIR)/$(DEMO_DIR)/bin/slipway $(CURDIR)/$(DEMO_DIR)
 
 test: ## run every test
 	$(GO) test -timeout 20m ./...

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The demo: deploy the guestbook app to the simulated AWS, deploy it again, change it, look, destroy it.
-# $1 is the slipway binary, $2 a directory with the built app that the demo may fill.
+# $1 is the slipway binary, $2 a directory with the built app in bin/ that the demo may fill.
 set -eu
 slipway=$1
 work=$2
@@ -9,7 +9,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 export SLIPWAY_LOCAL=1 SLIPWAY_LOCAL_DIR="$work/slipway"
 rm -rf "$work/slipway" "$work/cdk.out"
 cd "$root/examples/guestbook"
-app="--app $work/guestbook --output $work/cdk.out"
+app="--app $work/bin/guestbook --output $work/cdk.out"
 
 step() { printf '\n\033[1m== %s\033[0m\n' "$1" | if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then cat; else sed 's/\x1b\[[0-9;]*m//g'; fi; }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/doctor"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -61,7 +61,7 @@ type change struct {
 	command    runlog.Command
 	options    run.Options
 	parameters map[string]map[string]string // by Stack.ID
-	role       []doctor.Check               // of a bootstrap: what was found out about the execution role
+	role       []finding.Check              // of a bootstrap: what was found out about the execution role
 }
 
 // words are how a command is spoken of.

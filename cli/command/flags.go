@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -69,7 +68,7 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 		fs.StringVar(&g.LocalDir, "local-dir", cmp.Or(getenv("SLIPWAY_LOCAL_DIR"), ".slipway"), "`directory` of the simulated AWS and its state (env SLIPWAY_LOCAL_DIR)")
 		fs.Float64Var(&g.SandboxSpeed, "sandbox-speed", 0, "simulated AWS at `N` times real time; 0 is instant")
 		fs.BoolVar(&g.SandboxEventual, "sandbox-eventual", false, "simulated AWS that takes a while to know what is new")
-		fs.StringVar(&g.Plane, "plane", cmp.Or(getenv("SLIPWAY_PLANE"), controlplane.DefaultName), "`name` of the control plane in your account (env SLIPWAY_PLANE)")
+		fs.StringVar(&g.Plane, "plane", cmp.Or(getenv("SLIPWAY_PLANE"), defaultPlane), "`name` of the control plane in your account (env SLIPWAY_PLANE)")
 		fs.BoolVar(&g.Direct, "direct", on("SLIPWAY_DIRECT"), "deploy to AWS from this machine, with your own credentials (env SLIPWAY_DIRECT=1)")
 		fs.StringVar(&g.StateBucket, "state-bucket", "", "`bucket` of the stacks' records, with --direct (env SLIPWAY_STATE_BUCKET, CDKD_STATE_BUCKET; default cdkd-state-ACCOUNT)")
 		fs.StringVar(&g.StatePrefix, "state-prefix", "", "first part of the `keys` of records, with --direct (default \"cdkd\")")

@@ -1,3 +1,5 @@
+//go:build !localonly
+
 package command
 
 import (
@@ -14,6 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/remote"
 )
+
+// defaultPlane is the control plane where none is named.
+const defaultPlane = controlplane.DefaultName
 
 // openRemote connects to the control plane that g names, in the account and region of the AWS configuration here.
 func openRemote(ctx context.Context, g globalFlags) (Plane, error) {

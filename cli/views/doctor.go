@@ -3,27 +3,27 @@ package views
 import (
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/doctor"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 )
 
 // DoctorDocument is the JSON document of doctor.
 type DoctorDocument struct {
 	// OK: nothing has failed.
-	OK     bool           `json:"ok"`
-	Checks []doctor.Check `json:"checks"`
+	OK     bool            `json:"ok"`
+	Checks []finding.Check `json:"checks"`
 }
 
 // NewDoctorDocument makes the document of checks.
-func NewDoctorDocument(checks []doctor.Check) DoctorDocument {
+func NewDoctorDocument(checks []finding.Check) DoctorDocument {
 	d := DoctorDocument{OK: true, Checks: checks}
 	for _, c := range checks {
-		d.OK = d.OK && c.Verdict != doctor.Failed
+		d.OK = d.OK && c.Verdict != finding.Failed
 	}
 	return d
 }
 
 // Checks prints what was looked at, a line for each.
-func (s *Streams) Checks(checks []doctor.Check) {
+func (s *Streams) Checks(checks []finding.Check) {
 	for _, c := range checks {
 		s.Text("%-8s %s: %s", c.Verdict, c.Name, c.Detail)
 		if c.Next != "" {

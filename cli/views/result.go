@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/doctor"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -46,7 +46,7 @@ type ResultDocument struct {
 	Error       *ErrorDocument   `json:"error,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 	// ExecutionRole is there beside Plan when a bootstrap has looked at the policies of the execution role.
-	ExecutionRole []doctor.Check `json:"executionRole,omitempty"`
+	ExecutionRole []finding.Check `json:"executionRole,omitempty"`
 }
 
 // FailureDocument is what any other command prints with --json when it fails.

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/grants"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -29,33 +29,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// Verdict is what came of a check.
-type Verdict string
+// What is found.
+type (
+	Verdict = finding.Verdict
+	Check   = finding.Check
+	Role    = finding.Role
+)
 
 // The verdicts. Unknown is what could not be looked at.
 const (
-	OK      Verdict = "ok"
-	Warning Verdict = "warning"
-	Failed  Verdict = "failed"
-	Unknown Verdict = "unknown"
+	OK      = finding.OK
+	Warning = finding.Warning
+	Failed  = finding.Failed
+	Unknown = finding.Unknown
 )
-
-// Check is one thing that was looked at.
-type Check struct {
-	Name    string  `json:"name"`
-	Verdict Verdict `json:"verdict"`
-	Detail  string  `json:"detail"`
-	// Next is what to do about it.
-	Next string `json:"next,omitempty"`
-	// Role is there where an execution role lacks something.
-	Role *Role `json:"role,omitempty"`
-}
-
-// Role is an execution role, and the actions that a check is about.
-type Role struct {
-	ARN   string        `json:"arn"`
-	Lacks []grants.Lack `json:"lacks"`
-}
 
 // Patient is what is looked at.
 type Patient struct {

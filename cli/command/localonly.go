@@ -1,0 +1,35 @@
+//go:build localonly
+
+package command
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/pkg/lookup"
+	"github.com/slipway-cdk/slipway/pkg/synth"
+)
+
+// With the tag localonly the program knows the simulated AWS alone. `make demo` builds it so: most of a first build goes into the clients
+// of AWS's services.
+
+const defaultPlane = ""
+
+func localOnly() error {
+	return usage("this program is built for --local alone", "`make build` builds the whole one.")
+}
+
+func openDirect(context.Context, globalFlags) (Plane, error) { return nil, localOnly() }
+func openRemote(context.Context, globalFlags) (Plane, error) { return nil, localOnly() }
+
+func (*environment) lookups(opts *synth.Options, _ Plane, _ globalFlags) {
+	opts.Lookup = lookup.Local()
+}
+
+func newBootstrap(*environment, *globalFlags) *cobra.Command { return leftOut("bootstrap") }
+func newDoctor(*environment, *globalFlags) *cobra.Command    { return leftOut("doctor") }
+
+func leftOut(name string) *cobra.Command {
+	return &cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return localOnly() }}
+}

@@ -1,0 +1,34 @@
+// Package finding is what package doctor finds, for those who show it and need no client of AWS.
+package finding
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/grants"
+)
+
+// Verdict is what came of a check.
+type Verdict string
+
+// The verdicts. Unknown is what could not be looked at.
+const (
+	OK      Verdict = "ok"
+	Warning Verdict = "warning"
+	Failed  Verdict = "failed"
+	Unknown Verdict = "unknown"
+)
+
+// Check is one thing that was looked at.
+type Check struct {
+	Name    string  `json:"name"`
+	Verdict Verdict `json:"verdict"`
+	Detail  string  `json:"detail"`
+	// Next is what to do about it.
+	Next string `json:"next,omitempty"`
+	// Role is there where an execution role lacks something.
+	Role *Role `json:"role,omitempty"`
+}
+
+// Role is an execution role, and the actions that a check is about.
+type Role struct {
+	ARN   string        `json:"arn"`
+	Lacks []grants.Lack `json:"lacks"`
+}
