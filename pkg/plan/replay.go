@@ -252,6 +252,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 				reason = emptied(id, id).Reason
 			}
 		}
+	case nestedStack(was): // what has changed in it its own journal tells
 	case recordsEqual(current, was):
 		settle(EntryReverted, "the record is as it was")
 		return
@@ -259,7 +260,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 		undone.Action = ActionRecord
 	}
 	needsValues := undone.Action == ActionUpdate || undone.Action == ActionReplace && old != oldLives
-	if path := masked(was.Properties, nil); needsValues && path != "" && r.in.Force {
+	if path := Unrestorable(was); needsValues && path != "" && r.in.Force {
 		settle(EntryLost, withheld(path))
 		return
 	}
@@ -296,8 +297,8 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 		settle(EntryReverted, "nothing was sent for it")
 	case op.ResourceType != was.ResourceType || r.replaces(op):
 		settle(EntryReverted, "it was to be replaced, and its old half has not been touched")
-	case masked(was.Properties, nil) != "" && r.in.Force:
-		settle(EntryLost, withheld(masked(was.Properties, nil)))
+	case Unrestorable(was) != "" && r.in.Force:
+		settle(EntryLost, withheld(Unrestorable(was)))
 	default:
 		r.undo(segment, Undone{
 			LogicalID: id, Type: current.ResourceType, Action: ActionUpdate, Before: was, PhysicalID: current.PhysicalID,
@@ -382,34 +383,3 @@ func recordsEqual(a, b *state.Resource) bool {
 
 // mask is what the record holds in place of a secret (docs/state-format.md#secrets).
 const mask = "***"
-
-// masked returns the path of the first value that is recorded as "***", "" when there is none.
-func masked(v any, at []string) string {
-	switch v := v.(type) {
-	case string:
-		if strings.Contains(v, mask) {
-			return strings.Join(at, ".")
-		}
-	case map[string]any:
-		for _, k := range sorted(v) {
-			if found := masked(v[k], append(slices.Clone(at), k)); found != "" {
-				return found
-			}
-		}
-	case []any:
-		for i, x := range v {
-			if found := masked(x, append(slices.Clone(at), fmt.Sprint(i))); found != "" {
-				return found
-			}
-		}
-	}
-	return ""
-}
-
-// MaskedPath is the path of the first of a record's properties whose value is not kept but stands as "***", "" when
-// there is none: such a record can't be sent to anybody.
-func MaskedPath(properties map[string]any) string { return masked(properties, nil) }
-
-func withheld(path string) string {
-	return "the value that Properties." + path + " had is a secret and is not kept"
-}

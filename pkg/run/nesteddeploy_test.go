@@ -98,3 +98,42 @@ func TestANameDoesNotMoveIntoANestedStack(t *testing.T) {
 	r["Kid"], s.nested = w.nesting(one("Moved", topic(object{"TopicName": "other"})), nil, nil)
 	w.succeeded(w.deployAll(s), calls("create Moved", "delete T"))
 }
+
+func TestARollbackReachesANestedStackWhoseResourceTellsNothing(t *testing.T) {
+	w := secretWorld(t)
+	// It is passed a secret, and changes because an SSM parameter has.
+	inner := kid(text, resources(object{"T": showing(ref("Read"))}))
+	inner["Parameters"].(object)["Read"] = object{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/read"}
+	s, r := giver(firstPassword), object{}
+	s.name, s.template, w.ssm["/read"] = "App", with(hidden(nil, nil), resources(r)), "before"
+	r["Kid"], s.nested = w.nesting(inner, object{"P": ref("Password")}, nil)
+	w.succeeded(w.deployAll(s))
+	shown := func() any { return w.record("App~Kid").Resources["T"].Properties["DisplayName"] }
+
+	r["Bad"], w.ssm["/read"] = with(showing("bad"), object{"DependsOn": "Kid"}), "after"
+	w.failed(w.deployAll(s), calls("update T", "create Bad", "update T"))
+	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}})))
+	equal(t, "after", shown(), "the failed deploy leaves %v")
+
+	elsewhere := order{command: runlog.CommandRollback, change: func(r *run.Request) { r.Stacks[0].Account = "222222222222" }}
+	w.failed(w.finish(w.submit(elsewhere)), says("is deployed in account "+account))
+	w.succeeded(w.finish(w.submit(order{command: runlog.CommandRollback})), silent("can't be restored"))
+	equal(t, "before", shown(), "the rollback leaves %v")
+	equal(t, account, w.sidecar().Next.Account, "the sidecar has the account %q")
+}
+
+func TestANestedStackHasMacrosAConditionAndADeletionPolicy(t *testing.T) {
+	for policy, left := range map[string]int{"Delete": 1, "Retain": 2} {
+		w := newMacroWorld(t)
+		parent := func(wanted string) appStack {
+			inner, below := w.nesting(queuesOf("Q"), nil, nil)
+			s := taker(object{"Own": showing("own"), "Kid": with(inner, object{"Condition": "Wanted", "DeletionPolicy": policy})})
+			s.template["Conditions"], s.nested = object{"Wanted": object{"Fn::Equals": []any{wanted, "yes"}}}, below
+			return s
+		}
+		w.succeeded(w.deployAll(parent("no")), calls("create Own"))
+		w.succeeded(w.deployAll(parent("yes")), calls("create Q"))
+		w.succeeded(w.deployAll(parent("no")), recorded("Own"), lives(left))
+		w.clean()
+	}
+}

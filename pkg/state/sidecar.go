@@ -68,6 +68,8 @@ type Generation struct {
 	StateDigest string `json:"stateDigest"`
 	// RunID is the run that has saved it.
 	RunID string `json:"runId,omitempty"`
+	// Account is where the stack was deployed to; "" in what an earlier release has written.
+	Account string `json:"account,omitempty"`
 	// Parameters are the values that were used, except those of NoEcho parameters.
 	Parameters map[string]string `json:"parameters,omitempty"`
 	// NoEcho are keyed digests (HMAC) of NoEcho values, by parameter name: they show that one has changed

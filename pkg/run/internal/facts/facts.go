@@ -153,7 +153,7 @@ func (f Set) ParameterDigest(t *template.Template) (string, error) {
 
 // Generation is what the sidecar will say of the parameters of the records that the run saves.
 func (f Set) Generation(given map[string]string) state.Generation {
-	gen := state.Generation{Parameters: given, NoEcho: f.NoEcho.Recorded}
+	gen := state.Generation{Account: f.Pseudo.AccountID, Parameters: given, NoEcho: f.NoEcho.Recorded}
 	if len(f.NoEcho.Conditions) > 0 {
 		if raw, err := format.Marshal(f.NoEcho.Conditions); err == nil {
 			gen.Extra = map[string]json.RawMessage{conditionsMember: raw}

@@ -85,7 +85,7 @@ func replayWarnings(r plan.Replay) diag.Diagnostics {
 	}
 	for _, id := range names.Sorted(r.Undone) {
 		undone := r.Undone[id]
-		if path := maskedBefore(undone); path != "" && sends(r.Plan, id) {
+		if path := plan.Unrestorable(undone.Before); path != "" && sends(r.Plan, id) {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: undone.LogicalID, Path: "Properties." + path,
 				Summary: undone.LogicalID + " can't be restored: the value that a property had is a secret and is not kept",
@@ -94,14 +94,6 @@ func replayWarnings(r plan.Replay) diag.Diagnostics {
 		}
 	}
 	return diags
-}
-
-// maskedBefore is the path of a property whose former value is not kept, "" when there is none.
-func maskedBefore(u plan.Undone) string {
-	if u.Before == nil {
-		return ""
-	}
-	return plan.MaskedPath(u.Before.Properties)
 }
 
 // sends reports whether the taking back of an entry needs the values that the properties had.

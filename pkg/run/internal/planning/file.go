@@ -3,6 +3,7 @@
 package planning
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -70,6 +71,7 @@ func (f File) Generation() state.Generation {
 func (f File) Interim(l *ledger.Ledger) state.Generation {
 	gen := f.Generation()
 	if was := l.Generation; was != nil {
+		gen.Account = cmp.Or(gen.Account, was.Account)
 		gen.Parameters, gen.NoEcho, gen.TerminationProtection, gen.Extra = was.Parameters, was.NoEcho, was.TerminationProtection, was.Extra
 	}
 	return gen

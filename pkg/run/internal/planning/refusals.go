@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -82,6 +83,18 @@ func checkProtection(l *ledger.Ledger, s request.Stack, o request.Options) diag.
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "stack " + s.Name + " is protected against termination",
 		Next: "Set terminationProtection to false in the app and deploy it, or pass --remove-protection.",
+	}}
+}
+
+// checkAccount refuses a rollback in another account than the stack's: it has no app that would tell, and would take for gone all that it
+// does not find.
+func checkAccount(s request.Stack, l *ledger.Ledger) diag.Diagnostics {
+	if l.Generation == nil || cmp.Or(l.Generation.Account, s.Account) == s.Account {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "stack " + s.Name + " is deployed in account " + l.Generation.Account + ", not in " + s.Account,
+		Next: "Pass --account " + l.Generation.Account + ".",
 	}}
 }
 

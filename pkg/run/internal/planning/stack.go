@@ -122,6 +122,9 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		}
 		return p, append(warnings, diags.InStack(s.Name)...), nil
 	case runlog.CommandRollback:
+		if diags := checkAccount(s, l); diags.HasErrors() {
+			return p, append(warnings, diags...).InStack(s.Name), nil
+		}
 		passed := request.Passed{}
 		if s.Passed != nil {
 			passed = *s.Passed

@@ -114,7 +114,7 @@ func (in *Operation) RestoreUndone(u plan.Undone) error {
 	if u.Before == nil {
 		return fmt.Errorf("the journal has no record of %s from before the run", u.LogicalID)
 	}
-	if path := plan.MaskedPath(u.Before.Properties); path != "" {
+	if path := plan.Unrestorable(u.Before); path != "" {
 		return diag.Diagnostics{{
 			Severity: diag.Error, LogicalID: u.LogicalID, Path: "Properties." + path,
 			Summary: "it can't be restored: the value that it had is a secret and is not kept",
