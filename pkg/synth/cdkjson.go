@@ -41,6 +41,9 @@ type command struct {
 	App    words  `json:"app"`
 	Build  words  `json:"build"`
 	Output string `json:"output"`
+	// With false the app leaves these out of its templates. Not so "assetMetadata": nested templates are found by that.
+	PathMetadata     any `json:"pathMetadata"`
+	VersionReporting any `json:"versionReporting"`
 }
 
 // words is a command line. In JSON it may be a list of its words, which are put together with spaces as the CDK CLI does

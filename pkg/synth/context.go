@@ -86,9 +86,9 @@ func (c *contextFiles) contradicted() []string {
 // merged is the context that the app gets.
 func (c *contextFiles) merged() map[string]any {
 	out := map[string]any{
-		"aws:cdk:enable-path-metadata":  true,
+		"aws:cdk:enable-path-metadata":  c.command.PathMetadata != false,
 		"aws:cdk:enable-asset-metadata": true,
-		"aws:cdk:version-reporting":     true,
+		"aws:cdk:version-reporting":     c.command.VersionReporting != false,
 		"aws:cdk:bundling-stacks":       []any{"**"},
 	}
 	for _, source := range []map[string]any{c.home, c.project, c.saved, c.session, c.commandLine} {

@@ -48,7 +48,10 @@ func TestAppsAreSynthesizedAsByTheCDKAndLiveInEveryMode(t *testing.T) {
 	}
 	shared := newWorld(t)
 	shared.furnish()
-	archive, builder := savedImage(t)
+	archive, builder := savedImage(t), filepath.Join(t.TempDir(), "builder")
+	if err := os.WriteFile(builder, fmt.Appendf(nil, "#!/bin/sh\n[ $1 = save ] && cp '%s' \"$3\"\n", savedImage(t)), 0o700); err != nil {
+		t.Fatal(err)
+	}
 	for _, app := range []example{
 		{name: "stages", rest: `Prod-Orders-Placed\S+`},
 		{name: "bundling", rest: `Bundling-Greeter\S+ \w{64}`, published: (*world).hasPage},
@@ -98,13 +101,16 @@ func synthesized(t *testing.T, u user, dir, context string) map[string]string {
 	return versions
 }
 
+// kernelFolder is in the stack traces of apps in Python and Go, and is another one in every run.
+var kernelFolder = regexp.MustCompile(`jsii-(kernel-|runtime\.)\w+`)
+
 func filesOf(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files, err := asset.Files(dir)
 	bodies := map[string]string{}
 	for _, f := range files {
 		body, unread := os.ReadFile(f.Path)
-		bodies[f.Name], err = string(body), errors.Join(err, unread)
+		bodies[f.Name], err = kernelFolder.ReplaceAllString(string(body), "jsii"), errors.Join(err, unread)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -139,7 +145,11 @@ func (app example) lives(w *world, u user, mode string, versions map[string]stri
 		}
 		r := change(want, append([]string{"deploy", "**", "--app", versions[version]}, more...)...)
 		if slices.Contains(more, "--no-rollback") {
-			change(runlog.ResultSucceeded, "rollback", r.failed())
+			args := []string{"rollback"}
+			if mode == "plane" { // whose callers can't look which stack it is
+				args = append(args, r.failed())
+			}
+			change(runlog.ResultSucceeded, args...)
 		}
 		if got := parameter("/apps/" + app.name); !regexp.MustCompile("^" + stands + " " + app.rest + "$").MatchString(got) {
 			w.Errorf("version %s %v leaves %q", version, more, got)
@@ -210,19 +220,18 @@ func (w *world) furnish() {
 	}
 }
 
-// savedImage makes the archive of an image, and a builder that has no other.
-func savedImage(t *testing.T) (archive, builder string) {
+// savedImage makes the archive of a new image.
+func savedImage(t *testing.T) string {
 	t.Helper()
-	archive, builder = filepath.Join(t.TempDir(), "image.tar"), filepath.Join(t.TempDir(), "builder")
+	archive := filepath.Join(t.TempDir(), "image.tar")
 	made, err := random.Image(1024, 3)
 	if err == nil {
-		script := fmt.Appendf(nil, "#!/bin/sh\n[ $1 = save ] && cp '%s' \"$3\"\n", archive)
-		err = errors.Join(tarball.WriteToFile(archive, name.MustParseReference("server"), made), os.WriteFile(builder, script, 0o700))
+		err = tarball.WriteToFile(archive, name.MustParseReference("server"), made)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	return archive, builder
+	return archive
 }
 
 func (w *world) hasImages(words []string) {
