@@ -17,6 +17,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/kms"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
@@ -49,9 +50,8 @@ type parts struct {
 	}
 }
 
-// TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd plays a stack's life on moto's Step Functions, which execute
-// definitions with a parser of their own. Its functions are the control plane's binaries.
-func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
+// newMotoWorld is the control plane's state machines on moto, with its functions behind them.
+func newMotoWorld(t *testing.T) *world {
 	if name := os.Getenv(emulatorVariable); name != "moto" {
 		t.Skipf("this is about moto, not %s", name)
 	}
@@ -59,7 +59,12 @@ func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
 	cfg := emulators.Config(t)
 	executing(t, cfg)
 	name := "t" + randomHex(4)
+	key, err := kms.NewFromConfig(cfg).CreateKey(ctx, &kms.CreateKeyInput{})
+	if err != nil {
+		t.Fatal(err)
+	}
 	values := map[string]string{
+		controlplane.UploadsBucketVariable: name, controlplane.VaultKeyVariable: *key.KeyMetadata.Arn, controlplane.RolloutStateMachineVariable: machineARN(name + "-rollout"),
 		controlplane.StateBucketVariable: name, controlplane.TableNameVariable: name,
 		controlplane.RunStateMachineVariable: machineARN(name + "-run"), controlplane.JournalDaysVariable: "90",
 	}
@@ -75,11 +80,20 @@ func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
 	}
 	machines := sfn.NewFromConfig(cfg)
 	setUp(t, machines, name, values)
-	w := &world{
+	return &world{
 		T: t, cfg: cfg, machines: machines, plane: controlplane.New(cfg, env, nil),
-		descriptor: controlplane.Descriptor{StateMachine: values[controlplane.RunStateMachineVariable], Account: motoAccount, Region: region},
+		descriptor: controlplane.Descriptor{
+			StateMachine: values[controlplane.RunStateMachineVariable], Account: motoAccount, Region: region,
+			RolloutStateMachine: env.RolloutStateMachine, Table: name, UploadsBucket: name, VaultKey: env.VaultKey,
+		},
 	}
+}
 
+// TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd plays a stack's life on moto's Step Functions, which execute
+// definitions with a parser of their own. Its functions are the control plane's binaries.
+func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
+	w := newMotoWorld(t)
+	machines := w.machines
 	stack := "Pair" + randomHex(3)
 	good := `{"Resources":{
 		"Dead":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"` + stack + `-dead"}},

@@ -3,6 +3,7 @@
 package endtoend
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
@@ -20,8 +22,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
 	"github.com/slipway-cdk/slipway/internal/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
 	"github.com/slipway-cdk/slipway/internal/rollouts/story"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/remote"
 )
 
 // rolling is the command line of one machine, with a receiver.
@@ -141,4 +145,29 @@ func TestARolloutCallsAFunctionAndIsClosedOutWhenItsExecutionIsStopped(t *testin
 		t.Errorf("it has failed for %+v", s.Failure)
 	}
 	r.reported("stage_started step_started service_started service_succeeded step_succeeded step_started approval_requested step_failed stage_failed")
+}
+
+func TestMotoCarriesARolloutThroughItsApproval(t *testing.T) {
+	w := newMotoWorld(t)
+	app := written(t, "Staged", `{"Resources":{"Jobs":{"Type":"AWS::SQS::Queue"}}}`)
+	o := &order.Order{ID: order.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600, Stacks: order.StacksOf(app)}
+	err := json.Unmarshal([]byte(`{"environments":{"staging":{},"production":{"region":"eu-west-1"}},"flow":{
+		"environments":{"staging":{"services":{"Staged":{}}},"production":{"services":{"Staged":{}}}},"steps":[
+		{"type":"com.slipway.steps.deploy","environment":"staging"},{"type":"com.gitlab.cd.steps.wait","seconds":12},
+		{"type":"com.gitlab.cd.steps.approval"},{"type":"com.slipway.steps.deploy","environment":"production"}]}}`), o)
+	rollouts := remote.Connect(w.cfg, w.descriptor, "AIDAANN").Capabilities().Rollouts
+	if err := errors.Join(err, rollouts.Begin(t.Context(), o, order.Secrets{}, app)); err != nil {
+		t.Fatal(err)
+	}
+	var s story.Summary
+	w.until("the rollout has ended", func(ctx context.Context) (bool, error) {
+		events, err := story.Log{Store: w.plane.Engine.Log}.Events(ctx, o.ID, 0)
+		if s.Add(events...); s.Approval != nil {
+			err = rollouts.Decide(ctx, o.ID, order.Decision{Reply: s.Approval.Reply, Result: order.Approve})
+		}
+		return s.Over(), err
+	})
+	if _, _, err := w.plane.Engine.States.Load(t.Context(), "Staged", "eu-west-1"); err != nil || !s.Complete {
+		t.Errorf("production: %v, after %+v", err, s.Failure)
+	}
 }
