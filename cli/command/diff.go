@@ -1,10 +1,13 @@
 package command
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -16,6 +19,7 @@ type diffFlags struct {
 	values    parameterFlags
 
 	Fail              bool
+	Quiet             bool
 	SecurityOnly      bool
 	Recursive         bool
 	DisableValidation bool
@@ -49,6 +53,9 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 				if err != nil {
 					return err
 				}
+				if f.Quiet && !f.JSON {
+					p.views = slices.DeleteFunc(p.views, unchanged)
+				}
 				counts := views.CountPlan(p.views)
 				different := counts.Any()
 				if f.SecurityOnly {
@@ -60,6 +67,7 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 					if err := views.WriteJSON(env.streams.Out, doc); err != nil {
 						return err
 					}
+				case f.Quiet && len(p.views) == 0:
 				case f.SecurityOnly:
 					env.streams.Security(env.streams.Out, p.views)
 				default:
@@ -79,8 +87,16 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 		validationFlag(fs, &f.DisableValidation)
 		fs.BoolVar(&f.Recursive, "recursive", false, "not needed any more")
 	})
+	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
+		fs.BoolVarP(&f.Quiet, "quiet", "q", false, "leave out stacks without differences")
+	})
 	jsonFlag(cmd, &f.JSON, "print the differences as one JSON document")
 	f.values.register(cmd.Flags())
 	f.app.register(cmd.Flags())
 	return cmd
+}
+
+// unchanged reports whether a stack was compared, and nothing differs.
+func unchanged(v plan.StackView) bool {
+	return views.CountPlan([]plan.StackView{v}) == views.PlanCounts{Unchanged: v.Unchanged}
 }

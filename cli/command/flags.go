@@ -126,7 +126,7 @@ func (a *appFlags) register(fs *pflag.FlagSet) {
 	grouped(fs, groupApp, func(fs *pflag.FlagSet) {
 		fs.StringVarP(&a.App, "app", "a", "", "`command` that runs the app, or directory of a ready assembly (env SLIPWAY_APP, \"app\" in cdk.json)")
 		fs.StringArrayVarP(&a.Context, "context", "c", nil, "context for the app as `key=value`; may be repeated")
-		fs.StringVar(&a.Output, "output", "", "`directory` that the app writes its assembly to (default \"cdk.out\")")
+		fs.StringVarP(&a.Output, "output", "o", "", "`directory` that the app writes its assembly to (default \"cdk.out\")")
 		fs.BoolVar(&a.Strict, "strict", false, "refuse when a construct has left a warning")
 		fs.BoolVar(&a.IgnoreErrors, "ignore-errors", false, "go on although a construct has left an error")
 	})

@@ -29,8 +29,7 @@ const (
 type habitFlags struct {
 	RequireApproval string
 	OutputsFile     string
-	// CI and Progress choose between a view that is drawn in place and lines.
-	CI       bool
+	// Progress chooses between a view that is drawn in place and lines.
 	Progress string
 	// Tags are more tags of the stacks, as KEY=VALUE.
 	Tags []string
@@ -48,7 +47,6 @@ func (h *habitFlags) register(cmd *cobra.Command, dryRun *bool) {
 		fs.StringVarP(&h.OutputsFile, "outputs-file", "O", "", "write the outputs of the deployed stacks into `FILE`, as JSON")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
-		fs.BoolVar(&h.CI, "ci", false, "progress as lines")
 		fs.StringVar(&h.Progress, "progress", "", "bar or events")
 		fs.BoolVar(dryRun, "no-execute", false, "--dry-run")
 		fs.BoolP("force", "f", false, "a deploy looks at every resource anyway")
@@ -56,6 +54,20 @@ func (h *habitFlags) register(cmd *cobra.Command, dryRun *bool) {
 			fs.Bool(name, false, "a deploy calls the services directly anyway, and changes only what differs")
 		}
 	})
+}
+
+// takeHabits gives the command line what cdk has whatever the command: --version and --ci.
+func takeHabits(root *cobra.Command, streams *views.Streams) {
+	root.Version = readVersion().Version
+	hidden(root.Flags(), func(fs *pflag.FlagSet) { fs.Bool("version", false, "slipway version") })
+	ci, rest := false, root.PersistentPreRunE
+	for _, cmd := range root.Commands() {
+		hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&ci, "ci", false, "progress as lines") })
+	}
+	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
+		streams.Live = streams.Live && !ci
+		return rest(cmd, args)
+	}
 }
 
 // hidden adds flags that the help does not list, because others say the same.
@@ -80,7 +92,7 @@ func (h *habitFlags) check(streams *views.Streams) error {
 	default:
 		return usage(fmt.Sprintf("--progress can't be %q", h.Progress), "Choose bar or events.")
 	}
-	streams.Live = streams.Live && !h.CI && h.Progress != "events"
+	streams.Live = streams.Live && h.Progress != "events"
 	return nil
 }
 
@@ -132,23 +144,4 @@ func (env *environment) writeOutputs(ctx context.Context, plane Plane, stacks []
 		return diag.Diagnostics{{Severity: diag.Error, Summary: "the outputs could not be written", Detail: err.Error(), Next: "The stacks are deployed: `slipway state show STACK` has their outputs."}}
 	}
 	return nil
-}
-
-// instead says what to do in the place of a flag of cdk that has no equal here.
-var instead = map[string]string{
-	"method":              "Leave it out: there are no change sets. --dry-run shows the plan and stops.",
-	"change-set-name":     "Leave it out: there are no change sets. --dry-run shows the plan and stops.",
-	"toolkit-stack-name":  "Leave it out: no bootstrap stack is needed.",
-	"toolkit-bucket-name": "Leave it out: no bootstrap stack is needed.", "notification-arns": "Subscribe to the events of the control plane.",
-	"import-existing-resources": "Import them with cdkd, which works on the same records.", "previous-parameters": "Leave it out: parameters that are not given keep their values.",
-	"asset-parallelism": "Leave it out: assets are published beside each other.", "build-exclude": "Leave it out.", "no-color": "Set NO_COLOR=1.", "rollback": "Leave it out: a failed deploy is rolled back unless --no-rollback is given.",
-}
-
-// insteadOf finds the advice for the flag that an error of the parser is about, "" for none.
-func insteadOf(err error) string {
-	_, flag, unknown := strings.Cut(err.Error(), "unknown flag: --")
-	if !unknown {
-		return ""
-	}
-	return instead[flag]
 }

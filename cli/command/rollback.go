@@ -1,8 +1,10 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,6 +25,7 @@ type rollbackFlags struct {
 	RevertFailed bool
 	Force        bool
 	Orphans      []string
+	Account      string
 }
 
 func newRollback(env *environment, global *globalFlags) *cobra.Command {
@@ -58,6 +61,9 @@ the result PARTIAL, and what could not be undone stays in the journal for anothe
 				if len(stacks) == 0 {
 					return env.nothingToRollBack(args, f.change.JSON)
 				}
+				for _, s := range stacks {
+					s.Account = cmp.Or(f.Account, s.Account)
+				}
 				return env.change(ctx, plane, nil, stacks, f.change, change{
 					command: runlog.CommandRollback,
 					options: run.Options{
@@ -72,6 +78,7 @@ the result PARTIAL, and what could not be undone stays in the journal for anothe
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.RevertFailed, "revert-failed", false, "also take back what failed operations may have changed")
 		fs.StringArrayVar(&f.Orphans, "orphan", nil, "leave the resource with this `LOGICALID` as it is; may be repeated")
+		fs.StringVar(&f.Account, "account", "", "`ID` of the stacks' account, if not yours")
 		fs.BoolVar(&f.Force, "force", false, "give up what can't be undone because a secret is not kept: it stays as it is")
 	})
 	return cmd
@@ -96,6 +103,9 @@ func journaled(ctx context.Context, plane Plane, names []string, region string) 
 	refs, err := plane.States().ListJournals(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if len(names) == 0 { // a nested stack is rolled back with the one around it
+		refs = slices.DeleteFunc(refs, func(r state.Ref) bool { return state.OutermostStack(r.Stack) != r.Stack })
 	}
 	byName := map[string][]state.Ref{}
 	for _, r := range refs {
@@ -132,9 +142,11 @@ func journaled(ctx context.Context, plane Plane, names []string, region string) 
 		default:
 			return nil, severalRegions(name, regionsOf(found))
 		}
-		stacks = append(stacks, &assembly.Stack{
-			ID: name, Name: name, DisplayName: name, Account: account, Region: found[0].Region,
-		})
+		s := &assembly.Stack{ID: name, Name: name, DisplayName: name, Account: account, Region: found[0].Region}
+		if sidecar, _, err := plane.States().LoadSidecar(ctx, name, s.Region); err == nil { // else the run tells what is wrong
+			s.Account = cmp.Or(sidecar.Next.Account, account)
+		}
+		stacks = append(stacks, s)
 	}
 	return stacks, nil
 }

@@ -18,6 +18,7 @@ import (
 type synthFlags struct {
 	app    appFlags
 	Images bool
+	Quiet  bool
 	JSON   bool
 }
 
@@ -30,8 +31,9 @@ type synthDocument struct {
 func newSynth(env *environment, global *globalFlags) *cobra.Command {
 	f := &synthFlags{}
 	cmd := &cobra.Command{
-		Use:   "synth [STACK]",
-		Short: "Run the app and write its cloud assembly",
+		Use:     "synth [STACK]",
+		Aliases: []string{"synthesize"},
+		Short:   "Run the app and write its cloud assembly",
 		Long: `Synth runs the app, answers what it asks about the account, and writes the cloud assembly. With a
 STACK it prints that stack's template.`,
 		Example: `  # Write cdk.out and list its stacks
@@ -72,6 +74,8 @@ STACK it prints that stack's template.`,
 				switch {
 				case f.JSON:
 					return views.WriteJSON(env.streams.Out, synthDocument{asm.Dir, stackEntries(stacks)})
+				case f.Quiet:
+					return nil
 				case len(args) == 1 && len(stacks) == 1:
 					return views.WriteStored(env.streams.Out, stacks[0].Template)
 				}
@@ -83,6 +87,10 @@ STACK it prints that stack's template.`,
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Images, "images", false, "build the container images into the assembly")
+	})
+	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
+		fs.BoolVarP(&f.Quiet, "quiet", "q", false, "print neither template nor stacks")
+		fs.BoolP("exclusively", "e", false, "only the named stack is looked at anyway")
 	})
 	jsonFlag(cmd, &f.JSON, "print directory and stacks as one JSON document")
 	f.app.register(cmd.Flags())

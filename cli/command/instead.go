@@ -1,0 +1,47 @@
+package command
+
+import (
+	"slices"
+	"strings"
+)
+
+// instead says what to do in the place of flags of cdk that have no equal here. Each stands for its form with "no-" as well.
+var instead = []struct{ flags, advice string }{
+	{"method change-set-name change-set changeset execute", "Leave it out: there are no change sets. --dry-run shows the plan and stops."},
+	{"toolkit-stack-name toolkit-bucket-name", "Leave it out: no bootstrap stack is needed."},
+	{"notification-arns", "Subscribe to the events of the control plane."},
+	{"import-existing-resources", "Import them with cdkd, which works on the same records."},
+	{"previous-parameters", "Leave it out: parameters that are not given keep their values."},
+	{"asset-parallelism asset-prebuild asset-build-concurrency", "Leave it out: assets are published beside each other."},
+	{"rollback", "Leave it out: a failed deploy is rolled back unless --no-rollback is given."},
+	{"rollback-trigger-alarm-arns monitoring-time-minutes", "Check the alarms in a step of a rollout: `slipway rollout --help`."},
+	{"color", "Set NO_COLOR=1."},
+	{"build", `Name the command as "build" in cdk.json.`},
+	{"path-metadata version-reporting telemetry", `Set "pathMetadata" or "versionReporting" in cdk.json.`},
+	{"staging asset-metadata", "Leave it out: assets and nested templates must be found in the cloud assembly."},
+	{"lookups", "Leave it out: only what cdk.context.json lacks is looked up."},
+	{"plugin", "Plugins run in cdk alone: synthesize with it, and pass --app cdk.out."},
+	{"proxy", "Set HTTPS_PROXY."},
+	{"ca-bundle-path", "Set AWS_CA_BUNDLE."},
+	{"ec2creds", "Leave it out: an instance's role is found unless AWS_EC2_METADATA_DISABLED=true."},
+	{"trace debug debug-app debug-cli", "Pass --verbose, and set CDK_DEBUG=true for the app."},
+	{"validation", "Pass --ignore-errors to go on although a construct has left an error."},
+	{"fail-on", "Pass --fail, with --security-only for what is broadened."},
+	{"express", "Pass --no-wait to a deploy."},
+	{"logs", "Follow the logs with `aws logs tail --follow`."},
+	{"show-dependencies", "Pass --json."},
+	{"template processed context-lines include-moves revert-drift", "Leave it out: the app is compared with the stack's record, property by property."},
+	{"build-exclude notices unstable telemetry-file ignore-no-stacks", "Leave it out: there is nothing like it here."},
+	{"hotswap-ecs-minimum-healthy-percent hotswap-ecs-maximum-healthy-percent hotswap-ecs-stabilization-timeout-seconds", "Set it on the service in the app."},
+}
+
+// insteadOf finds the advice for the flag that an error of the parser is about, "" for none.
+func insteadOf(err error) string {
+	_, flag, _ := strings.Cut(err.Error(), "unknown flag: --")
+	for _, i := range instead {
+		if slices.Contains(strings.Fields(i.flags), strings.TrimPrefix(flag, "no-")) {
+			return i.advice
+		}
+	}
+	return ""
+}
