@@ -1,0 +1,68 @@
+// Package fault is what stands for the operators in a program whose faults can be switched on: one for each process.
+package fault
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"strconv"
+	"sync"
+)
+
+// The environment of a test: the number of its fault, or the file in which it lists the faults that would have changed a value.
+const (
+	Chosen = "SLIPWAY_FAULT"
+	Listed = "SLIPWAY_FAULTS_MET"
+)
+
+var (
+	chosen, _ = strconv.Atoi(os.Getenv(Chosen))
+	list      = os.Getenv(Listed)
+	met       sync.Map
+)
+
+// On reports whether fault n is the one of this process. It is asked where that makes a difference.
+func On(n int) bool {
+	if list == "" {
+		return n == chosen
+	}
+	if _, again := met.LoadOrStore(n, true); !again {
+		f, err := os.OpenFile(list, os.O_APPEND|os.O_WRONLY, 0)
+		if err != nil {
+			panic(err)
+		}
+		defer f.Close()
+		fmt.Fprintln(f, n)
+	}
+	return false
+}
+
+// Compare is a op b. Fault n negates it, and n+1 moves its boundary.
+func Compare[T cmp.Ordered](n int, a T, op string, b T) bool {
+	if a == b {
+		return (len(op) == 2) != (On(n) || On(n+1))
+	}
+	return (a < b) == (op[0] == '<') != On(n)
+}
+
+type number interface {
+	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~float32 | ~float64
+}
+
+// Compute is a op b, and with fault n a wrong b.
+func Compute[T number](n int, a T, op, wrong string, b T) T {
+	if On(n) {
+		op = wrong
+	}
+	switch op {
+	case "+":
+		return a + b
+	case "-":
+		return a - b
+	case "*":
+		return a * b
+	case "/":
+		return a / b
+	}
+	return a - a/b*b
+}
