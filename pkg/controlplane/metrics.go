@@ -93,9 +93,13 @@ func measured(payload, answer []byte, now time.Time) []metric {
 	if told.Kind == run.StepRefused {
 		ended = runlog.ResultFailed
 	}
+	unchanged := told.Kind == run.StepEnded && asked.Action != run.ActionAdmit
+	if unchanged {
+		ended = runlog.ResultSucceeded
+	}
 	var out []metric
 	switch {
-	case asked.Action == run.ActionClose || told.Kind == run.StepRefused:
+	case asked.Action == run.ActionClose || told.Kind == run.StepRefused || unchanged:
 		out = append(out, metric{name: RunsMetric, unit: "Count", value: 1, dimension: ResultDimension, of: string(ended)})
 		if began, err := time.Parse("20060102T150405.000Z", stampOf(asked.RunID)); err == nil && now.After(began) {
 			out = append(out, metric{name: RunDurationMetric, unit: "Seconds", value: now.Sub(began).Seconds()})

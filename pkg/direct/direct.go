@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -22,7 +21,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 	"github.com/slipway-cdk/slipway/pkg/macro"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/once"
@@ -95,7 +93,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 			Next: "Give --region, or set AWS_REGION.",
 		}}
 	}
-	account, err := Account(ctx, cfg)
+	account, bucket, err := findBucket(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -104,14 +102,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 		return nil, err
 	}
 	clk := clock.Real{}
-	p := &Plane{cfg: cfg, plane: opts.ControlPlane}
-	p.bucket = statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
-		found, err := statebucket.Resolve(ctx, cfg, account, cfg.Region, opts.Bucket)
-		if err != nil {
-			return nil, found, err
-		}
-		return &s3.Store{Client: s3.NewClient(cfg, found.Region), Bucket: found.Name, Owner: found.Owner, Clock: clk}, found, nil
-	})
+	p := &Plane{cfg: cfg, plane: opts.ControlPlane, bucket: bucket}
 	p.presence = &presence{process: process, objects: p.bucket, clock: clk, logger: logger}
 	accounts := &controlplane.Accounts{Base: p.presence.guard(cfg), Own: account, Clock: clk, Direct: true}
 	p.accounts = accounts
@@ -155,7 +146,7 @@ func (p *Plane) engine(clk clock.Clock, logger *slog.Logger) *run.Engine {
 // carrying has the runs of an engine carried in this process.
 func (p *Plane) carrying(engine *run.Engine) *inprocess.Plane {
 	return &inprocess.Plane{
-		Engine: engine, Holder: p.presence, Announce: p.presence.Begin, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
+		Engine: engine, Holder: p.presence, Announce: p.presence.Begin, Glances: true, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
 		Executions: registered{executions: &executions{objects: p.behind}, presence: p.presence},
 	}
 }
@@ -171,18 +162,6 @@ func (p *Plane) handingOver(carrier inprocess.Carrier) inprocess.Carrier {
 		}
 		return carrier(ctx, runID)
 	}
-}
-
-// Account returns the account of the credentials.
-func Account(ctx context.Context, cfg aws.Config) (string, error) {
-	out, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
-	if err != nil {
-		return "", fmt.Errorf("%w: %w", err, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "AWS does not know who is asking", Detail: err.Error(),
-			Next: "Check the credentials: `aws sts get-caller-identity` must work, or name others with --profile.",
-		}})
-	}
-	return aws.ToString(out.Account), nil
 }
 
 var notHostChar = regexp.MustCompile(`[^A-Za-z0-9-]+`)
@@ -242,8 +221,8 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 
 // Close ends this process's part in its runs. Runs that have not ended are settled by whoever meets them.
 func (p *Plane) Close() error {
-	err := errors.Join(p.Plane.Close(), p.behind.Wait(context.Background()))
-	return errors.Join(err, p.presence.Close(context.Background()))
+	ctx := context.Background()
+	return errors.Join(p.Plane.Close(), p.behind.FlushAll(ctx), p.presence.Close(ctx), p.behind.Wait(ctx))
 }
 
 // registered makes the process known before it carries anything.

@@ -116,9 +116,9 @@ func TestRoundTripsInARow(t *testing.T) {
 			command    runlog.Command
 			plan, most int
 		}{
-			{"a deploy in two waves", runlog.CommandDeploy, 2, 20},
-			{"a deploy without changes", runlog.CommandDeploy, 2, 8},
-			{"a destroy in two waves", runlog.CommandDestroy, 3, 22},
+			{"a deploy in two waves", runlog.CommandDeploy, 1, 19},
+			{"a deploy without changes", runlog.CommandDeploy, 1, 4},
+			{"a destroy in two waves", runlog.CommandDestroy, 2, 21},
 		} {
 			plan := count("the plan of "+c.name, c.plan, run.Submission{Command: runlog.CommandPlan, Of: c.command})
 			count(c.name, c.most, run.Submission{Command: c.command, PlanRun: plan})

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -50,6 +51,8 @@ type Plane struct {
 	// Announce, when set, makes this process known to others before it asks for a run: one whose process nobody knows is taken for
 	// a run that will never be started.
 	Announce func(ctx context.Context) error
+	// Glances: the engine's store knows for a moment what was read of a stack. What a plan needs is read then while dead runs are looked for.
+	Glances bool
 	// Executions keeps the executions of the state machines.
 	Executions asl.Store
 	// Clock is the engine's.
@@ -132,6 +135,14 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	var before errgroup.Group
 	if p.Announce != nil {
 		before.Go(func() error { return p.Announce(ctx) })
+	}
+	if p.Glances && sub.PlanRun == "" {
+		for _, s := range stacks {
+			before.Go(func() error {
+				ahead.Wait(p.Engine.States.AheadOfPlan(ctx, s.Name, desk.Place(s).Region))
+				return nil
+			})
+		}
 	}
 	before.Go(func() error {
 		if sub.PlanRun != "" && p.Clock.Now().Sub(p.lookedAt()) < lookAgain {

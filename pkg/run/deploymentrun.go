@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/exports"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/shown"
@@ -81,7 +82,8 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	children := map[string]string{}
 	var making errgroup.Group
 	making.SetLimit(abreast)
-	for _, s := range req.Stacks {
+	for i, s := range req.Stacks {
+		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle()
 		id := names.ChildRun(h.RunID, s.Name, s.StackRef)
 		children[names.Stack(s.StackRef)] = id
 		making.Go(func() error { return e.prepare(ctx, h, req, s, id) })
@@ -237,7 +239,7 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 		if child, err = e.header().closeHeader(ctx, child, runlog.ResultFailed); err != nil {
 			return err
 		}
-		if err := e.queue().desk().Leave(ctx, lockerOf(child)); err != nil {
+		if err := e.queue().desk().Leave(ctx, lock.Of(child)); err != nil {
 			return err
 		}
 	}

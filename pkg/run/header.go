@@ -252,7 +252,7 @@ func (e headers) unlock(ctx context.Context, h runlog.Header) error {
 	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
 		return nil
 	}
-	if err := e.queue().desk().Leave(ctx, lockerOf(h)); err != nil {
+	if err := e.queue().desk().Leave(ctx, lock.Of(h)); err != nil {
 		return err
 	}
 	lock, err := e.States.Attach(ctx, h.Stack.Name, h.Stack.Region, h.Owner)

@@ -144,6 +144,8 @@ func (m *machine) follow(step run.Step) {
 		m.next.Execution = step.Successor
 	case run.StepDone:
 		m.next = run.PlannerInput{Action: run.ActionClose, RunID: m.runID, Execution: m.name}
+	case run.StepEnded:
+		m.ended, m.result = true, string(runlog.ResultSucceeded)
 	case run.StepRefused:
 		m.ended, m.result = true, string(runlog.ResultFailed)
 	default:

@@ -31,10 +31,6 @@ func (e queue) desk() lock.Desk {
 	return lock.Desk{Objects: e.Objects, States: e.States, Clock: e.Clock, Waits: e.waitsForLock, Settle: e.settlePredecessor}
 }
 
-func lockerOf(h runlog.Header) lock.Run {
-	return lock.Run{ID: h.RunID, Stack: h.Stack.Name, Region: h.Stack.Region, Owner: h.Owner, Operation: string(h.Command)}
-}
-
 // waitsForLock reports whether a run still waits for the lock of its stack.
 func (e queue) waitsForLock(ctx context.Context, runID string) (bool, error) {
 	h, err := e.runs().Header(ctx, runID)
@@ -123,7 +119,7 @@ func (e queue) settledFirst(ctx context.Context, req request.Request, s request.
 // awaitLock takes the stack's lock when it is this run's turn. Else it says for how many seconds to wait, or, for a run
 // that does not wait or has waited long enough, what is in the way.
 func (e queue) awaitLock(ctx context.Context, h runlog.Header, req request.Request) (refused *diag.Diagnostic, wait int, err error) {
-	r := lockerOf(h)
+	r := lock.Of(h)
 	r.Patience = time.Duration(min(req.Options.WaitForLock, MaxWaitForLock)) * time.Second
 	answer, err := e.desk().Take(ctx, r)
 	switch {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stackrun"
@@ -27,6 +28,9 @@ type stackRun struct{ *Engine }
 
 // open opens a stack's own run.
 func (e stackRun) open(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
+	if ended, err := e.endUnchanged(ctx, h, req); ended || err != nil {
+		return step.Step{RunID: h.RunID, Kind: step.Ended}, err
+	}
 	held, wait, err := e.queue().awaitLock(ctx, h, req)
 	switch {
 	case err != nil:
@@ -64,6 +68,31 @@ func (e stackRun) open(ctx context.Context, h runlog.Header, req request.Request
 		return e.header().refuse(ctx, h, diags)
 	}
 	return e.header().opened(ctx, h, file)
+}
+
+// endUnchanged ends a deploy that has nothing to do and nothing to write, while nobody works on its stack or waits to: that needs no lock.
+// Whatever else it meets is met again, and told, under the lock.
+func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request.Request) (ended bool, err error) {
+	if !req.Stacks[0].Unchanged {
+		return false, nil
+	}
+	h.StartedAt = e.Clock.Now().UTC()
+	ctx = e.States.AheadOfIdle(ctx, req.Region, h.Stack.Name, h.Stack.Region)
+	if !e.queue().desk().Free(ctx, lock.Of(h)) {
+		return false, nil
+	}
+	record, unread := e.States.ETag(ctx, h.Stack.Name, h.Stack.Region)
+	file, diags, unplanned := e.planner().Run(e.States.AheadOfPlan(ctx, h.Stack.Name, h.Stack.Region), h, req)
+	if errors.Join(unread, unplanned) != nil || diags.HasErrors() || !file.Idle() {
+		return false, nil
+	}
+	file.Warnings = diags
+	if h, ended = e.closer().Idle(ctx, h, req, file, record); !ended {
+		return false, nil
+	}
+	e.header().reportPlan(ctx, h, file)
+	_, err = e.header().closeHeader(ctx, h, runlog.ResultSucceeded)
+	return true, err
 }
 
 func (e stackRun) next(ctx context.Context, t *turn.Turn) (step.Step, error) {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sweeping"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 const (
@@ -24,12 +24,6 @@ const (
 	sweepEvery = 5 * time.Minute
 	// unstartedGrace is how long a requested run may be without an execution: its caller is about to start that.
 	unstartedGrace = 5 * time.Minute
-	// sweptLocks is how many of the newest runs a sweep looks at for a lock that was left.
-	sweptLocks = 50
-	// sweptFor is how long after its end a run is looked at for them.
-	sweptFor = 24 * time.Hour
-	// vaultDays is for how many days a sweep comes back to the vaults of the runs of one hour.
-	vaultDays = 3
 )
 
 // Swept is what a sweep has done.
@@ -145,9 +139,9 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 			out.Waiting = append(out.Waiting, h.RunID)
 		}
 	}
-	failed(sweep{e}.sweepLocks(ctx))
-	emptied, err := sweep{e}.sweepVaults(ctx)
-	out.Emptied = emptied
+	left := sweeping.Sweeper{States: e.States, Runs: e.runs(), Clock: e.Clock, Desk: e.queue().desk(), Vault: e.Vault, Unlock: e.header().unlock}
+	failed(left.Locks(ctx))
+	out.Emptied, err = left.Vaults(ctx)
 	failed(err)
 	return out, errors.Join(errs...)
 }
@@ -160,95 +154,4 @@ func turnOf(dead []runlog.Header, now time.Time) []runlog.Header {
 	}
 	first := int(now.Unix()/int64(sweepEvery.Seconds())*sweepMost) % len(dead)
 	return slices.Concat(dead[first:], dead[:first])[:sweepMost]
-}
-
-// sweepLocks frees the locks, and the places in the line for one, that runs have left which have closed and died before
-// they could free them. It looks at runs that have ended in the last day, and asks for each stack's lock once: at rest a
-// sweep costs nothing here. What it has not freed in a day's sweeps the next run of the stack finds.
-func (e sweep) sweepLocks(ctx context.Context) error {
-	runs, err := e.Log.ListRuns(ctx, runlog.Filter{Limit: sweptLocks})
-	if err != nil {
-		return fmt.Errorf("looking for locks that were left: %w", err)
-	}
-	var errs []error
-	failed := func(stack runlog.StackRef, err error) {
-		if err != nil {
-			errs = append(errs, fmt.Errorf("freeing what closed runs have left of the lock of stack %s: %w", stack.Name, err))
-		}
-	}
-	closed := map[string]runlog.Header{} // by the owner of the lock, which names the run
-	var stacks []runlog.StackRef
-	for _, h := range runs {
-		if h.Status != runlog.StatusClosed || h.Kind != runlog.KindStack || e.Clock.Now().Sub(h.FinishedAt) > sweptFor {
-			continue
-		}
-		failed(h.Stack, e.queue().desk().Leave(ctx, lockerOf(h)))
-		closed[h.Owner] = h
-		if !slices.Contains(stacks, h.Stack) {
-			stacks = append(stacks, h.Stack)
-		}
-	}
-	for _, stack := range stacks {
-		failed(stack, e.sweepLock(ctx, stack, closed))
-	}
-	return errors.Join(errs...)
-}
-
-// sweepLock frees the lock of a stack if it is that of a closed run which does not go on to free it itself.
-func (e sweep) sweepLock(ctx context.Context, stack runlog.StackRef, closed map[string]runlog.Header) error {
-	held, err := e.States.ReadLock(ctx, stack.Name, stack.Region)
-	if state.IsNotFound(err) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	h, ours := closed[held.Owner]
-	if !ours {
-		return nil
-	}
-	running, err := e.runs().Running(ctx, h)
-	if err != nil || running {
-		return err
-	}
-	return e.header().unlock(ctx, h)
-}
-
-// sweepVaults empties the vaults that runs have left which are closed, or were never requested. A run that was asked for
-// at this hour of a day before is a day old, and the objects of one hour are few: each is looked at by every sweep of
-// the same hour of the next days.
-func (e sweep) sweepVaults(ctx context.Context) (emptied []string, err error) {
-	if e.Vault == nil {
-		return nil, nil
-	}
-	var errs []error
-	for day := range vaultDays {
-		hour := e.Clock.Now().UTC().Add(-time.Duration(day+1)*24*time.Hour - time.Hour).Format("20060102T15")
-		roots, err := e.Vault.Filled(ctx, hour)
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		for _, root := range roots {
-			h, err := e.runs().Header(ctx, root)
-			if err != nil && !errors.Is(err, runlog.ErrNotFound) {
-				errs = append(errs, err)
-				continue
-			}
-			if err == nil && h.Status != runlog.StatusClosed {
-				continue
-			}
-			if err != nil && day < vaultDays-1 {
-				// It was never requested, or it is the run of another control plane over the same bucket, or of --direct, which
-				// may be going on: it is given all the time there is.
-				continue
-			}
-			if err := e.Vault.Purge(ctx, root); err != nil {
-				errs = append(errs, err)
-				continue
-			}
-			emptied = append(emptied, root)
-		}
-	}
-	return emptied, errors.Join(errs...)
 }

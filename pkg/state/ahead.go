@@ -28,6 +28,11 @@ func (s *Store) AheadOfEnd(ctx context.Context, commandRegion, stack, region str
 	return ahead.Read(ctx, s.Objects, s.JournalKey(stack, region), s.ExportsKey(commandRegion), s.deploymentsKey(stack, region, "index.json"))
 }
 
+// AheadOfIdle does the same for a deploy that expects to write nothing: which record stands, and what its end reads.
+func (s *Store) AheadOfIdle(ctx context.Context, commandRegion, stack, region string) context.Context {
+	return ahead.Look(s.AheadOfEnd(ctx, commandRegion, stack, region), s.Objects, s.StateKey(stack, region))
+}
+
 func (s *Store) recordKeys(stack, region string) []string {
 	return []string{s.StateKey(stack, region), s.legacyStateKey(stack), s.SidecarKey(stack, region)}
 }

@@ -6,7 +6,10 @@ package ahead
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"runtime"
+	"slices"
 	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -29,6 +32,20 @@ func Look(ctx context.Context, store objectstore.Store, keys ...string) context.
 		info, err := s.Head(ctx, key)
 		return objectstore.Object{Info: info}, err
 	})
+}
+
+// Wait returns when the store has answered what was last asked for under a context.
+func Wait(ctx context.Context) {
+	q := asked(ctx)
+	if q == nil {
+		return
+	}
+	q.mu.Lock()
+	open := slices.Collect(maps.Values(q.of))
+	q.mu.Unlock()
+	for _, one := range open {
+		<-one.done
+	}
 }
 
 // description is the key of the question after an object's description.
@@ -98,11 +115,13 @@ func (q *questions) forget(key string) {
 
 // Get implements objectstore.Store.
 func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	one := asked(ctx).take(key)
-	if one == nil {
-		return s.Store.Get(ctx, key)
+	if one := asked(ctx).take(key); one != nil {
+		// What goes on after its step may find that the question has ended with that.
+		if o, err := one.answer(ctx); !errors.Is(err, context.Canceled) || ctx.Err() != nil {
+			return o, err
+		}
 	}
-	return one.answer(ctx)
+	return s.Store.Get(ctx, key)
 }
 
 // Head implements objectstore.Store.

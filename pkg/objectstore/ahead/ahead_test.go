@@ -1,6 +1,7 @@
 package ahead_test
 
 import (
+	"context"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -101,5 +102,19 @@ func TestADescriptionIsAskedForWithoutTheBody(t *testing.T) {
 	}
 	if info, err := s.Head(ctx, "a"); err != nil || info.ETag != second {
 		t.Errorf("after a write a is %+v, %v", info, err)
+	}
+}
+
+func TestWhoOutlivesAStepAsksAgainForWhatHasEndedWithIt(t *testing.T) {
+	s := ahead.Store{Store: &memory.Objects{}}
+	if _, err := s.Put(t.Context(), "a", []byte("A"), objectstore.Condition{}); err != nil {
+		t.Fatal(err)
+	}
+	step, end := context.WithCancel(t.Context())
+	end()
+	step = ahead.Read(step, s, "a")
+	ahead.Wait(step)
+	if o, err := s.Get(context.WithoutCancel(step), "a"); err != nil || string(o.Body) != "A" {
+		t.Errorf("%q, %v", o.Body, err)
 	}
 }

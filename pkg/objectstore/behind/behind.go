@@ -5,7 +5,7 @@
 //
 //   - documents, which nobody knows of yet, are written at once and side by side;
 //   - a head is written after all that was there before it, with every change that has come meanwhile;
-//   - last words and removals are written after all that was there before them;
+//   - last words, which repeat what their head says, and removals are written after all that was there before them;
 //   - what others write, too, is written when all of that stands, and waited for. So is whatever Flush is called before.
 //
 // A process that dies has left what it would have left had it died a little earlier, and documents that no head names.
@@ -48,8 +48,8 @@ const (
 const (
 	// linger is how long a head takes changes when nobody waits for it.
 	linger = time.Second
-	// abreast is how many writes are under way at once.
-	abreast = 32
+	// abreast is how many writes are under way at once: records and events of a whole wave.
+	abreast = 128
 )
 
 // Store is an object store whose caller does not wait for its own objects. It is safe for concurrent use; New makes one.
@@ -90,8 +90,9 @@ type writer struct {
 	// guards are the locks that this process has, by group, and signs are when it was asked for signs that were not there.
 	guards map[string]*guard
 	signs  map[string]time.Time
-	// glanced are files that were read while nobody here had their lock.
+	// glanced are files that were read while nobody here had their lock, and since changed, when this process has last written such a file.
 	glanced map[string]known
+	changed time.Time
 }
 
 // object is one that this process has made and writes again.
@@ -220,6 +221,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 		}
 	case Guarded:
 		delete(s.glanced, key)
+		s.changed = s.wall()
 		if g := s.guardOf(run); g != nil {
 			delete(g.files, key)
 		}
@@ -272,6 +274,11 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 // has asked for that.
 func (s *writer) Flush(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.apart && !w.trails() })
+}
+
+// FlushAll is Flush for the runs that are apart, too: what is left after it only tidies up.
+func (s *writer) FlushAll(ctx context.Context) error {
+	return s.wait(ctx, func(w *write) bool { return !w.trails() })
 }
 
 // Wait returns when all stands.
@@ -353,7 +360,7 @@ func (s *writer) Apart(run string) {
 
 // Get implements objectstore.Store. It returns what stands when this process's own writes to the object do, or what it knows to stand.
 func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	if k, ok, err := s.stands(ctx, key); ok || err != nil {
+	if k, ok, err := s.stands(ctx, key, glance); ok || err != nil {
 		return k, err
 	}
 	asked := s.wall()
@@ -362,20 +369,20 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	return o, err
 }
 
-// Head implements objectstore.Store, as Get does.
+// Head implements objectstore.Store, as Get does. It is how one asks whether what was read still stands, so a glance does not answer it.
 func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
-	if k, ok, err := s.stands(ctx, key); ok || err != nil {
+	if k, ok, err := s.stands(ctx, key, 0); ok || err != nil {
 		return k.Info, err
 	}
 	return s.Store.Head(ctx, key)
 }
 
 // stands returns an object that this process knows to stand. Else it returns once its own writes to it do.
-func (s *Store) stands(ctx context.Context, key string) (o objectstore.Object, known bool, err error) {
+func (s *Store) stands(ctx context.Context, key string, age time.Duration) (o objectstore.Object, known bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return o, false, err
 	}
-	if k, ok := s.knows(key); ok {
+	if k, ok := s.knows(key, age); ok {
 		o, err = k.answer()
 		return o, true, err
 	}

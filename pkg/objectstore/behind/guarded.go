@@ -61,8 +61,8 @@ func (s *writer) guardOf(group string) *guard {
 	return nil
 }
 
-// knows returns what a read of an object would, where this process knows.
-func (s *writer) knows(key string) (k known, ok bool) {
+// knows returns what a read of an object would, where this process knows. A glance at a file counts up to an age.
+func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
 	kind, of := s.kind(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +78,7 @@ func (s *writer) knows(key string) (k known, ok bool) {
 		switch {
 		case g == nil && kind == Guarded:
 			k, ok = s.glanced[key]
-			return k, ok && s.wall().Sub(k.asked) < glance
+			return k, ok && s.wall().Sub(k.asked) < age
 		case g == nil || s.wall().Sub(g.seen) >= trusted:
 			return k, false
 		case kind == Lock:
@@ -120,9 +120,9 @@ func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err e
 			k.object = *o
 			k.object.Body = bytes.Clone(o.Body)
 		}
-		if g := s.guardOf(of); g == nil {
+		if g := s.guardOf(of); g == nil && !asked.Before(s.changed) {
 			s.glanced[key] = k
-		} else if !asked.Before(g.since) {
+		} else if g != nil && !asked.Before(g.since) {
 			g.files[key] = k
 		}
 	}
@@ -162,6 +162,7 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.glanced, key)
+	s.changed = s.wall()
 	written := known{object: objectstore.Object{Info: objectstore.Info{Key: key, ETag: etag, Size: int64(len(body))}, Body: bytes.Clone(body)}}
 	switch g := s.guardOf(of); {
 	case kind == Lock && err == nil:

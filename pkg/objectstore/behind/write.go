@@ -61,13 +61,13 @@ func (w *write) needs(o *write) bool {
 	switch {
 	case o.key == w.key && o.key != "":
 		return true
-	case !w.follows, o.removes, o.kind == Listed, o.kind == Own && o.trails():
+	case !w.follows, o.removes, o.trails() && (o.kind != Last || w.kind != Head || o.run != w.run):
 		return false
 	case w.kind == Last && o.run != w.run:
 		return false
 	case w.kind == Head && o.run != w.run:
 		// Of another run a head may say that it has ended, or that it is there.
-		return o.kind != Last && (o.kind != Head || o.told || o.cond.IfNoneMatch)
+		return o.kind != Head || o.told || o.cond.IfNoneMatch
 	}
 	return true
 }

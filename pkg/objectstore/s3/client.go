@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
@@ -21,6 +22,10 @@ func NewClient(cfg aws.Config, region string) *sdk.Client {
 			o.Region = region
 		}
 		o.UsePathStyle = o.BaseEndpoint != nil || cfg.BaseEndpoint != nil
+		if c, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
+			// Of the connections of a wave the SDK would keep ten, and every new one costs round trips of its own.
+			o.HTTPClient = c.WithTransportOptions(func(t *http.Transport) { t.MaxIdleConnsPerHost = t.MaxIdleConns })
+		}
 		// Objects that other tools wrote may have no checksum; that is no news.
 		o.DisableLogOutputChecksumValidationSkipped = true
 	})

@@ -93,6 +93,9 @@ type Stack struct {
 
 	// Passed is set for a nested stack: what the stack around it passes to it besides values.
 	Passed *Passed `json:"passed,omitempty"`
+
+	// Unchanged: its deployment has found nothing to do. The stack's own run looks again, at first without the lock.
+	Unchanged bool `json:"unchanged,omitempty"`
 }
 
 // Asset is one asset to publish. The source is a path below the assembly that the publisher can read.

@@ -13,6 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// endID is the id of a run's terminal event.
+var endID = runlog.EventID(runlog.FinalWave, "run", runlog.RunFinished, 0)
+
 func eventsPrefix(runID string) string { return runsPrefix + escape(runID) + "/events/" }
 
 func eventKey(runID, id string) string { return eventsPrefix(runID) + escape(id) + ".json" }
@@ -37,7 +40,7 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 		group.Go(func() error {
 			body, err := runlog.Encode(e)
 			if err == nil {
-				_, err = s.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
+				err = s.putEvent(ctx, e, body)
 			}
 			switch {
 			case errors.Is(err, objectstore.ErrPrecondition):
@@ -45,11 +48,32 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 			case err != nil:
 				return fmt.Errorf("appending event %s of run %s: %w", e.ID, e.RunID, err)
 			}
-			s.kept.Put(key, objectstore.Object{Body: body})
 			return nil
 		})
 	}
 	return group.Wait()
+}
+
+// putEvent writes an event. The last one of a run that is carried here travels with its header.
+func (s *Store) putEvent(ctx context.Context, e runlog.Event, body []byte) error {
+	if e.ID == endID {
+		ours, err := s.desk(e.RunID).amend(ctx, func(doc *runDocument) (bool, error) {
+			if doc.End != nil {
+				return false, objectstore.ErrPrecondition
+			}
+			doc.End = body
+			return false, nil
+		})
+		if ours {
+			return err
+		}
+	}
+	key := eventKey(e.RunID, e.ID)
+	_, err := s.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
+	if err == nil {
+		s.kept.Put(key, objectstore.Object{Body: body})
+	}
+	return err
 }
 
 // Events implements runlog.Store.
@@ -84,5 +108,29 @@ func (s *Store) events(ctx context.Context, runID, after string) ([]runlog.Event
 	for i, id := range ids {
 		group.Go(func() error { return s.unchanging(ctx, eventKey(runID, id), &out[i]) })
 	}
-	return out, group.Wait()
+	var end []runlog.Event
+	at, listed := slices.BinarySearch(ids, endID)
+	if !listed && endID > after {
+		group.Go(func() (err error) {
+			end, err = s.end(ctx, runID)
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	return slices.Insert(out, at, end...), nil
+}
+
+// end returns the terminal event that is in a run's object, if one is.
+func (s *Store) end(ctx context.Context, runID string) ([]runlog.Event, error) {
+	doc, _, err := s.read(ctx, runID)
+	switch {
+	case err != nil && !errors.Is(err, runlog.ErrNotFound):
+		return nil, err
+	case doc.End == nil:
+		return nil, nil
+	}
+	end := make([]runlog.Event, 1)
+	return end, runlog.Decode(runKey(runID), doc.End, &end[0])
 }

@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Kind tells a store that writes behind its callers what an object of the log is, and of which run.
@@ -27,7 +26,7 @@ func Kind(key string) (k behind.Kind, run string) {
 		return behind.Shared, ""
 	case name == "run.json":
 		return behind.Head, run
-	case name == "events/"+escape(runlog.EventID(runlog.FinalWave, "run", runlog.RunFinished, 0))+".json":
+	case name == "events/"+escape(endID)+".json":
 		return behind.Last, run
 	}
 	return behind.Note, run

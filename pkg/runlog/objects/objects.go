@@ -30,10 +30,12 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -80,6 +82,9 @@ type runDocument struct {
 	HeaderMark    string `json:"headerMark"`
 	// Ops are the operations by id.
 	Ops map[string]opEntry `json:"ops,omitempty"`
+	// End is the terminal event, where the process that carries the run has closed it: result, event and end are one write then. The
+	// event's own object follows.
+	End json.RawMessage `json:"end,omitempty"`
 }
 
 // documentVersion grows when a member changes its meaning.
@@ -178,7 +183,9 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	if h.Status == runlog.StatusSettling {
 		hand = d.handStanding
 	}
+	var end atomic.Pointer[json.RawMessage] // whoever writes for all may make the change
 	err := hand(ctx, func() {}, func(doc *runDocument) (done bool, err error) {
+		end.Store(new(doc.End))
 		switch {
 		case doc.HeaderMark == mark:
 			return true, nil
@@ -189,6 +196,10 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 		return false, nil
 	})
 	if err == nil && h.Status == runlog.StatusClosed {
+		if body := *end.Load(); body != nil {
+			// Who misses it finds it in the run's object.
+			_, _ = s.Objects.Put(ctx, eventKey(h.RunID, endID), body, objectstore.Condition{IfNoneMatch: true})
+		}
 		s.dismiss(h.RunID)
 		s.unlistOpen(ctx, h)
 	}

@@ -8,7 +8,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -19,6 +21,11 @@ type Run struct {
 	Owner, Operation string
 	// Patience is for how long it waits. 0 or less takes a no at once.
 	Patience time.Duration
+}
+
+// Of is the run of a header, without patience.
+func Of(h runlog.Header) Run {
+	return Run{ID: h.RunID, Stack: h.Stack.Name, Region: h.Stack.Region, Owner: h.Owner, Operation: string(h.Command)}
 }
 
 // Desk is where locks are taken.
@@ -80,6 +87,14 @@ func (d Desk) Take(ctx context.Context, r Run) (Answer, error) {
 	}
 	no.Seconds = Pause(now.Sub(a.At))
 	return no, nil
+}
+
+// Free reports whether nobody has the lock, and nobody stands in the line for it. What can't be read is not free.
+func (d Desk) Free(ctx context.Context, r Run) bool {
+	ctx = ahead.Read(ctx, d.Objects, d.States.LockKey(r.Stack, r.Region))
+	line, err := d.Objects.List(ctx, d.States.QueuePrefix(r.Stack, r.Region))
+	_, held := d.States.ReadLock(ctx, r.Stack, r.Region)
+	return err == nil && len(line) == 0 && state.IsNotFound(held)
 }
 
 // inTurn takes the lock where nobody is ahead; else it only looks who has it. held is the lock that stands, nil where this run has

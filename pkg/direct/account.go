@@ -1,0 +1,76 @@
+package direct
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/statebucket"
+)
+
+// Account returns the account of the credentials.
+func Account(ctx context.Context, cfg aws.Config) (string, error) {
+	out, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", err, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "AWS does not know who is asking", Detail: err.Error(),
+			Next: "Check the credentials: `aws sts get-caller-identity` must work, or name others with --profile.",
+		}})
+	}
+	return aws.ToString(out.Account), nil
+}
+
+// findBucket asks whose the credentials are, and begins to look for the state bucket of that account. Where the answer can be guessed
+// both are asked at once; a wrong guess has only looked whether a bucket is there.
+func findBucket(ctx context.Context, opts Options) (account string, bucket *statebucket.Store, err error) {
+	guess, remember := guessAccount(ctx, opts)
+	if guess != "" {
+		bucket = bucketOf(ctx, guess, opts)
+	}
+	if account, err = Account(ctx, opts.Config); err != nil || bucket != nil && account == guess {
+		return account, bucket, err
+	}
+	remember(account)
+	return account, bucketOf(ctx, account, opts), nil
+}
+
+// guessAccount is the account that the credentials name, or that their key had when it was the last one used here; "" for neither.
+func guessAccount(ctx context.Context, opts Options) (guess string, remember func(account string)) {
+	var credentials aws.Credentials
+	if from := opts.Config.Credentials; from != nil {
+		credentials, _ = from.Retrieve(ctx) // the first call tells what is wrong with them
+	}
+	file, key := filepath.Join(opts.Dir, "account"), fmt.Sprintf("v1 %x ", sha256.Sum256([]byte(credentials.AccessKeyID)))
+	last, _ := os.ReadFile(file) // without it there is no guess
+	if account, same := strings.CutPrefix(string(last), key); same {
+		guess = account
+	}
+	return cmp.Or(credentials.AccountID, guess), func(account string) {
+		if os.MkdirAll(opts.Dir, 0o700) == nil {
+			_ = os.WriteFile(file, []byte(key+account), 0o600)
+		}
+	}
+}
+
+// bucketOf begins to look for the state bucket of an account.
+func bucketOf(ctx context.Context, account string, opts Options) *statebucket.Store {
+	cfg := opts.Config
+	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
+		found, err := statebucket.Resolve(ctx, cfg, account, cfg.Region, opts.Bucket)
+		if err != nil {
+			return nil, found, err
+		}
+		return &s3.Store{Client: s3.NewClient(cfg, found.Region), Bucket: found.Name, Owner: found.Owner, Clock: clock.Real{}}, found, nil
+	})
+}
