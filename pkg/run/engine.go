@@ -55,6 +55,9 @@ type Engine struct {
 	// Together: one process decides on waves and carries them out. Those who wait for AWS in a wave are told then when another operation
 	// has ended that lets something begin.
 	Together bool
+	// Wake, when set, ends the task of an execution that waits under a token. Steps are taken in different processes then: the end of a stack
+	// wakes who waits for it so, and the provisioners of a wave tell each other through Objects.
+	Wake func(ctx context.Context, token string) error
 	// Memory is what such engines remember of their last decisions; nil where there is but one.
 	Memory *Memory
 	Logger *slog.Logger

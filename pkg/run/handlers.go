@@ -72,7 +72,7 @@ func handle[In, Out any](ctx context.Context, payload []byte, fn func(context.Co
 	return format.Marshal(out)
 }
 
-// HandlePlanner is the planner function: admit, open, next, unstarted and close.
+// HandlePlanner is the planner function: admit, open, next, await, unstarted and close.
 func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, error) {
 	return handle(ctx, payload, func(ctx context.Context, in PlannerInput) (any, error) {
 		switch in.Action {
@@ -84,6 +84,8 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 			return e.Next(ctx, in)
 		case ActionUnstarted:
 			return e.Unstarted(ctx, in)
+		case ActionAwait:
+			return struct{}{}, bellOf(e).Await(ctx, in.RunID, in.Decision, in.Token, in.Stacks)
 		case ActionClose:
 			return e.Close(ctx, in)
 		}

@@ -247,11 +247,12 @@ func (e headers) aheadOfUnlock(ctx context.Context, h runlog.Header) context.Con
 	return ahead.Read(ctx, e.Objects, lock.ArrivalKey(h.RunID), e.States.LockKey(h.Stack.Name, h.Stack.Region))
 }
 
-// unlock releases the lock of a closed stack run, if it still is this run's.
+// unlock releases the lock of a closed stack run, if it still is this run's, and wakes who waits for the run.
 func (e headers) unlock(ctx context.Context, h runlog.Header) error {
 	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
 		return nil
 	}
+	defer bellOf(e.Engine).Ring(ctx, h)
 	if err := e.queue().desk().Leave(ctx, lock.Of(h)); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ const (
 	ActionOpen      = "open"
 	ActionNext      = "next"
 	ActionUnstarted = "unstarted"
+	ActionAwait     = "await"
 	ActionClose     = "close"
 	ActionSettle    = "settle"
 	ActionSweep     = "sweep"
@@ -28,6 +29,9 @@ type PlannerInput struct {
 	Op      string   `json:"op,omitempty"`
 	Epoch   int      `json:"epoch,omitempty"`
 	Refusal *Refusal `json:"refusal,omitempty"`
+	// Token is that of the task that waits for the runs of Stacks (await).
+	Token  string   `json:"token,omitempty"`
+	Stacks []string `json:"stacks,omitempty"`
 }
 
 // Refusal is an error as Step Functions hands it to whoever has caught it

@@ -125,6 +125,9 @@ func (e headers) commit(ctx context.Context, t *turn.Turn, answer step.Step) (st
 // it, and for every item its iteration, choice and task with a retry.
 func historyOf(s step.Step) int {
 	n := 12
+	if len(s.Stacks) > 0 {
+		n += 6 // the wait is a task
+	}
 	if s.Kind == step.Wave {
 		n += 6 + 14*len(s.Items)
 	}

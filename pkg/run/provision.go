@@ -15,7 +15,7 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	op, err := e.worker().CarryOut(ctx, operation.Order{
+	op, err := e.worker().InWave(ctx, operation.Order{
 		RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, In: runlog.StatusOpen, Slice: time.Duration(max(in.Slice, 1)) * time.Second,
 	}, input)
 	if err != nil {

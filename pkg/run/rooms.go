@@ -23,12 +23,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/waking"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // runs reads runs and their executions.
-func (e *Engine) runs() runs.Log { return runs.Log{Store: e.Log, Executions: e.Executions} }
+func (e *Engine) runs() runs.Log {
+	l := runs.Log{Store: e.Log, Executions: e.Executions}
+	if e.Wake != nil {
+		l.Locks = e.States // who is woken may come before the execution has ended
+	}
+	return l
+}
+
+// bellOf wakes those who wait for stacks.
+func bellOf(e *Engine) waking.Bell {
+	return waking.Bell{Objects: e.Objects, Runs: e.runs(), Wake: e.Wake, Logger: e.logger()}
+}
 
 // waves reads the inputs of waves.
 func (e *Engine) waves() wave.Reader { return wave.Reader{Objects: e.Objects, Cache: &e.inputs} }
@@ -108,7 +120,9 @@ func (e *Engine) turn(h runlog.Header, decision int) *turn.Turn {
 		Objects: e.Objects, States: e.States, Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.sealing(),
 		Header: h, Number: decision,
 	}
-	if e.Together {
+	if t.Tokens = e.Wake != nil; t.Tokens {
+		t.Await = func(groups [][]string) { t.Awaited = groups }
+	} else if e.Together {
 		began := e.Clock.Now()
 		t.Await = func(groups [][]string) {
 			cmp.Or(e.Work, &e.own).Await(h.RunID, groups, clock.Played(e.Clock, e.Clock.Now().Sub(began)))

@@ -92,6 +92,7 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	}
 	e.header().reportPlan(ctx, h, file)
 	_, err = e.header().closeHeader(ctx, h, runlog.ResultSucceeded)
+	bellOf(e.Engine).Ring(ctx, h)
 	return true, err
 }
 

@@ -11,7 +11,7 @@ func TestTheHistoryThatAStepCosts(t *testing.T) {
 		answer step.Step
 		want   int
 	}{
-		{step.Step{Kind: step.Wait}, 12}, {step.Step{Kind: step.Done}, 12},
+		{step.Step{Kind: step.Wait}, 12}, {step.Step{Kind: step.Done}, 12}, {step.Step{Kind: step.Wait, Stacks: []string{"r"}}, 18},
 		{step.Step{Kind: step.Wave, Items: make([]step.Item, 1)}, 32}, {step.Step{Kind: step.Wave, Items: make([]step.Item, 200)}, 2818},
 	} {
 		if got := historyOf(c.answer); got != c.want {

@@ -63,3 +63,11 @@ func (pl *plane) wakeParent(x asl.Execution) {
 		pl.executor.Wake(runExecutions + parent.Execution)
 	}
 }
+
+// wake answers for a task token, as a function of a control plane does.
+func (pl *plane) wake(p *process, token string) error {
+	return p.call(starts, "executions.Wake", "", storeAnswers, func() error {
+		_ = pl.executor.SendTaskSuccess(token, []byte("{}")) // it no longer waits
+		return nil
+	})
+}

@@ -214,6 +214,9 @@ func (pl *plane) carry(ctx context.Context, inv *process, function string, paylo
 	e := pl.engine(inv)
 	if !pl.local {
 		e, ctx = pl.w.engine(inv, function+"/"+inv.name), context.Background()
+		if hashed(pl.w.seed, "woken")%2 == 0 {
+			e.Wake = func(_ context.Context, token string) error { return pl.wake(inv, token) }
+		}
 	}
 	if warm := hashed(pl.w.seed, inv.name, "warm") % 3; pl.local {
 		e.Memory = &pl.memories[0]

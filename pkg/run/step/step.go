@@ -29,6 +29,8 @@ type Step struct {
 	Items []Item `json:"items,omitempty"`
 	// Seconds is how long to wait.
 	Seconds int `json:"seconds,omitempty"`
+	// Stacks are runs whose end cuts the wait short.
+	Stacks []string `json:"stacks,omitempty"`
 	// Successor is the name of the execution to continue in.
 	Successor string `json:"successor,omitempty"`
 }

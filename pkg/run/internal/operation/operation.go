@@ -54,6 +54,8 @@ type Order struct {
 	In runlog.Status
 	// Slice is how long the operation is followed before it is left to another wave.
 	Slice time.Duration
+	// released is closed when those who only wait for AWS are to return; nil is never.
+	released <-chan struct{}
 }
 
 // CarryOut moves one operation on: intent, call, result.

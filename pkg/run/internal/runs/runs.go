@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Log reads runs.
@@ -16,6 +17,8 @@ type Log struct {
 	Executions interface {
 		Running(ctx context.Context, name string) (bool, error)
 	}
+	// Locks, when set, tells that the closed run of a stack is over before its execution is: it has freed its lock.
+	Locks *state.Store
 }
 
 // Header returns the header of a run.
@@ -56,5 +59,12 @@ func (l Log) Running(ctx context.Context, h runlog.Header) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("asking for the execution of run %s: %w", h.RunID, err)
 	}
-	return running, nil
+	if !running || l.Locks == nil || h.Status != runlog.StatusClosed || h.Kind != runlog.KindStack {
+		return running, nil
+	}
+	held, err := l.Locks.ReadLock(ctx, h.Stack.Name, h.Stack.Region)
+	if state.IsNotFound(err) {
+		return false, nil
+	}
+	return held.Owner == h.Owner, err
 }

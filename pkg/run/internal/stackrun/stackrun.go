@@ -177,6 +177,13 @@ func (s *Turn) dispatch(ctx context.Context, next plan.Wave, again []step.Item) 
 			return step.Step{}, err
 		}
 	}
+	if s.Await != nil {
+		var may [][]string
+		if len(items)+len(again) <= plan.MapWidth { // else some of the wave itself has yet to begin
+			may = plan.Awaited(s.Current(), s.OpStates(), next)
+		}
+		s.Await(may)
+	}
 	items, err := s.WriteWave(ctx, inputs, items)
 	if err != nil {
 		return step.Step{}, err
@@ -190,13 +197,6 @@ func (s *Turn) dispatch(ctx context.Context, next plan.Wave, again []step.Item) 
 	ev := events.OfRun(s.Header, s.Number, runlog.WaveStarted)
 	ev.Wave, ev.Total = s.Number, len(items)
 	s.Events.Write(ctx, ev)
-	if s.Await != nil {
-		var may [][]string
-		if len(items) <= plan.MapWidth { // else some of the wave itself has yet to begin
-			may = plan.Awaited(s.Current(), s.OpStates(), next)
-		}
-		s.Await(may)
-	}
 	slice := s.Slice(len(items), len(s.Unended())+len(next.Start), next.Waiting)
 	return step.Step{Kind: step.Wave, Wave: s.Number, Slice: int(slice.Seconds()), Items: items}, nil
 }

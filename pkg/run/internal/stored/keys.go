@@ -13,8 +13,14 @@ func RollbackKey(runID string) string    { return ofRun(runID, "rollback.json") 
 func ViewsKey(runID string) string       { return ofRun(runID, "view.json") }
 func CancelKey(runID string) string      { return ofRun(runID, "cancel.json") }
 func WaveKey(runID string, n int) string { return ofRun(runID, fmt.Sprintf("waves/%05d.json", n)) }
+func WaitKey(runID string, n int) string { return ofRun(runID, fmt.Sprintf("waits/%05d.json", n)) }
 func DecisionKey(runID string, n int) string {
 	return ofRun(runID, fmt.Sprintf("decisions/%05d.json", n))
+}
+
+// WaveEndKey says when the provisioners of a wave are to return.
+func WaveEndKey(runID string, n int) string {
+	return ofRun(runID, fmt.Sprintf("waves/%05d.end.json", n))
 }
 
 func ofRun(runID, document string) string { return "slipway/runs/" + runID + "/" + document }

@@ -48,9 +48,12 @@ type Turn struct {
 	Undo *plan.Plan
 	// stop is who has cancelled the run: nothing new is begun.
 	Stop *Cancellation
-	// Await tells the provisioners, where they work in this process, what may begin when operations of the wave have ended: groups of
-	// which each is what one thing waits for. nil where they work elsewhere.
-	Await func(groups [][]string)
+	// Await tells the provisioners what may begin when operations of the wave have ended: groups of
+	// which each is what one thing waits for. nil where they are not told. Those in other processes find it with their inputs, as Awaited.
+	Await   func(groups [][]string)
+	Awaited [][]string
+	// Tokens: who waits for stacks does so under a task token.
+	Tokens bool
 
 	// Memory, when set, is where the decision before may be remembered.
 	Memory *Memory
@@ -278,7 +281,7 @@ func (t *Turn) WriteWave(ctx context.Context, inputs map[string]wave.Operation, 
 	if len(inputs) == 0 {
 		return items, nil // stacks, whose runs have requests of their own
 	}
-	w := wave.Inputs{Wave: t.Number, Operations: make(map[string]json.RawMessage, len(inputs))}
+	w := wave.Inputs{Wave: t.Number, Awaited: t.Awaited, Operations: make(map[string]json.RawMessage, len(inputs))}
 	for id, in := range inputs {
 		in, err := t.Sealing.Seal(ctx, t.Header.Root, in)
 		if err != nil {

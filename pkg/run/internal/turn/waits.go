@@ -39,7 +39,7 @@ func (t *Turn) Now() time.Time {
 }
 
 // WaitForStacks is a decision to wait for the runs of stacks, which may end at any time: 1, 1, 2, 3, then 5 seconds, and later a
-// twentieth of the time that has been waited, up to a minute. Where the runs are in this process their end wakes who waits, who looks less
+// twentieth of the time that has been waited, up to a minute. Where their end wakes who waits, that one looks less
 // often: at a quarter of the time.
 func (t *Turn) WaitForStacks() step.Step {
 	part := 20
@@ -55,7 +55,15 @@ func (t *Turn) WaitForStacks() step.Step {
 		}
 		waited += seconds
 	}
-	return step.Step{Kind: step.Wait, Seconds: seconds}
+	wait := step.Step{Kind: step.Wait, Seconds: seconds}
+	if t.Tokens {
+		for _, id := range t.Unended() {
+			if op := t.Ops[id]; op.ChildRun != "" && !op.Status.Ended() {
+				wait.Stacks = append(wait.Stacks, op.ChildRun)
+			}
+		}
+	}
+	return wait
 }
 
 // Slice is how long the provisioners of a wave may stay: long when nothing but they can unblock what waits. Else

@@ -22,6 +22,8 @@ import (
 type Inputs struct {
 	Wave       int                        `json:"wave"`
 	Operations map[string]json.RawMessage `json:"operations"` // Operation by its id
+	// Awaited are groups of operations, of which each is all that something waits for.
+	Awaited [][]string `json:"awaited,omitempty"`
 }
 
 // Missing implements stored.Complete.
