@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -66,5 +68,26 @@ func TestWhatAFailedAttemptLeavesIsRecordedBeforeTheNext(t *testing.T) {
 		if w.accounted(); t.Failed() {
 			t.Fatalf("at point %d", at)
 		}
+	}
+}
+
+func TestWhatIsWrittenOfARecordIsAFewTimesItsSize(t *testing.T) {
+	w := newWorld(t)
+	key, written := w.states.StateKey("App", region), 0
+	w.engine.States.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
+		err := do(w.objects)
+		if c.Name == "put" && c.Of == key {
+			written += len(w.objects.Bodies(key)[key])
+		}
+		return err
+	})
+	chain := object{"Q0": queue(object{})}
+	for i := 1; i < 240/stride(); i++ {
+		chain[fmt.Sprint("Q", i)] = with(queue(object{}), object{"DependsOn": fmt.Sprint("Q", i-1)})
+	}
+	w.succeeded(w.deploy(resources(chain)))
+	times := float64(written) / float64(len(w.objects.Bodies(key)[key]))
+	if t.Logf("%.1f times its size", times); times < 1 || times > 10 {
+		t.Fail()
 	}
 }

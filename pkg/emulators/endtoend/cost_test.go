@@ -34,6 +34,8 @@ type cost struct {
 	Functions map[string]*used `json:"functions"`
 	// Calls are those of the functions, by service and operation.
 	Calls map[string]map[string]int `json:"calls"`
+	// BytesRead are those of the answers to them, by service.
+	BytesRead map[string]int `json:"bytesRead"`
 }
 
 type used struct {
@@ -83,7 +85,7 @@ func TestWhatADeployUses(t *testing.T) {
 // count reads the bridge's book and the histories of a deployment's executions.
 func (w *world) count(root runlog.Header) cost {
 	w.Helper()
-	c := cost{Resources: root.Counts.Created, Functions: map[string]*used{}, Calls: map[string]map[string]int{}}
+	c := cost{Resources: root.Counts.Created, Functions: map[string]*used{}, Calls: map[string]map[string]int{}, BytesRead: map[string]int{}}
 	for _, h := range w.runs(root.RunID) {
 		c.Executions++
 		transitions, waits := w.transitions(w.descriptor.Execution(h.Execution))
@@ -124,6 +126,7 @@ func (w *world) count(root runlog.Header) cost {
 			operation = "REST" // of services that have no price for a call
 		}
 		c.Calls[call.Service][operation]++
+		c.BytesRead[call.Service] += call.Received
 	}
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
 )
@@ -13,8 +14,8 @@ import (
 // used is what a deploy has taken: seconds of processor time, and megabytes at its peak, 0 where the system does not tell.
 type used struct{ seconds, megabytes float64 }
 
-// grow deploys large stacks against the instant sandbox, and compares what they take.
-func grow(slipway string) error {
+// grow deploys large stacks against the instant sandbox, and compares what they take: medians of some rounds.
+func grow(slipway string, rounds int) error {
 	bin, err := filepath.Abs(slipway)
 	if err != nil {
 		return err
@@ -42,27 +43,31 @@ func grow(slipway string) error {
 		took := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 		return used{took.Seconds(), peak(cmd.ProcessState)}, nil
 	}
-	wide, deep := map[int]used{}, map[int]used{}
-	for _, n := range []int{1000, 10000} {
-		if wide[n], err = deploy(gen.Wide, n); err != nil {
-			return err
+	stacks := []struct {
+		write func(string, int) (gen.Spec, error)
+		n     int
+	}{{gen.Wide, 1000}, {gen.Wide, 10000}, {gen.Deep, 1000}, {gen.Deep, 3000}}
+	var seconds, megabytes [4][]float64
+	for range max(rounds, 1) {
+		for i, s := range stacks {
+			u, err := deploy(s.write, s.n)
+			if err != nil {
+				return err
+			}
+			seconds[i], megabytes[i] = append(seconds[i], u.seconds), append(megabytes[i], u.megabytes)
 		}
 	}
-	for _, n := range []int{1000, 3000} {
-		if deep[n], err = deploy(gen.Deep, n); err != nil {
-			return err
-		}
-	}
+	middle := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 	missed := 0
 	fmt.Printf("%-52s %10s %10s\n", "measure", "result", "bound")
 	for _, m := range []struct {
 		name          string
 		result, bound float64
 	}{
-		{"processor seconds of 1,000 resources side by side", wide[1000].seconds, 6},
-		{"10,000 side by side: times those of 1,000", wide[10000].seconds / wide[1000].seconds, 11},
-		{"3,000 in 300 levels: times those of 1,000 in 100", deep[3000].seconds / deep[1000].seconds, 3.5},
-		{"megabytes at the peak of 10,000", wide[10000].megabytes, 400},
+		{"processor seconds of 1,000 resources side by side", middle(seconds[0]), 6},
+		{"10,000 side by side: times those of 1,000", middle(seconds[1]) / middle(seconds[0]), 11},
+		{"3,000 in 300 levels: times those of 1,000 in 100", middle(seconds[3]) / middle(seconds[2]), 3.5},
+		{"megabytes at the peak of 10,000", middle(megabytes[1]), 400},
 	} {
 		fmt.Printf("%-52s %10.1f %10.1f\n", m.name, m.result, m.bound)
 		if m.result > m.bound {

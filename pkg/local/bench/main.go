@@ -26,7 +26,7 @@ func main() {
 	flag.Parse()
 	measure := func() error { return run(*slipway, *rounds) }
 	if *growth {
-		measure = func() error { return grow(*slipway) }
+		measure = func() error { return grow(*slipway, *rounds) }
 	}
 	if err := measure(); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
