@@ -205,7 +205,7 @@ func (m *Memory) some(runID string, ids []string) (list []runlog.Op, ok bool) {
 			list = append(list, op)
 		}
 	}
-	return list, len(ids) > 0
+	return list, true
 }
 
 // journal remembers the operations that stand.

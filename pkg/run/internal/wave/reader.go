@@ -43,8 +43,17 @@ func (r Reader) Inputs(ctx context.Context, runID string, n int) (Inputs, error)
 	if w, ok := r.Cache.get(key); ok {
 		return w, nil
 	}
-	var w Inputs
-	if err := stored.Get(ctx, r.Objects, key, &w); err != nil {
+	obj, err := r.Objects.Get(ctx, key)
+	if err != nil {
+		return Inputs{}, fmt.Errorf("reading %s: %w", key, err)
+	}
+	r.Cache.decoding.Lock()
+	defer r.Cache.decoding.Unlock()
+	w, ok := r.Cache.get(key)
+	if ok {
+		return w, nil
+	}
+	if err := stored.Decode(key, obj.Body, &w); err != nil {
 		return Inputs{}, err
 	}
 	r.Cache.put(key, w)
@@ -56,6 +65,8 @@ func (r Reader) Inputs(ctx context.Context, runID string, n int) (Inputs, error)
 type Cache struct {
 	mu   sync.Mutex
 	last []cachedWave // newest last
+	// decoding is held by the first of the items that come at once.
+	decoding sync.Mutex
 }
 
 func (c *Cache) get(key string) (Inputs, bool) {
