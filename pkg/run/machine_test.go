@@ -138,6 +138,9 @@ func (m *machine) follow(step run.Step) {
 		if step.Seconds <= 0 {
 			m.w.Errorf("a wait of %d seconds", step.Seconds)
 		}
+		if step.Decision < 1 {
+			m.w.Errorf("after a wait decision %d is to be asked for", step.Decision)
+		}
 		m.w.clk.Advance(time.Duration(step.Seconds) * time.Second)
 	case run.StepContinue:
 		// The predecessor waits for the successor, so for everybody else this is one execution.

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -146,4 +147,40 @@ func TestWhatBecomesOfAnAssetIsToldInItsOwnWord(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestOnlySoManyStacksAreWorkedOnAtOnce(t *testing.T) {
+	w, a := newWorld(t), app{command: runlog.CommandDeploy, options: run.Options{Stacks: 2}}
+	for _, name := range []string{"A", "B", "C", "D"} {
+		a.stacks = append(a.stacks, appStack{name: name, template: one(name, topic(object{}))})
+	}
+	m, most := w.submitApp(a), 0
+	for w.stepAll() {
+		most = max(most, len(w.running())-1)
+	}
+	w.succeeded(w.header(m.runID), lives(4))
+	equal(t, 2, most, "%d at once")
+}
+
+func TestAssetsArePublishedWithoutTheirStacks(t *testing.T) {
+	w, a := newWorld(t), chain()
+	a.options.AssetsOnly = true
+	w.succeeded(w.finish(w.submitApp(a)), unbegun)
+	same(w, "published", map[string]int{"code": 1, "data": 1}, w.published)
+}
+
+// TestWhoWaitsForAnotherProcessWaitsInRealTime: an instant clock does not speed that one up.
+func TestWhoWaitsForAnotherProcessWaitsInRealTime(t *testing.T) {
+	w := newWorld(t)
+	began := w.clk.Now()
+	outside := clock.NewFake(began)
+	w.engine.Outside, outside.AutoAdvance = outside, true
+	w.lock("App", `{"owner":"them"}`)
+	w.submitDeploy(row(), func(o *run.Options) { o.WaitForLock = 60 }).step()
+	equal(t, time.Second/3, outside.Now().Sub(began), "for a lock: %s")
+
+	w.engine.Clock, began = clock.Scaled{}, outside.Now()
+	m := w.submitApp(only(row()))
+	m.until(func() bool { return len(m.steps) == 2+43 }) // opened, started, and waits
+	equal(t, 500*time.Millisecond, outside.Now().Sub(began), "for a stack, from the 42nd look on: %s")
 }

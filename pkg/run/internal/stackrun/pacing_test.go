@@ -48,7 +48,7 @@ func TestWhichResultsSlowAServiceDown(t *testing.T) {
 		{"an asset", op(func(o *runlog.Op) { o.Kind = string(plan.KindAsset) }), false},
 	} {
 		paces := turnAt(5, map[string]runlog.Op{"A": c.op}).learn()
-		if _, slowed := paces["SNS"]; slowed != c.slows || len(paces) > 1 {
+		if p, slowed := paces["SNS"]; p.Limited() != c.slows || slowed != c.slows || len(paces) > 1 {
 			t.Errorf("%s: %+v", c.name, paces)
 		}
 	}

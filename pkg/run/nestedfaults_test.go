@@ -1,0 +1,111 @@
+package run_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// changingLevels has deployed three levels of stacks, and begins to change them all.
+func changingLevels(t *testing.T, title ...any) (*world, *machine) {
+	w := newWorld(t, title...)
+	w.succeeded(w.deployAll(w.levels("1", 0)))
+	w.cloud.forget()
+	m := w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{w.levels("2", 0)}})
+	*w.faults = faults{}
+	return w, m
+}
+
+func (w *world) rollBackApp() runlog.Header {
+	w.Helper()
+	return w.finish(w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "App"}}}))
+}
+
+func TestABrokenWriteAboutANestedStackIsMadeAgain(t *testing.T) {
+	w, m := changingLevels(t)
+	want := w.finish(m).Counts
+	others := func(k int, name string) bool {
+		return k%min(stride(), 3) != 0 || !strings.HasPrefix(name, "put op Kid") && !strings.HasPrefix(name, "create ")
+	}
+	breaking(t, w.faults.names, others, func(t *testing.T, b breakage) {
+		if b.dies {
+			w, m := changingLevels(t)
+			w.faults.strike(b)
+			w.succeeded(w.finish(m), did(want), lives(5))
+			eachOnce(w)
+		}
+	})
+}
+
+func TestNestedStacksThatHaveDiedTogetherAreSettledAndTakenBack(t *testing.T) {
+	for _, last := range []string{"create R", "update Reader2", "update Reader1"} {
+		w, m := changingLevels(t, last)
+		first := w.asLevelsAre()
+		for len(w.cloud.steps(last)) == 0 && w.stepAll() {
+		}
+		for _, x := range w.running() {
+			x.stop()
+		}
+		m.buried()
+		w.succeeded(w.rollBackApp(), first)
+		w.noJournals()
+	}
+}
+
+func TestCancellingAStackCancelsThoseInIt(t *testing.T) {
+	w, m := changingLevels(t)
+	w.cloud.script("create R", script{takes: time.Hour})
+	for len(w.cloud.steps("create R")) == 0 && w.stepAll() {
+	}
+	w.cancel(w.children(m.runID)["App"].RunID)
+	w.failed(w.finish(m))
+	w.cut(w.children(m.runID)["App~Kid"])
+	empty(t, w.cloud.steps("update Reader2"), "after the cancellation: %v")
+}
+
+func TestANestedStackWhoseStartWasLostIsStartedAgain(t *testing.T) {
+	w, m := changingLevels(t)
+	m.until(func() bool { return len(w.running()) == 2 })
+	starts := 0
+	w.machines[w.children(m.runID)["App"].Execution].onItem = func(it run.Item) bool {
+		if it.Op == "Kid" {
+			starts++
+		}
+		return starts == 1
+	}
+	w.succeeded(w.finish(m), lives(5))
+	equal(t, 2, starts, "it was started %d times")
+}
+
+func TestWhatIsTakenBackInANestedStackKeepsItsSecret(t *testing.T) {
+	w := secretWorld(t)
+	version := func(key string, r object) appStack {
+		s := appStack{name: "App", values: password(firstPassword)}
+		inner := with(one("T", topic(object{"DisplayName": ref("P"), "KmsMasterKeyId": key})), object{"Parameters": object{"P": text}})
+		r["Kid"], s.nested = w.nesting(inner, object{"P": ref("Password")}, nil)
+		s.template = with(hidden(object{}, object{}), resources(r))
+		return s
+	}
+	w.succeeded(w.deployAll(version("one", object{})))
+	w.failed(w.deployAll(version("two", object{"Bad": with(showing("x"), object{"DependsOn": "Kid"})})), calls("update T", "create Bad", "update T"))
+	same(w, "what is sent back", object{"DisplayName": firstPassword, "KmsMasterKeyId": "one"}, w.cloud.steps("update T")[1].properties)
+}
+
+func TestTheCleanupOfANestedStackKeepsItsPlaceAmongOthers(t *testing.T) {
+	w := newWorld(t)
+	version := func(v string) appStack {
+		r := object{"Base" + v: showing("x"), "User" + v: with(showing("x"), object{"DependsOn": "Kid"})}
+		s := taker(r)
+		kid, nested := w.nesting(one("Inner"+v, showing("x")), nil, nil)
+		r["Kid"], s.nested = with(kid, object{"DependsOn": "Base" + v}), nested
+		return s
+	}
+	w.succeeded(w.deployAll(version("1")))
+	w.cloud.script("delete User1", script{fails: failsUntil(2, provider.KindUnavailable)})
+	w.succeeded(w.deployAll(version("2")),
+		calls("create Base2", "create Inner2", "create User2", "delete User1", "delete User1", "delete Inner1", "delete Base1"))
+}
