@@ -81,7 +81,9 @@ func (w *world) command(i int) {
 	w.revive()
 	if i > 0 {
 		for _, s := range w.stacks {
-			s.mutate(w.rng)
+			if hashed(w.seed, "unchanged", s.name, number(i))%8 > 0 {
+				s.mutate(w.rng)
+			}
 		}
 		w.mutateNested()
 	}

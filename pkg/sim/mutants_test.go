@@ -69,10 +69,11 @@ func TestMutants(t *testing.T) {
 		return // a matter of many minutes: make sim-mutants
 	}
 	fmt.Printf("%-26s %-10s %-8s %-62s %s\n", "mutant", "seed", "history", "invariant", "seconds")
+	tree := t.TempDir() // one for all: what a bug leaves alone is compiled once
 	for _, patch := range patches(t) {
 		name := strings.TrimSuffix(filepath.Base(patch), ".patch")
 		began := time.Now()
-		found, err := hunt(t, patch)
+		found, err := hunt(root(t), tree, patch)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -121,8 +122,7 @@ type caught struct{ seed, history, invariant string }
 var firstViolation = regexp.MustCompile(`(?m)^violated by seed (\d+), history (\d+): (.*)$`)
 
 // hunt plays the histories of a mutant in a copy of the tree.
-func hunt(t *testing.T, patch string) (caught, error) {
-	from, to := root(t), t.TempDir()
+func hunt(from, to, patch string) (caught, error) {
 	if err := copySources(from, to); err != nil {
 		return caught{}, err
 	}
