@@ -62,7 +62,7 @@ func TestThePlanThatWasShownIsBoundToItsParameters(t *testing.T) {
 		"none": {}, "a value": {Given: map[string]string{"P": "a"}}, "another value": {Given: map[string]string{"P": "b"}},
 		"a secret": {NoEcho: noEcho{Digests: map[string]string{"P": "a"}}}, "another secret": {NoEcho: noEcho{Digests: map[string]string{"P": "b"}}},
 	} {
-		digest, err := f.ParameterDigest(&template.Template{})
+		digest, err := f.ParameterDigest(&template.Template{Parameters: map[string]*template.Parameter{"P": {}}})
 		if other, taken := seen[digest]; err != nil || taken {
 			t.Errorf("%s and %s have one digest, %v", name, other, err)
 		}
