@@ -3,7 +3,6 @@ SHELL := /bin/sh
 GO ?= go
 BIN := bin/slipway
 GOLANGCI_VERSION := v2.15.0
-GREMLINS_VERSION := v0.6.0
 ASL_VALIDATOR_VERSION := 4.0.0
 TOOLS := $(CURDIR)/.cache/tools
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
@@ -50,12 +49,8 @@ sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); d
 sim-mutants: ## play the engine with documented bugs in it: each must break an invariant within 5,000 histories
 	$(GO) test ./pkg/sim -run '^TestMutants$$' -count 1 -timeout 600m -v -args -mutants 5000
 
-mutants: $(TOOLS)/gremlins ## plant faults in pkg/state and pkg/run; at least 80 % must be noticed; MUTANTS=packages
-	sh .ci/mutants $(MUTANTS)
-
-$(TOOLS)/gremlins:
-	@mkdir -p $(TOOLS)
-	GOBIN=$(TOOLS) GOFLAGS= $(GO) install github.com/go-gremlins/gremlins/cmd/gremlins@$(GREMLINS_VERSION)
+mutants: ## plant faults in pkg/state and pkg/run; at least 80 % must be noticed; MUTANTS=packages
+	$(GO) run ./internal/mutants $(MUTANTS)
 
 api: ## compare the exported Go names with the release; docs/compatibility.md
 	$(GO) run ./internal/api

@@ -63,7 +63,7 @@ type size struct {
 func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found archives) functions {
 	recovery := []statement{
 		s.stateObjects("State", readWriteDelete, recordObjects, ownObjects), s.stateObjects("Registry", readDelete, registryObjects), s.stateBucketListing(),
-		journal(kept, keepJournal), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), s.readResponses(),
+		journal(kept, keepJournal), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), s.readResponses(),
 		// Who settles a dead run goes on with what its provisioners have begun. The planner does so when it meets a
 		// dead run's lock, the janitor when it is told.
 		cloudControl(), s.executionRolesMay(),

@@ -146,6 +146,11 @@ func (s settings) describeRuns() statement {
 	return statement{Sid: "DescribeRuns", Action: []string{"states:DescribeExecution"}, Resource: []any{s.runExecutionsARN()}}
 }
 
+// wake lets a function end the wait of an execution. It supports no resource: the token is what allows.
+func wake() statement {
+	return statement{Sid: "Wake", Action: []string{"states:SendTaskSuccess"}, Resource: []any{"*"}}
+}
+
 // cloudControl lets a function call Cloud Control. The resources are all because none of these actions supports
 // anything narrower (https://docs.aws.amazon.com/service-authorization/latest/reference/list_awscloudformation.html:
 // their "Resource types" are empty). Alone it changes nothing: Cloud Control works with its caller's permissions, and

@@ -33,8 +33,7 @@ func newRolloutFunction(s settings, kept stores, undelivered awssqs.CfnQueue, fo
 		readUploads(kept, controlplane.UploadsPrefix), readNewest(kept), findUploads(kept), s.executionRolesMay(), tellFailure(undelivered),
 		statement{Sid: "Carry", Action: []string{"states:StartExecution"}, Resource: []any{s.rolloutMachineARN()}},
 		statement{Sid: "DescribeRollouts", Action: []string{"states:DescribeExecution"}, Resource: []any{s.rolloutExecutionsARN()}},
-		// It supports no resource: the token is what allows.
-		statement{Sid: "Wake", Action: []string{"states:SendTaskSuccess"}, Resource: []any{"*"}})
+		wake())
 	fn.AddPropertyOverride(jsii.String("Environment.Variables."+controlplane.RolloutStateMachineVariable), s.rolloutMachineARN())
 	return fn
 }

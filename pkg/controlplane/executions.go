@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
@@ -41,3 +42,12 @@ func (e executions) Running(ctx context.Context, name string) (bool, error) {
 // HolderAlive implements run.Executions: Lambda does not tell whether an execution environment still works,
 // so the lease is waited for.
 func (executions) HolderAlive(context.Context, string) bool { return true }
+
+// wake ends the task that waits under a token, if one still does.
+func (e executions) wake(ctx context.Context, token string) error {
+	_, err := e.client.SendTaskSuccess(ctx, &sfn.SendTaskSuccessInput{TaskToken: &token, Output: aws.String("{}")})
+	if code := awscall.Code(err); code == "TaskTimedOut" || code == "TaskDoesNotExist" || code == "InvalidToken" {
+		return nil
+	}
+	return err
+}

@@ -61,6 +61,7 @@ func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	}, 32<<20, run.WrittenOnce)
 	files := ahead.Store{Store: objects}
 	log := &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: env.TableName, Objects: objects, Clock: clk}
+	machine := executions{client: sfn.NewFromConfig(cfg), env: env}
 	var vault *secret.Vault
 	if env.VaultKey != "" {
 		vault = &secret.Vault{Objects: objects, Sealer: &secret.KMS{Client: kms.NewFromConfig(cfg), KeyID: env.VaultKey, Objects: objects}}
@@ -72,7 +73,8 @@ func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 			States:      &state.Store{Objects: files, Clock: clk},
 			StateFormat: env.StateFormat,
 			Vault:       vault,
-			Executions:  executions{client: sfn.NewFromConfig(cfg), env: env},
+			Executions:  machine,
+			Wake:        machine.wake,
 		},
 	}
 }

@@ -14,6 +14,7 @@ import os
 import sys
 import urllib.error
 import urllib.request
+from typing import Any
 
 import environment
 
@@ -26,6 +27,7 @@ EXPECTED = [
     ("ministack.core.lambda_runtime", "execution_credentials", ["config"]),
     ("ministack.core.lambda_runtime", "Worker._spawn", ["self"]),
     ("ministack.services.ecr", "_get_authorization_token", ["data"]),
+    ("ministack.services.stepfunctions", "_execute_task", ["state_def", "raw_input", "execution", "ctx"]),
     ("ministack.app", "main", []),
 ]
 
@@ -125,8 +127,24 @@ def registry_at(address: str) -> None:
     ecr["json_response"] = answer
 
 
+def heed_timeout_paths(machines: Any) -> None:
+    """Gives a task the timeout that its TimeoutSecondsPath names: MiniStack would wait for a day."""
+    theirs = machines._execute_task
+
+    def execute(state_def: dict[str, Any], raw_input: Any, execution: Any, ctx: Any) -> Any:
+        if path := state_def.get("TimeoutSecondsPath"):
+            seconds = raw_input
+            for member in path.split(".")[1:]:
+                seconds = seconds[member]
+            state_def = {**state_def, "TimeoutSeconds": seconds}
+        return theirs(state_def, raw_input, execution, ctx)
+
+    machines._execute_task = execute
+
+
 def main():
     check()
+    heed_timeout_paths(importlib.import_module("ministack.services.stepfunctions"))
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
     # It keeps every new and every changed function pending for half a second; the suites make hundreds.

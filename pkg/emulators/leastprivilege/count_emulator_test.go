@@ -21,6 +21,7 @@ type counted struct {
 	Resources   int            `json:"resources"`
 	Executions  int            `json:"executions"`
 	Transitions int            `json:"transitions"` // of all executions
+	Looks       int            `json:"looks"`       // waits for the end of a stack
 	Invocations map[string]int `json:"invocations"` // by function
 	Requests    map[string]int `json:"requests"`    // by action, those of the caller among them
 }
@@ -61,6 +62,9 @@ func (w *world) count() {
 				if strings.HasSuffix(string(e.Type), "StateEntered") {
 					c.Transitions++
 				}
+				if e.StateEntered != nil && e.StateEntered.Name == "Wait for the end of a stack" {
+					c.Looks++
+				}
 			}
 		}
 		got = append(got, c)
@@ -76,12 +80,12 @@ func (w *world) count() {
 	var known []counted
 	w.must(json.Unmarshal(b, &known))
 	for i, c := range got {
-		// How often a deployment looks for its stacks' runs is a matter of luck where waits take no time. A look is an
-		// invocation of the planner and three transitions; the rest is the same every time.
+		// How often a deployment looks for its stacks' runs is a matter of luck where waits take no time. A look is two
+		// invocations of the planner and three transitions; the rest is the same every time.
 		if c.rest() != known[i].rest() || c.Executions != known[i].Executions || c.Invocations["provisioner"] != known[i].Invocations["provisioner"] {
 			w.Errorf("%s takes %d transitions and %v invocations; infra/testdata/counts.json says %d and %v", c.What, c.Transitions, c.Invocations, known[i].Transitions, known[i].Invocations)
 		}
 	}
 }
 
-func (c counted) rest() int { return c.Transitions - 3*c.Invocations["planner"] }
+func (c counted) rest() int { return c.Transitions - 3*(c.Invocations["planner"]-c.Looks) }

@@ -242,6 +242,10 @@ func (w *world) connect() {
 		// execution roles' business.
 		p.Engine.Providers.(*provider.Registry).Direct = nil
 		p.Engine.Executions = askedTwice{w: w, theirs: p.Engine.Executions}
+		theirs := p.Engine.Wake
+		p.Engine.Wake = func(ctx context.Context, token string) error {
+			return errors.Join(theirs(ctx, token), w.executor.SendTaskSuccess(token, []byte("{}")))
+		}
 		w.planes[name] = p
 	}
 	machines, err := shipped.Machines(shipped.Names{
