@@ -211,7 +211,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 	keys := map[string]string{
 		"[StateBucketKeyArn]": " Decrypt GenerateDataKey", "[TableKeyArn]": " Decrypt DescribeKey Encrypt GenerateDataKey ReEncryptFrom ReEncryptTo",
 	}
-	describe := map[string]string{states + "execution:[NamePrefix]-run:*": " DescribeExecution"}
+	describe := map[string]string{states + "execution:[NamePrefix]-run:*": " DescribeExecution", "*": " SendTaskSuccess"}
 	for _, c := range []struct {
 		role, service string
 		want          map[string]string

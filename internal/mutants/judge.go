@@ -114,7 +114,8 @@ func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
 
 // try runs tests until one fails, more and more of them at a time.
 func try(s suite, tests []test, number int) (verdict, error) {
-	for budget := 100 * time.Millisecond; len(tests) > 0; budget *= 2 {
+	left := time.Duration(setting("MUTANT_SECONDS", 3600)) * time.Second
+	for budget := 30 * time.Millisecond; len(tests) > 0 && left > 0; budget = min(2*budget, left) {
 		var names []string
 		var cpu time.Duration
 		for ; len(tests) > 0 && cpu < budget; tests = tests[1:] {
@@ -124,6 +125,7 @@ func try(s suite, tests []test, number int) (verdict, error) {
 		var exit *exec.ExitError
 		switch {
 		case err == nil:
+			left -= cpu
 		case !errors.As(err, &exit) || exit.ExitCode() > 2:
 			return "", fmt.Errorf("running the tests of %s: %w", s.dir, err)
 		case exit.Exited():

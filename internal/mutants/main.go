@@ -8,6 +8,7 @@
 //
 //	MUTANT_WORKERS  how many mutants are judged at a time (the number of processors)
 //	MUTANT_FLOOR    the least part that must be noticed, in percent (80)
+//	MUTANT_SECONDS  after how many seconds of tests a mutant counts as not noticed (all are run): quicker, and a lower bound
 //	MUTANT_DIR      where the reports go (.cache/mutants)
 //	MUTANT_ONLY     a file of positions, "file.go:line:column" or "file.go", that are judged again; others keep their last verdict
 package main

@@ -120,7 +120,7 @@ var (
 	runID  = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
 	hour   = regexp.MustCompile(`\d{8}T\d{2}$`)
 	hashed = regexp.MustCompile(`[0-9a-f]{32,}`)
-	number = regexp.MustCompile(`/(waves|decisions)/\d+`)
+	number = regexp.MustCompile(`/(waves|waits|decisions)/\d+`)
 	// An id that derives from a run's.
 	requestID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 	later     = regexp.MustCompile(`(event|op)\.[^/]*\{hash\}`)
