@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -68,7 +67,7 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	case janitorFunction:
 		out, err = engine.HandleJanitor(ctx, payload)
 	case rolloutFunction:
-		out, err = durable.Handle(ctx, payload, f.plane.rollouts().Do)
+		out, err = f.plane.rollouts().handle(ctx, payload)
 	default:
 		return nil, asl.ErrFunctionNotFound
 	}

@@ -73,6 +73,7 @@ type Plane struct {
 
 	executor *asl.Executor
 	left     atomic.Pointer[error] // why this process has left its runs
+	failures atomic.Int32          // of turns of rollouts, in a row
 	looked   atomic.Int64          // when it has last found no dead runs left, in nanoseconds
 }
 

@@ -32,6 +32,31 @@ func (p *Plane) rollouts() rollouts {
 	}}
 }
 
+// maxFailures is how many turns may fail in a row. The state machine would try for half an hour, with somebody waiting at a terminal.
+const maxFailures = 5
+
+var errHeldUp = errors.New("this process was held up or cut off for too long, and another one may have taken over")
+
+// handle is the function of rollouts. A process that can't get on leaves its rollout to the next one, and says why.
+func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
+	p := r.plane
+	if holder, ok := p.Holder.(interface{ Fresh() bool }); ok && !holder.Fresh() {
+		p.leave(rests(errHeldUp))
+		return nil, errHeldUp
+	}
+	out, err := durable.Handle(ctx, payload, r.Do)
+	if err == nil {
+		p.failures.Store(0)
+	} else if p.failures.Add(1) == maxFailures {
+		p.leave(rests(err))
+	}
+	return out, err
+}
+
+func rests(why error) error {
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout rests", Detail: why.Error(), Next: "Go on with `slipway rollout watch`."}}
+}
+
 // Begin implements plane.Rollouts.
 func (r rollouts) Begin(ctx context.Context, o *order.Order, secrets order.Secrets, asm *assembly.Assembly) error {
 	p := r.plane

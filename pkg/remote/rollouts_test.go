@@ -184,6 +184,10 @@ func TestAnOrderGetsNothingByWhatItClaims(t *testing.T) {
 	s.order.Functions, s.order.Callback = nil, "https://other.test/.acme.test"
 	s.refused(s.begin(ann), "among its origins")
 
+	s.order.CreatedAt = s.order.CreatedAt.AddDate(1, 0, 0)
+	s.refused(s.begin(ann), "dated in the future")
+	s.order.CreatedAt = time.Now()
+
 	// A driver without checks, for a stack that the order calls by another name than the assembly does.
 	s.order.Stacks[0].Name, s.order.Callback = "hers", ""
 	s.order.Drivers = []rollout.Driver{{Name: "own", Source: "def deploy():\n  register('own', run = lambda *_: " +

@@ -179,7 +179,7 @@ func (w *world) judgeRollout() {
 		w.violate("a rollout succeeds once or describes its failure", "it is %s after %s", s.Status, got)
 	case !slices.Equal(w.staged.receiver.Events, told):
 		w.violate("the receiver has every event once, in order", "it has %v of %v", w.staged.receiver.Events, told)
-	case s.Failure != nil && end != "run_failed" && (end != "outcome_unknown" || w.s.faults.n == 0) && !w.staged.disturbed:
+	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || w.s.faults.n == 0) && !w.staged.disturbed:
 		w.violate("a rollout fails for its work alone", "%+v", s.Failure)
 	}
 	w.s.met["rollout ends with "+end] = true

@@ -60,11 +60,8 @@ func (t *turn) outputs(ctx context.Context, at runlog.StackRef) (map[string]any,
 	if state.IsNotFound(err) {
 		return nil, nil
 	}
-	if _, newer := errors.AsType[*state.VersionError](err); newer || state.IsDamaged(err) {
-		return nil, order.Failf("record_unreadable", "%v", err)
-	}
 	if err != nil {
-		return nil, err
+		return nil, unreadable(err)
 	}
 	accounts := map[string]bool{}
 	for _, r := range rec.Resources {
@@ -78,6 +75,14 @@ func (t *turn) outputs(ctx context.Context, at runlog.StackRef) (map[string]any,
 			at.Name, at.Region, slices.Min(slices.Collect(maps.Keys(accounts))), at.Account)
 	}
 	return rec.Outputs, nil
+}
+
+// unreadable makes a failure of an error in reading a record that another try would meet again.
+func unreadable(err error) error {
+	if _, newer := errors.AsType[*state.VersionError](err); newer || state.IsDamaged(err) {
+		return order.Failf("record_unreadable", "%v", err)
+	}
+	return err
 }
 
 // test runs a smoke test, or one try of a probe.

@@ -3,6 +3,7 @@ package durable
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/rollouts/builtin"
@@ -89,7 +90,30 @@ func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog
 	if len(req.Stacks) != 1 || req.Stacks[0].StackRef != w.Place {
 		return runlog.Header{}, order.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", w.Place.Name)
 	}
+	if w.Command == runlog.CommandDeploy {
+		if err := t.dependenciesIn(ctx, w.Target, req.Stacks[0].DependsOn); err != nil {
+			return runlog.Header{}, err
+		}
+	}
 	return t.Runs.Submit(ctx, req)
+}
+
+// dependenciesIn refuses a stack that depends on one which only other environments have. An export that its region lacks is looked for in
+// all regions, so production would be connected to staging.
+func (t *turn) dependenciesIn(ctx context.Context, target order.Target, ids []string) error {
+	for _, other := range t.order.Targets() {
+		if !slices.Contains(ids, other.Stack.ID) || other.Stack.Region != "" || other.Place.Region == target.Place.Region {
+			continue
+		}
+		switch _, _, _, err := t.Runs.States.LoadLenient(ctx, other.Place.Name, target.Place.Region); {
+		case state.IsNotFound(err):
+			return order.Failf("stack_not_found", "%s depends on the stack %s, which is not deployed in %s: add it to the services there",
+				target.Service, other.Stack.Path, target.Environment)
+		case err != nil:
+			return unreadable(err)
+		}
+	}
+	return nil
 }
 
 // cause is why a run has not succeeded.

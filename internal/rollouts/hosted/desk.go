@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/rollouts/order"
@@ -16,6 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
+
+// maxSkew is how far a caller's clock may be ahead, as for S3. A later date would keep a rollout the latest one, which people approve.
+const maxSkew = 15 * time.Minute
 
 // Desk is an engine that takes messages.
 type Desk struct {
@@ -84,6 +88,9 @@ func (d Desk) begin(ctx context.Context, grant *admission.Grant, key string, m o
 		return err
 	}
 	o := m.Order
+	if o.CreatedAt.After(d.Engine.Runs.Clock.Now().Add(maxSkew)) {
+		return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is dated in the future", Next: "Set the clock of this machine."}}
+	}
 	o.ID, o.Caller = m.Rollout, grant.Caller(m.Caller)
 	o.Origin = order.Origin{
 		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,

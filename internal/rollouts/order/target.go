@@ -38,6 +38,8 @@ type Target struct {
 	Place                runlog.StackRef
 	// Role is the ARN of the role that is asked for, "" for the plane's choice.
 	Role string
+	// Placed: the environment names an account or a region.
+	Placed bool
 }
 
 // Members returns the object at a path in a JSON value, nil where there is none.
@@ -75,7 +77,7 @@ func (o *Order) Target(environment, service string) (Target, error) {
 		return t, Failf("environment_invalid", "the stack %s was synthesized for %s, and the environment %s is %s/%s: leave out its env in the app",
 			t.Stack.Path, made, environment, t.Place.Account, t.Place.Region)
 	}
-	t.Role = cmp.Or(where["role"], o.Origin.Role)
+	t.Role, t.Placed = cmp.Or(where["role"], o.Origin.Role), where["account"]+where["region"] != ""
 	return t, nil
 }
 
@@ -91,10 +93,22 @@ func (o *Order) where(environment string) (map[string]string, error) {
 			if where[name] = fmt.Sprint(v); !forms[name].MatchString(where[name]) {
 				return nil, Failf("environment_invalid", "the environment %s has %q as its %s, which is none", environment, where[name], name)
 			}
+		} else if meant := misspelt(name, given); meant != "" && (name != "role" || where["account"] == "") {
+			return nil, Failf("environment_invalid", "the environment %s has %s and no %s: did you mean that?", environment, meant, name)
 		}
 	}
 	where["account"] = cmp.Or(where["account"], accountOf(where["role"]))
 	return where, nil
+}
+
+// misspelt returns the member that seems to be meant as name. To overlook it would take production to the caller's own account.
+func misspelt(name string, given map[string]any) string {
+	for _, member := range slices.Sorted(maps.Keys(given)) {
+		if forms[name].MatchString(fmt.Sprint(given[member])) {
+			return member
+		}
+	}
+	return ""
 }
 
 func accountOf(role string) string {

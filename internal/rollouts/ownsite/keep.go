@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -23,6 +24,9 @@ func (s Site) Keep(id string, asm *assembly.Assembly) error {
 	paths := asm.Documents()
 	for _, stack := range asm.Stacks {
 		for _, a := range stack.Assets {
+			if asset.Made(a) {
+				return unkept("the asset "+a.ID+" is made by a command", "Make it a file of the app, or roll out through a control plane.")
+			}
 			paths = append(paths, a.Path)
 		}
 	}
@@ -30,10 +34,7 @@ func (s Site) Keep(id string, asm *assembly.Assembly) error {
 	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == "" }) {
 		name, err := asm.Rel(path)
 		if err != nil || !filepath.IsLocal(name) {
-			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: "the assembly can't be kept for the rollout", Detail: path + " is outside of it, and may change between the stages",
-				Next: "Synthesize the app with its assets staged.",
-			}}
+			return unkept(path+" is outside of it", "Synthesize the app with its assets staged.")
 		}
 		top, _, _ := strings.Cut(name, "/")
 		from.names[top] = true
@@ -42,6 +43,10 @@ func (s Site) Keep(id string, asm *assembly.Assembly) error {
 		return fmt.Errorf("keeping the assembly for rollout %s: %w", id, err)
 	}
 	return nil
+}
+
+func unkept(why, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "the assembly can't be kept for the rollout", Detail: why + ", and may change between the stages", Next: next}}
 }
 
 // needed is an assembly with its documents and some of what else is at its top: CDK leaves the assets of earlier days there.
