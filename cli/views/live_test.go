@@ -31,8 +31,8 @@ func runEvent(t runlog.EventType, second float64, runID string) runlog.Event {
 	return e
 }
 
-// story is a deploy with everything that a renderer has to show.
-func story() []runlog.Event {
+// eventful is a deploy with everything that a renderer has to show.
+func eventful() []runlog.Event {
 	planned := runEvent(runlog.Planned, 0, "s1")
 	planned.Total = 5
 	done := resource(runlog.OpDone, 2, "Queue", "AWS::SQS::Queue", "create")
@@ -100,7 +100,7 @@ func TestLiveFrames(t *testing.T) {
 			v := newTerminal(t, size[0], size[1])
 			l := NewLive(v.stream(), "Deploying shop", Expectation{"shop": 5})
 			var frames strings.Builder
-			for i, e := range story() {
+			for i, e := range eventful() {
 				l.Events([]runlog.Event{e})
 				l.Tick(e.Time)
 				checkScreen(t, v, l)
@@ -178,7 +178,7 @@ func TestLiveFollowsAResize(t *testing.T) {
 func TestLiveColoursAreNeverCutOpen(t *testing.T) {
 	var out strings.Builder
 	l := NewLive(Stream{Writer: &out, Terminal: true, Color: true, Size: func() (int, int) { return 24, 8 }}, "Deploying shop", nil)
-	for _, e := range story() {
+	for _, e := range eventful() {
 		l.Events([]runlog.Event{e})
 		l.Tick(e.Time)
 	}

@@ -12,7 +12,7 @@ import (
 func TestPlainIsOneLinePerChange(t *testing.T) {
 	var out bytes.Buffer
 	v := NewPlain(&out, "Deploying shop", Expectation{"shop": 5})
-	for _, e := range story() {
+	for _, e := range eventful() {
 		v.Events([]runlog.Event{e})
 		v.Tick(e.Time)
 	}
