@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../pkg/rollout/flow.schema.json
 # The guestbook goes to staging, is tested there, and after an approval goes to production.
 environments:
   staging:

@@ -42,7 +42,7 @@ func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) De
 	accounts := &controlplane.Accounts{Base: cfg, Own: env.Account()}
 	return Desk{Admission: uploads, Engine: &durable.Engine{
 		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: accounts.Config}, Program: isolated.Run,
-		Executions: executions{client: sfn.NewFromConfig(cfg), machine: env.RolloutStateMachine},
+		Executions: executions{client: sfn.NewFromConfig(cfg), machine: env.RolloutStateMachine, wake: p.Engine.Wake},
 	}}
 }
 
@@ -50,6 +50,7 @@ func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) De
 type executions struct {
 	client  *sfn.Client
 	machine string
+	wake    func(context.Context, string) error
 }
 
 func (x executions) Start(ctx context.Context, name string, input []byte) error {
@@ -72,10 +73,4 @@ func (x executions) Ending(ctx context.Context, name string) (string, error) {
 	return string(out.Status), nil
 }
 
-func (x executions) Wake(ctx context.Context, token string) error {
-	_, err := x.client.SendTaskSuccess(ctx, &sfn.SendTaskSuccessInput{TaskToken: &token, Output: aws.String("{}")})
-	if code := awscall.Code(err); code == "TaskTimedOut" || code == "TaskDoesNotExist" || code == "InvalidToken" {
-		return nil
-	}
-	return err
-}
+func (x executions) Wake(ctx context.Context, token string) error { return x.wake(ctx, token) }
