@@ -23,6 +23,9 @@ type Order struct {
 	// Drivers come beside the built-in one. Hash is that of the program that the rollout has begun with.
 	Drivers []rollout.Driver `json:"drivers,omitempty"`
 	Hash    string           `json:"hash,omitempty"`
+	// Functions are all that drivers may call besides the built-in ones, by name.
+	Functions map[string]Function `json:"functions,omitempty"`
+
 	// Flow, Environments and VersionSet are the program's, as they were written: it is the program that checks them.
 	Flow         any `json:"flow"`
 	Environments any `json:"environments"`
@@ -37,8 +40,6 @@ type Order struct {
 	// ApprovalTimeout and PolicyTimeout are how long each gate waits for its answer, in seconds.
 	ApprovalTimeout int `json:"approvalTimeout"`
 	PolicyTimeout   int `json:"policyTimeout"`
-	// Functions are all that drivers may call besides the built-in ones, by name.
-	Functions map[string]Function `json:"functions,omitempty"`
 
 	// Stacks are those of the assembly, dependencies first. StateFormat is as run.Options has it.
 	Stacks      []Stack `json:"stacks,omitempty"`
