@@ -115,6 +115,7 @@ func filesOf(t *testing.T, dir string) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	delete(bodies, "performance-counters.json") // timings for the telemetry of the CDK CLI, where a synthesis was slow
 	return bodies
 }
 
