@@ -10,7 +10,6 @@ builds:
     flags: [-trimpath]
     tags: [lambda.norpc]
     ldflags: ["-s -w -X github.com/slipway-cdk/slipway/cli/command.release={{ .Env.VERSION }}"]
-    mod_timestamp: "{{ .CommitTimestamp }}"
 
 snapshot:
   # The version of a package begins with a digit.
@@ -53,3 +52,6 @@ sboms:
 
 checksum:
   name_template: checksums.txt
+
+release:
+  disable: true
