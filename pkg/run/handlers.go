@@ -85,7 +85,7 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 		case ActionUnstarted:
 			return e.Unstarted(ctx, in)
 		case ActionAwait:
-			return struct{}{}, bellOf(e).Await(ctx, in.RunID, in.Decision, in.Token, in.Stacks)
+			return struct{}{}, bellOf(e).Await(ctx, in.RunID, in.Decision, in.Token)
 		case ActionClose:
 			return e.Close(ctx, in)
 		}

@@ -29,9 +29,8 @@ type PlannerInput struct {
 	Op      string   `json:"op,omitempty"`
 	Epoch   int      `json:"epoch,omitempty"`
 	Refusal *Refusal `json:"refusal,omitempty"`
-	// Token is that of the task that waits for the runs of Stacks (await).
-	Token  string   `json:"token,omitempty"`
-	Stacks []string `json:"stacks,omitempty"`
+	// Token is that of the task that waits for stacks, before Decision (await).
+	Token string `json:"token,omitempty"`
 }
 
 // Refusal is an error as Step Functions hands it to whoever has caught it

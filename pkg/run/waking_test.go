@@ -38,7 +38,7 @@ func (c complaints) Write(line []byte) (int, error) {
 // await leaves the token of the wait that was decided last.
 func (m *machine) await(token string) {
 	m.w.Helper()
-	in := run.PlannerInput{Action: run.ActionAwait, RunID: m.runID, Decision: m.next.Decision, Token: token, Stacks: m.steps[len(m.steps)-1].Stacks}
+	in := run.PlannerInput{Action: run.ActionAwait, RunID: m.runID, Decision: m.next.Decision, Token: token}
 	equal(m.w, nil, m.w.call(m.w.engine.HandlePlanner, in, &struct{}{}), "awaiting: %v")
 }
 

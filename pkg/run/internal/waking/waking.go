@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -29,13 +30,17 @@ type sleeper struct {
 	Token string `json:"token"`
 }
 
-// Await leaves the token of a run's wait for those of some stacks. It looks at them afterwards, and they look for it after their end, so
+// Await leaves the token of a run's wait for the runs of its stacks. It looks at them afterwards, and they look for it after their end, so
 // one of the two sees the other.
-func (b Bell) Await(ctx context.Context, runID string, decision int, token string, stacks []string) error {
+func (b Bell) Await(ctx context.Context, runID string, decision int, token string) error {
+	var wait turn.Decision
+	if err := stored.Get(ctx, b.Objects, stored.DecisionKey(runID, decision-1), &wait); err != nil {
+		return err
+	}
 	if err := stored.PutOnce(ctx, b.Objects, stored.WaitKey(runID, decision), &sleeper{token}); err != nil {
 		return err
 	}
-	for _, id := range stacks {
+	for _, id := range wait.Step.Stacks {
 		h, err := b.Runs.Header(ctx, id)
 		running := true
 		if err == nil && h.Status == runlog.StatusClosed {
