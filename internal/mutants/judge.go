@@ -32,7 +32,7 @@ type trial struct {
 	root, work string
 	sources    map[string][]byte
 	mutants    []*mutant
-	tests      []test // the quickest first
+	tests      []test
 }
 
 // prepare plants the faults below a directory, and finds out which test meets which.
@@ -69,7 +69,6 @@ func prepare(root, work string) (*trial, error) {
 		}
 		t.tests = append(t.tests, tests...)
 	}
-	slices.SortFunc(t.tests, func(a, b test) int { return cmp.Compare(a.cpu, b.cpu) })
 	return t, nil
 }
 
@@ -112,8 +111,14 @@ func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
 	return "", err
 }
 
-// try runs tests until one fails, more and more of them at a time.
+// try runs tests until one fails, more and more of them at a time: first those that are quick, or have noticed other faults.
 func try(s suite, tests []test, number int) (verdict, error) {
+	price := map[string]int64{}
+	for _, x := range tests {
+		price[x.name] = int64(x.cpu) / (1 + 3*x.kills.Load())
+	}
+	slices.SortFunc(tests, func(a, b test) int { return cmp.Compare(price[a.name], price[b.name]) })
+	all := tests
 	left := time.Duration(setting("MUTANT_SECONDS", 3600)) * time.Second
 	for budget := 30 * time.Millisecond; len(tests) > 0 && left > 0; budget = min(2*budget, left) {
 		var names []string
@@ -121,7 +126,7 @@ func try(s suite, tests []test, number int) (verdict, error) {
 		for ; len(tests) > 0 && cpu < budget; tests = tests[1:] {
 			names, cpu = append(names, tests[0].name), cpu+tests[0].cpu
 		}
-		_, _, err := s.run(3*cpu+2*time.Second, fmt.Sprint(fault.Chosen, "=", number), "-test.run=^("+strings.Join(names, "|")+")$")
+		out, _, err := s.run(3*cpu+2*time.Second, fmt.Sprint(fault.Chosen, "=", number), "-test.run=^("+strings.Join(names, "|")+")$")
 		var exit *exec.ExitError
 		switch {
 		case err == nil:
@@ -129,6 +134,11 @@ func try(s suite, tests []test, number int) (verdict, error) {
 		case !errors.As(err, &exit) || exit.ExitCode() > 2:
 			return "", fmt.Errorf("running the tests of %s: %w", s.dir, err)
 		case exit.Exited():
+			for _, x := range all {
+				if strings.Contains(out, "--- FAIL: "+x.name+" ") {
+					x.kills.Add(1)
+				}
+			}
 			return killed, nil
 		default:
 			return endless, nil

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/mutants/fault"
@@ -24,6 +25,7 @@ type test struct {
 	cpu  time.Duration
 	// meets are the faults that change a value in it: no other can make it fail.
 	meets map[int]bool
+	kills *atomic.Int64
 }
 
 // compile builds the tests of a directory below work, with some files replaced. The tag adds whole simulated deployments to those of
@@ -72,7 +74,7 @@ func (s suite) tests() ([]test, error) {
 		if err != nil {
 			return nil, err
 		}
-		t := test{s, name, cpu, map[int]bool{}}
+		t := test{s, name, cpu, map[int]bool{}, new(atomic.Int64)}
 		for number := range strings.FieldsSeq(string(met)) {
 			n, _ := strconv.Atoi(number) // package fault has written it
 			t.meets[n] = true

@@ -338,3 +338,15 @@ func TestAValueThatWasGivenStaysAsLongAsItIsAllowed(t *testing.T) {
 	declared["AllowedValues"] = []any{"small", "large"}
 	has("small", nil)
 }
+
+func TestTheDefaultOfANoEchoParameterIsSentAndNotKept(t *testing.T) {
+	w, template := secretWorld(t), one("A", showing(withPassword()))
+	template["Parameters"] = object{"Password": object{"Type": "String", "NoEcho": true, "Default": firstPassword}}
+	w.succeeded(w.finish(w.submit(order{change: func(r *run.Request) {
+		var err error
+		r.Stacks[0].TemplateKey, r.Stacks[0].Defaults, err = w.engine.KeepSealed(t.Context(), r.RunID, encoded(template), "template")
+		equal(t, nil, err, "%v")
+	}})))
+	w.has("A", "DisplayName", "is "+firstPassword)
+	concealed(w)
+}

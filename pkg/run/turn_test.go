@@ -2,8 +2,10 @@ package run
 
 import (
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 func TestTheHistoryThatAStepCosts(t *testing.T) {
@@ -16,6 +18,18 @@ func TestTheHistoryThatAStepCosts(t *testing.T) {
 	} {
 		if got := historyOf(c.answer); got != c.want {
 			t.Errorf("%s with %d items: %d events, want %d", c.answer.Kind, len(c.answer.Items), got, c.want)
+		}
+	}
+}
+
+func TestEverySweepGoesOnWhereTheLastHasStopped(t *testing.T) {
+	dead := make([]runlog.Header, 61)
+	for i := range dead {
+		dead[i].Epoch = i
+	}
+	for sweep, first := range []int{0, 20, 40, 60, 19} {
+		if got := turnOf(dead, time.Unix(int64(sweep)*300, 0)); len(got) != 20 || got[0].Epoch != first {
+			t.Errorf("sweep %d takes %d from %d on, want from %d", sweep, len(got), got[0].Epoch, first)
 		}
 	}
 }

@@ -1,7 +1,9 @@
 package run_test
 
 import (
+	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -60,5 +62,15 @@ func TestADeployWithoutChangesSurvivesEveryBrokenCall(t *testing.T) {
 		w.succeeded(w.finish(m), did(counts{Unchanged: 1}))
 		w.sound(w.children(m.runID)["App"].RunID)
 		struck = w.faults.struck
+	}
+}
+
+func TestEachDeployIsInTheHistoryThatCdkdReads(t *testing.T) {
+	w := newWorld(t)
+	w.engine.Logger = slog.New(slog.NewTextHandler(complaints{t}, nil))
+	for range 2 {
+		h := w.children(w.deployAll(taker(object{"A": showing("x")})).RunID)["App"]
+		history := w.objects.Bodies("")["cdkd/App/"+region+"/deployments/"+h.RunID+".jsonl"]
+		equal(t, 1, strings.Count(history, "RUN_FINISHED"), "it tells of %d ends")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -91,6 +92,20 @@ func TestAWaveInManyProcessesEndsWhenSomethingCanBegin(t *testing.T) {
 		}
 		wave.Wait()
 		equal(t, 2250*time.Millisecond, time.Since(began), "the wave has taken %s")
+		looks := slices.DeleteFunc(w.faults.names, func(call string) bool { return !strings.HasSuffix(call, ".end.json") })
+		equal(t, true, len(looks) < 30, "each has looked five times a second at most: %v")
 		equal(t, runlog.OpRunning, w.op(m.runID, "Slow").Status, "Slow is %s")
 	})
+}
+
+func TestWhatIsDueSoonIsTakenAlongAndPolledWhenItIs(t *testing.T) {
+	w := newWorld(t)
+	w.engine.Together = true
+	w.cloud.script("create Slow", script{takes: 8 * time.Second})
+	m := w.submitDeploy(resources(object{"A": showing("x"), "Slow": showing("x"), "Next": showing(ref("Slow"))}))
+	m.until(m.atNext)
+	w.clk.Advance(4 * time.Second)
+	m.until(m.atItem("Next"))
+	equal(t, false, slices.Contains(kinds(m), run.StepWait), "it has waited outside of a wave: %v")
+	equal(t, 1, len(w.cloud.steps("poll")), "%d polls")
 }

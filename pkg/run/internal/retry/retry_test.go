@@ -242,3 +242,10 @@ func TestADeletionGoesAheadOnlySoOften(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatWasWrittenIsNewForTwoMinutes(t *testing.T) {
+	at := time.Unix(1e9, 0)
+	if !Young(at, at.Add(119*time.Second)) || Young(at, at.Add(2*time.Minute)) {
+		t.Fail()
+	}
+}

@@ -59,3 +59,26 @@ func TestWhichResultsSlowAServiceDown(t *testing.T) {
 		t.Error("a refusal slows its service down twice")
 	}
 }
+
+func TestACallThatIsMadeAgainWaitsForItsServiceAndAPollDoesNot(t *testing.T) {
+	for _, c := range []struct {
+		op   runlog.Op
+		goes int
+	}{{runlog.Op{Status: runlog.OpIntent, Doubts: 1}, 0}, {runlog.Op{Status: runlog.OpIntent}, 1}, {runlog.Op{Status: runlog.OpRunning, Doubts: 1}, 1}} {
+		s := turnAt(5, map[string]runlog.Op{"A": c.op, "C": {OpID: "A", Kind: string(plan.KindResource), Status: runlog.OpSucceeded}})
+		s.Last.Paces = map[string]plan.Pace{"SNS": {PerSecond: 1, At: failedAt}}
+		if got := s.pace(plan.Wave{Poll: []string{"A"}}); len(got.Poll) != c.goes || s.Decision.Paces["SNS"].PerSecond != 2 {
+			t.Errorf("%+v: %+v at %+v", c.op, got, s.Decision.Paces)
+		}
+	}
+}
+
+func TestNestedStacksAreNotWaitedForLongerThanUntilAPoll(t *testing.T) {
+	for due, want := range map[time.Duration]int{2 * time.Second: 2, time.Hour: 5} {
+		s := turnAt(5, nil)
+		s.Last.Idle = 9
+		if got := s.waitForNested(due).Seconds; got != want {
+			t.Errorf("a poll in %s: it waits for %d seconds, want %d", due, got, want)
+		}
+	}
+}

@@ -1,0 +1,30 @@
+package recording
+
+import (
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+func TestWhenARecordIsSavedWhileItsRunGoesOn(t *testing.T) {
+	now := time.UnixMilli(1e12)
+	for _, c := range []struct {
+		name   string
+		change func(*ledger.Ledger)
+		due    bool
+	}{
+		{"an eighth is pending", func(l *ledger.Ledger) { l.Results.Pending = make([]string, 10) }, false},
+		{"more is", func(l *ledger.Ledger) { l.Results.Pending = make([]string, 11) }, true},
+		{"a minute has passed", func(l *ledger.Ledger) { l.Stands.LastModified -= 60_000 }, true},
+		{"it is the first", func(l *ledger.Ledger) { l.Stands, l.StateETag = nil, "" }, true},
+		{"another tool has written", func(l *ledger.Ledger) { l.Conflicts = []string{"A"} }, true},
+	} {
+		l := &ledger.Ledger{Stands: &state.Record{LastModified: now.UnixMilli()}, StateETag: "1"}
+		if c.change(l); (Recorder{Clock: clock.NewFake(now)}).Due(l, 80) != c.due {
+			t.Errorf("%s: due is not %v", c.name, c.due)
+		}
+	}
+}
