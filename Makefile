@@ -65,7 +65,7 @@ $(TOOLS)/golangci-lint:
 	GOBIN=$(TOOLS) GOFLAGS= $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
 
 fmt: ## format the code
-	gofmt -w cli functions infra internal pkg examples
+	find cli functions infra internal pkg examples -name node_modules -prune -o -name '*.go' -exec gofmt -w {} +
 
 bench: build ## measure: start-up, a 200-resource deploy, diff, stores, schema
 	$(GO) run ./pkg/local/bench -slipway $(BIN)

@@ -7,6 +7,8 @@ if ! cmp -s package-lock.json node_modules/installed.json; then
 	npm ci --silent --no-audit --no-fund --ignore-scripts
 	cp package-lock.json node_modules/installed.json
 fi
+# The CDK CLI brings templates of Go files, which ./... must not find.
+echo 'module node_modules' >node_modules/go.mod
 ../../pkg/emulators/python.sh .
 
 npx tsc
