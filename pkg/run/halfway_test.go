@@ -27,6 +27,22 @@ func TestAnUpdateThatFailsHalfwayIsRecordedAsFarAsItHasCome(t *testing.T) {
 	same(w, "what is live", object{"DisplayName": "one", "SignatureVersion": "1"}, w.cloud.live[id].Properties)
 }
 
+func TestARunThatEndsBetweenTwoAttemptsRecordsHowFarAnUpdateHasCome(t *testing.T) {
+	for _, cancelled := range []bool{false, true} {
+		w, _, next := halfUpdated(t)
+		half := object{"DisplayName": "two", "SignatureVersion": "1"}
+		w.cloud.script("update A", script{fails: fails(provider.KindUnavailable), leaves: half})
+		m := w.submitDeploy(next)
+		if m.until(m.atNext); cancelled {
+			w.cancel(m.runID)
+			w.finish(m)
+		} else {
+			m.buried()
+		}
+		same(w, "the record", half, w.record("App").Resources["A"].Properties)
+	}
+}
+
 func TestAnUpdateThatFailsHalfwayIsRolledBack(t *testing.T) {
 	w, _, next := halfUpdated(t)
 	back, id := w.asNow(), w.record("App").Resources["A"].PhysicalID

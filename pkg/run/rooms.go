@@ -95,7 +95,7 @@ func (e *Engine) planner() planning.Planner {
 
 // recorder saves the records of stacks.
 func (e *Engine) recorder() recording.Recorder {
-	return recording.Recorder{Objects: e.Objects, States: e.States, Clock: e.Clock, Runs: e.runs(), Live: e.live(), Unsaved: e.Unsaved}
+	return recording.Recorder{Objects: e.Objects, States: e.States, Clock: e.Clock, Runs: e.runs(), Live: e.live(), Waves: e.waves(), Unsaved: e.Unsaved}
 }
 
 // closer finishes what runs leave.

@@ -78,17 +78,17 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if err := file.AddUndone(ops); err != nil {
 		return "", err
 	}
-	if l.StateETag != h.StateETag {
+	cut, err := turn.CutShort(ctx, c.Objects, *h)
+	if err != nil {
+		return "", err
+	}
+	if l.StateETag != h.StateETag || cut != nil {
 		if err := c.Recorder.Fold(ctx, h, file, ops, l); err != nil {
 			return "", err
 		}
 		if err := c.Recorder.Save(ctx, l, *h, file.Interim(l)); err != nil {
 			return "", err
 		}
-	}
-	cut, err := turn.CutShort(ctx, c.Objects, *h)
-	if err != nil {
-		return "", err
 	}
 	if cut != nil {
 		h.Failure = cut.Failure()

@@ -4,6 +4,7 @@ package live
 import (
 	"context"
 	"fmt"
+	"reflect"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
@@ -44,4 +45,25 @@ func (reader Reader) Look(ctx context.Context, ref runlog.StackRef, r *state.Res
 // LookerOf reads the live resources that folding has to know of.
 func (reader Reader) LookerOf(ref runlog.StackRef) func(context.Context, *state.Resource) (ledger.Live, error) {
 	return func(ctx context.Context, r *state.Resource) (ledger.Live, error) { return reader.Look(ctx, ref, r) }
+}
+
+// Arrived are the properties before an update, with those in it that the live resource has as they were to be. recorded
+// are the ones sent as they may be recorded; observed is what the service reported before: what it does not report at all
+// can't be missed now.
+func Arrived(before, observed, recorded, sent, live map[string]any) map[string]any {
+	out := make(map[string]any, len(before))
+	for name, value := range before {
+		_, stays := sent[name]
+		_, reported := observed[name]
+		_, there := live[name]
+		if stays || !reported || there {
+			out[name] = value
+		}
+	}
+	for name, value := range sent {
+		if now, there := live[name]; there && reflect.DeepEqual(now, value) && reflect.DeepEqual(recorded[name], value) {
+			out[name] = value
+		}
+	}
+	return out
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/quote"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
@@ -120,7 +121,7 @@ func (w Worker) halfway(ctx context.Context, p provider.Provider, req provider.R
 	}
 	read := req
 	read.Previous = call.before.Properties
-	live, err := p.Read(ctx, read)
+	found, err := p.Read(ctx, read)
 	if err != nil {
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("reading %s after its update has failed: %w", op.LogicalID, ctx.Err())
@@ -128,7 +129,7 @@ func (w Worker) halfway(ctx context.Context, p provider.Provider, req provider.R
 		return op, nil
 	}
 	after := *call.before
-	after.Properties = arrived(call.before.Properties, call.before.ObservedProperties, call.recorded, req.Properties, live.Properties)
+	after.Properties = live.Arrived(call.before.Properties, call.before.ObservedProperties, call.recorded, req.Properties, found.Properties)
 	if reflect.DeepEqual(after.Properties, call.before.Properties) {
 		return op, nil
 	}
@@ -136,25 +137,4 @@ func (w Worker) halfway(ctx context.Context, p provider.Provider, req provider.R
 		return op, fmt.Errorf("encoding how far the update of %s has come: %w", op.LogicalID, err)
 	}
 	return op, nil
-}
-
-// arrived are the properties before an update, with those in it that the live resource has as they were to be. recorded
-// are the ones sent as they may be recorded; observed is what the service reported before: what it does not report at all
-// can't be missed now.
-func arrived(before, observed, recorded, sent, live map[string]any) map[string]any {
-	out := make(map[string]any, len(before))
-	for name, value := range before {
-		_, stays := sent[name]
-		_, reported := observed[name]
-		_, there := live[name]
-		if stays || !reported || there {
-			out[name] = value
-		}
-	}
-	for name, value := range sent {
-		if now, there := live[name]; there && reflect.DeepEqual(now, value) && reflect.DeepEqual(recorded[name], value) {
-			out[name] = value
-		}
-	}
-	return out
 }

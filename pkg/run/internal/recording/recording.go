@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -30,6 +31,7 @@ type Recorder struct {
 	Clock   clock.Clock
 	Runs    runs.Log
 	Live    live.Reader
+	Waves   wave.Reader
 	// Unsaved is how many results a record may lack while the run goes on, where that is more than an eighth of its resources.
 	Unsaved int
 }
@@ -141,7 +143,7 @@ func (r Recorder) Fold(ctx context.Context, h *runlog.Header, file planning.File
 		h.Diagnostics = append(h.Diagnostics, Conflict(h.Stack.Name, id))
 	}
 	l.Conflicts = nil
-	return nil
+	return r.halfway(ctx, *h, ops, l)
 }
 
 // Conflict warns of a resource whose record somebody else has changed while this run worked on it.
