@@ -109,3 +109,39 @@ func TestTheCleanupOfANestedStackKeepsItsPlaceAmongOthers(t *testing.T) {
 	w.succeeded(w.deployAll(version("2")),
 		calls("create Base2", "create Inner2", "create User2", "delete User1", "delete User1", "delete Inner1", "delete Base1"))
 }
+
+func TestNestedStacksSideBySideAreEachTakenBackWithWhatTheyPublish(t *testing.T) {
+	w, from := newWorld(t), appStack{name: "Giver", template: publishing(row(), "v")}
+	version := func(v string, r object) app {
+		s := taker(r)
+		s.nested = map[string]run.NestedTemplate{}
+		for _, id := range []string{"A", "B"} {
+			inner := with(one(id+"T", showing(importOf("out"))), object{"Outputs": object{"O": object{"Value": v, "Export": object{"Name": id}}}})
+			kid, templates := w.nesting(inner, nil, nil)
+			r[id], s.nested[id] = kid, templates["Kid"]
+		}
+		return app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}}
+	}
+	w.succeeded(w.deployAll(from))
+	w.succeeded(w.finish(w.submitApp(version("1", object{}))))
+	bad := version("2", object{"Bad": with(showing("x"), object{"DependsOn": []any{"A", "B"}})})
+	w.failed(w.finish(w.submitApp(bad)))
+	w.succeeded(w.rollBackApp())
+	index := found(w.states.LoadExports(t.Context(), region))(t)
+	for _, id := range []string{"A", "B"} {
+		rec := w.record("App~" + id)
+		same(w, "output, export and imports of "+id, []any{"1", "1", 1}, []any{rec.Outputs["O"], index.Exports[id].Value, len(rec.Imports)})
+	}
+	w.failed(w.finish(w.submitApp(bad)))
+	w.succeeded(w.finish(w.submitApp(version("2", object{}))))
+	w.noJournals()
+}
+
+func TestWhatHoldsDataDoesNotMoveIntoANestedStack(t *testing.T) {
+	w, r := newWorld(t), object{}
+	bucket := object{"Type": "AWS::S3::Bucket"}
+	w.succeeded(w.deployAll(taker(object{"Data": bucket})))
+	s := taker(r)
+	r["Kid"], s.nested = w.nesting(one("Data", bucket), nil, nil)
+	w.failed(w.deployAll(s), unbegun, says("without the data"))
+}

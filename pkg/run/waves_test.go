@@ -184,3 +184,10 @@ func TestWhoWaitsForAnotherProcessWaitsInRealTime(t *testing.T) {
 	m.until(func() bool { return len(m.steps) == 2+43 }) // opened, started, and waits
 	equal(t, 500*time.Millisecond, outside.Now().Sub(began), "for a stack, from the 42nd look on: %s")
 }
+
+func TestAChangeOfTheRecordAloneIsToldOf(t *testing.T) {
+	w := newWorld(t)
+	w.deploy(one("A", showing("x")))
+	h := w.succeeded(w.deploy(one("A", with(showing("x"), object{"DeletionPolicy": "Retain"}))), calls("create A"))
+	equal(t, 1, len(w.events(h.RunID, runlog.OpDone)), "%d events")
+}

@@ -249,3 +249,15 @@ func TestWhatWasWrittenIsNewForTwoMinutes(t *testing.T) {
 		t.Fail()
 	}
 }
+
+func TestANameThatWasJustFreedIsWaitedForOverAMinute(t *testing.T) {
+	op := runlog.Op{Status: runlog.OpFailed, Action: "replace", Stage: StageDeleted, Attempt: 1, Error: &runlog.OpError{Kind: provider.KindAlreadyExists}}
+	var waited time.Duration
+	for ; Due(op); op.Attempt++ {
+		waited += At(op, func(d time.Duration) time.Duration { return d }).Sub(op.FinishedAt)
+		op.Failures = Failures(op)
+	}
+	if waited < time.Minute || waited > 2*time.Minute {
+		t.Errorf("%s", waited)
+	}
+}

@@ -3,8 +3,11 @@ package stackrun
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func TestAStackThatDependsOnAnotherReliesOnWhatThatMayHaveMade(t *testing.T) {
@@ -25,5 +28,18 @@ func TestAStackThatDependsOnAnotherReliesOnWhatThatMayHaveMade(t *testing.T) {
 		if got := s.written(s.byID["A"]); got.access != c.want || got.at.Equal(failedAt) != c.want {
 			t.Errorf("%s: %+v", c.name, got)
 		}
+	}
+}
+
+func TestAPolicyThatIsAttachedLateIsNewToWhatFollows(t *testing.T) {
+	byID := map[string]plan.Operation{
+		"Role": {Type: "AWS::IAM::Role"}, "Policy": {Type: "AWS::IAM::Policy", DependsOn: []string{"Role"}}, "F": {DependsOn: []string{"Role"}},
+	}
+	s := turnAt(5, map[string]runlog.Op{})
+	s.work = &work{byID: byID, attached: attachedTo(byID), ledger: &ledger.Ledger{Record: &state.Record{}}}
+	before := s.behind("F")
+	s.Ops["Policy"] = runlog.Op{OpID: "Policy", Type: "AWS::IAM::Policy", Status: runlog.OpSucceeded}
+	if s.notice([]runlog.Op{s.Ops["Policy"]}); before.access || !s.behind("F").access {
+		t.Errorf("%+v, then %+v", before, s.behind("F"))
 	}
 }
