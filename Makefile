@@ -43,7 +43,7 @@ test: ## run every test
 test-kill: ## kill 50 deploys at random moments, and go on as people would; KILLS=N, SEED=S repeats one
 	SLIPWAY_KILLS=$(KILLS) SLIPWAY_KILL_SEED=$(SEED) $(GO) test -count=1 -timeout 30m -v -run 'KilledAtAnyMoment|AfterAKill' ./pkg/local
 
-sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); docs/testing.md
+sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); pkg/sim/README.md
 	$(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(SEED)
 
 sim-mutants: ## play the engine with documented bugs in it: each must break an invariant within 5,000 histories

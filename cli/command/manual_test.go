@@ -65,9 +65,11 @@ func manualTables(root *cobra.Command) string {
 	root.PersistentFlags().VisitAll(func(f *pflag.Flag) { flags = addManualFlag(flags, f, "all") })
 	b.WriteString("\n| flag | of | meaning |\n|---|---|---|\n")
 	for _, group := range []string{groupSelection, groupRun, groupApp, groupOutput, groupWhere} {
+		var above []string
 		for _, f := range flags {
 			if f.group == group {
-				b.WriteString(f.row())
+				b.WriteString(f.row(above))
+				above = f.commands
 			}
 		}
 	}
@@ -104,7 +106,7 @@ func addManualFlag(flags []*manualFlag, f *pflag.Flag, command string) []*manual
 	return flags
 }
 
-func (f *manualFlag) row() string {
+func (f *manualFlag) row(above []string) string {
 	value, usage := pflag.UnquoteUsage(f.flag)
 	name := "--" + f.flag.Name
 	if value != "" {
@@ -120,7 +122,11 @@ func (f *manualFlag) row() string {
 	if d := f.flag.DefValue; !slices.Contains([]string{"", "0", "0s", "[]", "false"}, d) {
 		usage += " (default " + d + ")"
 	}
-	return fmt.Sprintf("| %s | %s | %s |\n", name, strings.Join(f.commands, ", "), usage)
+	of := strings.Join(f.commands, ", ")
+	if len(above) > 1 && slices.Equal(above, f.commands) {
+		of = "″"
+	}
+	return fmt.Sprintf("| %s | %s | %s |\n", name, of, usage)
 }
 
 var (

@@ -4,6 +4,16 @@
 // (uploads/{aws:userid}/…), and whoever may write below inbox/{name}/ stands for that inbox. What they may ask for is
 // said by one document on the server, slipway/policy.json in the state bucket, which no caller can reach. What an
 // upload says itself can only ask for less.
+//
+//	the caller                                     the control plane
+//	pack the assembly ──> uploads/{who}/assemblies/{digest}.zip
+//	layers of images ───> uploads/{who}/images/sha256/{digest}
+//	what is to be done ─> uploads/{who}/submissions/{run id}.json
+//	start execution ────> {"runId", "command", "upload": {"key"}}
+//	                                                Admit upload: submission, policy, archive, verified;
+//	                                                  templates, secrets into the vault, request.json
+//	                                                Open run, waves, …
+//	read the plan, the outputs <─────────────────── uploads/{who}/reports/{run id}.json
 package admission
 
 import (
