@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 const (
@@ -40,16 +41,19 @@ func (t *Turn) Now() time.Time {
 
 // WaitForStacks is a decision to wait for the runs of stacks, which may end at any time: 1, 1, 2, 3, then 5 seconds, and later a
 // twentieth of the time that has been waited, up to a minute. Where their end wakes who waits, that one looks less
-// often: at a quarter of the time.
+// often: at a quarter of the time, and up to two minutes if it is a deployment, which has no lock to renew and no cancellation to pass on.
 func (t *Turn) WaitForStacks() step.Step {
-	part := 20
+	part, longest := 20, 60
 	if t.Await != nil {
 		part = 4
+		if t.Header.Kind == runlog.KindDeployment {
+			longest = 120
+		}
 	}
 	t.Decision.Idle = t.Last.Idle + 1
 	seconds, waited := 0, 0
 	for n := range t.Decision.Idle {
-		seconds = min(max(waited/part, 5), 60)
+		seconds = min(max(waited/part, 5), longest)
 		if first := []int{1, 1, 2, 3}; n < len(first) {
 			seconds = first[n]
 		}

@@ -106,3 +106,10 @@ func TestAnHourOfWaitingForStacksIsFewLooks(t *testing.T) {
 		}
 	}
 }
+
+func TestADeploymentThatIsWokenLooksEveryTwoMinutesInTheEnd(t *testing.T) {
+	tr := &Turn{Header: runlog.Header{Kind: runlog.KindDeployment}, Await: func([][]string) {}, Last: Decision{Idle: 30}}
+	if got := tr.WaitForStacks().Seconds; got != 120 {
+		t.Errorf("after %d seconds", got)
+	}
+}
