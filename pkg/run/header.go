@@ -150,13 +150,10 @@ func (e headers) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		if h.Status == runlog.StatusClosed {
 			return h, nil
 		}
-		ended := h
-		var telling errgroup.Group
-		telling.Go(func() error { return e.reportEnd(ctx, ended) })
-		e.events().Export(ctx, ended, endOf(ended))
-		if err := telling.Wait(); err != nil {
+		if err := e.reportEnd(ctx, h); err != nil {
 			return h, err
 		}
+		e.events().Export(ctx, h, endOf(h))
 		if err := emptying.Wait(); err != nil {
 			return h, err
 		}

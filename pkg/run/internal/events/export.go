@@ -11,8 +11,8 @@ import (
 )
 
 // Export writes a closed stack run's events beside the stack's record in cdkd's format (docs/state-format.md#events), so
-// that both tools show the same history. Like the events themselves it is best effort. end is the last of them, which may be on its
-// way into the log.
+// that both tools show the same history. Like the events themselves it is best effort. end is the last of them, which the log may not
+// list yet.
 func (w Writer) Export(ctx context.Context, h runlog.Header, end runlog.Event) {
 	if h.Kind != runlog.KindStack {
 		return
