@@ -57,6 +57,8 @@ type Request struct {
 	Repeat bool
 	// Wait says how far a create or an update is followed before it is done.
 	Wait WaitMode
+	// UpdatePolicy and CreationPolicy are those of the template, resolved, where the type's provider follows them.
+	UpdatePolicy, CreationPolicy map[string]any
 	// FinalSnapshot is the name under which a Delete takes a final snapshot before the resource goes, "" for none. The
 	// same name stands for the same snapshot when the deletion is repeated. A provider that can't take one answers
 	// NoFinalSnapshot and deletes nothing.

@@ -33,7 +33,7 @@ func IsCustom(typeName string) bool {
 
 // For returns the provider of a type and its route. recorded is the route in the resource's state record, ""
 // for a new one; properties are the names of those that its template gives, nil for a deletion. A new resource with a
-// property that its direct provider can't set goes to Cloud Control. A type that nobody can provision, or
+// property that its direct provider can't set goes to Cloud Control, and so does a recorded one of a type that SharesID. A type that nobody can provision, or
 // a property that nobody can set, is a diagnostic.
 func (r *Registry) For(typeName string, recorded Route, properties []string) (Provider, Route, error) {
 	var unhandled []string
@@ -48,7 +48,7 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 		}
 	case recorded == RouteCloudControl && r.CloudControl != nil:
 		return r.CloudControl, RouteCloudControl, nil
-	case len(unhandled) > 0 && recorded == "" && elsewhere:
+	case len(unhandled) > 0 && (recorded == "" || SharesID(typeName)) && elsewhere:
 		return r.CloudControl, RouteCloudControl, nil
 	case len(unhandled) > 0:
 		return nil, "", unsettable(typeName, recorded, unhandled)

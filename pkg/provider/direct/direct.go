@@ -65,7 +65,8 @@ type Kind[C any] struct {
 	NeedsMark bool
 	// DeniedAtFirst: the service may deny the first calls on a new resource to the very account that has made it.
 	DeniedAtFirst bool
-	// CreateOnly lists the top-level properties that Create sets and nothing can change.
+	// CreateOnly lists the top-level properties that Create sets and no facet changes. Where the type can be updated in one of them and
+	// provider.SharesID, that update is left to Cloud Control.
 	CreateOnly []string
 	// Find reads what an earlier create has made: by name, or by Call.Mark. KindNotFound or a zero Found: nothing.
 	Find func(ctx context.Context, c *Call[C]) (Found, error)
@@ -80,6 +81,8 @@ type Kind[C any] struct {
 	Prepare func(ctx context.Context, c *Call[C]) error
 	// Delete removes the resource; KindNotFound: it is gone.
 	Delete func(ctx context.Context, c *Call[C]) error
+	// Snapshots: Prepare or Delete takes the final snapshot that Call.FinalSnapshot names.
+	Snapshots bool
 	// Gone reports whether a deleted resource has gone (KindNotFound: it has); nil: it has when Delete has been answered.
 	Gone func(ctx context.Context, c *Call[C]) (bool, error)
 
@@ -137,6 +140,8 @@ type Call[C any] struct {
 	Doubt bool
 	// unmarked: see position.
 	unmarked bool
+	pos      *position
+	now      time.Time
 }
 
 // Has reports whether the template gives a property.

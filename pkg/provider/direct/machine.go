@@ -46,11 +46,15 @@ func (m *machine[C]) Create(ctx context.Context, req provider.Request) (provider
 
 // Update implements provider.Provider.
 func (m *machine[C]) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	c := m.call(req, position{})
+	c := m.call(req, &position{})
 	for _, name := range changed(c) {
 		if !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return slices.Contains(f.Properties, name) }) {
+			code := "NotUpdatable"
+			if provider.SharesID(req.Type) {
+				code = provider.CodeHandOver
+			}
 			return provider.Progress{}, &provider.Error{
-				Kind: provider.KindImmutable, Code: "NotUpdatable", Message: fmt.Sprintf("%s of %s can't be changed in place", name, req.Type),
+				Kind: provider.KindImmutable, Code: code, Message: fmt.Sprintf("%s of %s can't be changed in place", name, req.Type),
 			}
 		}
 	}
@@ -59,7 +63,7 @@ func (m *machine[C]) Update(ctx context.Context, req provider.Request) (provider
 
 // Delete implements provider.Provider.
 func (m *machine[C]) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	if req.FinalSnapshot != "" {
+	if req.FinalSnapshot != "" && !m.kind.Snapshots {
 		return provider.Progress{}, provider.NoFinalSnapshot(req, "Its direct provider")
 	}
 	pos := position{Operation: opDelete, Phase: phaseDelete, ID: req.PhysicalID}
@@ -80,7 +84,7 @@ func (m *machine[C]) Poll(ctx context.Context, req provider.Request, h provider.
 
 // Read implements provider.Provider.
 func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
-	live, err := m.read(ctx, m.call(req, position{ID: req.PhysicalID}))
+	live, err := m.read(ctx, m.call(req, &position{ID: req.PhysicalID}))
 	if err != nil {
 		return provider.Snapshot{}, m.errors.wrap(err)
 	}
@@ -88,7 +92,7 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 }
 
 // call is a step's view of the request.
-func (m *machine[C]) call(req provider.Request, pos position) *Call[C] {
+func (m *machine[C]) call(req provider.Request, pos *position) *Call[C] {
 	if pos.ID != "" {
 		req.PhysicalID = pos.ID
 	}
@@ -98,7 +102,7 @@ func (m *machine[C]) call(req provider.Request, pos position) *Call[C] {
 	if pos.Operation == opCreate {
 		req.Previous = nil
 	}
-	return &Call[C]{Request: req, Client: m.client(req.Account, req.Region), Doubt: req.Repeat || pos.Doubts > 0, unmarked: pos.Unmarked}
+	return &Call[C]{Request: req, Client: m.client(req.Account, req.Region), Doubt: req.Repeat || pos.Doubts > 0, unmarked: pos.Unmarked, pos: pos, now: m.clock.Now()}
 }
 
 // run goes on from a position until the operation has ended or has to wait.
@@ -107,9 +111,12 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 		pos.Begun = m.clock.Now()
 	}
 	for {
-		c := m.call(req, pos)
+		c := m.call(req, &pos)
 		phase, facet := pos.Phase, pos.Facet
 		live, wait, err := m.step(ctx, c, &pos)
+		if errors.Is(err, ErrWait) {
+			wait, err = pause(pos.Tries), nil
+		}
 		throttled := false
 		if err == nil {
 			pos.Stumbles = 0
@@ -284,58 +291,6 @@ func (m *machine[C]) read(ctx context.Context, c *Call[C]) (Live, error) {
 	}
 	live.Properties = withoutMark(m.kind.Type, live.Properties)
 	return live, nil
-}
-
-// doubt looks for what an earlier create has made. What has the mark is ours; a resource without tags is when it has what is
-// desired and an earlier call may have been made.
-func (m *machine[C]) doubt(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
-	var found Found
-	if m.kind.Find != nil {
-		var err error
-		if found, err = m.kind.Find(ctx, c); err != nil && !provider.IsNotFound(m.errors.wrap(err)) {
-			return 0, err
-		}
-	}
-	switch {
-	case found.ID != "" && (m.ours(c, found) || pos.Unmarked && c.Doubt && found.Tags[markKey] == ""):
-		pos.made(found.ID)
-		return 0, nil
-	case found.ID != "":
-		return 0, &provider.Error{
-			Kind: provider.KindAlreadyExists, Code: "AlreadyExists",
-			Message: fmt.Sprintf("there is a %s with this name, and this operation has not made it", c.Type),
-		}
-	case pos.Taken && pos.Tries < maxTries:
-		return pause(pos.Tries), nil // the name is taken by something that can't be read yet
-	case pos.Taken:
-		return 0, &provider.Error{Kind: provider.KindAlreadyExists, Code: "AlreadyExists", Message: fmt.Sprintf("the name is taken by another %s", c.Type)}
-	case m.kind.Identity == ByMark && m.clock.Now().Sub(pos.since(m.clock.Now())) < orElse(m.kind.Window, defaultWindow):
-		return pause(pos.Tries), nil
-	}
-	pos.Phase, pos.DoubtSince = phaseCreate, time.Time{}
-	return 0, nil
-}
-
-func (m *machine[C]) ours(c *Call[C], found Found) bool {
-	switch {
-	case m.kind.Identity == ByMark:
-		return true
-	case found.Tags != nil:
-		return found.Tags[markKey] == c.Mark()
-	case m.kind.Identity == ByName:
-		return c.Doubt && found.Properties != nil && asDesired(c, found.Properties)
-	}
-	return true
-}
-
-// asDesired reports whether a resource has every property that the template gives and that can be read of it.
-func asDesired[C any](c *Call[C], live map[string]any) bool {
-	for name, want := range c.Properties {
-		if live[name] != nil && !Covers(c.Type, name, live[name], want) {
-			return false
-		}
-	}
-	return true
 }
 
 // stumble decides what a failed call means for the operation: go on later (nil), or the error that ends it.

@@ -54,6 +54,8 @@ type position struct {
 	// Unmarked: the create is made without the mark. There was nothing of its name before.
 	Unmarked bool      `json:"unmarked,omitempty"`
 	Begun    time.Time `json:"begun,omitzero"`
+	// Notes are what the Kind's steps keep for each other.
+	Notes map[string]string `json:"notes,omitempty"`
 }
 
 // made notes what the operation has made.

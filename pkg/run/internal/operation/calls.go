@@ -24,7 +24,7 @@ import (
 // work makes the provider calls of one operation until it has ended or the slice is over. It returns the
 // operation as it is to be recorded; an error means that nothing is known and the intent stays open.
 func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runlog.Op, until time.Time) (runlog.Op, error) {
-	p, route, err := w.Providers.For(op.Type, input.Route, names.Sorted(input.Properties))
+	p, route, err := w.Providers.For(op.Type, routeOf(input, op), names.Sorted(input.Properties))
 	if err != nil {
 		return Failed(op, &provider.Error{Kind: provider.KindUnsupported, Err: err}), nil
 	}
@@ -71,6 +71,10 @@ func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runl
 		progress, err = p.Delete(ctx, stageRequest(req, before, true, input.FinalSnapshot))
 	default:
 		progress, err = start(ctx, p, input.Operation.Action, req)
+		if handedOver(err) && input.UpdatePolicy == nil && input.Route != provider.RouteCloudControl {
+			input.Route = provider.RouteCloudControl
+			return w.work(ctx, o, input, op, until)
+		}
 	}
 	for {
 		if err != nil {
@@ -160,6 +164,7 @@ func requestOf(in wave.Operation, op runlog.Op) (provider.Request, *state.Resour
 		LogicalID: op.LogicalID, Type: op.Type,
 		Properties: in.Properties, Token: op.Token, Attempt: op.Attempt, NameSuffix: in.NameSuffix, NameEnd: in.NameEnd,
 		WantAttributes: in.WantAttributes, Wait: in.Wait, Repeat: in.Repeats,
+		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy,
 	}
 	if len(in.Before) == 0 {
 		return req, nil, nil

@@ -82,6 +82,9 @@ type Operation struct {
 
 	// Wait says how far creates and updates are followed.
 	Wait provider.WaitMode `json:"wait,omitempty"`
+	// UpdatePolicy and CreationPolicy: see provider.Request.
+	UpdatePolicy   map[string]any `json:"updatePolicy,omitempty"`
+	CreationPolicy map[string]any `json:"creationPolicy,omitempty"`
 
 	// repeats: this is not the first time that a process takes the operation up.
 	Repeats bool

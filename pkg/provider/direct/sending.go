@@ -1,0 +1,93 @@
+package direct
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Given are those of the properties named that the template gives.
+func (c *Call[C]) Given(names ...string) map[string]any {
+	out := map[string]any{}
+	for _, name := range names {
+		if c.Has(name) {
+			out[name] = c.Properties[name]
+		}
+	}
+	return out
+}
+
+// Changes is Given for a call that leaves alone what it is not sent: the properties that differ.
+func (c *Call[C]) Changes(names ...string) map[string]any {
+	return c.Given(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !c.Changed(name) })...)
+}
+
+// Members tells what to add to a live list, and what to take out, for it to follow a property. What somebody else has added stays.
+func (c *Call[C]) Members(property string, live []string) (add, drop []string) {
+	want := Texts(c.Properties[property])
+	gone := Without(Texts(c.Previous[property]), want)
+	return Without(want, live), Without(gone, Without(gone, live))
+}
+
+// Submit writes values into an input, as Into does, and makes the call: Submit(ctx, c.Client.CreateThing, &in, c.Given("Size"), nil).
+func Submit[In, Out, O any](ctx context.Context, call func(context.Context, *In, ...func(*O)) (*Out, error), in *In, values map[string]any, renames Renames) (*Out, error) {
+	if err := Into(values, in, renames); err != nil {
+		return nil, err
+	}
+	return call(ctx, in)
+}
+
+// Err is the error of a call whose answer tells nothing.
+func Err[Out any](_ Out, err error) error { return err }
+
+// Rewrite returns a model in which change has replaced every value at a path ("Rules/*/Id"). The model given stays as it is.
+func Rewrite(model map[string]any, path string, change func(any) any) map[string]any {
+	out, _ := rewrite(model, strings.Split(path, "/"), change).(map[string]any)
+	return out
+}
+
+func rewrite(v any, path []string, change func(any) any) any {
+	if len(path) == 0 {
+		return change(v)
+	}
+	switch v := v.(type) {
+	case map[string]any:
+		if inner := v[path[0]]; inner != nil {
+			v = maps.Clone(v)
+			v[path[0]] = rewrite(inner, path[1:], change)
+		}
+		return v
+	case []any:
+		out := make([]any, len(v))
+		for i, e := range v {
+			out[i] = rewrite(e, path[1:], change)
+		}
+		return out
+	}
+	return v
+}
+
+// Filled is a copy of an object, with defaults for the members that it lacks.
+func Filled(object any, defaults map[string]any) map[string]any {
+	out := map[string]any{}
+	maps.Copy(out, defaults)
+	given, _ := object.(map[string]any)
+	for name, v := range given {
+		if v != nil {
+			out[name] = v
+		}
+	}
+	return out
+}
+
+// Because is a Kind's Unhandled from the properties of each reason, with spaces between them.
+func Because(reasons map[string]string) map[string]string {
+	out := map[string]string{}
+	for reason, properties := range reasons {
+		for _, name := range strings.Fields(properties) {
+			out[name] = reason
+		}
+	}
+	return out
+}
