@@ -18,6 +18,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -160,6 +161,7 @@ var documents = map[string]struct {
 	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
 	"record":    {json.RawMessage{}, []string{"state show"}}, // as it is stored: docs/compatibility.md
+	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"state mv"}},
 	"resources": {[]views.SandboxEntry{}, []string{"sandbox list"}},
 	"resource":  {views.SandboxEntry{}, []string{"sandbox show"}},
 	"published": {views.PublishedDocument{}, []string{"publish-assets"}},

@@ -1,6 +1,13 @@
 package command
 
-import "github.com/spf13/cobra"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+)
 
 func newState(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
@@ -11,6 +18,28 @@ func newState(env *environment, global *globalFlags) *cobra.Command {
   slipway state show guestbook-web --local`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newStateList(env, global), newStateShow(env, global))
+	cmd.AddCommand(newStateList(env, global), newStateShow(env, global), newStateMove(env, global))
 	return cmd
+}
+
+// editRecord carries out a task that edits the record of one stack.
+func (env *environment) editRecord(cmd *cobra.Command, global *globalFlags, stack string, t taskCall, f taskFlags, question string) error {
+	ctx := cmd.Context()
+	return env.withPlane(ctx, global, func(plane Plane) (err error) {
+		if t.stacks, err = recordedStacks(ctx, plane, []string{stack}, askedRegion(cmd, global), f.Account); err != nil {
+			return err
+		}
+		return changeRecords(ctx, env, plane, t, f, question, views.Edits)
+	})
+}
+
+// argumentsBetween asks for the arguments that the usage line names.
+func argumentsBetween(least, most int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) >= least && len(args) <= most {
+			return nil
+		}
+		_, wanted, _ := strings.Cut(cmd.Use, " ")
+		return usage(fmt.Sprintf("%s takes %s, but got %q", cmd.CommandPath(), wanted, args), "`"+cmd.CommandPath()+" --help` shows an example.")
+	}
 }

@@ -58,8 +58,8 @@ type Rule struct {
 	Accounts []string `json:"accounts,omitempty"`
 	// Regions are those of the stacks: any when there are none.
 	Regions []string `json:"regions,omitempty"`
-	// Commands are deploy, destroy, rollback, plan, cancel and approve; deploy, plan and cancel when there are none. Who may do
-	// something may plan and cancel it as well.
+	// Commands are deploy, destroy, rollback, plan, cancel, approve and run.TaskCommands; deploy, plan and cancel when there are none.
+	// Who may do something may plan and cancel it as well.
 	Commands []string `json:"commands,omitempty"`
 	// Roles are execution roles that the stacks may be worked on with; the first that fits the account is taken, unless
 	// the upload names another one of them. Without any the control plane's own permissions are used.
@@ -102,7 +102,11 @@ func (r Role) account() string {
 
 // commands that a policy can name.
 func knownCommands() []string {
-	return []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel), string(CommandApprove)}
+	known := []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel), string(CommandApprove)}
+	for _, c := range run.TaskCommands() {
+		known = append(known, string(c))
+	}
+	return known
 }
 
 // guarded are the options that a rule has to name, with what tells that a request has them.
@@ -287,7 +291,8 @@ func (r Rule) allowsCommand(a Ask) bool {
 	if len(commands) == 0 {
 		commands = []string{string(runlog.CommandDeploy), string(runlog.CommandPlan), string(runlog.CommandCancel)}
 	}
-	return slices.Contains(commands, string(a.Command)) || a.Of != "" && slices.Contains(commands, string(a.Of))
+	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel // no other command is one of another
+	return slices.Contains(commands, string(a.Command)) || about && slices.Contains(commands, string(a.Of))
 }
 
 func (r Rule) allowsAccount(a Ask) bool {

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
 // Report is what the control plane tells a caller of a run: see ReportKey.
@@ -19,6 +20,8 @@ type Report struct {
 	// Plans are the redacted plans of a plan run, Outputs those of a stack's run.
 	Plans   []plan.StackView `json:"plans,omitempty"`
 	Outputs map[string]any   `json:"outputs,omitempty"`
+	// Task is that of a command that works on records.
+	Task request.TaskReport `json:"task,omitzero"`
 }
 
 // reports is the format of reports.
@@ -56,6 +59,11 @@ func (r *Reports) Planned(ctx context.Context, req run.Request, views []plan.Sta
 // Deployed implements run.Reports.
 func (r *Reports) Deployed(ctx context.Context, req run.Request, runID string, outputs map[string]any) error {
 	return r.write(ctx, req, Report{RunID: runID, Outputs: outputs})
+}
+
+// Finished tells what a task has to report.
+func (r *Reports) Finished(ctx context.Context, req run.Request, report request.TaskReport) error {
+	return r.write(ctx, req, Report{RunID: req.RunID, Task: report})
 }
 
 func (r *Reports) write(ctx context.Context, req run.Request, report Report) error {

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	submission "github.com/slipway-cdk/slipway/pkg/run/submit"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -115,6 +116,9 @@ func (p *Plane) States() *state.Store { return p.Engine.States }
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
 	c := plane.Capabilities{Carry: p.Carry, SettleDead: p.SettleDead}
+	c.TaskReport = func(ctx context.Context, runID string) (request.TaskReport, error) {
+		return run.TaskReport(ctx, p.Engine, runID)
+	}
 	if p.RolloutDir != "" {
 		c.Rollouts = p.rollouts()
 	}

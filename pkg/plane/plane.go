@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -51,6 +52,8 @@ type Capabilities struct {
 	// the runs whose process is gone.
 	Carry      func(ctx context.Context, runID string) error
 	SettleDead func(ctx context.Context) error
+	// TaskReport returns what a command that works on records has reported, once its run has ended.
+	TaskReport func(ctx context.Context, runID string) (request.TaskReport, error)
 	// Rollouts take a version through environments in stages.
 	Rollouts Rollouts
 	// Ready waits for what the plane has been looking for since it was opened, and returns what the user should know of it.

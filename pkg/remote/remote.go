@@ -5,6 +5,7 @@ package remote
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -26,6 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -102,7 +104,7 @@ func (p *Plane) States() *state.Store { return &state.Store{Objects: unreachable
 
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
-	c := plane.Capabilities{Reports: p, WatchUploads: p.WatchUploads, FollowEvery: p.FollowEvery()}
+	c := plane.Capabilities{Reports: p, WatchUploads: p.WatchUploads, FollowEvery: p.FollowEvery(), TaskReport: p.taskReport}
 	if p.StartRollout != nil && p.Sealer != nil {
 		c.Rollouts = rollouts{p}
 	}
@@ -337,6 +339,12 @@ func (p *Plane) Outputs(ctx context.Context, runID string) (map[string]any, erro
 		return nil, err
 	}
 	return r.Outputs, nil
+}
+
+// taskReport returns what a task has reported to this caller.
+func (p *Plane) taskReport(ctx context.Context, runID string) (request.TaskReport, error) {
+	r, err := p.report(ctx, runID)
+	return cmp.Or(r, &admission.Report{}).Task, err
 }
 
 // report reads what the control plane reports of a run, nil when there is nothing.

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/inbox"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -48,7 +49,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 		return refuse("nothing is admitted here")
 	case !runIDPattern.MatchString(in.RunID):
 		return refuse("the run id is not one")
-	case !slices.Contains(admitted, in.Command):
+	case !slices.Contains(admitted, in.Command) && !kinds.Has(in.Command):
 		return refuse("run %s: there is no such command", in.RunID)
 	case in.Upload == nil:
 		return refuse("run %s: there is no upload", in.RunID)

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -153,7 +154,7 @@ func (e headers) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		if err := e.reportEnd(ctx, h); err != nil {
 			return h, err
 		}
-		e.events().Export(ctx, h, endOf(h))
+		e.events().Export(ctx, h, events.End(h))
 		if err := emptying.Wait(); err != nil {
 			return h, err
 		}
@@ -185,19 +186,10 @@ func (e headers) empty(ctx context.Context, root string) error {
 
 // reportEnd writes the terminal event of a run. Unlike other events it must not be lost.
 func (e headers) reportEnd(ctx context.Context, h runlog.Header) error {
-	if err := e.Log.Append(ctx, endOf(h)); err != nil {
+	if err := e.Log.Append(ctx, events.End(h)); err != nil {
 		return fmt.Errorf("telling the end of run %s: %w", h.RunID, err)
 	}
 	return nil
-}
-
-// endOf is the terminal event of a run.
-func endOf(h runlog.Header) runlog.Event {
-	ev := events.OfRun(h, runlog.FinalWave, runlog.RunFinished)
-	ev.Version, ev.Time = runlog.EventVersion, h.FinishedAt
-	ev.Result, ev.Counts, ev.Failure = h.Result, &h.Counts, h.Failure
-	ev.DurationMs = h.FinishedAt.Sub(h.StartedAt).Milliseconds()
-	return ev
 }
 
 // closed answers for a run that has its result, and finishes what whoever decided it may have left undone.
@@ -246,6 +238,9 @@ func (e headers) aheadOfUnlock(ctx context.Context, h runlog.Header) context.Con
 
 // unlock releases the lock of a closed stack run, if it still is this run's, and wakes who waits for the run.
 func (e headers) unlock(ctx context.Context, h runlog.Header) error {
+	if kinds.Has(h.Command) {
+		return tasksOf(e.Engine).Unlock(ctx, h)
+	}
 	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
 		return nil
 	}

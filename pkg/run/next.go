@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -49,7 +50,7 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 		return step.Step{RunID: h.RunID, Kind: step.Done, Decision: in.Decision}, nil
 	case h.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
-	case h.Status == runlog.StatusNew:
+	case h.Status == runlog.StatusNew, kinds.Has(h.Command):
 		return e.Open(ctx, in) // Open has waited for something, and goes on
 	}
 	if in.Decision != h.Decision+1 {

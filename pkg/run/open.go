@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
@@ -34,6 +35,8 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 		return e.header().closed(ctx, h)
 	case h.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
+	case kinds.Has(h.Command):
+		return tasksOf(e).Turn(ctx, h, kinds.Of(h.Command))
 	}
 	ctx = ahead.Read(ctx, e.Objects, append(turn.CancelKeys(h), stored.PlanKey(h.RunID), stored.RequestKey(h.RunID))...)
 	var file planning.File

@@ -19,7 +19,8 @@ type Submission struct {
 	Parameters map[string]map[string]string
 }
 
-// Deploys reports whether the run, or the one whose plan is wanted, deploys: only that needs templates and parameters.
+// Deploys reports whether the run, or the one whose plan is wanted, deploys: only that, and a task that says so, needs templates.
 func (s Submission) Deploys() bool {
-	return s.Command == runlog.CommandDeploy || s.Command == runlog.CommandPlan && s.Of == runlog.CommandDeploy
+	return s.Command == runlog.CommandDeploy || s.Command == runlog.CommandPlan && s.Of == runlog.CommandDeploy ||
+		s.Options.Task != nil && s.Options.Task.Templates
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -32,6 +33,9 @@ func (e *Engine) Settle(ctx context.Context, runID string) (Settled, error) {
 			return Settled{}, err
 		}
 		return Settled{RunID: runID, Settled: true}, e.header().unlock(ctx, h)
+	}
+	if kinds.Has(h.Command) {
+		return Settled{RunID: runID, Settled: true}, tasksOf(e).Settle(ctx, h)
 	}
 	return e.work(h).settle(ctx, h)
 }

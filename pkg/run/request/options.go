@@ -42,6 +42,8 @@ type Options struct {
 	// WaitForLock is for how many seconds a run waits for the lock of a stack that somebody else works on, in the
 	// order in which the runs have come. 0 refuses at once; more than MaxWaitForLock is MaxWaitForLock.
 	WaitForLock int `json:"waitForLock,omitempty"`
+	// Task is what a command is asked that works on records.
+	Task *Task `json:"task,omitempty"`
 	// Lenient is for a plan that is only looked at (diff): a damaged record is repaired, and what a deploy
 	// would refuse for the sake of data is a warning.
 	Lenient bool `json:"lenient,omitempty"`

@@ -63,3 +63,12 @@ func OfRun(h runlog.Header, wave int, t runlog.EventType) runlog.Event {
 		RunID: h.RunID, Root: h.Root, Stack: h.Stack.Name, Region: h.Stack.Region, Command: h.Command,
 	}
 }
+
+// End is the terminal event of a run.
+func End(h runlog.Header) runlog.Event {
+	ev := OfRun(h, runlog.FinalWave, runlog.RunFinished)
+	ev.Version, ev.Time = runlog.EventVersion, h.FinishedAt
+	ev.Result, ev.Counts, ev.Failure = h.Result, &h.Counts, h.Failure
+	ev.DurationMs = h.FinishedAt.Sub(h.StartedAt).Milliseconds()
+	return ev
+}

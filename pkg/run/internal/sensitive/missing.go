@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -40,11 +41,13 @@ func (v *Places) Needs(c diff.Change, marks []intrinsic.Mark, before *state.Reso
 // from has changed.
 func (v *Places) Outdated(ctx context.Context, id string, marks []intrinsic.Mark) (needs []Need, err error) {
 	for _, m := range marks {
-		digest, err := v.digest(ctx, id, m)
+		was, recorded := v.Masked[sealing.PlaceKey(id, m.Path)]
+		was, of := ledger.DigestOf(id, was)
+		digest, err := v.digest(ctx, of, m)
 		if err != nil {
 			return nil, err
 		}
-		if was, recorded := v.Masked[sealing.PlaceKey(id, m.Path)]; digest != "" && digest != was || !recorded && v.fromStacks(m) {
+		if digest != "" && digest != was || !recorded && v.fromStacks(m) {
 			needs = append(needs, outdated(id, m)...)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -65,6 +66,7 @@ func (v *Places) Unchanged(ctx context.Context, id string, m intrinsic.Mark, bef
 	if !ok {
 		return nil, false, nil
 	}
+	was, id = ledger.DigestOf(id, was)
 	digest, err := v.digest(ctx, id, m)
 	return recorded, err == nil && digest != "" && digest == was, err
 }

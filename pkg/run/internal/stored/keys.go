@@ -23,6 +23,9 @@ func WaveEndKey(runID string, n int) string {
 	return ofRun(runID, fmt.Sprintf("waves/%05d.end.json", n))
 }
 
+// TaskKey says where a task stands. Unlike the others it is written again.
+func TaskKey(runID string) string { return ofRun(runID, "task.json") }
+
 func ofRun(runID, document string) string { return "slipway/runs/" + runID + "/" + document }
 
 // WrittenOnce reports whether what stands under a key stays as it is until it is removed: what a run was asked for and has decided,

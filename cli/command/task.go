@@ -1,0 +1,210 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// taskFlags are the flags that the commands share which work on records.
+type taskFlags struct {
+	Yes         bool
+	DryRun      bool
+	WaitForLock time.Duration
+	Account     string
+	JSON        bool
+}
+
+func (f *taskFlags) register(cmd *cobra.Command) {
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
+		fs.BoolVar(&f.DryRun, "dry-run", false, "only show what would change")
+		fs.DurationVar(&f.WaitForLock, "wait-for-lock", 0, "wait for up to `TIME` (10m) while somebody else works on a stack")
+	})
+	f.registerReading(cmd)
+}
+
+// registerReading is register for a command that changes nothing.
+func (f *taskFlags) registerReading(cmd *cobra.Command) {
+	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
+		fs.StringVar(&f.Account, "account", "", "`ID` of the stacks' account, if not yours")
+	})
+	jsonFlag(cmd, &f.JSON, "print one JSON document")
+}
+
+// taskCall is one task to carry out.
+type taskCall struct {
+	command runlog.Command
+	input   any
+	stacks  []*assembly.Stack
+	// asm is set where the task needs the templates and the parameters of the stacks.
+	asm        *assembly.Assembly
+	parameters map[string]map[string]string
+	options    run.Options
+	dryRun     bool
+	seen       map[string]string
+}
+
+// taskOutcome is how a task has ended. Report is nil where it has made none.
+type taskOutcome[R any] struct {
+	Header runlog.Header
+	Report *R
+
+	seen                map[string]string
+	dryRun, interrupted bool
+}
+
+// runTask carries out a task and waits for its end. A run that has failed is no error.
+func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCall) (taskOutcome[R], error) {
+	out := taskOutcome[R]{dryRun: t.dryRun}
+	asked, err := format.Marshal(t.input)
+	if err != nil {
+		return out, fmt.Errorf("encoding the input of %s: %w", t.command, err)
+	}
+	t.options.Task = &request.Task{Input: asked, Templates: t.asm != nil, DryRun: t.dryRun, Seen: t.seen}
+	if t.options.StateFormat, err = state.ParseFormat(env.getenv(state.FormatVariable)); err != nil {
+		return out, err
+	}
+	env.streams.Working("Working on " + subject(t.stacks))
+	runID, err := plane.Submit(ctx, t.asm, t.stacks, run.Submission{Command: t.command, Options: t.options, Parameters: t.parameters, Caller: caller(env.getenv)})
+	if err != nil {
+		return out, err
+	}
+	if out.Header, err = env.awaitOrCancel(ctx, plane, runID); err != nil {
+		return out, err
+	}
+	report, err := plane.Capabilities().TaskReport(context.WithoutCancel(ctx), runID)
+	if err == nil && len(report.Body) > 0 {
+		err = format.Unmarshal(report.Body, &out.Report)
+	}
+	if err != nil {
+		return out, fmt.Errorf("reading the report of run %s: %w", runID, err)
+	}
+	out.seen, out.interrupted = report.Seen, ctx.Err() != nil
+	return out, nil
+}
+
+// awaitOrCancel waits for the end of a run. The first Ctrl-C cancels it, the second leaves it.
+func (env *environment) awaitOrCancel(ctx context.Context, plane Plane, runID string) (runlog.Header, error) {
+	waiting, leave := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer leave(nil)
+	done := make(chan struct{})
+	var listening sync.WaitGroup
+	listening.Go(func() {
+		env.cancelOnInterrupt(ctx, plane, runID, done, func(text string) { env.streams.Notice("%s", text) }, leave)
+	})
+	defer listening.Wait()
+	defer close(done)
+	return plane.Wait(waiting, runID)
+}
+
+// end prints the problems of a task, and its document where one is wanted, and returns its exit code.
+func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
+	found := headerDiagnostics(o.Header)
+	env.streams.Diagnostics(found)
+	if asJSON {
+		doc := views.TaskDocument[R]{Result: o.Header.Result, RunID: o.Header.RunID, DryRun: o.dryRun, Report: o.Report, Error: views.FirstError(found), Diagnostics: found}
+		if err := views.WriteJSON(env.streams.Out, doc); err != nil {
+			return err
+		}
+	}
+	if o.interrupted {
+		return exitError{exitInterrupted}
+	}
+	return exitOf(o.Header.Result)
+}
+
+// changeRecords shows what a task would do, asks, and carries it out on the records that were shown. With --yes it is carried out at
+// once. show prints a report, and says whether it has anything to do.
+func changeRecords[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
+	if f.WaitForLock < 0 || f.WaitForLock > run.MaxWaitForLock*time.Second {
+		return usage("--wait-for-lock must be between 0 and 2h", "")
+	}
+	t.options.WaitForLock, t.dryRun = int((f.WaitForLock+time.Second-1)/time.Second), f.DryRun || !f.Yes
+	out, err := runTask[R](ctx, env, plane, t)
+	if err != nil {
+		return err
+	}
+	w := env.streams.Out
+	if f.JSON {
+		w = env.streams.Err
+	}
+	anything := out.Report != nil && show(w, *out.Report)
+	if anything && !f.Yes && !f.DryRun && !out.interrupted && out.Header.Result != runlog.ResultFailed {
+		env.streams.Diagnostics(out.Header.Diagnostics)
+		if err := env.confirm(ctx, question); err != nil {
+			return err
+		}
+		t.dryRun, t.seen = false, out.seen
+		if out, err = runTask[R](ctx, env, plane, t); err != nil {
+			return err
+		}
+	}
+	switch {
+	case anything && out.dryRun:
+		env.streams.Notice("Nothing was changed.")
+	case anything && out.Header.Result == runlog.ResultSucceeded:
+		env.streams.Notice("Done in run %s.", out.Header.RunID)
+	}
+	return out.end(env, f.JSON)
+}
+
+// confirm asks, and refuses unless the answer is yes.
+func (env *environment) confirm(ctx context.Context, question string) error {
+	if !env.streams.InTerminal {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: "approval is needed, and nobody can be asked", Detail: "standard input is not a terminal",
+			Next: "Read what would change, then repeat the command with --yes.",
+		}}
+	}
+	yes, err := env.streams.Ask(ctx, question)
+	if err == nil && !yes {
+		err = diag.Errorf("nothing was changed", "it was not approved")
+	}
+	return err
+}
+
+// recordedStacks are deployed stacks by their names, without an app. For a nested one it is the outermost stack around it: that is what
+// a policy allows, and whose lock a deploy takes.
+func recordedStacks(ctx context.Context, plane Plane, wanted []string, region, account string) ([]*assembly.Stack, error) {
+	var stacks []*assembly.Stack
+	for _, name := range wanted {
+		ref := state.Ref{Stack: state.OutermostStack(name), Region: region}
+		if slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return s.Name == ref.Stack }) {
+			continue
+		}
+		if plane.Capabilities().Reports == nil { // else the run looks
+			found, err := findRecord(ctx, plane.States(), name, region)
+			if err != nil {
+				return nil, err
+			}
+			ref.Region = cmp.Or(found.Region, region)
+		}
+		stacks = append(stacks, stackAt(ctx, plane, ref, account))
+	}
+	return stacks, nil
+}
+
+// stackAt is the stack of a record. Without an account it is in the one that its sidecar names, where that can be read.
+func stackAt(ctx context.Context, plane Plane, ref state.Ref, account string) *assembly.Stack {
+	if sidecar, _, err := plane.States().LoadSidecar(ctx, ref.Stack, ref.Region); err == nil {
+		account = cmp.Or(account, sidecar.Next.Account)
+	}
+	return &assembly.Stack{ID: ref.Stack, Name: ref.Stack, DisplayName: ref.Stack, Account: account, Region: ref.Region}
+}

@@ -1,0 +1,69 @@
+// Package editing has the tasks that change records and touch no resource: those of `slipway state`, scrub, and the pruning of events.
+package editing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// logicalID is what CloudFormation allows
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resources-section-structure.html).
+var logicalID = regexp.MustCompile(`^[A-Za-z0-9]{1,255}$`)
+
+// Move gives a resource another logical ID in its stack.
+func Move(ctx context.Context, s *task.Session) error {
+	var in tasks.MoveInput
+	if err := s.Input(&in); err != nil {
+		return err
+	}
+	st, err := s.Stack(ctx, in.Stack, "")
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(st.Deployed(), st.Settled(ctx), recorded(st, in.From)); err != nil {
+		return err
+	}
+	rec := st.Ledger.Record
+	r := rec.Resources[in.From]
+	switch {
+	case !logicalID.MatchString(in.To):
+		return st.Refusal(in.From, fmt.Sprintf("%q is no logical ID", in.To), "A logical ID has up to 255 letters and digits.")
+	case rec.Resources[in.To] != nil || slices.ContainsFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == in.To }):
+		return st.Refusal(in.To, "the record has "+in.To+" already", "Choose another logical ID, or move that resource away first.")
+	case task.IsNested(r):
+		return st.Refusal(in.From, "a nested stack can't be renamed: its name is made of its logical ID", "Keep the logical ID in the app, with overrideLogicalId.")
+	}
+	st.Ledger.Rename(in.From, in.To)
+	s.Report = tasks.EditReport{Edits: []tasks.Edit{edited(st, in.From, r, tasks.Edit{Action: tasks.Moved, To: in.To})}}
+	return nil
+}
+
+// recorded refuses logical IDs that the record does not have.
+func recorded(st *task.Stack, ids ...string) error {
+	var unknown diag.Diagnostics
+	for _, id := range ids {
+		if st.Ledger.Record.Resources[id] == nil {
+			unknown = append(unknown, st.Refusal(id, fmt.Sprintf("the record has no resource %q", id), "`slipway state show "+st.Name+"` lists its resources.")...)
+		}
+	}
+	return unknown.Err()
+}
+
+// edited completes an edit of a resource, or of the record itself where r is nil, and tells of it.
+func edited(st *task.Stack, id string, r *state.Resource, e tasks.Edit) tasks.Edit {
+	if e.Stack, e.LogicalID = st.Name, id; r == nil {
+		return e
+	}
+	e.Type, e.PhysicalID = r.ResourceType, r.PhysicalID
+	st.Tell(runlog.Event{Type: runlog.OpDone, LogicalID: id, ResourceType: e.Type, PhysicalID: e.PhysicalID, Action: e.Action, Message: e.Detail()})
+	return e
+}

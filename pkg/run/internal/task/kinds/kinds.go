@@ -1,0 +1,25 @@
+// Package kinds lists the kinds of tasks, a line each. What they are asked and what they report is in internal/tasks.
+package kinds
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/editing"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+var all = map[runlog.Command]task.Kind{
+	tasks.StateMove: {Turn: editing.Move},
+}
+
+// Of returns the kind of task that a command is.
+func Of(command runlog.Command) task.Kind { return all[command] }
+
+// Has reports whether a command is a task.
+func Has(command runlog.Command) bool { return all[command].Turn != nil }
+
+// Commands are those of all tasks, sorted.
+func Commands() []runlog.Command { return slices.Sorted(maps.Keys(all)) }

@@ -1,0 +1,114 @@
+package task
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// errLocked ends a turn that waits for a lock.
+var errLocked = errors.New("the run waits for a lock")
+
+// lockAll takes or renews the locks of the run. All tasks take them in one order, so no two wait for each other.
+func (s *Session) lockAll(ctx context.Context) error {
+	refs := slices.Clone(s.file.Held)
+	for _, stack := range s.Request.Stacks {
+		refs = append(refs, stack.StackRef)
+	}
+	slices.SortFunc(refs, func(a, b runlog.StackRef) int { return cmp.Compare(names.Stack(a), names.Stack(b)) })
+	return s.lock(ctx, slices.Compact(refs)...)
+}
+
+// lock takes locks, once the file names them.
+func (s *Session) lock(ctx context.Context, refs ...runlog.StackRef) error {
+	if s.DryRun {
+		return nil
+	}
+	named := len(s.file.Locks)
+	for _, ref := range refs {
+		if !slices.Contains(s.file.Locks, ref) {
+			s.file.Locks = append(s.file.Locks, ref)
+		}
+	}
+	if len(s.file.Locks) > named {
+		if err := s.file.write(ctx, s.Planner.Objects); err != nil {
+			return err
+		}
+	}
+	for _, ref := range refs {
+		if err := s.take(ctx, ref); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Session) take(ctx context.Context, ref runlog.StackRef) error {
+	if slices.Contains(s.file.Held, ref) {
+		return s.renew(ctx, ref)
+	}
+	h := s.header
+	h.Stack = ref
+	answer, err := s.runner.Desk.Take(ctx, lock.Of(h))
+	limit := time.Duration(s.Request.Options.WaitForLock) * time.Second
+	switch {
+	case err != nil:
+		return err
+	case answer.Taken:
+		s.file.Held = append(s.file.Held, ref)
+		return nil
+	case answer.Seconds == 0 && s.age() >= limit:
+		answer.Late = limit > 0
+		return diag.Diagnostics{*lock.InTheWay(ref.Name, answer)}
+	case answer.Held != nil:
+		ev := events.OfRun(h, 0, runlog.WaitingForLock)
+		ev.Message = "the lock is held by " + answer.Held.Standing.Who()
+		ev.ID = runlog.EventID(0, "lock."+names.Digest(ev.Message)[:8], ev.Type, 0)
+		s.runner.Events.Write(ctx, ev)
+	}
+	s.again = time.Duration(max(answer.Seconds, lock.Pause(s.age()))) * time.Second
+	if err := s.runner.Linger(ctx, s.again/3); err != nil {
+		return err
+	}
+	return errLocked
+}
+
+// renew goes on with a lock, or finds it lost.
+func (s *Session) renew(ctx context.Context, ref runlog.StackRef) error {
+	held, err := s.Planner.States.Attach(ctx, ref.Name, ref.Region, s.header.Owner)
+	if err != nil {
+		return err
+	}
+	return held.Renew(ctx)
+}
+
+// Unlock frees the locks of a closed run: a turn that came late may have taken one.
+func (r Runner) Unlock(ctx context.Context, h runlog.Header) error {
+	f, err := readFile(ctx, r.Objects, h.RunID)
+	if err != nil {
+		return err
+	}
+	return r.release(ctx, h, f.Locks)
+}
+
+func (r Runner) release(ctx context.Context, h runlog.Header, refs []runlog.StackRef) error {
+	for _, ref := range slices.Backward(refs) {
+		held, err := r.States.Attach(ctx, ref.Name, ref.Region, h.Owner)
+		if err == nil {
+			err = held.Release(ctx)
+		}
+		if err != nil && !errors.Is(err, state.ErrLockLost) {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,185 @@
+package task
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Session is one turn of a task. It is not safe for concurrent use.
+type Session struct {
+	Request request.Request
+	// Planner has the stores and the providers.
+	Planner planning.Planner
+	Clock   clock.Clock
+	// DryRun: no lock is held and no record saved. The kind must not write to AWS.
+	DryRun bool
+	// Report is for the caller, as JSON. nil keeps that of the turn before.
+	Report any
+
+	runner Runner
+	header runlog.Header
+	file   *file
+	opened []*Stack
+	memo   any
+	again  time.Duration
+}
+
+// mostNotes is how many problems of one severity a run keeps: they are in its header, whose size is limited.
+const mostNotes = 100
+
+func (s *Session) asked() request.Task { return *cmp.Or(s.Request.Options.Task, &request.Task{}) }
+
+func (s *Session) age() time.Duration { return s.Clock.Now().Sub(s.header.CreatedAt) }
+
+// Input reads what the command was given. A member that is not known is refused: it may have been meant to narrow.
+func (s *Session) Input(into any) error {
+	raw := s.asked().Input
+	if len(raw) == 0 {
+		return nil
+	}
+	if err := input.DecodeKnown(raw, into); err != nil {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the input of " + string(s.header.Command) + " can't be read", Detail: err.Error(),
+			Next: "Use the release of Slipway that the control plane has.",
+		}}
+	}
+	return nil
+}
+
+// Memo fills a value with what it was at the last save of this run, and has it saved with every later one.
+func (s *Session) Memo(pointer any) error {
+	if s.memo = pointer; len(s.file.Memo) == 0 {
+		return nil
+	}
+	return stored.Unmarshal(s.file.Memo, pointer)
+}
+
+// Again asks for another turn. The locks are kept.
+func (s *Session) Again(after time.Duration) { s.again = max(after, time.Second) }
+
+// Note tells the caller of problems, each once. With an error among them the run fails, though its work is saved.
+func (s *Session) Note(problems ...diag.Diagnostic) {
+	for _, d := range problems {
+		room := mostNotes
+		if d.Severity == diag.Error {
+			room += mostNotes
+		}
+		if len(s.file.Diagnostics) < room && !slices.Contains(s.file.Diagnostics, d) {
+			s.file.Diagnostics = append(s.file.Diagnostics, d)
+		}
+	}
+}
+
+// Partial warns of something that was left undone, and makes the result PARTIAL.
+func (s *Session) Partial(d diag.Diagnostic) {
+	d.Severity, s.file.Partial = diag.Warning, true
+	s.Note(d)
+}
+
+// Token is a client token that is the same whenever this run asks with the same parts.
+func (s *Session) Token(parts ...string) string {
+	return names.Token(s.header.RunID, names.Digest(parts...), string(s.header.Command), 1)
+}
+
+// Stacks opens the stacks of the request, in its order.
+func (s *Session) Stacks(ctx context.Context) ([]*Stack, error) {
+	var all []*Stack
+	for _, asked := range s.Request.Stacks {
+		st, err := s.Stack(ctx, asked.Name, asked.Region)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, st)
+	}
+	return all, nil
+}
+
+// Stack opens a stack of the request, or one that is nested in one: no others were admitted. An empty region is any.
+func (s *Session) Stack(ctx context.Context, name, region string) (*Stack, error) {
+	st, err := s.Salvage(ctx, name, region)
+	if err != nil {
+		return nil, err
+	}
+	return st, st.Damage
+}
+
+// nesting is what follows the name of a stack in that of a nested one. It becomes a part of keys.
+var nesting = regexp.MustCompile(`^(~[A-Za-z0-9]+)*$`)
+
+// Salvage is Stack for a kind that can do with a damaged record.
+func (s *Session) Salvage(ctx context.Context, name, region string) (*Stack, error) {
+	at := slices.IndexFunc(s.Request.Stacks, func(asked request.Stack) bool {
+		inner, within := strings.CutPrefix(name, asked.Name)
+		return within && nesting.MatchString(inner) && (region == "" || state.Region(region) == state.Region(asked.Region))
+	})
+	if at < 0 {
+		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("the run was not asked to work on stack %q", name), Next: "Name that stack too."}}
+	}
+	asked := s.Request.Stacks[at]
+	if asked.Name != name {
+		asked = request.Stack{StackRef: runlog.StackRef{Account: asked.Account, Region: asked.Region, Name: name}, DisplayName: name, Role: asked.Role}
+	}
+	if i := slices.IndexFunc(s.opened, func(st *Stack) bool { return st.StackRef == asked.StackRef }); i >= 0 {
+		return s.opened[i], nil
+	}
+	if !slices.Contains(s.file.Held, asked.StackRef) {
+		if err := s.lock(ctx, asked.StackRef); err != nil {
+			return nil, err
+		}
+	}
+	st := &Stack{Stack: asked, session: s, Ledger: &ledger.Ledger{}}
+	if err := st.load(ctx); err != nil {
+		return nil, err
+	}
+	if err := st.check(ctx); err != nil {
+		return nil, err
+	}
+	s.opened = append(s.opened, st)
+	return st, nil
+}
+
+// Family is a stack and all that are nested in it and have a record, each before those in it.
+func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
+	family := []*Stack{st}
+	for _, id := range names.Sorted(st.Ledger.Record.Resources) {
+		if !IsNested(st.Ledger.Record.Resources[id]) {
+			continue
+		}
+		inner, err := s.Stack(ctx, state.NestedStackName(st.Name, id), st.Region)
+		if err != nil {
+			return nil, err
+		}
+		if inner.Ledger.Stands == nil {
+			continue
+		}
+		more, err := s.Family(ctx, inner)
+		if err != nil {
+			return nil, err
+		}
+		family = append(family, more...)
+	}
+	return family, nil
+}
+
+// IsNested reports whether a resource is a stack with a record of its own.
+func IsNested(r *state.Resource) bool {
+	return r.ResourceType == wave.NestedStack && r.ProvisionedBy != string(provider.RouteCloudControl)
+}

@@ -1,0 +1,166 @@
+package task
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Stack is a stack that a task has opened.
+type Stack struct {
+	request.Stack
+	// Ledger has the record. Its Record, Masked and Cleanup are saved when it says that they have changed.
+	Ledger *ledger.Ledger
+	// Generation is what the sidecar will say of the record.
+	Generation state.Generation
+	// Remove has the record deleted, with all that stands beside it.
+	Remove bool
+	// Damage is why the record can't be read. The ledger is empty then.
+	Damage error
+
+	session *Session
+	told    []runlog.Event
+}
+
+func (st *Stack) load(ctx context.Context) error {
+	states := st.session.Planner.States
+	l, err := ledger.Load(ctx, states, st.StackRef)
+	if st.Damage = nil; state.IsDamaged(err) {
+		st.Damage = err
+		l, err = ledger.Blank(ctx, states, st.StackRef)
+	}
+	if err != nil {
+		return err
+	}
+	*st.Ledger, st.Remove = *l, false
+	st.Generation = *cmp.Or(l.Generation, &state.Generation{Account: l.Sidecar.Next.Account})
+	return nil
+}
+
+// check refuses a stack of another account, one whose role can't be had, and one that has changed since the dry run.
+func (st *Stack) check(ctx context.Context) error {
+	s, key, etag := st.session, names.Stack(st.StackRef), st.Ledger.StateETag
+	if in := cmp.Or(st.Generation.Account, st.Account); in != st.Account && etag != "" {
+		return st.Refusal("", "stack "+st.Name+" is deployed in account "+in+", not in "+st.Account, "Pass --account "+in+".")
+	}
+	if _, checked := s.file.Report.Seen[key]; checked {
+		return nil
+	}
+	if was, shown := s.asked().Seen[key]; shown && was != etag {
+		return st.Refusal("", "the record of stack "+st.Name+" has changed since it was shown", "Run the command again.")
+	}
+	if s.Planner.Roles != nil {
+		problem, err := s.Planner.Roles.Check(st.Context(ctx), st.Account)
+		if err != nil {
+			return err
+		}
+		if problem != nil {
+			return diag.Diagnostics{*problem}.InStack(st.Name)
+		}
+	}
+	if s.file.Report.Seen == nil {
+		s.file.Report.Seen = map[string]string{}
+	}
+	s.file.Report.Seen[key] = etag
+	return nil
+}
+
+// Refusal is an error about the stack, or about one of its resources.
+func (st *Stack) Refusal(id, summary, next string) diag.Diagnostics {
+	return diag.Diagnostics{{Severity: diag.Error, Stack: st.Name, LogicalID: id, Summary: summary, Next: next}}
+}
+
+// Context is that of calls to AWS for the stack.
+func (st *Stack) Context(ctx context.Context) context.Context {
+	return st.Acting(ctx, st.session.header.RunID)
+}
+
+// Begin gives a record that is new its version, its instance id and its parent.
+func (st *Stack) Begin(ctx context.Context) error {
+	who, err := st.session.Planner.Identities.Identify(ctx, st.StackRef, st.Ledger.Stands, st.session.Request.Options.StateFormat)
+	if err != nil {
+		return err
+	}
+	if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
+		who.Parent, who.LogicalID = st.Name[:i], st.Name[i+1:]
+	}
+	who.Begin(st.Ledger)
+	st.Generation.Account = st.Account
+	return nil
+}
+
+// Deployed refuses a stack without a record.
+func (st *Stack) Deployed() error {
+	if st.Ledger.Stands != nil || st.Damage != nil {
+		return nil
+	}
+	return st.Refusal("", fmt.Sprintf("no record of stack %q in %s", st.Name, st.Region), "`slipway state list` shows the stacks that have been deployed.")
+}
+
+// Settled refuses a stack in the midst of something that relies on its record as it is.
+func (st *Stack) Settled(ctx context.Context) error {
+	states := st.session.Planner.States
+	moving, err := states.PendingMoves(ctx)
+	if err != nil {
+		return err
+	}
+	if moving[state.Ref{Stack: st.Name, Region: state.Region(st.Region)}] || len(st.Ledger.Record.Moves()) > 0 {
+		return st.Refusal("", "resources of stack "+st.Name+" are being moved to or from another stack", "Run cdkd refactor again: it finishes the move.")
+	}
+	j, _, err := states.LoadJournal(ctx, st.Name, st.Region)
+	if state.IsNotFound(err) {
+		return nil
+	}
+	if err != nil || !slices.ContainsFunc(j.Segments, func(seg state.Segment) bool { return len(seg.Operations) > 0 }) {
+		return err
+	}
+	return st.Refusal("", "a deploy of stack "+st.Name+" has failed and was not undone", "Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
+}
+
+// Call returns the provider of a recorded resource, and a request about it. What the provider answers is not masked.
+func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider.Request, error) {
+	p, _, err := st.session.Planner.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
+	if err != nil {
+		err = &provider.Error{Kind: provider.KindUnsupported, Message: err.Error()}
+	}
+	return p, provider.Request{
+		Stack: st.Name, Region: st.Region, Account: st.Account, LogicalID: id, Type: r.ResourceType,
+		PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
+	}, err
+}
+
+// Veil knows the secrets of a recorded resource. It is safe for concurrent use.
+func (st *Stack) Veil(ctx context.Context, r *state.Resource) sealing.Veil {
+	return st.session.Planner.Sealing.Veil(st.Context(ctx), r)
+}
+
+// Read reads a live resource, masked where its record has secrets. It is safe for concurrent use.
+func (st *Stack) Read(ctx context.Context, id string, r *state.Resource) (provider.Snapshot, error) {
+	p, req, err := st.Call(id, r)
+	if err != nil {
+		return provider.Snapshot{}, err
+	}
+	found, err := p.Read(st.Context(ctx), req)
+	veil := st.Veil(ctx, r)
+	found.Properties, found.Attributes = veil.Properties(found.Properties), veil.Attributes(found.Attributes)
+	return found, veil.Failure(err)
+}
+
+// Tell adds an event to the stack's story, with the next save. A dry run that was asked for tells nothing.
+func (st *Stack) Tell(ev runlog.Event) {
+	if !st.session.asked().DryRun {
+		ev.Time = st.session.Clock.Now().UTC()
+		st.told = append(st.told, ev)
+	}
+}
