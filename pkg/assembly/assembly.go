@@ -2,6 +2,8 @@
 // templates, assets and annotations. It runs nothing (that is synth) and publishes nothing (that is asset).
 package assembly
 
+import "github.com/slipway-cdk/slipway/pkg/construct"
+
 // MissingContext is a value that the app asked for and the manifest lists as missing.
 type MissingContext struct {
 	Key      string         `json:"key"`
@@ -46,6 +48,8 @@ type Stack struct {
 	// NestedTemplates maps the logical id of each AWS::CloudFormation::Stack resource to the absolute path
 	// of its template (Metadata "aws:asset:path").
 	NestedTemplates map[string]string
+	// Constructs tells where in the app the resources come from; nil where the metadata does not.
+	Constructs *construct.Tree `json:",omitempty"`
 
 	// deps are the stacks behind DependsOn.
 	deps []*Stack

@@ -217,6 +217,7 @@ func (r *reader) annotations(dir string, s *Stack, a *artifact) error {
 		}
 		metadata = append(metadata[:len(metadata):len(metadata)], more...)
 	}
+	s.Constructs = constructsOf(metadata)
 	for _, at := range metadata {
 		for _, e := range at.Value {
 			switch e.Type {

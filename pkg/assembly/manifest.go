@@ -67,8 +67,9 @@ type artifactProperties struct {
 }
 
 type metadataEntry struct {
-	Type string          `json:"type"`
-	Data json.RawMessage `json:"data"`
+	Type  string          `json:"type"`
+	Data  json.RawMessage `json:"data"`
+	Trace json.RawMessage `json:"trace"`
 }
 
 // ordered is a JSON object whose member order is kept.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -50,7 +51,8 @@ func TestReadStack(t *testing.T) {
 		t.Fatalf("version %q, %d stacks", asm.Version, len(asm.Stacks))
 	}
 	want := &Stack{
-		ID: "A", DisplayName: "Prod/A", Name: "prod-a", Account: "111122223333", Region: "eu-west-1",
+		Constructs: construct.NewTree([]construct.Note{{Path: "/A/Bucket", LogicalID: "Bucket"}}),
+		ID:         "A", DisplayName: "Prod/A", Name: "prod-a", Account: "111122223333", Region: "eu-west-1",
 		TemplatePath: dir + "/A.template.json", Template: []byte(template),
 		Parameters: map[string]string{"P": "v"}, Tags: map[string]string{"team": "core", "cost": "7"}, TerminationProtection: true,
 		NestedTemplates: map[string]string{"Child": dir + "/child.nested.template.json"},

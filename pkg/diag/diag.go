@@ -8,6 +8,8 @@ package diag
 import (
 	"errors"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/construct"
 )
 
 // Severity tells whether a diagnostic stops the work.
@@ -33,6 +35,8 @@ type Diagnostic struct {
 	Next string `json:"next,omitempty"`
 	// ShowValue: the problem is the value at Path. Whoever shows the diagnostic to somebody who has the template adds it.
 	ShowValue bool `json:"showValue,omitempty"`
+	// Origin is where in the app the resource comes from.
+	construct.Origin
 }
 
 // Error renders the diagnostic on one line: "stack/logicalId.path: summary: detail".

@@ -3,6 +3,7 @@
 package diff
 
 import (
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -42,6 +43,8 @@ type Change struct {
 	// for everything else. "" when none is stated.
 	DeletionPolicy      string `json:"deletionPolicy,omitempty"`
 	UpdateReplacePolicy string `json:"updateReplacePolicy,omitempty"`
+	// Origin is where in the app the resource comes from.
+	construct.Origin
 }
 
 // PropertyChange is one differing property of a resource. Old and New are for display: dynamic references are

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/shown"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -152,11 +152,7 @@ func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, wha
 	return key, defaults, err
 }
 
-// PlanViews returns the redacted plans of a plan run, in stack order.
+// PlanViews returns the redacted plans of a plan run, in stack order; of a stack's run, the properties that it changes.
 func (e *Engine) PlanViews(ctx context.Context, runID string) ([]plan.StackView, error) {
-	var views shown.Views
-	if err := stored.Get(ctx, e.Objects, stored.ViewsKey(runID), &views); err != nil {
-		return nil, err
-	}
-	return views.Views, nil
+	return planning.Views(ctx, e.Objects, runID)
 }

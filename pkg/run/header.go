@@ -50,13 +50,11 @@ func (e headers) opened(ctx context.Context, h runlog.Header, file planning.File
 
 // reportPlan writes the events of a plan: how much there is to do, and its warnings.
 func (e headers) reportPlan(ctx context.Context, h runlog.Header, file planning.File) {
-	planned := events.OfRun(h, 0, runlog.Planned)
-	planned.Total = len(file.Plan.Operations)
-	list := []runlog.Event{planned}
+	list := file.Display.Outlined(events.OfRun(h, 0, runlog.Planned), file.Plan)
 	for i, d := range file.Warnings {
 		ev := events.OfRun(h, 0, runlog.Warned)
 		ev.ID = runlog.EventID(0, fmt.Sprintf("warning%03d", i), runlog.Warned, 0)
-		ev.LogicalID, ev.Message = d.LogicalID, d.Error()
+		ev.LogicalID, ev.Origin, ev.Message = d.LogicalID, d.Origin, d.Error()
 		list = append(list, ev)
 	}
 	e.events().Write(ctx, list...)

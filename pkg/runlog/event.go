@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/construct"
 )
 
 // EventVersion is the version of the event format. It grows when a member changes its meaning; new members
@@ -72,6 +74,12 @@ type Event struct {
 	Result   Result   `json:"result,omitempty"`
 	Counts   *Counts  `json:"counts,omitempty"`
 	Failure  *Failure `json:"failure,omitempty"`
+	// Origin is where in the app the resource comes from.
+	construct.Origin
+	// SettlingMs is the part of DurationMs after the service had taken the call, while the resource was waited for.
+	SettlingMs int64 `json:"settlingMs,omitempty"`
+	// Outline is what is going to be done (on PLANNED, ROLLBACK_STARTED and PLANNED_MORE).
+	Outline *Outline `json:"outline,omitempty"`
 }
 
 // EventID builds a deterministic id: events sort by the wave they belong to, and one operation's event of
@@ -98,7 +106,7 @@ func rank(e Event) int {
 	switch e.Type {
 	case RunStarted:
 		return 0
-	case WaitingForLock, RunningMacros, Planned:
+	case WaitingForLock, RunningMacros, Planned, PlannedMore:
 		return 1
 	case WaveStarted:
 		return 2

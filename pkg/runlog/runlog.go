@@ -211,6 +211,8 @@ type Op struct {
 	StartedAt  time.Time `json:"startedAt,omitzero"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	Folded     bool      `json:"folded,omitempty"`
+	// AcceptedAt is when the attempt has first got a handle to poll.
+	AcceptedAt time.Time `json:"acceptedAt,omitzero"`
 
 	Version int64 `json:"-"`
 }

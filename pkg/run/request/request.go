@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -90,6 +91,8 @@ type Stack struct {
 	Role *acting.Role `json:"role,omitempty"`
 	// Nested are the templates of the stacks nested in it, by logical ID: what Options.Recursive looks into.
 	Nested map[string]Nested `json:"nested,omitempty"`
+	// Constructs tells where in the app its resources come from.
+	Constructs *construct.Tree `json:"constructs,omitempty"`
 
 	// Passed is set for a nested stack: what the stack around it passes to it besides values.
 	Passed *Passed `json:"passed,omitempty"`

@@ -1,6 +1,8 @@
 // Package step is what the planner function answers to the state machine.
 package step
 
+import "github.com/slipway-cdk/slipway/pkg/construct"
+
 // Kind tells the state machine what to do next.
 type Kind string
 
@@ -45,4 +47,12 @@ type Item struct {
 	// Execution and ChildRun belong to a stack operation.
 	Execution string `json:"execution,omitempty"`
 	ChildRun  string `json:"childRun,omitempty"`
+	// Construct is the end of the path of a resource's construct.
+	Construct string `json:"construct,omitempty"`
+}
+
+// Of names the construct that an item is about. A wave of the longest names must still fit into a payload, however they are escaped.
+func (it Item) Of(o construct.Origin) Item {
+	it.Construct = construct.Tail(o.ConstructPath, 64)
+	return it
 }

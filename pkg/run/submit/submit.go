@@ -84,7 +84,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 	for _, s := range stacks {
 		r := run.StackRequest{
 			StackRef:    d.Place(s),
-			DisplayName: s.DisplayName, DependsOn: s.DependsOn, Tags: s.Tags,
+			DisplayName: s.DisplayName, DependsOn: s.DependsOn, Tags: s.Tags, Constructs: s.Constructs,
 			TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs, Role: d.Role,
 		}
 		if sub.Deploys() {

@@ -2,10 +2,12 @@
 package events
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -20,6 +22,8 @@ type Writer struct {
 	Logger *slog.Logger
 	// Beside, when set, does what nobody has to wait for.
 	Beside func(do func())
+	// Origins, by logical id, complete the events that have none.
+	Origins map[string]construct.Origin
 }
 
 // Write writes events of one run.
@@ -27,6 +31,7 @@ func (w Writer) Write(ctx context.Context, events ...runlog.Event) {
 	now := w.Clock.Now().UTC()
 	for i := range events {
 		events[i].Version = runlog.EventVersion
+		events[i].Origin = cmp.Or(events[i].Origin, w.Origins[events[i].LogicalID])
 		if events[i].Time.IsZero() {
 			events[i].Time = now
 		}
@@ -47,11 +52,14 @@ func (w Writer) Operation(ctx context.Context, runID string, in wave.Operation, 
 		Stack:     in.Stack,
 		Region:    in.Region,
 		LogicalID: op.LogicalID, ResourceType: op.Type, Action: op.Action,
-		Wave: op.Wave, Attempt: op.Attempt,
+		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
 		PhysicalID: op.PhysicalID, Error: op.Error, Message: op.Reason, ChildRun: op.ChildRun,
 	}
 	if op.Status.Ended() {
 		ev.DurationMs = op.FinishedAt.Sub(op.StartedAt).Milliseconds()
+		if !op.AcceptedAt.IsZero() {
+			ev.SettlingMs = op.FinishedAt.Sub(op.AcceptedAt).Milliseconds()
+		}
 	}
 	w.Write(ctx, ev)
 }

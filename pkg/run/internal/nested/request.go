@@ -30,7 +30,7 @@ func (p Provider) request(ctx context.Context, around request.Request, in wave.O
 	req.Options.RecreateVia, req.Options.Orphans = nil, nil // they name resources of the stacks that were asked for
 	s := request.Stack{
 		StackRef: RefOf(a.Stack, step.LogicalID), DisplayName: parent.DisplayName + "/" + step.LogicalID, Role: parent.Role,
-		Passed: &request.Passed{Parent: a.Stack.Name, LogicalID: step.LogicalID},
+		Passed: &request.Passed{Parent: a.Stack.Name, LogicalID: step.LogicalID}, Constructs: parent.Constructs.In(step.LogicalID),
 	}
 	var err error
 	switch {

@@ -109,6 +109,9 @@ func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runl
 			return Failed(op, &provider.Error{Kind: provider.KindFailed, Message: "the provider gave neither a result nor a handle to poll"}), nil
 		}
 		op.Status, op.Handle = runlog.OpRunning, progress.Handle
+		if op.AcceptedAt.IsZero() {
+			op.AcceptedAt = w.Clock.Now()
+		}
 		op.NotBefore = w.Clock.Now().Add(clock.Wall(w.Clock)(progress.RetryAfter))
 		if op.NotBefore.After(until) {
 			return op, nil

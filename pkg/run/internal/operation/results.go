@@ -84,6 +84,7 @@ func succeeded(op runlog.Op, input wave.Operation, route provider.Route, before 
 		// No deploy of it has ever come to its outputs: the next one has to.
 		after.UnsettledProperties = []string{"TemplateURL"}
 	}
+	after.SetConstructPath(input.Origin.ConstructPath)
 	if state.MarksNoEcho(input.Format) {
 		after.MarkNoEcho(input.Secrets != nil, p.NoEcho)
 	}

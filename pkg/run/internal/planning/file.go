@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/identity"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
@@ -48,6 +49,8 @@ type File struct {
 	Replay *plan.Replay `json:"replay,omitempty"`
 	// Warnings are what planning had to say.
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
+	// Display is for people to look at.
+	Display events.Display `json:"display,omitzero"`
 }
 
 // Missing implements stored.Complete.

@@ -132,7 +132,7 @@ func nestedRequest(s request.Stack, n nestedStack) request.Stack {
 	return request.Stack{
 		StackRef: ref, DisplayName: s.DisplayName + "/" + n.logicalID,
 		TemplateKey: inner.TemplateKey, Defaults: inner.Defaults, Nested: inner.Nested, Parameters: n.parameters, Tags: n.tags,
-		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown},
+		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown}, Constructs: s.Constructs.In(n.logicalID),
 	}
 }
 

@@ -112,6 +112,8 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		who.Parent, who.LogicalID = s.Passed.Parent, s.Passed.LogicalID
 	}
 	p.file = File{Version: stored.Version, Initial: l.Stands == nil, Identity: who}
+	from := &origins{tree: s.Constructs, record: l.Stands}
+	defer p.display(from, req.PlanRun)
 	switch command {
 	case runlog.CommandDestroy:
 		p.file.Identity.Ends = true
@@ -120,7 +122,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		if earlier != nil {
 			p.nested = p.goneNested()
 		}
-		return p, append(warnings, diags.InStack(s.Name)...), nil
+		return p, append(warnings, from.locate(diags).InStack(s.Name)...), nil
 	case runlog.CommandRollback:
 		if diags := checkAccount(s, l); diags.HasErrors() {
 			return p, append(warnings, diags...).InStack(s.Name), nil
@@ -173,7 +175,8 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	if err := c.run(ctx); err != nil {
 		return nil, nil, err
 	}
-	return p, append(warnings, c.diags...).InStack(s.Name), nil
+	from.template = c.template
+	return p, append(warnings, from.locate(c.diags)...).InStack(s.Name), nil
 }
 
 // ledger loads what a plan starts from. With lenient a damaged record is repaired for the eye, with a

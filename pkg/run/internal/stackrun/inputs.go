@@ -83,6 +83,7 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 	in := s.About()
 	in.Operation, in.Attempt, in.Format = planned, s.Attempt(planned.ID), s.ledger.Record.Version
 	in.Schema = s.File.Facts.Types[planned.Type]
+	in.Origin = s.File.Display.Origins[planned.LogicalID]
 	written := s.written(planned)
 	in.NewAccess, in.Written, in.Uncounted = written.access, written.at, retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)

@@ -40,9 +40,7 @@ func (s *Turn) beginRollback(ctx context.Context) error {
 	s.Undo = &undo
 	s.turnAround(undo)
 	s.Decision.Phase = plan.PhaseRollback
-	ev := events.OfRun(s.Header, s.Number, runlog.RollbackStarted)
-	ev.Total = len(undo.Operations)
-	s.Events.Write(ctx, ev)
+	s.Events.Write(ctx, s.File.Display.Outlined(events.OfRun(s.Header, s.Number, runlog.RollbackStarted), undo)...)
 	s.reportIrreversible(ctx, undo.Irreversible)
 	return nil
 }

@@ -162,7 +162,7 @@ func (s *Turn) dispatch(ctx context.Context, next plan.Wave, again []step.Item) 
 			return fmt.Errorf("preparing %s: %w", id, err)
 		}
 		inputs[id] = in
-		items = append(items, turn.ItemOf(in.Operation))
+		items = append(items, turn.ItemOf(in.Operation).Of(in.Origin))
 		return nil
 	}
 	for _, id := range next.Start {

@@ -79,7 +79,7 @@ func (t *Turn) Load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t.sealed = t.File
+	t.sealed, t.Events.Origins = t.File, t.File.Display.Origins
 	if err := t.File.Facts.Open(ctx, t.Sealing.Vault, t.Header.Root); err != nil {
 		return fmt.Errorf("reading the parameters of run %s: %w", t.Header.RunID, err)
 	}

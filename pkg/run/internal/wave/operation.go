@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -79,6 +80,8 @@ type Operation struct {
 	// Root and Command are the run's, for the events.
 	Root    string         `json:"root,omitempty"`
 	Command runlog.Command `json:"command,omitempty"`
+	// Origin is for the events and the record.
+	Origin construct.Origin `json:"origin,omitzero"`
 
 	// Wait says how far creates and updates are followed.
 	Wait provider.WaitMode `json:"wait,omitempty"`

@@ -1,0 +1,31 @@
+package assembly
+
+import (
+	"encoding/json"
+
+	"github.com/slipway-cdk/slipway/pkg/construct"
+)
+
+// constructsOf reads where the resources of a stack come from. Older versions of the CDK put the stack trace beside the logical id, and
+// only with CDK_DEBUG.
+func constructsOf(metadata ordered[[]metadataEntry]) *construct.Tree {
+	notes := make([]construct.Note, len(metadata))
+	for i, at := range metadata {
+		n := &notes[i]
+		n.Path = at.Key
+		for _, e := range at.Value {
+			var raw json.RawMessage
+			switch e.Type {
+			case "aws:cdk:logicalId":
+				n.LogicalID, raw = text(e.Data), e.Trace
+			case "aws:cdk:creationStack":
+				raw = e.Data
+			}
+			var trace []string
+			if n.Source == "" && json.Unmarshal(raw, &trace) == nil {
+				n.Source = construct.SourceOf(trace)
+			}
+		}
+	}
+	return construct.NewTree(notes)
+}

@@ -1,0 +1,91 @@
+// Package construct tells where in a CDK app a resource comes from: the path of its construct, and the line that has made it. Both
+// are for people to read; nothing is decided by them.
+package construct
+
+import (
+	"io/fs"
+	"path"
+	"regexp"
+	"strings"
+)
+
+// Origin is where a resource comes from. What the app has not told is empty.
+type Origin struct {
+	// ConstructPath is the path in the tree of constructs: "Shop/Jobs/Resource".
+	ConstructPath string `json:"constructPath,omitempty"`
+	// Source is the line of the app's own code that has made the construct, on the machine that has synthesized it: "/app/lib/shop.ts:12".
+	Source string `json:"source,omitempty"`
+}
+
+// longest is how many bytes of a path or a source are kept. They are repeated in every event.
+const longest = 512
+
+// NewOrigin makes an origin of what an app says.
+func NewOrigin(constructPath, source string) Origin {
+	return Origin{ConstructPath: Tail(strings.TrimPrefix(constructPath, "/"), longest), Source: Tail(source, longest)}
+}
+
+// Tail shortens a path to its last n bytes, which tell most.
+func Tail(text string, n int) string {
+	if len(text) <= n {
+		return text
+	}
+	return "…" + strings.ToValidUTF8(text[len(text)-n:], "")
+}
+
+// Label is what to call a resource where its stack is known: "Jobs" for "Shop/Jobs/Resource", the logical id without a path.
+func (o Origin) Label(logicalID string) string {
+	_, inner, _ := strings.Cut(o.ConstructPath, "/")
+	if around, name, ok := nestedStack(inner); ok {
+		return around + name
+	}
+	for _, filler := range []string{"/Default", "/Resource", "/Default"} {
+		inner = strings.TrimSuffix(inner, filler)
+	}
+	if inner == "" {
+		return logicalID
+	}
+	return inner
+}
+
+// SourceIn is Source as seen from a checkout of the app, which may be on another machine: the longest end of its path that names a file
+// there. Where none does it is Source itself.
+func (o Origin) SourceIn(checkout fs.FS) string {
+	colon := strings.LastIndexByte(o.Source, ':')
+	if colon < 0 {
+		return o.Source
+	}
+	for file := strings.ReplaceAll(o.Source[:colon], `\`, "/"); file != ""; _, file, _ = strings.Cut(file, "/") {
+		if info, err := fs.Stat(checkout, file); err == nil && !info.IsDir() {
+			return file + o.Source[colon:]
+		}
+	}
+	return o.Source
+}
+
+// nestedStack takes the path of a nested stack's resource apart. The CDK puts that beside the stack: "A/B.NestedStack/B.NestedStackResource"
+// for "A/B".
+func nestedStack(resource string) (around, name string, ok bool) {
+	dir, last := path.Split(resource)
+	if name, ok = strings.CutSuffix(last, ".NestedStackResource"); ok {
+		around, ok = strings.CutSuffix(dir, name+".NestedStack/")
+	}
+	return around, name, ok
+}
+
+var (
+	// frame is "new Shop (/app/lib/shop.ts:12:5)", also without the function or the column.
+	frame = regexp.MustCompile(`^\s*(?:at )?(?:.*? \()?(?:file://)?(.+?):(\d+)(?::\d+)?\)?$`)
+	// library matches the files of runtimes and of installed packages.
+	library = regexp.MustCompile(`^node:|^internal/.*\.js$|^<|[/\\](node_modules|site-packages|pkg[/\\]mod|jsii[^/\\]*)[/\\]|[/\\]lib[/\\]program\.js$`)
+)
+
+// SourceOf finds the innermost line of the app's own code in a stack trace, "" where there is none.
+func SourceOf(trace []string) string {
+	for _, line := range trace {
+		if m := frame.FindStringSubmatch(line); m != nil && !library.MatchString(m[1]) {
+			return m[1] + ":" + m[2]
+		}
+	}
+	return ""
+}

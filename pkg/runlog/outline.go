@@ -1,0 +1,29 @@
+package runlog
+
+import "github.com/slipway-cdk/slipway/pkg/construct"
+
+// PlannedMore carries the rest of an Outline that is too long for one event.
+const PlannedMore EventType = "PLANNED_MORE"
+
+// Outline is a plan as everybody may know it who can follow its run: names and order, never a value.
+type Outline struct {
+	// PlanRun is the run whose plan was shown before this one began.
+	PlanRun    string      `json:"planRun,omitempty"`
+	Operations []PlannedOp `json:"operations"`
+}
+
+// PlannedOp is one operation of an Outline.
+type PlannedOp struct {
+	// ID is the Subject of the operation's events.
+	ID        string `json:"id"`
+	LogicalID string `json:"logicalId"`
+	Type      string `json:"type,omitempty"`
+	Action    string `json:"action"`
+	// Phase is forward, cleanup or rollback.
+	Phase string `json:"phase"`
+	construct.Origin
+	// After are the operations that it waits for.
+	After []string `json:"after,omitempty"`
+	// Properties are the names of the resource's properties that change.
+	Properties []string `json:"properties,omitempty"`
+}
