@@ -16,7 +16,7 @@ ROUNDS ?= 3
 LAMBDA_ARCH ?= arm64
 FUNCTIONS := $(filter-out pack,$(patsubst functions/%/main.go,%,$(wildcard functions/*/main.go)))
 
-.PHONY: help build install packages test-packages test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim sim-mutants mutants api test-emulators test-diff-oracle fuzz schema synth clean
+.PHONY: help build install packages test-packages test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim sim-mutants mutants api test-emulators test-diff-oracle fuzz schema models synth clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
@@ -113,6 +113,10 @@ fuzz: ## fuzz everything that parses, FUZZTIME each (60s)
 schema: ## regenerate the embedded resource-type index
 	pkg/schema/gen/fetch.sh .cache/schema
 	$(GO) run ./pkg/schema/gen -from .cache/schema -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
+
+models: ## regenerate the API models of the services that direct providers call without a client
+	pkg/emulators/python.sh
+	pkg/emulators/.venv/bin/python internal/jsonapi/cut.py
 
 clean: ## remove what the build made
 	rm -rf bin dist .cache/demo infra/cdk.out

@@ -1,0 +1,86 @@
+"""Writes models/: the part of AWS's API models, as botocore ships them, that the direct providers call.
+
+An operation is kept when its name stands in quotes in the service's package. Run by `make models`.
+"""
+
+import itertools
+import json
+import re
+from pathlib import Path
+from typing import Any
+
+from botocore.endpoint_provider import EndpointProvider  # type: ignore[import-untyped]
+from botocore.exceptions import EndpointResolutionError  # type: ignore[import-untyped]
+from botocore.loaders import Loader  # type: ignore[import-untyped]
+
+Doc = dict[str, Any]
+
+HERE = Path(__file__).resolve().parent
+PROVIDERS = HERE.parents[1] / "pkg" / "provider"
+CENSUS = PROVIDERS / "conformance" / "census_mapped_test.go"
+NUMBERS = {"integer", "long", "float", "double"}
+
+
+def keep(name: str, shapes: Doc, kept: Doc) -> str:
+    """Puts a shape and those it is made of into kept. Returns what it is called there: a scalar by its type."""
+    shape = shapes[name]
+    kind: str = "document" if shape.get("document") else shape["type"]
+    if kind not in ("structure", "list", "map"):
+        return "number" if kind in NUMBERS else kind
+    if name in kept:
+        return name
+    kept[name] = {key: shape[key] for key in ("type", "required", "payload") if key in shape}
+    if kind != "structure":
+        kept[name]["item"] = keep(shape["member" if kind == "list" else "value"]["shape"], shapes, kept)
+        return name
+    kept[name]["members"] = {
+        member: {"shape": keep(of["shape"], shapes, kept)} | {key: of[key] for key in ("location", "locationName") if key in of}
+        for member, of in shape["members"].items()
+    }
+    return name
+
+
+def endpoints(loader: Loader, service: str) -> Doc:
+    """Resolves the service's rules for a region of each partition."""
+    partitions = loader.load_data("partitions")
+    rules = EndpointProvider(loader.load_service_model(service, "endpoint-rule-set-1"), partitions)
+    found = {}
+    for partition, fips, dual in itertools.product(partitions["partitions"], (False, True), (False, True)):
+        region = max(name for name in partition["regions"] if "global" not in name)
+        try:
+            url = rules.resolve_endpoint(Region=region, UseFIPS=fips, UseDualStack=dual).url
+        except EndpointResolutionError:
+            continue
+        found[partition["id"] + " fips" * fips + " dualstack" * dual] = url.replace(region, "{region}")
+    return found
+
+
+def cut(loader: Loader, service: str, names: set[str]) -> str:
+    """Returns a service's file, with a line for each operation and shape."""
+    model = loader.load_service_model(service, "service-2")
+    about = model["metadata"]
+    shapes: Doc = {}
+    operations = {
+        name: {"method": of["http"]["method"], "uri": of["http"]["requestUri"], "input": keep(of["input"]["shape"], model["shapes"], shapes)}
+        for name, of in model["operations"].items()
+        if name in names
+    }
+    head = {"id": about["serviceId"], "signing": about.get("signingName", about["endpointPrefix"]), "target": about.get("targetPrefix", "")}
+    parts = [json.dumps(head)[1:-1], f'"endpoints": {json.dumps(endpoints(loader, service))}']
+    for title, table in (("operations", operations), ("shapes", shapes)):
+        lines = ",\n".join(f'"{name}":{json.dumps(table[name], separators=(",", ":"))}' for name in sorted(table))
+        parts.append(f'"{title}": {{\n{lines}\n}}')
+    return "{" + ",\n".join(parts) + "}\n"
+
+
+def main() -> None:
+    loader = Loader()
+    for package in sorted(PROVIDERS.iterdir()):
+        source = "".join(file.read_text("utf-8") for file in package.glob("*.go") if not file.name.endswith("_test.go"))
+        for service in re.findall(r'mapped\.Service\("([\w-]+)"', source):
+            names = re.findall(r'"([A-Z]\w+)"', source) + re.findall(rf'"{service}", "(\w+)"', CENSUS.read_text("utf-8"))
+            (HERE / "models" / f"{service}.json").write_text(cut(loader, service, set(names)), "utf-8")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,44 @@
+// Package apigateway provisions the REST APIs of Amazon API Gateway through its own API. Every call has its effect when it is answered;
+// only the cache of a stage is built in the background.
+package apigateway
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+type (
+	call = mapped.Call
+	doc  = mapped.Doc
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("apigateway", refusals,
+		restAPI(), resource(), method(), deployment(), stage(), model(), authorizer(), requestValidator(), account(), apiKey(), usagePlan(), usagePlanKey())
+}
+
+// refusals: one code stands for a concurrent change, for a resource in use and for a name that is taken.
+var refusals = []mapped.Refusal{
+	{Code: "ConflictException", Saying: "concurrent", Is: provider.KindConflict},
+	{Code: "ConflictException", Saying: "try again", Is: provider.KindConflict},
+	{Code: "ConflictException", Of: "Delete", Is: provider.KindDependencyViolation},
+	{Code: "ConflictException", Of: "CreateDeployment", Is: provider.KindConflict},
+	{Code: "ConflictException", Of: "Create", Is: provider.KindAlreadyExists},
+	{Code: "ConflictException", Of: "PutMethod", Is: provider.KindAlreadyExists},
+	{Code: "ConflictException", Is: provider.KindConflict},
+	{Code: "BadRequestException", Of: "Create", Saying: "already exists", Is: provider.KindAlreadyExists},
+	{Code: "BadRequestException", Of: "Delete", Saying: "Active stages", Is: provider.KindDependencyViolation},
+	{Code: "BadRequestException", Saying: "role ARN does not have required permissions", Is: provider.KindPropagation},
+	{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, though its status is that of throttling
+	{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
+}
+
+const (
+	arn = "arn:{partition}:apigateway:{region}::"
+	// page is the most that a list gives at once.
+	page = "500"
+)
+
+var listedTags = mapped.Tagging{At: "tags", Listed: true, Add: "TagResource", Remove: "UntagResource"}

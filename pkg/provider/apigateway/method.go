@@ -1,0 +1,79 @@
+package apigateway
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// method has an integration and responses, which are put whole: callers see none of it before the next deployment.
+func method() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ApiGateway::Method", Fixed: "RestApiId ResourceId HttpMethod",
+		Create: "PutMethod", Get: "GetMethod", Delete: "DeleteMethod",
+		ID:  "{RestApiId}|{ResourceId}|{HttpMethod}",
+		Key: mapped.Templates{"restApiId": "{0}", "resourceId": "{1}", "httpMethod": "{2}", "authorizationType": "NONE"},
+		Reading: func(_ context.Context, _ *call, m doc) error {
+			integration := mapped.Object(m, "methodIntegration")
+			mapped.Move(integration, "httpMethod", "IntegrationHttpMethod")
+			integration["integrationResponses"] = inOrder(mapped.Object(integration, "integrationResponses"))
+			m["Integration"], m["methodResponses"] = integration, inOrder(mapped.Object(m, "methodResponses"))
+			return nil
+		},
+	}
+	k := r.Kind(
+		patched(r, "UpdateMethod", "ApiKeyRequired AuthorizationScopes AuthorizationType AuthorizerId OperationName RequestModels RequestParameters RequestValidatorId", methodFields),
+		mapped.After("MethodResponses", responses(r, "MethodResponses", "PutMethodResponse", "DeleteMethodResponse")),
+		mapped.After("Integration", func(ctx context.Context, c *call) error {
+			if !c.Has("Integration") {
+				return mapped.Absent(r.Do(ctx, c, "DeleteIntegration", nil))
+			}
+			return r.Do(ctx, c, "PutIntegration", mapped.Object(c.Properties, "Integration", "IntegrationResponses"))
+		}),
+		mapped.After("Integration MethodResponses", responses(r, "Integration/IntegrationResponses", "PutIntegrationResponse", "DeleteIntegrationResponse")),
+	)
+	// A parameter can't go while the integration maps it.
+	k.Facets = slices.Insert(k.Facets, 0, mapped.After("Integration", func(ctx context.Context, c *call) error {
+		if c.Previous["Integration"] == nil || !c.Changed("RequestParameters") && !c.Changed("MethodResponses") {
+			return nil
+		}
+		return mapped.Absent(r.Do(ctx, c, "DeleteIntegration", nil))
+	}))
+	return k
+}
+
+func methodFields(p doc) (fs fields) {
+	fs.scalars("", p, "AuthorizationType=NONE AuthorizerId ApiKeyRequired=false OperationName RequestValidatorId")
+	fs.members("/authorizationScopes", p["AuthorizationScopes"])
+	fs.entries(entry, "", "/requestModels", mapped.Object(p, "RequestModels"))
+	fs.entries(entry, "", "/requestParameters", mapped.Object(p, "RequestParameters"))
+	return fs
+}
+
+// responses replaces those at a path of the properties. One that is there when it is put is this operation's own.
+func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
+	return func(ctx context.Context, c *call) error {
+		for _, response := range mapped.List(c.Previous, path) {
+			if err := mapped.Absent(r.Do(ctx, c, remove, doc{"statusCode": mapped.Text(response, "StatusCode")})); err != nil {
+				return err
+			}
+		}
+		for _, response := range mapped.List(c.Properties, path) {
+			if err := mapped.Unless(r.Do(ctx, c, put, mapped.Object(response, "")), provider.KindAlreadyExists); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// inOrder lists an object's values by their keys.
+func inOrder(object doc) (list []any) {
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		list = append(list, object[key])
+	}
+	return list
+}

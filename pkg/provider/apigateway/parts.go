@@ -1,0 +1,68 @@
+package apigateway
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+func resource() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ApiGateway::Resource", Fixed: "RestApiId ParentId PathPart",
+		Create: "CreateResource", Get: "GetResource", Delete: "DeleteResource", List: "GetResources", Items: "item", Alike: "ParentId PathPart",
+		ID: "{.id}", Key: mapped.Templates{"restApiId": "{RestApiId}", "resourceId": "{1,id}", "limit": page},
+		Attributes: mapped.Templates{"ResourceId": "{.id}"},
+	}
+	return r.Kind()
+}
+
+func deployment() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ApiGateway::Deployment", Identity: direct.ByMark, Marked: "Description", Fixed: "RestApiId",
+		Create: "CreateDeployment", Get: "GetDeployment", Delete: "DeleteDeployment", List: "GetDeployments", Items: "item",
+		ID: "{.id}", Key: mapped.Templates{"restApiId": "{RestApiId}", "deploymentId": "{0}", "limit": page},
+		Attributes: mapped.Templates{"DeploymentId": "{.id}"},
+		Unhandled:  mapped.Unhandled("DeploymentCanarySettings StageDescription StageName", "the deployment makes or changes a stage"),
+	}
+	update := patched(r, "UpdateDeployment", "Description", plain("Description"))
+	return r.Kind(update, r.Whole(update))
+}
+
+func model() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ApiGateway::Model", Name: "Name", Fixed: "RestApiId Name ContentType",
+		Create: "CreateModel", Get: "GetModel", Delete: "DeleteModel",
+		ID: "{RestApiId}|{Name}", Key: mapped.Templates{"restApiId": "{0}", "modelName": "{1}", "contentType": "application/json"},
+		Sending: func(_ context.Context, _ *call, in doc) error {
+			mapped.Default(in, "Schema", "{}")
+			return nil
+		},
+	}
+	return r.Kind(patched(r, "UpdateModel", "Description Schema", plain("Description Schema={}")))
+}
+
+func authorizer() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ApiGateway::Authorizer", Fixed: "RestApiId",
+		Create: "CreateAuthorizer", Get: "GetAuthorizer", Delete: "DeleteAuthorizer", List: "GetAuthorizers", Items: "item", Alike: "Name",
+		ID: "{.id}", Key: mapped.Templates{"restApiId": "{RestApiId}", "authorizerId": "{1,id}", "limit": page},
+		Attributes: mapped.Templates{"AuthorizerId": "{.id}"},
+	}
+	const texts = "AuthType AuthorizerCredentials AuthorizerUri IdentitySource IdentityValidationExpression Name Type"
+	return r.Kind(patched(r, "UpdateAuthorizer", texts+" AuthorizerResultTtlInSeconds ProviderARNs", func(p doc) (fs fields) {
+		fs.scalars("", p, texts+" AuthorizerResultTtlInSeconds=300")
+		fs.members("/providerARNs", p["ProviderARNs"])
+		return fs
+	}))
+}
+
+func requestValidator() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ApiGateway::RequestValidator", Name: "Name", Fixed: "RestApiId Name",
+		Create: "CreateRequestValidator", Get: "GetRequestValidator", Delete: "DeleteRequestValidator", List: "GetRequestValidators", Items: "item", Alike: "Name",
+		ID: "{RestApiId}|{.id}", Key: mapped.Templates{"restApiId": "{0,RestApiId}", "requestValidatorId": "{1}", "limit": page},
+		Attributes: mapped.Templates{"RequestValidatorId": "{1}"},
+	}
+	return r.Kind(patched(r, "UpdateRequestValidator", "ValidateRequestBody ValidateRequestParameters", plain("ValidateRequestBody=false ValidateRequestParameters=false")))
+}

@@ -1,0 +1,135 @@
+package apigateway
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// The service changes resources by patches, and each path allows some operations only.
+// https://docs.aws.amazon.com/apigateway/latest/api/patch-operations.html
+
+// manner is how a path is patched.
+type manner int
+
+const (
+	scalar   manner = iota // replaced, by its default when it goes
+	variable               // replaced, and removed
+	entry                  // added, replaced and removed
+	member                 // added and removed by its value
+)
+
+// field is a value at a path. Those of a group go by the removal of its path when none of them is left.
+type field struct {
+	manner                       manner
+	path, value, standard, group string
+}
+
+// place tells a field from the others.
+func (f field) place() string {
+	if f.manner == member {
+		return f.path + " " + f.value
+	}
+	return f.path
+}
+
+// fields are a resource as patches see it.
+type fields []field
+
+// scalars adds members of an object under a group's path. Each word is "Property", "Property:path" where the path is not the name in
+// lower camel case, and may end in "=default".
+func (fs *fields) scalars(group string, object any, words string) {
+	for word := range strings.FieldsSeq(words) {
+		word, standard, _ := strings.Cut(word, "=")
+		name, path, _ := strings.Cut(word, ":")
+		if v := jsonapi.At(object, name); v != nil {
+			path = cmp.Or(path, strings.ToLower(name[:1])+name[1:])
+			*fs = append(*fs, field{path: group + "/" + path, value: direct.Text(v), standard: standard, group: group})
+		}
+	}
+}
+
+func (fs *fields) entries(how manner, group, path string, object doc) {
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		*fs = append(*fs, field{manner: how, path: group + path + "/" + escaped(key), value: direct.Text(object[key]), group: group})
+	}
+}
+
+func (fs *fields) members(path string, list any) {
+	for _, value := range direct.Texts(list) {
+		*fs = append(*fs, field{manner: member, path: path, value: value})
+	}
+}
+
+// index has the fields by place, and under the path of each group one of its fields.
+func (fs fields) index() map[string]*field {
+	out := map[string]*field{}
+	for _, f := range fs {
+		out[f.place()], out[f.group] = &f, &f
+	}
+	return out
+}
+
+// escaped is a key as part of a path (RFC 6901).
+func escaped(key string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
+}
+
+// patch returns the operations that make the live resource the desired one. Only what the template gave before is taken away, the last first,
+// and only while it is there: the service refuses to add or remove twice.
+func patch(before, desired, live fields) (operations []any) {
+	wanted, there := desired.index(), live.index()
+	for _, f := range desired {
+		switch at := there[f.place()]; {
+		case at == nil && f.manner >= entry:
+			operations = append(operations, doc{"op": "add", "path": f.path, "value": f.value})
+		case at == nil || at.value != f.value:
+			operations = append(operations, doc{"op": "replace", "path": f.path, "value": f.value})
+		}
+	}
+	for _, f := range slices.Backward(before) {
+		switch {
+		case wanted[f.place()] != nil || there[f.place()] == nil || there[f.group] == nil:
+		case f.group != "" && wanted[f.group] == nil:
+			operations = append(operations, doc{"op": "remove", "path": f.group})
+			delete(there, f.group)
+		case f.manner == scalar:
+			operations = append(operations, doc{"op": "replace", "path": f.path, "value": f.standard})
+		case f.manner == member:
+			operations = append(operations, doc{"op": "remove", "path": f.path, "value": f.value})
+		default:
+			operations = append(operations, doc{"op": "remove", "path": f.path})
+		}
+	}
+	return operations
+}
+
+// patched is the facet of properties that Create sets and an operation patches.
+func patched(r *mapped.Resource, operation, properties string, of func(doc) fields) mapped.Facet {
+	return mapped.Facet{Properties: strings.Fields(properties), Created: true, Put: func(ctx context.Context, c *call) error {
+		live, err := r.Read(ctx, c)
+		if err != nil {
+			return err
+		}
+		// A name that the template no longer gives stays.
+		operations := patch(of(mapped.Object(c.Previous, "", r.Name)), of(c.Properties), of(live.Properties))
+		if len(operations) == 0 {
+			return nil
+		}
+		return r.Do(ctx, c, operation, doc{"patchOperations": operations})
+	}}
+}
+
+// plain gives the fields of a type that has scalars only.
+func plain(words string) func(doc) fields {
+	return func(p doc) (fs fields) {
+		fs.scalars("", p, words)
+		return fs
+	}
+}

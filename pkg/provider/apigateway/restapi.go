@@ -1,0 +1,102 @@
+package apigateway
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// restAPI is created empty, with the mark, and gets its definition afterwards: an import takes no tags.
+func restAPI() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ApiGateway::RestApi", Identity: direct.ByMark, Name: "Name", Tags: listedTags,
+		Create: "CreateRestApi", Get: "GetRestApi", Delete: "DeleteRestApi", List: "GetRestApis", Items: "item",
+		ID: "{.id}", Key: mapped.Templates{"restApiId": "{id}", "resourceArn": arn + "/restapis/{id}", "limit": page},
+		Attributes: mapped.Templates{"RestApiId": "{id}", "RootResourceId": "{.rootResourceId}"},
+		Renames:    direct.Renames{"ApiKeySourceType": "apiKeySource"},
+		Unhandled:  mapped.Unhandled("CloneFrom Version", "no patch changes it"),
+		Sending: func(_ context.Context, c *call, in doc) error {
+			in["BinaryMediaTypes"] = direct.Models(mediaTypes(c.Properties))
+			if kind := mapped.Text(c.Properties, "Parameters/endpointConfigurationTypes"); kind != "" {
+				mapped.Default(in, "EndpointConfiguration", doc{"Types": []any{kind}})
+			}
+			return nil
+		},
+		Reading: func(_ context.Context, _ *call, api doc) error {
+			// The policy comes back as the inside of a JSON string.
+			var policy string
+			if json.Unmarshal([]byte(`"`+mapped.Text(api, "policy")+`"`), &policy) == nil {
+				api["policy"] = policy
+			}
+			return nil
+		},
+	}
+	settings := patched(r, "UpdateRestApi", "ApiKeySourceType BinaryMediaTypes Description DisableExecuteApiEndpoint EndpointAccessMode "+
+		"EndpointConfiguration MinimumCompressionSize Name Policy SecurityPolicy", apiFields)
+	const definition = "Body BodyS3Location FailOnWarnings Mode Parameters"
+	return r.Kind(settings,
+		mapped.After(definition, func(ctx context.Context, c *call) error { return define(ctx, r, c) }),
+		// A definition overwrites the settings, and the template's come before its own.
+		mapped.After(definition, func(ctx context.Context, c *call) error {
+			c.Previous = nil
+			return settings.Put(ctx, c)
+		}),
+	)
+}
+
+func define(ctx context.Context, r *mapped.Resource, c *call) (err error) {
+	in := r.Input(c, "Body", "FailOnWarnings", "Mode", "Parameters")
+	if c.Has("BodyS3Location") {
+		in["Body"], err = mapped.Fetch(ctx, c, mapped.Object(c.Properties, "BodyS3Location"))
+	}
+	if err != nil || in["Body"] == nil {
+		return err
+	}
+	if !c.Has("Mode") || c.Previous == nil {
+		in["Mode"] = "overwrite"
+	}
+	return r.Do(ctx, c, "PutRestApi", in)
+}
+
+// mediaTypes are the binary ones, which templates write with "/" or with "~1".
+func mediaTypes(p doc) (list []string) {
+	for _, name := range direct.Texts(p["BinaryMediaTypes"]) {
+		list = append(list, strings.ReplaceAll(name, "~1", "/"))
+	}
+	return list
+}
+
+func apiFields(p doc) (fs fields) {
+	fs.scalars("", p, "Name Description ApiKeySourceType:apiKeySource=HEADER DisableExecuteApiEndpoint=false MinimumCompressionSize Policy "+
+		"SecurityPolicy=TLS_1_0 EndpointAccessMode EndpointConfiguration/Types/0:endpointConfiguration/types/0=EDGE "+
+		"EndpointConfiguration/IpAddressType:endpointConfiguration/ipAddressType=ipv4")
+	fs.members("/endpointConfiguration/vpcEndpointIds", jsonapi.At(p, "EndpointConfiguration/VpcEndpointIds"))
+	for _, name := range mediaTypes(p) {
+		fs = append(fs, field{manner: entry, path: "/binaryMediaTypes/" + escaped(name), value: name})
+	}
+	return fs
+}
+
+// account is the role with which all APIs of a region write logs. Several stacks may set it: a deletion takes away its own only.
+func account() mapped.Kind {
+	const id, role = "ApiGatewayAccount", "CloudWatchRoleArn"
+	r := &mapped.Resource{Type: "AWS::ApiGateway::Account", Identity: direct.ByPut, Get: "GetAccount", Attributes: mapped.Templates{"Id": "{id}"}}
+	set := func(ctx context.Context, c *call, to string) error {
+		return r.Do(ctx, c, "UpdateAccount", doc{"patchOperations": []any{doc{"op": "replace", "path": "/cloudwatchRoleArn", "value": to}}})
+	}
+	unset := func(ctx context.Context, c *call) error {
+		live, err := r.Describe(ctx, c)
+		if was := mapped.Text(c.Previous, role); err != nil || was == "" || was != mapped.Text(live, role) {
+			return err
+		}
+		return set(ctx, c, "")
+	}
+	put := direct.PutOrRemove(role, func(ctx context.Context, c *call) error { return set(ctx, c, c.Text(role)) }, unset)
+	k := r.Kind(mapped.Facet{Properties: []string{role}, Created: true, Put: put})
+	k.Create, k.Delete = func(ctx context.Context, c *call) (string, error) { return id, put(ctx, c) }, unset
+	return k
+}

@@ -1,0 +1,72 @@
+package apigateway
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+func stage() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ApiGateway::Stage", Name: "StageName", Fixed: "RestApiId StageName",
+		Create: "CreateStage", Get: "GetStage", Delete: "DeleteStage",
+		ID:      "{StageName}",
+		Key:     mapped.Templates{"restApiId": "{RestApiId}", "stageName": "{1,id}", "resourceArn": arn + "/restapis/{RestApiId}/stages/{1,id}"},
+		Renames: direct.Renames{"AccessLogSetting": "accessLogSettings", "CanarySetting": "canarySettings"},
+		Tags:    mapped.Tagging{At: "tags", Add: "TagResource", Remove: "UntagResource"},
+		Reading: func(_ context.Context, _ *call, s doc) error {
+			settings := mapped.Object(s, "methodSettings")
+			for key, v := range settings {
+				setting, cut := mapped.Object(v, ""), strings.LastIndexByte(key, '/')
+				setting["ResourcePath"], setting["HttpMethod"] = "/"+strings.TrimPrefix(key[:max(cut, 0)], "/"), key[cut+1:]
+				settings[key] = setting
+			}
+			s["methodSettings"] = inOrder(settings)
+			return nil
+		},
+	}
+	logging := patched(r, "UpdateStage", "AccessLogSetting ClientCertificateId MethodSettings", laterStageFields)
+	logging.Created = false
+	k := r.Kind(
+		patched(r, "UpdateStage", "CacheClusterEnabled CacheClusterSize CanarySetting DeploymentId Description DocumentationVersion TracingEnabled Variables", stageFields),
+		logging,
+	)
+	// A stage serves while its cache is built, which takes minutes and tells of no failure: only --full-wait waits for it.
+	k.Stable = func(ctx context.Context, c *call) (direct.Level, error) {
+		if !mapped.True(c.Properties, "CacheClusterEnabled") {
+			return direct.Settled, nil
+		}
+		s, err := r.Describe(ctx, c)
+		if strings.HasSuffix(mapped.Text(s, "cacheClusterStatus"), "_IN_PROGRESS") {
+			return direct.Ready, err
+		}
+		return direct.Settled, err
+	}
+	return k
+}
+
+func stageFields(p doc) (fs fields) {
+	fs.scalars("", p, "CacheClusterEnabled=false CacheClusterSize=0.5 DeploymentId Description DocumentationVersion TracingEnabled=false")
+	fs.entries(variable, "", "/variables", mapped.Object(p, "Variables"))
+	fs.scalars("/canarySettings", p["CanarySetting"], "DeploymentId PercentTraffic=0 UseStageCache=false")
+	fs.entries(variable, "/canarySettings", "/stageVariableOverrides", mapped.Object(p, "CanarySetting/StageVariableOverrides"))
+	return fs
+}
+
+// laterStageFields are those that CreateStage does not take.
+func laterStageFields(p doc) (fs fields) {
+	fs.scalars("", p, "ClientCertificateId")
+	fs.scalars("/accessLogSettings", p["AccessLogSetting"], "DestinationArn Format")
+	for _, setting := range mapped.List(p, "MethodSettings") {
+		// The template has escaped the path already, but for the root's.
+		path := cmp.Or(strings.TrimPrefix(cmp.Or(mapped.Text(setting, "ResourcePath"), "*"), "/"), "~1")
+		fs.scalars("/"+path+"/"+cmp.Or(mapped.Text(setting, "HttpMethod"), "*"), setting,
+			"CacheDataEncrypted:caching/dataEncrypted=false CacheTtlInSeconds:caching/ttlInSeconds=300 CachingEnabled:caching/enabled=false "+
+				"DataTraceEnabled:logging/dataTrace=false LoggingLevel:logging/loglevel=OFF MetricsEnabled:metrics/enabled=false "+
+				"ThrottlingBurstLimit:throttling/burstLimit=-1 ThrottlingRateLimit:throttling/rateLimit=-1")
+	}
+	return fs
+}

@@ -1,0 +1,144 @@
+// Package appsync provisions the GraphQL APIs of AWS AppSync through its own API. An update replaces: what is not sent goes.
+package appsync
+
+import (
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+type (
+	call = mapped.Call
+	doc  = mapped.Doc
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("appsync", []mapped.Refusal{
+		{Code: "BadRequestException", Of: "Create", Saying: "already exists", Is: provider.KindAlreadyExists},
+		{Code: "BadRequestException", Of: "Create", Saying: "Only one resolver", Is: provider.KindAlreadyExists},
+		{Code: "BadRequestException", Of: "Delete", Saying: "in use", Is: provider.KindDependencyViolation},
+		{Code: "BadRequestException", Of: "Delete", Saying: "used by", Is: provider.KindDependencyViolation},
+		{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, though its status is that of throttling
+		{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
+	}, api(), apiSchema(), apiKey(), dataSource(), resolver(), function())
+}
+
+func api() mapped.Kind {
+	const variables = "EnvironmentVariables"
+	r := &mapped.Resource{
+		Type: "AWS::AppSync::GraphQLApi", Identity: direct.ByMark, Fixed: "ApiType Visibility",
+		Create: "CreateGraphqlApi", Get: "GetGraphqlApi", At: "graphqlApi", Delete: "DeleteGraphqlApi", List: "ListGraphqlApis", Items: "graphqlApis", Alike: "Name",
+		ID: "{.apiId}", Key: mapped.Templates{"apiId": "{id}", "resourceArn": "{arn:appsync}:apis/{id}"},
+		Attributes: mapped.Templates{
+			"ApiId": "{id}", "Arn": "{.arn}", "GraphQLUrl": "{.uris/GRAPHQL}", "RealtimeUrl": "{.uris/REALTIME}", "GraphQLDns": "{.dns/GRAPHQL}",
+			"RealtimeDns": "{.dns/REALTIME}", "GraphQLEndpointArn": "{arn:appsync}:endpoints/graphql-api/{.endpoint}",
+		},
+		Tags: mapped.Tagging{Get: "ListTagsForResource", At: "tags", Add: "TagResource", Remove: "UntagResource"},
+	}
+	r.Reading = func(ctx context.Context, c *call, live doc) error {
+		live["endpoint"], _, _ = strings.Cut(mapped.Text(live, "dns/GRAPHQL"), ".")
+		return r.Also(ctx, c, live, variables, "GetGraphqlApiEnvironmentVariables", variables)
+	}
+	return r.Kind(
+		r.Update("UpdateGraphqlApi", "AdditionalAuthenticationProviders AuthenticationType EnhancedMetricsConfig IntrospectionConfig LambdaAuthorizerConfig "+
+			"LogConfig MergedApiExecutionRoleArn Name OpenIDConnectConfig OwnerContact QueryDepthLimit ResolverCountLimit UserPoolConfig XrayEnabled",
+			doc{"AdditionalAuthenticationProviders": []any{}, "IntrospectionConfig": "ENABLED", "QueryDepthLimit": 0, "ResolverCountLimit": 0, "XrayEnabled": false}),
+		mapped.Facet{Properties: []string{variables}, Defaults: doc{variables: doc{}}, Put: r.Step("PutGraphqlApiEnvironmentVariables", variables)},
+	)
+}
+
+// apiSchema is waited for in every mode: resolvers need its types, and its errors are told only then. It goes with its API, and no sooner.
+func apiSchema() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::AppSync::GraphQLSchema", Identity: direct.ByPut, Fixed: "ApiId", Sending: fetch,
+		Create: "StartSchemaCreation", Get: "GetSchemaCreationStatus",
+		ID: "{ApiId}", Key: mapped.Templates{"apiId": "{id}"}, Attributes: mapped.Templates{"Id": "{id}GraphQLSchema"},
+	}
+	k := r.Kind(r.Update("StartSchemaCreation", "Definition DefinitionS3Location", nil))
+	k.Delete = func(context.Context, *call) error { return nil }
+	k.Stable = func(ctx context.Context, c *call) (direct.Level, error) {
+		s, err := r.Describe(ctx, c)
+		switch state := mapped.Text(s, "status"); state {
+		case "SUCCESS", "ACTIVE":
+			return direct.Settled, nil
+		case "FAILED":
+			err = mapped.Failed(state, mapped.Text(s, "details"))
+		}
+		return direct.NotYet, err
+	}
+	return k
+}
+
+func apiKey() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::AppSync::ApiKey", Identity: direct.ByMark, Marked: "Description", Fixed: "ApiId",
+		Create: "CreateApiKey", At: "apiKey", Delete: "DeleteApiKey", List: "ListApiKeys", Items: "apiKeys",
+		ID: "{0,ApiId}|{.id}", Key: mapped.Templates{"apiId": "{0,ApiId}", "id": "{1}"},
+		Attributes: mapped.Templates{"ApiKey": "{1}", "ApiKeyId": "{1}", "Arn": "{arn:appsync}:apis/{0}/apikeys/{1}"},
+	}
+	update := r.Update("UpdateApiKey", "Description Expires", doc{"Description": ""})
+	return r.Kind(update, r.Whole(update))
+}
+
+func dataSource() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::AppSync::DataSource", Fixed: "ApiId Name",
+		Create: "CreateDataSource", Get: "GetDataSource", At: "dataSource", Delete: "DeleteDataSource",
+		ID: "{ApiId}|{Name}", Key: mapped.Templates{"apiId": "{0}", "name": "{1}"},
+		Attributes: mapped.Templates{"DataSourceArn": "{.dataSourceArn}", "Name": "{1}"},
+	}
+	return r.Kind(r.Update("UpdateDataSource", "Description DynamoDBConfig ElasticsearchConfig EventBridgeConfig HttpConfig LambdaConfig MetricsConfig "+
+		"OpenSearchServiceConfig RelationalDatabaseConfig ServiceRoleArn Type", doc{"Description": "", "MetricsConfig": "DISABLED"}))
+}
+
+// logic are the properties that resolvers and functions share.
+const logic = "Code CodeS3Location DataSourceName MaxBatchSize RequestMappingTemplate RequestMappingTemplateS3Location ResponseMappingTemplate " +
+	"ResponseMappingTemplateS3Location Runtime SyncConfig"
+
+func resolver() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::AppSync::Resolver", Fixed: "ApiId TypeName FieldName", Sending: fetch,
+		Create: "CreateResolver", Get: "GetResolver", At: "resolver", Delete: "DeleteResolver",
+		ID: "{ApiId}|{TypeName}|{FieldName}", Key: mapped.Templates{"apiId": "{0}", "typeName": "{1}", "fieldName": "{2}"},
+		Attributes: mapped.Templates{"ResolverArn": "{.resolverArn}", "TypeName": "{1}", "FieldName": "{2}"},
+	}
+	return r.Kind(r.Update("UpdateResolver", logic+" CachingConfig Kind MetricsConfig PipelineConfig", doc{"Kind": "UNIT", "MaxBatchSize": 0, "MetricsConfig": "DISABLED"}))
+}
+
+func function() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::AppSync::FunctionConfiguration", Identity: direct.ByMark, Marked: "Description", Fixed: "ApiId", Sending: fetch,
+		Create: "CreateFunction", Get: "GetFunction", At: "functionConfiguration", Delete: "DeleteFunction", List: "ListFunctions", Items: "functions",
+		ID: "{.functionArn}", Key: mapped.Templates{"apiId": "{ApiId}"},
+		KeyOf: func(arn string) doc {
+			parts := direct.Models(strings.Split(arn, "/")) // …:apis/API/functions/ID
+			return doc{"apiId": mapped.Text(parts, "1"), "functionId": mapped.Text(parts, "3")}
+		},
+		Attributes: mapped.Templates{"FunctionArn": "{id}", "FunctionId": "{.functionId}", "Name": "{.name}", "DataSourceName": "{.dataSourceName}"},
+	}
+	update := r.Update("UpdateFunction", logic+" Description FunctionVersion Name", doc{"Description": "", "MaxBatchSize": 0})
+	return r.Kind(update, r.Whole(update))
+}
+
+// fetch puts the texts that lie in S3 in place of their addresses. A text in the template comes first.
+func fetch(ctx context.Context, c *call, in doc) (err error) {
+	for _, name := range []string{"Code", "Definition", "RequestMappingTemplate", "ResponseMappingTemplate"} {
+		address := mapped.Text(in, name+"S3Location")
+		if delete(in, name+"S3Location"); address == "" || in[name] != nil {
+			continue
+		}
+		path, ok := strings.CutPrefix(address, "s3://")
+		bucket, key, _ := strings.Cut(path, "/")
+		if !ok || key == "" {
+			return direct.Invalid(name + "S3Location is not like s3://bucket/key")
+		}
+		if in[name], err = mapped.Fetch(ctx, c, doc{"Bucket": bucket, "Key": key}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,65 @@
+package cognito
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// client is updated whole: what is not sent goes back to its default.
+func client() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::Cognito::UserPoolClient", Identity: direct.ByMark, Name: "ClientName", Fixed: "GenerateSecret UserPoolId",
+		Create: "CreateUserPoolClient", Get: "DescribeUserPoolClient", At: "UserPoolClient", Delete: "DeleteUserPoolClient",
+		List: "ListUserPoolClients", Items: "UserPoolClients",
+		ID: "{UserPoolId}|{.ClientId}", Key: mapped.Templates{"UserPoolId": "{0,UserPoolId}", "ClientId": "{1}", "MaxResults": page},
+		Attributes: mapped.Templates{"ClientId": "{1}", "Name": "{.ClientName}", "ClientSecret": "{.ClientSecret}"},
+		Reading: func(_ context.Context, _ *call, described doc) error {
+			described["GenerateSecret"] = mapped.Text(described, "ClientSecret") != ""
+			return nil
+		},
+	}
+	k := r.Kind(r.Update("UpdateUserPoolClient", "AccessTokenValidity AllowedOAuthFlows AllowedOAuthFlowsUserPoolClient AllowedOAuthScopes "+
+		"AnalyticsConfiguration AuthSessionValidity CallbackURLs ClientName DefaultRedirectURI EnablePropagateAdditionalUserContextData "+
+		"EnableTokenRevocation ExplicitAuthFlows IdTokenValidity LogoutURLs PreventUserExistenceErrors ReadAttributes RefreshTokenRotation "+
+		"RefreshTokenValidity SupportedIdentityProviders TokenValidityUnits WriteAttributes", doc{"EnableTokenRevocation": true, "RefreshTokenValidity": 0}))
+	k.Find = func(ctx context.Context, c *call) (direct.Found, error) { return findClient(ctx, r, *c) }
+	return k
+}
+
+// young is the age up to which a client with the template's name may be this operation's.
+const young = 20 * time.Minute
+
+// findClient: a client has neither tags nor a text for the mark, and many may have one name. A name that the operation has made up is proof.
+// With the template's, the client has to be young and as desired: an older twin is somebody's, perhaps the half that is being replaced.
+func findClient(ctx context.Context, r *mapped.Resource, c call) (direct.Found, error) {
+	items, err := r.Listed(ctx, &c)
+	for _, item := range items {
+		if mapped.Text(item, "ClientName") != cmp.Or(c.Text("ClientName"), mapped.OwnName(&c)) {
+			continue
+		}
+		c.PhysicalID = c.Text("UserPoolId") + "|" + mapped.Text(item, "ClientId")
+		described, err := r.Describe(ctx, &c)
+		if mapped.Absent(err) != nil {
+			return direct.Found{}, err
+		}
+		if err == nil && (!c.Has("ClientName") || time.Since(time.Unix(int64(mapped.Int(described, "CreationDate")), 0)) < young && asDesired(&c, described)) {
+			return direct.Found{ID: c.PhysicalID}, nil
+		}
+	}
+	return direct.Found{}, err
+}
+
+// asDesired compares lists as sets: the service sorts them.
+func asDesired(c *call, described doc) bool {
+	for name, want := range c.Properties {
+		have := described[name]
+		if have != nil && !direct.Covers(c.Type, name, have, want) && len(direct.Without(direct.Texts(want), direct.Texts(have))) > 0 {
+			return false
+		}
+	}
+	return mapped.True(c.Properties, "GenerateSecret") == (mapped.Text(described, "ClientSecret") != "")
+}

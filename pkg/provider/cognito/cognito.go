@@ -1,0 +1,61 @@
+// Package cognito provisions the user pools of Amazon Cognito through its own API.
+package cognito
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+type (
+	call = mapped.Call
+	doc  = mapped.Doc
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("cognito-idp", refusals, userPool(), client(), domain())
+}
+
+var refusals = []mapped.Refusal{
+	{Code: "InvalidParameterException", Saying: "No such domain", Is: provider.KindNotFound},
+	{Code: "InvalidParameterException", Of: "Create", Saying: "Domain already", Is: provider.KindAlreadyExists},
+	{Code: "InvalidParameterException", Of: "Delete", Saying: "has a domain configured", Is: provider.KindDependencyViolation},
+	{Code: "InternalErrorException", Is: provider.KindUnavailable},
+	{Code: "NotAuthorizedException", Is: provider.KindAccessDenied},
+}
+
+// page is the most that a list gives at once.
+const page = "60"
+
+// domain is waited for by default: a custom one can still fail. Its attribute is known at once.
+func domain() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::Cognito::UserPoolDomain", Fixed: "Domain UserPoolId",
+		Create: "CreateUserPoolDomain", Get: "DescribeUserPoolDomain", At: "DomainDescription", Delete: "DeleteUserPoolDomain",
+		ID: "{UserPoolId}|{Domain}", Key: mapped.Templates{"UserPoolId": "{0}", "Domain": "{1}"},
+		Attributes: mapped.Templates{"CloudFrontDistribution": "{.CloudFrontDistribution}"},
+		Unhandled:  mapped.Unhandled("Routing", "failover between regions"),
+	}
+	k := r.Kind(r.Update("UpdateUserPoolDomain", "CustomDomainConfig ManagedLoginVersion", doc{"ManagedLoginVersion": 1}))
+	k.LookFirst, k.Deadline = true, 90*time.Minute
+	k.Stable = func(ctx context.Context, c *call) (direct.Level, error) {
+		d, err := r.Describe(ctx, c)
+		switch state := mapped.Text(d, "Status"); state {
+		case "ACTIVE":
+			return direct.Settled, nil
+		case "FAILED":
+			return direct.NotYet, mapped.Failed(state, "")
+		}
+		return direct.Usable, err
+	}
+	k.Gone = func(ctx context.Context, c *call) (bool, error) {
+		d, err := r.Describe(ctx, c)
+		return !strings.HasPrefix(c.PhysicalID, mapped.Text(d, "UserPoolId")+"|"), err
+	}
+	return k
+}

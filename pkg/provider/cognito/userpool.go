@@ -1,0 +1,168 @@
+package cognito
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// factors are the properties that only SetUserPoolMfaConfig takes.
+const factors = "EnabledMfas EmailAuthenticationMessage EmailAuthenticationSubject WebAuthnFactorConfiguration WebAuthnRelyingPartyID WebAuthnUserVerification"
+
+type pool struct{ *mapped.Resource }
+
+func userPool() mapped.Kind {
+	r := pool{&mapped.Resource{
+		Type: "AWS::Cognito::UserPool", Identity: direct.ByMark, Fixed: "AliasAttributes UsernameAttributes UsernameConfiguration",
+		Create: "CreateUserPool", Get: "DescribeUserPool", At: "UserPool", Delete: "DeleteUserPool", List: "ListUserPools", Items: "UserPools", Alike: "UserPoolName",
+		ID: "{.Id}", Key: mapped.Templates{"UserPoolId": "{id}", "ResourceArn": "{arn:cognito-idp}:userpool/{id}", "MaxResults": page},
+		Attributes: mapped.Templates{
+			"UserPoolId": "{id}", "Arn": "{.Arn}", "ProviderName": "cognito-idp.{region}.{dns}/{id}", "ProviderURL": "https://cognito-idp.{region}.{dns}/{id}",
+		},
+		Renames:   direct.Renames{"UserPoolName": "Name"},
+		Tags:      mapped.Tagging{Property: "UserPoolTags", At: "UserPoolTags", Add: "TagResource", Remove: "UntagResource"},
+		Unhandled: mapped.Unhandled("IssuerConfiguration KeyConfiguration", "for pools in several regions"),
+	}}
+	r.Sending, r.Reading = r.sending, r.reading
+	return r.Kind(
+		mapped.Facet{Properties: []string{"Schema"}, Created: true, Put: r.addAttributes},
+		// A factor has to go before what it needs does, and to come after it.
+		mapped.After("EnabledMfas MfaConfiguration", func(ctx context.Context, c *call) error {
+			if len(direct.Without(enabled(c.Properties), enabled(c.Previous))) > 0 && !c.Removed("SmsConfiguration") || len(enabled(c.Previous)) == 0 {
+				return nil
+			}
+			return r.putFactors(ctx, c)
+		}),
+		r.Update("UpdateUserPool", "AccountRecoverySetting AdminCreateUserConfig AutoVerifiedAttributes DeletionProtection DeviceConfiguration "+
+			"EmailConfiguration EmailVerificationMessage EmailVerificationSubject LambdaConfig Policies SmsAuthenticationMessage SmsConfiguration "+
+			"SmsVerificationMessage UserAttributeUpdateSettings UserPoolAddOns UserPoolName UserPoolTier VerificationMessageTemplate",
+			doc{
+				"DeletionProtection": "INACTIVE", "UserPoolTier": "ESSENTIALS", "LambdaConfig": doc{}, "AutoVerifiedAttributes": []any{},
+				"UserPoolAddOns": doc{"AdvancedSecurityMode": "OFF"}, "UserAttributeUpdateSettings": doc{"AttributesRequireVerificationBeforeUpdate": []any{}},
+			}),
+		mapped.After(factors+" MfaConfiguration", r.putFactors),
+	)
+}
+
+// sending: an update resets what it is not sent, so it repeats what other calls have set.
+// https://docs.aws.amazon.com/cognito-user-identity-pools/latest/APIReference/API_UpdateUserPool.html
+func (r pool) sending(ctx context.Context, c *call, in doc) error {
+	if mapped.Move(in, "Name", "PoolName"); mapped.Creating(c) {
+		return nil
+	}
+	live, err := r.Describe(ctx, c)
+	if err == nil {
+		in["MfaConfiguration"] = live["MfaConfiguration"]
+		in["UserPoolTags"], err = r.TagsOf(ctx, c, live)
+	}
+	return err
+}
+
+// enabled are the second factors. A template that asks for one and names none means text messages.
+func enabled(p doc) []string {
+	switch {
+	case cmp.Or(mapped.Text(p, "MfaConfiguration"), "OFF") == "OFF":
+		return nil
+	case p["EnabledMfas"] == nil:
+		return []string{"SMS_MFA"}
+	}
+	return direct.Texts(p["EnabledMfas"])
+}
+
+func (r pool) putFactors(ctx context.Context, c *call) error {
+	p := c.Properties
+	in := doc{"MfaConfiguration": cmp.Or(c.Text("MfaConfiguration"), "OFF")}
+	for _, factor := range enabled(p) {
+		switch factor {
+		case "SMS_MFA":
+			in["SmsMfaConfiguration"] = r.Input(c, "SmsAuthenticationMessage", "SmsConfiguration")
+		case "SOFTWARE_TOKEN_MFA":
+			in["SoftwareTokenMfaConfiguration"] = doc{"Enabled": true}
+		case "EMAIL_OTP":
+			in["EmailMfaConfiguration"] = doc{}
+		default:
+			return direct.Invalid("EnabledMfas can have SMS_MFA, SOFTWARE_TOKEN_MFA and EMAIL_OTP")
+		}
+	}
+	if c.Has("EmailAuthenticationMessage") || c.Has("EmailAuthenticationSubject") {
+		in["EmailMfaConfiguration"] = doc{"Message": p["EmailAuthenticationMessage"], "Subject": p["EmailAuthenticationSubject"]}
+	}
+	if passkeys := r.Renames.Apply(doc{
+		"RelyingPartyId": p["WebAuthnRelyingPartyID"], "UserVerification": p["WebAuthnUserVerification"], "FactorConfiguration": p["WebAuthnFactorConfiguration"],
+	}); len(passkeys) > 0 {
+		in["WebAuthnConfiguration"] = passkeys
+	}
+	return r.Do(ctx, c, "SetUserPoolMfaConfig", in)
+}
+
+// byName has the attributes of users by what templates call them.
+func byName(attributes []any) map[string]doc {
+	out := map[string]doc{}
+	for _, a := range attributes {
+		name := strings.TrimPrefix(strings.TrimPrefix(mapped.Text(a, "Name"), "dev:"), "custom:")
+		out[name] = mapped.Object(a, "")
+		out[name]["Name"] = name
+	}
+	return out
+}
+
+// addAttributes: the service can neither change nor remove an attribute. One that the template no longer gives stays, or its addition could
+// not be rolled back.
+func (r pool) addAttributes(ctx context.Context, c *call) error {
+	described, err := r.Describe(ctx, c)
+	if err != nil {
+		return err
+	}
+	before, live := byName(mapped.List(c.Previous, "Schema")), byName(mapped.List(described, "SchemaAttributes"))
+	var added []any
+	for _, a := range mapped.List(c.Properties, "Schema") {
+		switch name := mapped.Text(a, "Name"); {
+		case live[name] == nil:
+			added = append(added, a)
+		case !direct.Same(c.Type, "", before[name], a) && !direct.Covers(c.Type, "", live[name], a):
+			return direct.Invalid("Schema: an attribute that the pool has can't be changed: add one with another name")
+		}
+	}
+	for some := range slices.Chunk(added, 25) {
+		if err := r.Do(ctx, c, "AddCustomAttributes", doc{"CustomAttributes": some}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reading leaves out the attributes that the template does not speak of: every pool has twenty.
+func (r pool) reading(ctx context.Context, c *call, described doc) error {
+	live := byName(mapped.List(described, "SchemaAttributes"))
+	var attributes, on []any
+	for _, a := range mapped.List(c.Known("Schema"), "") {
+		if have := live[mapped.Text(a, "Name")]; have != nil {
+			attributes = append(attributes, have)
+		}
+	}
+	if described["Schema"] = attributes; !mapped.Wanted(c, factors) {
+		return nil
+	}
+	mfa, err := r.Ask(ctx, c, "GetUserPoolMfaConfig", nil)
+	if jsonapi.At(mfa, "SmsMfaConfiguration/SmsConfiguration") != nil {
+		on = append(on, "SMS_MFA")
+	}
+	if mapped.True(mfa, "SoftwareTokenMfaConfiguration/Enabled") {
+		on = append(on, "SOFTWARE_TOKEN_MFA")
+	}
+	if mfa["EmailMfaConfiguration"] != nil {
+		on = append(on, "EMAIL_OTP")
+	}
+	described["EnabledMfas"] = on
+	for prefix, part := range map[string]string{"EmailAuthentication": "EmailMfaConfiguration", "WebAuthn": "WebAuthnConfiguration"} {
+		for name, v := range mapped.Object(mfa, part) {
+			described[prefix+name] = v
+		}
+	}
+	return err
+}

@@ -1,0 +1,97 @@
+// Package cognitoidentity provisions the identity pools of Amazon Cognito through its own API.
+package cognitoidentity
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("cognito-identity", []mapped.Refusal{
+		{Code: "InternalErrorException", Is: provider.KindUnavailable},
+		{Code: "NotAuthorizedException", Is: provider.KindAccessDenied},
+	}, identityPool(), roleAttachment())
+}
+
+func identityPool() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::Cognito::IdentityPool", Identity: direct.ByMark, Name: "IdentityPoolName",
+		Create: "CreateIdentityPool", Get: "DescribeIdentityPool", Delete: "DeleteIdentityPool",
+		List: "ListIdentityPools", Items: "IdentityPools", Alike: "IdentityPoolName",
+		ID:         "{.IdentityPoolId}",
+		Key:        mapped.Templates{"IdentityPoolId": "{id}", "ResourceArn": "{arn:cognito-identity}:identitypool/{id}", "MaxResults": "60"},
+		Attributes: mapped.Templates{"Id": "{id}", "Name": "{.IdentityPoolName}"},
+		Tags:       mapped.Tagging{Property: "IdentityPoolTags", At: "IdentityPoolTags", Add: "TagResource", Remove: "UntagResource"},
+		Unhandled:  mapped.Unhandled("CognitoEvents CognitoStreams PushSync", "a setting of Cognito Sync"),
+	}
+	// An update replaces the pool, its name and its tags with it.
+	r.Sending = func(ctx context.Context, c *mapped.Call, in mapped.Doc) error {
+		if mapped.Creating(c) {
+			return nil
+		}
+		live, err := r.Describe(ctx, c)
+		if err == nil {
+			mapped.Default(in, r.Name, live[r.Name])
+			in["IdentityPoolTags"], err = r.TagsOf(ctx, c, live)
+		}
+		return err
+	}
+	return r.Kind(r.Update("UpdateIdentityPool", "AllowClassicFlow AllowUnauthenticatedIdentities CognitoIdentityProviders DeveloperProviderName "+
+		"IdentityPoolName OpenIdConnectProviderARNs SamlProviderARNs SupportedLoginProviders", mapped.Doc{"AllowClassicFlow": false}))
+}
+
+// roleAttachment is the roles of a pool, which has one set of them. The service keys a mapping by its provider; a template may name that
+// inside the mapping, since a key can't be computed.
+func roleAttachment() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::Cognito::IdentityPoolRoleAttachment", Fixed: "IdentityPoolId",
+		Create: "SetIdentityPoolRoles", Get: "GetIdentityPoolRoles",
+		ID: "{IdentityPoolId}", Key: mapped.Templates{"IdentityPoolId": "{id}"}, Attributes: mapped.Templates{"Id": "{id}"},
+		Sending: func(_ context.Context, _ *mapped.Call, in mapped.Doc) error {
+			mappings := mapped.Doc{}
+			for key, m := range mapped.Object(in, "RoleMappings") {
+				mappings[cmp.Or(mapped.Text(m, "IdentityProvider"), key)] = mapped.Object(m, "", "IdentityProvider")
+			}
+			in["Roles"], in["RoleMappings"] = mapped.Object(in, "Roles"), mappings
+			return nil
+		},
+		Reading: func(_ context.Context, c *mapped.Call, live mapped.Doc) error {
+			mappings, known := mapped.Object(live, "RoleMappings"), mapped.Object(c.Known("RoleMappings"), "")
+			for key, m := range known {
+				name := mapped.Text(m, "IdentityProvider")
+				if mapping, ok := mappings[name].(mapped.Doc); ok {
+					mapping["IdentityProvider"] = name
+					mapped.Move(mappings, name, key)
+				}
+			}
+			live["RoleMappings"] = mappings
+			if !attaches(live) && (len(c.Properties) > 0 && attaches(c.Properties) || len(c.Properties) == 0 && attaches(c.Previous)) {
+				return direct.NotFound("role of identity pool", c.PhysicalID)
+			}
+			return nil
+		},
+	}
+	k := r.Kind(r.Update("SetIdentityPoolRoles", "RoleMappings Roles", nil))
+	k.LookFirst = true
+	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+		c.PhysicalID = c.Text("IdentityPoolId")
+		live, err := r.Read(ctx, c)
+		if !attaches(live.Properties) {
+			return direct.Found{}, err
+		}
+		return direct.Found{ID: c.PhysicalID, Properties: live.Properties}, nil
+	}
+	k.Delete = func(ctx context.Context, c *mapped.Call) error {
+		return r.Do(ctx, c, "SetIdentityPoolRoles", mapped.Doc{"Roles": mapped.Doc{}, "RoleMappings": mapped.Doc{}})
+	}
+	return k
+}
+
+func attaches(p mapped.Doc) bool {
+	return len(mapped.Object(p, "Roles"))+len(mapped.Object(p, "RoleMappings")) > 0
+}

@@ -1,0 +1,57 @@
+// Package ecr provisions the repositories of Amazon Elastic Container Registry through its own API.
+package ecr
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("ecr", []mapped.Refusal{
+		{Code: "RepositoryAlreadyExistsException", Is: provider.KindAlreadyExists},
+		{Code: "RepositoryNotFoundException", Is: provider.KindNotFound},
+		{Code: "RepositoryPolicyNotFoundException", Is: provider.KindNotFound},
+		{Code: "LifecyclePolicyNotFoundException", Is: provider.KindNotFound},
+		{Code: "InvalidParameterException", Saying: "Invalid repository policy provided", Is: provider.KindPropagation}, // of a new principal
+	}, repository())
+}
+
+func repository() mapped.Kind {
+	const filter = "ImageTagMutabilityExclusionFilters/*/ImageTagMutabilityExclusionFilter"
+	r := &mapped.Resource{
+		Type: "AWS::ECR::Repository", Fixed: "RepositoryName EncryptionConfiguration",
+		Create: "CreateRepository", Get: "DescribeRepositories", At: "repositories/0",
+		ID:         "{RepositoryName}",
+		Key:        mapped.Templates{"repositoryName": "{id}", "resourceArn": "{arn:ecr}:repository/{id}", "imageTagMutability": "MUTABLE"},
+		KeyOf:      func(id string) mapped.Doc { return mapped.Doc{"repositoryNames": []any{id}} },
+		Attributes: mapped.Templates{"Arn": "{.repositoryArn}", "RepositoryUri": "{.repositoryUri}"},
+		Renames:    direct.Renames{filter + "Type": "filterType", filter + "Value": "filter"},
+		Tags:       mapped.Tagging{Get: "ListTagsForResource", At: "tags", Add: "TagResource", Remove: "UntagResource"},
+	}
+	r.Reading = func(ctx context.Context, c *mapped.Call, live mapped.Doc) error {
+		return cmp.Or(r.Also(ctx, c, live, "LifecyclePolicy", "GetLifecyclePolicy", ""), r.Also(ctx, c, live, "RepositoryPolicyText", "GetRepositoryPolicy", "policyText"))
+	}
+	lifecycle := r.Setting("LifecyclePolicy", "PutLifecyclePolicy", "", "DeleteLifecyclePolicy")
+	k := r.Kind(
+		r.Update("PutImageScanningConfiguration", "ImageScanningConfiguration", mapped.Doc{"ImageScanningConfiguration": mapped.Doc{"ScanOnPush": false}}),
+		r.Update("PutImageTagMutability", "ImageTagMutability ImageTagMutabilityExclusionFilters", nil),
+		mapped.After("LifecyclePolicy", func(ctx context.Context, c *mapped.Call) error {
+			if mapped.Text(c.Properties, "LifecyclePolicy/LifecyclePolicyText") == "" { // it may name a registry and nothing else
+				delete(c.Properties, "LifecyclePolicy")
+			}
+			return lifecycle.Put(ctx, c)
+		}),
+		r.Setting("RepositoryPolicyText", "SetRepositoryPolicy", "policyText", "DeleteRepositoryPolicy"),
+		// It is kept in the record, for the deletion.
+		mapped.After("EmptyOnDelete", func(context.Context, *mapped.Call) error { return nil }),
+	)
+	k.Delete = func(ctx context.Context, c *mapped.Call) error {
+		return r.Do(ctx, c, "DeleteRepository", mapped.Doc{"force": mapped.True(c.Previous, "EmptyOnDelete")})
+	}
+	return k
+}

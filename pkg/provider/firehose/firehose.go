@@ -1,0 +1,150 @@
+// Package firehose provisions the delivery streams of Amazon Data Firehose through its own API.
+package firehose
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+type (
+	call = mapped.Call
+	doc  = mapped.Doc
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("firehose", []mapped.Refusal{
+		{Code: "ResourceInUseException", Of: "Create", Is: provider.KindAlreadyExists},
+		{Code: "ResourceInUseException", Is: provider.KindConflict},
+		{Code: "InvalidArgumentException", Saying: "is not authorized to", Is: provider.KindPropagation}, // the stream's role
+		{Code: "InvalidArgumentException", Is: provider.KindInvalid},
+	}, deliveryStream())
+}
+
+const (
+	destinations = "ExtendedS3DestinationConfiguration HttpEndpointDestinationConfiguration S3DestinationConfiguration"
+	encryption   = "DeliveryStreamEncryptionConfigurationInput"
+	encrypted    = "DeliveryStreamEncryptionConfiguration"
+)
+
+type stream struct{ *mapped.Resource }
+
+func deliveryStream() mapped.Kind {
+	r := stream{&mapped.Resource{
+		Type:   "AWS::KinesisFirehose::DeliveryStream",
+		Fixed:  "DeliveryStreamName DeliveryStreamType DirectPutSourceConfiguration KinesisStreamSourceConfiguration MSKSourceConfiguration",
+		Create: "CreateDeliveryStream", Get: "DescribeDeliveryStream", At: "DeliveryStreamDescription", Delete: "DeleteDeliveryStream",
+		ID: "{DeliveryStreamName}", Key: mapped.Templates{"DeliveryStreamName": "{id}", "AllowForceDelete": "true"},
+		Attributes: mapped.Templates{"Arn": "{.DeliveryStreamARN}"}, Reading: reading,
+		Tags: mapped.Tagging{Get: "ListTagsForDeliveryStream", At: "Tags", Add: "TagDeliveryStream", Remove: "UntagDeliveryStream"},
+		Unhandled: mapped.Unhandled("AmazonOpenSearchServerlessDestinationConfiguration AmazonopensearchserviceDestinationConfiguration "+
+			"DatabaseSourceConfiguration ElasticsearchDestinationConfiguration IcebergDestinationConfiguration RedshiftDestinationConfiguration "+
+			"SnowflakeDestinationConfiguration SplunkDestinationConfiguration", "rare"),
+	}}
+	k := r.Kind(
+		mapped.Facet{Properties: strings.Fields(destinations), Created: true, Put: r.putDestination},
+		mapped.Facet{Properties: []string{encryption}, Created: true, Put: r.putEncryption},
+	)
+	k.Stable, k.Gone = r.stable, r.gone
+	return k
+}
+
+// stable: the default waits, as the creation and the encryption can fail and a subscription tries the stream out. --no-wait does not.
+func (r stream) stable(ctx context.Context, c *call) (direct.Level, error) {
+	s, err := r.Describe(ctx, c)
+	switch state, keyed := mapped.Text(s, "DeliveryStreamStatus"), mapped.Text(s, encrypted+"/Status"); {
+	case strings.HasSuffix(state, "_FAILED"):
+		return direct.NotYet, mapped.Failed(state, mapped.Text(s, "FailureDescription/Details"))
+	case strings.HasSuffix(keyed, "_FAILED") && c.Changed(encryption):
+		return direct.NotYet, mapped.Failed(keyed, mapped.Text(s, encrypted+"/FailureDescription/Details"))
+	case state != "ACTIVE" || strings.HasSuffix(keyed, "ING"):
+		return direct.Usable, err
+	}
+	return direct.Settled, nil
+}
+
+func (r stream) gone(ctx context.Context, c *call) (bool, error) {
+	s, err := r.Describe(ctx, c)
+	if state := mapped.Text(s, "DeliveryStreamStatus"); state == "DELETING_FAILED" {
+		err = mapped.Failed(state, mapped.Text(s, "FailureDescription/Details"))
+	}
+	return false, err
+}
+
+func (r stream) putEncryption(ctx context.Context, c *call) error {
+	s, err := r.Describe(ctx, c)
+	switch state := cmp.Or(mapped.Text(s, encrypted+"/Status"), "DISABLED"); {
+	case err != nil:
+		return err
+	case !c.Has(encryption) && state != "DISABLED" && state != "DISABLING":
+		return r.Do(ctx, c, "StopDeliveryStreamEncryption", nil)
+	case c.Has(encryption) && (state != "ENABLED" && state != "ENABLING" || !direct.Covers(c.Type, encryption, s[encrypted], c.Properties[encryption])):
+		return r.Do(ctx, c, "StartDeliveryStreamEncryption", r.Input(c, encryption))
+	}
+	return nil
+}
+
+func (r stream) putDestination(ctx context.Context, c *call) error {
+	s, err := r.Describe(ctx, c)
+	if err != nil {
+		return err
+	}
+	in := doc{"CurrentDeliveryStreamVersionId": s["VersionId"], "DestinationId": mapped.Text(s, "Destinations/0/DestinationId")}
+	for name := range strings.FieldsSeq(destinations) {
+		if c.Has(name) {
+			in[strings.TrimSuffix(name, "Configuration")+"Update"] = update(mapped.Object(c.Previous, name), mapped.Object(c.Properties, name))
+		}
+	}
+	return r.Do(ctx, c, "UpdateDestination", in)
+}
+
+// update is a destination as UpdateDestination takes it. The service merges it with what is there, so what has gone is sent with its default.
+// https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
+func update(before, now doc) doc {
+	off := doc{"Enabled": false}
+	defaults := doc{
+		"Prefix": "", "ErrorOutputPrefix": "", "FileExtension": "", "CustomTimeZone": "UTC", "CompressionFormat": "UNCOMPRESSED", "S3BackupMode": "Disabled",
+		"BufferingHints": doc{"SizeInMBs": 5, "IntervalInSeconds": 300}, "RetryOptions": doc{"DurationInSeconds": 300},
+		"EncryptionConfiguration": doc{"NoEncryptionConfig": "NoEncryption"}, "RequestConfiguration": doc{"ContentEncoding": "NONE", "CommonAttributes": []any{}},
+		"CloudWatchLoggingOptions": off, "ProcessingConfiguration": off, "DataFormatConversionConfiguration": off, "DynamicPartitioningConfiguration": off,
+		"SecretsManagerConfiguration": off,
+	}
+	if now["EndpointConfiguration"] != nil {
+		defaults["S3BackupMode"] = "FailedDataOnly"
+	}
+	for name := range before {
+		mapped.Default(now, name, defaults[name])
+	}
+	for name, called := range map[string]string{"S3Configuration": "S3Update", "S3BackupConfiguration": "S3BackupUpdate"} {
+		if now[name] != nil {
+			now[name], now[called] = nil, update(mapped.Object(before, name), mapped.Object(now, name))
+		}
+	}
+	return now
+}
+
+func reading(_ context.Context, c *call, s doc) error {
+	for _, path := range []string{"Source", "Destinations/0"} {
+		for name, v := range mapped.Object(s, path) {
+			part := mapped.Object(v, "")
+			mapped.Move(part, "S3DestinationDescription", "S3Configuration")
+			mapped.Move(part, "S3BackupDescription", "S3BackupConfiguration")
+			s[strings.TrimSuffix(name, "Description")+"Configuration"] = part
+		}
+	}
+	// A bucket is described in both ways.
+	if c.Known("S3DestinationConfiguration") != nil && !c.Has("ExtendedS3DestinationConfiguration") {
+		delete(s, "ExtendedS3DestinationConfiguration")
+	} else {
+		delete(s, "S3DestinationConfiguration")
+	}
+	if strings.HasPrefix(mapped.Text(s, encrypted+"/Status"), "ENABL") {
+		s[encryption] = s[encrypted]
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+// Package glue provisions the databases and tables of the AWS Glue Data Catalog through its own API.
+package glue
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+type (
+	call = mapped.Call
+	doc  = mapped.Doc
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("glue", []mapped.Refusal{
+		{Code: "EntityNotFoundException", Is: provider.KindNotFound},
+		{Code: "InvalidInputException", Is: provider.KindInvalid},
+		{Code: "OperationTimeoutException", Is: provider.KindUnavailable},
+	}, database(), table())
+}
+
+func database() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::Glue::Database", Name: "DatabaseName", Fixed: "CatalogId DatabaseName",
+		Create: "CreateDatabase", Get: "GetDatabase", At: "Database", Delete: "DeleteDatabase",
+		ID: "{DatabaseInput/Name,DatabaseName}", Key: mapped.Templates{"CatalogId": "{CatalogId}", "Name": "{id}"},
+		Sending: func(_ context.Context, c *call, in doc) error {
+			return nameInside(in, "DatabaseInput", "DatabaseName", c.PhysicalID)
+		},
+		Reading: func(_ context.Context, _ *call, d doc) error {
+			d["DatabaseInput"], d["DatabaseName"] = maps.Clone(d), d["Name"]
+			return nil
+		},
+	}
+	return r.Kind(r.Update("UpdateDatabase", "DatabaseInput", nil))
+}
+
+func table() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::Glue::Table", Name: "Name", Fixed: "CatalogId DatabaseName Name",
+		Create: "CreateTable", Get: "GetTable", At: "Table", Delete: "DeleteTable",
+		ID: "{DatabaseName}|{TableInput/Name,Name}", Key: mapped.Templates{"CatalogId": "{CatalogId}", "DatabaseName": "{0}"},
+		KeyOf:      func(id string) doc { return doc{"Name": tableName(id)} },
+		Attributes: mapped.Templates{"Id": "{.Name}"},
+		Unhandled:  mapped.Unhandled("OpenTableFormatInput", "an Iceberg table has its metadata in S3"),
+		Sending: func(_ context.Context, c *call, in doc) error {
+			return nameInside(in, "TableInput", "Name", tableName(c.PhysicalID))
+		},
+		Reading: func(_ context.Context, _ *call, t doc) error {
+			t["TableInput"] = maps.Clone(t)
+			return nil
+		},
+	}
+	return r.Kind(r.Update("UpdateTable", "TableInput", nil))
+}
+
+func tableName(id string) string {
+	_, name, _ := strings.Cut(id, "|")
+	return name
+}
+
+// nameInside writes the name into the definition, where the service looks for it. An update under another name than the standing one would
+// overwrite what has that name.
+func nameInside(in doc, definition, property, standing string) error {
+	inner := mapped.Object(in, definition)
+	mapped.Default(inner, "Name", cmp.Or(standing, mapped.Text(in, property)))
+	if standing != "" && !strings.EqualFold(standing, mapped.Text(inner, "Name")) {
+		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: definition + ".Name can't be changed in place"}
+	}
+	in[definition] = inner
+	delete(in, property)
+	return nil
+}

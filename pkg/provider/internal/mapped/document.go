@@ -1,0 +1,132 @@
+package mapped
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// Text is the scalar at a path (jsonapi.At), "" when there is none.
+func Text(v any, path string) string { return direct.Text(jsonapi.At(v, path)) }
+
+// Int is the number at a path, 0 when there is none.
+func Int(v any, path string) int {
+	n, _ := strconv.ParseFloat(Text(v, path), 64)
+	return int(n)
+}
+
+// True reports whether there is truth at a path.
+func True(v any, path string) bool { return strings.EqualFold(Text(v, path), "true") }
+
+// List is the list at a path.
+func List(v any, path string) []any {
+	list, _ := jsonapi.At(v, path).([]any)
+	return list
+}
+
+// Object is a copy of the object at a path, without some members. It is never nil.
+func Object(v any, path string, without ...string) Doc {
+	out := Doc{}
+	if object, ok := direct.Parsed(jsonapi.At(v, path)).(Doc); ok {
+		maps.Copy(out, object)
+	}
+	for _, name := range without {
+		delete(out, name)
+	}
+	return out
+}
+
+// Move gives a member another name, if it is there.
+func Move(d Doc, from, to string) {
+	if v, ok := d[from]; ok {
+		delete(d, from)
+		d[to] = v
+	}
+}
+
+// Default sets a member that is not there.
+func Default(d Doc, name string, v any) {
+	if jsonapi.At(d, name) == nil {
+		d[name] = v
+	}
+}
+
+// Unhandled is Kind.Unhandled for properties with one reason.
+func Unhandled(properties, why string) map[string]string {
+	out := map[string]string{}
+	for name := range strings.FieldsSeq(properties) {
+		out[name] = why
+	}
+	return out
+}
+
+// Templates are texts, by name, in which these stand for something:
+//
+//	{id} {0} {1} {2}                      the physical id, and its parts between "|"
+//	{Name} {Input/Name}                   a property, as desired or recorded
+//	{.name}                               a member of the service's description
+//	{partition} {region} {account} {dns}  where the resource is
+//	{arn:service}                         an ARN up to the account
+//	{a,b}                                 the first that has a value
+//
+// A text in which one of them has no value is left out.
+type Templates map[string]string
+
+func (t Templates) fill(c *Call, described Doc) Doc {
+	out := Doc{}
+	for name, template := range t {
+		if text := fill(template, c, described); text != "" {
+			out[name] = text
+		}
+	}
+	return out
+}
+
+func fill(template string, c *Call, described Doc) string {
+	var out strings.Builder
+	for {
+		before, rest, found := strings.Cut(template, "{")
+		if out.WriteString(before); !found {
+			return out.String()
+		}
+		var names, text string
+		names, template, _ = strings.Cut(rest, "}")
+		for name := range strings.SplitSeq(names, ",") {
+			text = cmp.Or(text, valueOf(name, c, described))
+		}
+		if text == "" {
+			return ""
+		}
+		out.WriteString(text)
+	}
+}
+
+func valueOf(name string, c *Call, described Doc) string {
+	switch name {
+	case "id":
+		return c.PhysicalID
+	case "0", "1", "2":
+		return Text(direct.Models(strings.Split(c.PhysicalID, "|")), name)
+	case "partition":
+		return direct.Partition(c.Region)
+	case "region":
+		return c.Region
+	case "account":
+		return c.Account
+	case "dns":
+		return intrinsic.URLSuffixOf(c.Region)
+	}
+	if service, ok := strings.CutPrefix(name, "arn:"); ok {
+		return fill("arn:{partition}:"+service+":{region}:{account}", c, nil)
+	}
+	if path, ok := strings.CutPrefix(name, "."); ok {
+		return Text(described, path)
+	}
+	property, path, _ := strings.Cut(name, "/")
+	return Text(c.Known(property), path)
+}

@@ -1,0 +1,130 @@
+package mapped
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// Describe returns the service's description of the resource, KindNotFound when there is none.
+func (r *Resource) Describe(ctx context.Context, c *Call) (described Doc, err error) {
+	if r.Get != "" {
+		described, err = r.Ask(ctx, c, r.Get, nil)
+		described = Object(described, r.At)
+	} else {
+		var items []Doc
+		items, err = r.Listed(ctx, c)
+		if i := slices.IndexFunc(items, func(item Doc) bool { return fill(r.ID, c, item) == c.PhysicalID }); i >= 0 {
+			described = items[i]
+		}
+	}
+	if err == nil && len(described) == 0 {
+		err = direct.NotFound(r.Type, c.PhysicalID)
+	}
+	return described, err
+}
+
+// Listed returns all items of List.
+func (r *Resource) Listed(ctx context.Context, c *Call) (items []Doc, err error) {
+	all, err := c.Client.api.All(ctx, r.List, r.keyed(c, r.List, nil), r.Items)
+	for _, item := range all {
+		items = append(items, Object(item, ""))
+	}
+	return items, c.Client.refused(r.List, err)
+}
+
+// Gone is Kind.Gone for a resource that is described until it has gone.
+func (r *Resource) Gone(ctx context.Context, c *Call) (bool, error) {
+	_, err := r.Describe(ctx, c)
+	return false, err
+}
+
+// Read is Kind.Read.
+func (r *Resource) Read(ctx context.Context, c *Call) (direct.Live, error) {
+	described, err := r.Describe(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	tags, err := r.TagsOf(ctx, c, described)
+	if err == nil && r.Reading != nil {
+		err = r.Reading(ctx, c, described)
+	}
+	if err != nil {
+		return direct.Live{}, err
+	}
+	properties := direct.From(r.Type, described, r.Renames)
+	for name, v := range direct.From(r.Type, r.key(c), r.Renames) {
+		Default(properties, name, v)
+	}
+	if tags != nil {
+		properties[r.Tags.property()] = r.tagModel(c, tags)
+	}
+	if r.Marked != "" {
+		if properties[r.Marked] = direct.Unmarked(Text(properties, r.Marked)); properties[r.Marked] == "" {
+			delete(properties, r.Marked)
+		}
+	}
+	return direct.Live{Properties: properties, Attributes: r.Attributes.fill(c, described)}, nil
+}
+
+// Wanted reports whether what takes a call of its own is to be read: the template or the record speaks of it, or there is neither.
+func Wanted(c *Call, properties string) bool {
+	return len(c.Properties)+len(c.Previous) == 0 || slices.ContainsFunc(strings.Fields(properties), func(name string) bool { return c.Known(name) != nil })
+}
+
+// Also adds to a description a property that is Wanted, from a path of an operation's answer.
+func (r *Resource) Also(ctx context.Context, c *Call, described Doc, property, operation, path string) error {
+	if !Wanted(c, property) {
+		return nil
+	}
+	out, err := r.Ask(ctx, c, operation, nil)
+	described[property] = jsonapi.At(out, path)
+	return Absent(err)
+}
+
+// find is Kind.Find.
+func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
+	c = r.named(c)
+	if r.List == "" {
+		return r.examine(ctx, *c, nil)
+	}
+	items, err := r.Listed(ctx, c)
+	for _, item := range items {
+		if slices.ContainsFunc(strings.Fields(r.Alike), func(name string) bool { return Text(item, cmp.Or(r.Renames[name], name)) != c.Text(name) }) {
+			continue
+		}
+		found, err := r.examine(ctx, *c, item)
+		if Absent(err) != nil || err == nil && (r.Identity == direct.ByName || found.Tags[direct.MarkKey] == c.Mark()) {
+			return found, err
+		}
+	}
+	return direct.Found{}, err
+}
+
+// examine returns what tells whose a resource is: that of an item, or the one with the name.
+func (r *Resource) examine(ctx context.Context, c Call, item Doc) (found direct.Found, err error) {
+	c.PhysicalID = fill(r.ID, &c, item)
+	switch {
+	case r.Marked != "":
+		found.Tags = direct.MarkOf(Text(item, r.Marked))
+	case r.Tags.At == "":
+		var live direct.Live
+		live, err = r.Read(ctx, &c)
+		found.Properties = live.Properties
+	default:
+		if !r.Tags.Listed {
+			item, err = r.Describe(ctx, &c)
+		}
+		if err == nil {
+			found.Tags, err = r.TagsOf(ctx, &c, item)
+		}
+	}
+	if err == nil {
+		found.ID = c.PhysicalID
+	}
+	return found, err
+}

@@ -1,0 +1,97 @@
+// Package mapped makes a direct.Kind of a mapping: which calls of a service create, read and delete a type, and what they call the resource.
+// It serves the services that speak JSON, through internal/jsonapi, and links no client of theirs. What is special about a type is a
+// function in its own package.
+package mapped
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"sync"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go"
+
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// The words of package direct, for this client.
+type (
+	Doc   = jsonapi.Doc
+	Call  = direct.Call[*Client]
+	Kind  = direct.Kind[*Client]
+	Facet = direct.Facet[*Client]
+	Step  = func(context.Context, *Call) error
+)
+
+// Refusal gives errors with a code their kind: those of the operations that begin with Of, whose message has Saying in whatever case.
+type Refusal struct {
+	Code, Of, Saying string
+	Is               provider.Kind
+}
+
+// Client calls a service.
+type Client struct {
+	api      *jsonapi.Client
+	refusals []Refusal
+	objects  func() *s3.Client
+}
+
+// Service returns the types of a service, which is named as its model is. The first refusal that fits decides.
+func Service(name string, refusals []Refusal, kinds ...Kind) direct.Set {
+	return direct.Service[*Client]{Name: name, Kinds: kinds, New: func(cfg aws.Config) *Client {
+		return &Client{api: jsonapi.New(cfg, name), refusals: refusals, objects: sync.OnceValue(func() *s3.Client { return s3.NewFromConfig(cfg) })}
+	}}
+}
+
+func (c *Client) refused(operation string, err error) error {
+	var api smithy.APIError
+	var response *awshttp.ResponseError
+	if !errors.As(err, &api) || !errors.As(err, &response) {
+		return err
+	}
+	for _, r := range c.refusals {
+		if r.Code == api.ErrorCode() && strings.HasPrefix(operation, r.Of) && strings.Contains(strings.ToLower(api.ErrorMessage()), strings.ToLower(r.Saying)) {
+			return provider.Refined(&provider.Error{Kind: r.Is, Code: r.Code, Message: api.ErrorMessage(), RequestID: response.RequestID, Err: err})
+		}
+	}
+	return err
+}
+
+// largestObject is more than any of the services takes as a definition.
+const largestObject = 16 << 20
+
+// Fetch returns the text of an object in S3. at has its Bucket and Key, and may have a Version and an ETag.
+func Fetch(ctx context.Context, c *Call, at Doc) (string, error) {
+	var in s3.GetObjectInput
+	if err := direct.Into(at, &in, direct.Renames{"Version": "VersionId", "ETag": "IfMatch"}); err != nil {
+		return "", err
+	}
+	out, err := c.Client.objects().GetObject(ctx, &in)
+	if err != nil {
+		return "", err
+	}
+	defer out.Body.Close()
+	raw, err := io.ReadAll(io.LimitReader(out.Body, largestObject+1))
+	if len(raw) > largestObject {
+		return "", direct.Invalid("the object in S3 has more than 16 MiB")
+	}
+	return string(raw), err
+}
+
+// Unless is err, or nil when it is of a kind.
+func Unless(err error, kind provider.Kind) error { return direct.Errors{}.Unless(err, kind) }
+
+// Absent is err unless it says that there is no such thing.
+func Absent(err error) error { return Unless(err, provider.KindNotFound) }
+
+// Failed is the error of a resource that has come to a state which it will not leave.
+func Failed(state, why string) error {
+	return &provider.Error{Kind: provider.KindFailed, Code: state, Message: cmp.Or(why, "the service gives no reason")}
+}

@@ -1,0 +1,63 @@
+package mapped
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// Tagging says how a type has its tags. The zero value: it has none.
+type Tagging struct {
+	// Property is the template's, "Tags" when empty.
+	Property string
+	// At is their path in the answer to Get or, without that, in the description. Listed: the items of Resource.List have them, too.
+	Get, At string
+	Listed  bool
+	// Add and Remove are operations. Without them the type has a facet of its own for tags.
+	Add, Remove string
+}
+
+func (t Tagging) property() string { return cmp.Or(t.Property, "Tags") }
+
+func (r *Resource) tagFacet() Facet {
+	return direct.Tags(r.Tags.property(),
+		func(ctx context.Context, c *Call, tags map[string]string) error {
+			return r.Do(ctx, c, r.Tags.Add, Doc{"Tags": jsonapi.Tags(tags)})
+		},
+		func(ctx context.Context, c *Call, keys []string) error {
+			return r.Do(ctx, c, r.Tags.Remove, Doc{"TagKeys": keys})
+		})
+}
+
+// TagsOf returns the tags of a described resource, with the mark and without AWS's own; nil when the type has none.
+func (r *Resource) TagsOf(ctx context.Context, c *Call, described Doc) (tags jsonapi.Tags, err error) {
+	if r.Tags.At == "" {
+		return nil, nil
+	}
+	if r.Tags.Get != "" {
+		described, err = r.Ask(ctx, c, r.Tags.Get, nil)
+	}
+	tags = direct.TagsOf(Object(described, r.Tags.At))
+	for _, tag := range List(described, r.Tags.At) {
+		tags[Text(tag, "Key")] = Text(tag, "Value")
+	}
+	maps.DeleteFunc(tags, func(k, _ string) bool { return strings.HasPrefix(k, "aws:") })
+	return tags, err
+}
+
+// tagModel writes tags as the type's schema has them.
+func (r *Resource) tagModel(c *Call, tags map[string]string) any {
+	if c.Schema().Properties[r.Tags.property()].Kind == schema.KindList {
+		return direct.TagModel(tags)
+	}
+	model := Doc{}
+	for k, v := range tags {
+		model[k] = v
+	}
+	return model
+}

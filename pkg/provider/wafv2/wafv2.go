@@ -1,0 +1,151 @@
+// Package wafv2 provisions the web ACLs of AWS WAF through its own API.
+package wafv2
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+type (
+	call = mapped.Call
+	doc  = mapped.Doc
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("wafv2", []mapped.Refusal{
+		{Code: "WAFNonexistentItemException", Is: provider.KindNotFound},
+		{Code: "WAFDuplicateItemException", Is: provider.KindAlreadyExists},
+		{Code: "WAFAssociatedItemException", Is: provider.KindDependencyViolation},
+		{Code: "WAFOptimisticLockException", Is: provider.KindConflict},
+		{Code: "WAFUnavailableEntityException", Is: provider.KindPropagation},
+		{Code: "WAFInternalErrorException", Is: provider.KindUnavailable},
+		{Code: "WAFInvalidParameterException", Is: provider.KindInvalid},
+	}, webACL(), association())
+}
+
+func webACL() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::WAFv2::WebACL", Name: "Name", Fixed: "Name Scope",
+		Create: "CreateWebACL", Get: "GetWebACL", At: "WebACL", List: "ListWebACLs", Items: "WebACLs", Alike: "Name",
+		ID: "{.Summary/ARN,.ARN}", Key: mapped.Templates{"Scope": "{Scope}", "ResourceARN": "{id}", "Limit": "100"}, KeyOf: keyOf,
+		Attributes: mapped.Templates{"Arn": "{id}", "Id": "{.Id}", "Capacity": "{.Capacity}", "LabelNamespace": "{.LabelNamespace}"},
+		Tags:       mapped.Tagging{Get: "ListTagsForResource", At: "TagInfoForResource/TagList", Add: "TagResource", Remove: "UntagResource"},
+		Unhandled:  mapped.Unhandled("ApplicationConfig MonetizationConfig", "rare"),
+		Reading:    reading,
+	}
+	// A change and a deletion name the version that they have seen.
+	lock := func(ctx context.Context, c *call, in doc) error {
+		out, err := r.Ask(ctx, c, r.Get, nil)
+		in["LockToken"] = out["LockToken"]
+		return err
+	}
+	r.Sending = func(ctx context.Context, c *call, in doc) error {
+		for _, match := range byteMatches(in["Rules"]) {
+			if match[encoded] != nil {
+				raw, err := base64.StdEncoding.DecodeString(mapped.Text(match, encoded))
+				if err != nil {
+					return direct.Invalid(encoded + " is not in Base64")
+				}
+				match[encoded], match[plain] = nil, string(raw)
+			}
+		}
+		if mapped.Creating(c) {
+			return nil
+		}
+		return lock(ctx, c, in)
+	}
+	k := r.Kind(r.Update("UpdateWebACL", "AssociationConfig CaptchaConfig ChallengeConfig CustomResponseBodies DataProtectionConfig DefaultAction "+
+		"Description OnSourceDDoSProtectionConfig Rules TokenDomains VisibilityConfig", doc{"Rules": []any{}}))
+	k.Read = func(ctx context.Context, c *call) (direct.Live, error) {
+		live, err := r.Read(ctx, c)
+		if units, ok := live.Attributes["Capacity"].(string); ok {
+			live.Attributes["Capacity"] = json.Number(units)
+		}
+		return live, err
+	}
+	k.Delete = func(ctx context.Context, c *call) error {
+		in := doc{}
+		if err := lock(ctx, c, in); err != nil {
+			return err
+		}
+		return r.Do(ctx, c, "DeleteWebACL", in)
+	}
+	return k
+}
+
+// keyOf takes apart arn:…:regional/webacl/NAME/ID.
+func keyOf(arn string) doc {
+	parts, scope := direct.Models(strings.Split(arn, "/")), "REGIONAL"
+	if strings.Contains(arn, ":global/") {
+		scope = "CLOUDFRONT"
+	}
+	return doc{"Scope": scope, "Name": mapped.Text(parts, "2"), "Id": mapped.Text(parts, "3")}
+}
+
+// A template gives the bytes that a rule looks for in one of two ways.
+const plain, encoded = "SearchString", "SearchStringBase64"
+
+// byteMatches are the statements that look for bytes, however deep they lie.
+func byteMatches(v any) (found []doc) {
+	switch v := v.(type) {
+	case []any:
+		for _, e := range v {
+			found = append(found, byteMatches(e)...)
+		}
+	case doc:
+		if match, ok := v["ByteMatchStatement"].(doc); ok {
+			return []doc{match}
+		}
+		return byteMatches(slices.Collect(maps.Values(v)))
+	}
+	return found
+}
+
+func reading(_ context.Context, c *call, acl doc) error {
+	givenEncoded := map[string]bool{}
+	for _, match := range byteMatches(c.Known("Rules")) {
+		givenEncoded[mapped.Text(match, encoded)] = true
+	}
+	for _, match := range byteMatches(acl["Rules"]) {
+		text := mapped.Text(match, plain)
+		if raw, err := base64.StdEncoding.DecodeString(text); err == nil && utf8.Valid(raw) && !givenEncoded[text] {
+			match[plain] = string(raw)
+		} else {
+			mapped.Move(match, plain, encoded)
+		}
+	}
+	return nil
+}
+
+// association is gone once the resource has another ACL: the old half of a replacement must not take the new one's protection away.
+func association() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::WAFv2::WebACLAssociation", Identity: direct.ByPut, Fixed: "ResourceArn WebACLArn",
+		Create: "AssociateWebACL", Get: "GetWebACLForResource", At: "WebACL", Delete: "DisassociateWebACL",
+		ID: "{ResourceArn}|{WebACLArn}", Key: mapped.Templates{"ResourceArn": "{0}", "WebACLArn": "{1}"},
+		Reading: func(_ context.Context, c *call, acl doc) error {
+			if !strings.HasSuffix(c.PhysicalID, "|"+mapped.Text(acl, "ARN")) {
+				return direct.NotFound("association", c.PhysicalID)
+			}
+			return nil
+		},
+	}
+	k := r.Kind()
+	k.Delete = func(ctx context.Context, c *call) error {
+		if _, err := r.Read(ctx, c); err != nil {
+			return err
+		}
+		return r.Do(ctx, c, r.Delete, nil)
+	}
+	return k
+}
