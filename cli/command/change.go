@@ -109,7 +109,7 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 		return err
 	}
 	counts := views.CountPlan(p.views)
-	if !f.JSON {
+	if !f.JSON && !(env.streams.Quiet && f.Yes && !f.DryRun) {
 		env.streams.Plan(env.streams.Out, p.views, views.Summary)
 	}
 	if f.DryRun {
@@ -156,6 +156,9 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 	if f.JSON {
 		env.streams.Plan(env.streams.Err, p.views, views.Summary)
 	}
+	if f.habits.RequireApproval == approveBroadening && !env.streams.Verbose {
+		env.streams.Security(env.streams.Err, p.views) // they are what is asked about
+	}
 	if !env.streams.InTerminal {
 		d := diag.Diagnostic{
 			Severity: diag.Error,
@@ -174,7 +177,7 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 		}
 		return exitError{exitFailed}
 	}
-	yes, err := env.streams.Ask(ctx, question)
+	yes, err := env.streams.Approve(ctx, question, p.views)
 	if err != nil {
 		return err
 	}

@@ -148,7 +148,7 @@ func TestCtrlCCancelsTheRunAndFollowsItToItsEnd(t *testing.T) {
 		t.Errorf("exit code %d, cancelled %v", code, s.plane.cancelled)
 	}
 	s.wants(t, "cancelling run d1", "Press Ctrl-C again to leave at once", "the run was cancelled by")
-	if !strings.Contains(s.out.String(), "FAILED in") {
+	if !strings.Contains(s.out.String(), "CANCELLED in") {
 		t.Errorf("the end was not told:\n%s", s.out.String())
 	}
 	s, code = interruptedDeploy(t, 1, nil, "--json")

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -54,7 +53,7 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 					return err
 				}
 				if f.Quiet && !f.JSON {
-					p.views = slices.DeleteFunc(p.views, unchanged)
+					p.views = slices.DeleteFunc(p.views, views.Unchanged)
 				}
 				counts := views.CountPlan(p.views)
 				different := counts.Any()
@@ -94,9 +93,4 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 	f.values.register(cmd.Flags())
 	f.app.register(cmd.Flags())
 	return cmd
-}
-
-// unchanged reports whether a stack was compared, and nothing differs.
-func unchanged(v plan.StackView) bool {
-	return views.CountPlan([]plan.StackView{v}) == views.PlanCounts{Unchanged: v.Unchanged}
 }

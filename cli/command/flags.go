@@ -78,7 +78,8 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 		fs.StringVar(&g.Region, "region", "", "`region` of stacks that name none (env AWS_REGION, AWS_DEFAULT_REGION)")
 	})
 	grouped(fs, groupOutput, func(fs *pflag.FlagSet) {
-		fs.BoolVarP(&g.Verbose, "verbose", "v", false, "show values in full")
+		fs.BoolVarP(&g.Verbose, "verbose", "v", false, "show values in full, unchanged stacks, starts and IDs")
+		fs.BoolP("quiet", "q", false, "no progress: only questions, warnings, failures and results")
 	})
 }
 

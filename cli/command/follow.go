@@ -8,21 +8,17 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/timeleft"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
-
-// progressView is a renderer that remembers what has failed.
-type progressView interface {
-	views.Renderer
-	Failures() []runlog.Event
-}
 
 // follow shows a run until it has ended and reports how.
 func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assembly.Stack, runID string, p planned, f changeFlags, c change, events *eventFile) error {
 	going, _, _ := c.words()
-	follower, view := env.follower(plane, going+" "+subject(stacks), expectation(p.views))
+	follower, view := env.follower(plane, going+" "+subject(stacks), expectation(p.views), p.views...)
 	if plane.Capabilities().Remembers {
 		follower.Every = 0
 	}
@@ -58,17 +54,15 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 }
 
 // follower makes what follows a run, and the view that shows it on standard error.
-func (env *environment) follower(plane Plane, title string, expect views.Expectation) (*views.Follower, progressView) {
-	var view progressView = views.NewPlain(env.streams.Err, title, expect)
-	if env.streams.Live {
-		view = views.NewLive(env.streams.Err, title, expect)
-	}
+func (env *environment) follower(plane Plane, title string, expect views.Expectation, plans ...plan.StackView) (*views.Follower, views.ProgressView) {
+	forecast := timeleft.New(plane.Log(), plans)
+	view := env.streams.Progress(title, expect, forecast.Estimate)
 	can := plane.Capabilities()
-	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: []views.Renderer{view}}, view
+	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: []views.Renderer{forecast, view}}, view
 }
 
 // report says how a run that was followed has ended, and returns that as an exitError.
-func (env *environment) report(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, follower *views.Follower, view progressView, json bool) error {
+func (env *environment) report(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, follower *views.Follower, view views.ProgressView, json bool) error {
 	outcomes, err := env.outcomes(ctx, plane, stacks, root, follower.Runs())
 	if err != nil {
 		return err
@@ -79,10 +73,10 @@ func (env *environment) report(ctx context.Context, plane Plane, stacks []*assem
 		told[e.RunID+" "+e.LogicalID] = true
 	}
 	untold := untoldFailures(root, outcomes, told)
-	env.streams.Diagnostics(untold)
+	env.streams.Diagnostics(slices.DeleteFunc(untold, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
 
 	if json {
-		doc := views.ResultDocument{Result: root.Result, Runs: []views.RunDocument{}}
+		doc := views.ResultDocument{Result: root.Result, Runs: []views.RunDocument{}, Cancelled: root.Cancelled()}
 		explained := false
 		for _, o := range outcomes {
 			d := views.NewRunDocument(o)
@@ -99,6 +93,7 @@ func (env *environment) report(ctx context.Context, plane Plane, stacks []*assem
 	} else {
 		env.streams.Result(root, outcomes)
 	}
+	env.advise(root, outcomes)
 	return exitOf(root.Result)
 }
 
@@ -107,7 +102,7 @@ func untoldFailures(root runlog.Header, outcomes []views.Outcome, told map[strin
 	var list diag.Diagnostics
 	for _, o := range outcomes {
 		h := o.Header
-		if h.Failure != nil && told[h.RunID+" "+h.Failure.LogicalID] {
+		if h.Failure.NotBegun() || h.Failure != nil && told[h.RunID+" "+h.Failure.LogicalID] {
 			h.Failure = nil
 		}
 		h.Diagnostics = onlyErrors(h.Diagnostics) // its warnings were events

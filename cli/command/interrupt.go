@@ -31,6 +31,8 @@ func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
 	in := &interrupts{again: make(chan struct{})}
 	signals := make(chan os.Signal, 3)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	// A reader that leaves must not end a deploy. Unlike ignoring the signal, this is not passed on to the programs that are started.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	go func() {
 		<-signals
 		cancel(errInterrupted)

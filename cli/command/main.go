@@ -37,6 +37,7 @@ func Main() int {
 	ctx, interrupts, stop := interruptible(context.Background())
 	env.interrupts = interrupts
 	defer stop()
+	defer env.streams.KeepAlive(env.clock)()
 	return execute(ctx, env, os.Args[1:])
 }
 
@@ -48,6 +49,8 @@ type environment struct {
 	open    func(context.Context, globalFlags) (Plane, error)
 	// json: the command prints a document.
 	json bool
+	// place are the flags that a command which is advised needs to work where this one does.
+	place string
 	// interrupts tells of a second Ctrl-C; nil where nobody can press it.
 	interrupts *interrupts
 }

@@ -38,6 +38,8 @@ waves of what can make progress now, and shows every step.`,
 		CompletionOptions:  cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
+			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet") // diff and synth have their own, which say more
+			env.place = placeFlags(cmd)
 			if err := global.choose(cmd.Flags()); err != nil {
 				return err
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -57,6 +58,9 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.
 		stacks = slices.DeleteFunc(list, func(c runlog.Header) bool { return c.RunID == h.RunID })
 	}
 	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}, Next: nextStep(h)}
+	if h.Cancelled() {
+		doc.Next = strings.Join(waysOn(h, stacks, ""), "\n")
+	}
 	for _, s := range stacks {
 		// A list may lag, a header does not.
 		s, err := log.Header(ctx, s.RunID)

@@ -22,7 +22,7 @@ type BootstrapPart struct {
 // BootstrapIntent says what a bootstrap is going to make and what that costs at rest. It goes to standard error: it is
 // read before something is decided.
 func (s *Streams) BootstrapIntent(in BootstrapIntent) {
-	say := func(format string, args ...any) { _, _ = fmt.Fprintln(s.Err, Clean(fmt.Sprintf(format, args...))) }
+	say := s.Notice
 	bucket := "is there; what it lacks is completed"
 	if in.NewBucket {
 		bucket = "is made: private, versioned, encrypted, TLS only, for this account only"

@@ -32,7 +32,7 @@ func (p planPrinter) broadened(list []diff.Broadening) {
 	if len(list) == 0 {
 		return
 	}
-	if p.style != Detail {
+	if p.style != Detail && !p.verbose {
 		p.line("  " + p.yellow("!") + " " + plural(len(list), "new permission") + p.dim(": `slipway diff --security-only` lists them"))
 		return
 	}

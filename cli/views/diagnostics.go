@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -15,6 +16,9 @@ import (
 func (s *Streams) Diagnostics(list diag.Diagnostics) {
 	for _, d := range list {
 		s.diagnostic(d)
+		if s.Told != nil {
+			s.Told(d)
+		}
 	}
 }
 
@@ -26,10 +30,9 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 	}
 	summary := strings.TrimSpace(CleanLines(d.Summary))
 	first, rest, _ := strings.Cut(summary, "\n")
-	var b strings.Builder
-	b.WriteString(head + p.bold(first) + "\n")
+	s.Err.say(head+p.bold(first), 2)
 	if rest != "" {
-		b.WriteString(indent(rest, "  ") + "\n")
+		s.Err.say(indent(rest, "  "), 0)
 	}
 	part := func(label, text string) {
 		text = strings.TrimSpace(CleanLines(text))
@@ -37,25 +40,30 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 			return
 		}
 		first, rest, _ := strings.Cut(text, "\n")
-		b.WriteString("  " + p.dim(pad(label+":", 7)) + first + "\n")
+		s.Err.say("  "+p.dim(pad(label+":", 7))+first, 7)
 		if rest != "" {
-			b.WriteString(indent(rest, "         ") + "\n")
+			s.Err.say(indent(rest, "         "), 0)
 		}
 	}
 	part("why", d.Detail)
 	part("where", d.Where())
+	part("code", inApp(d.Origin))
 	part("next", d.Next)
-	_, _ = io.WriteString(s.Err, b.String())
+}
+
+// inApp says where in the app something comes from: "Shop/Jobs/Resource, lib/shop.ts:12".
+func inApp(o construct.Origin) string {
+	return Clean(words(", ", o.ConstructPath, o.SourceIn(os.DirFS("."))))
 }
 
 // Notice prints one line of information on Err.
 func (s *Streams) Notice(format string, args ...any) {
-	_, _ = fmt.Fprintln(s.Err, fit(Clean(fmt.Sprintf(format, args...)), s.Err.Width()))
+	s.Err.say(Clean(fmt.Sprintf(format, args...)), 2)
 }
 
 // Working tells a person who waits at a terminal what for. A log gets nothing: it is read afterwards.
 func (s *Streams) Working(on string) {
-	if s.Live {
+	if s.Live && !s.Quiet {
 		s.Notice("%s…", on)
 	}
 }
@@ -66,7 +74,7 @@ const slow = 10 * time.Second
 // Waiting is Working for what may take long: it tells the time every now and then, until the function that it returns is called.
 func (s *Streams) Waiting(on string, clk clock.Clock) (done func()) {
 	s.Working(on)
-	if !s.Live {
+	if !s.Live || s.Quiet {
 		return func() {}
 	}
 	began := clk.Now()
@@ -86,7 +94,12 @@ func (s *Streams) Waiting(on string, clk clock.Clock) (done func()) {
 
 // Passthrough returns a writer for the output of a program that slipway runs (a CDK app): lines go to Err as
 // they come, without control characters.
-func (s *Streams) Passthrough() io.Writer { return &lineCleaner{to: s.Err} }
+func (s *Streams) Passthrough() io.Writer {
+	if s.unfiltered != nil {
+		return &lineCleaner{to: s.unfiltered}
+	}
+	return &lineCleaner{to: s.Err}
+}
 
 type lineCleaner struct {
 	to   io.Writer
@@ -110,9 +123,12 @@ func (c *lineCleaner) Write(p []byte) (int, error) {
 
 // Note prints one piece of information in the shape of a diagnostic: what, and where.
 func (s *Streams) Note(summary, where string) {
+	if s.Quiet {
+		return
+	}
 	p := s.Err.palette()
-	_, _ = fmt.Fprintln(s.Err, p.cyan("Info: ")+Clean(summary))
+	s.Err.say(p.cyan("Info: ")+Clean(summary), 2)
 	if where = Clean(where); where != "" {
-		_, _ = fmt.Fprintln(s.Err, "  "+p.dim(pad("where:", 7))+where)
+		s.Err.say("  "+p.dim(pad("where:", 7))+where, 7)
 	}
 }

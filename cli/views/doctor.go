@@ -2,6 +2,7 @@ package views
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 )
@@ -25,9 +26,9 @@ func NewDoctorDocument(checks []finding.Check) DoctorDocument {
 // Checks prints what was looked at, a line for each.
 func (s *Streams) Checks(checks []finding.Check) {
 	for _, c := range checks {
-		s.Text("%-8s %s: %s", c.Verdict, c.Name, c.Detail)
+		s.Out.say(strings.TrimRight(CleanLines(fmt.Sprintf("%-8s %s: %s", c.Verdict, c.Name, c.Detail)), "\n"), 9)
 		if c.Next != "" {
-			_, _ = fmt.Fprintf(s.Out, "         next: %s\n", Clean(c.Next))
+			s.Out.say("         next: "+Clean(c.Next), 6)
 		}
 	}
 }

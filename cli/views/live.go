@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -19,8 +20,10 @@ import (
 // draws on the caller's goroutine with the caller's clock, which makes every frame testable, and it leaves no
 // mode behind when the process is killed: each frame is one write that restores what it has changed.
 //
-// A frame switches automatic wrapping off while it writes. So a line is one row even where the terminal and
-// we disagree about the width of a character, and moving up by the block's height is exact.
+// The block is written with automatic wrapping off. So a line is one row even where the terminal and we disagree
+// about the width of a character, and moving up by the block's height is exact. Between frames the cursor rests on an
+// empty row above the block. A resize keeps it there whether the terminal reflows its lines or not, so a frame
+// erases from the cursor down and never has to guess how many rows the block has now.
 type Live struct {
 	to      Stream
 	palette palette
@@ -29,7 +32,7 @@ type Live struct {
 	spin    int
 
 	pending []string // finished lines not written yet
-	drawn   []int    // widths of the block's lines on the terminal now
+	drawn   []string // the block that is on the terminal now
 	now     time.Time
 }
 
@@ -76,10 +79,10 @@ func (l *Live) Finish() {
 // Failures are the failed operations so far, in the order in which they failed.
 func (l *Live) Failures() []runlog.Event { return l.p.failures }
 
-// finished lays out one line that stays. The name and the time come first: a narrow terminal cuts the rest.
+// finished lays out one line that stays.
 func (l *Live) finished(ln line) string {
 	mark, paint := l.style(ln.tone)
-	parts := []string{paint(mark + " " + pad(ln.verb, verbWidth)), ln.name}
+	parts := []string{paint(mark + " " + pad(ln.verb, verbWidth)), cmp.Or(ln.path, ln.name)}
 	if ln.took != "" {
 		parts = append(parts, l.palette.dim(ln.took))
 	}
@@ -88,6 +91,9 @@ func (l *Live) finished(ln line) string {
 	}
 	if ln.kind != "" {
 		parts = append(parts, l.palette.dim(ln.kind))
+	}
+	if ln.path != "" && l.p.verbose {
+		parts = append(parts, l.palette.dim(ln.name))
 	}
 	return strings.Join(parts, "  ")
 }
@@ -105,10 +111,16 @@ func (l *Live) style(t tone) (mark string, paint func(string) string) {
 	}
 }
 
-// block is what stands at the bottom: one line about the whole and one for each operation in flight, at most
-// two thirds of the terminal and always leaving it a row.
+// block is what stands at the bottom: one line about the whole and one for each operation in flight, in a third of the
+// terminal: it stays on the screen, where it can be erased, when that reflows to a third of its width.
 func (l *Live) block(width, height int) []string {
-	rows := max(1, min(height-1, max(height*2/3, 4)))
+	rows := min(height-1, max((height-1)/3, 4))
+	if l.p.quiet {
+		rows = min(rows, 1)
+	}
+	if rows == 0 {
+		return nil
+	}
 	flights := l.p.flights()
 	ended, total := l.p.counts()
 
@@ -119,7 +131,7 @@ func (l *Live) block(width, height int) []string {
 	if l.p.rollingBack() {
 		head += ", " + l.palette.yellow("rolling back")
 	}
-	head += ", " + Elapsed(l.now.Sub(l.p.started)) + "  " + Clean(l.title)
+	head = words(", ", head, Elapsed(l.now.Sub(l.p.started)), l.p.timeLeft(l.now)) + "  " + Clean(l.title)
 	lines := []string{l.palette.bold(head)}
 
 	room := rows - 1
@@ -129,11 +141,11 @@ func (l *Live) block(width, height int) []string {
 	}
 	name := 0
 	for _, f := range shown {
-		name = max(name, ansi.StringWidth(f.name))
+		name = max(name, ansi.StringWidth(f.label))
 	}
 	name = min(name, max(10, width/2)) // the rest of the line stays legible beside a very long name
 	for _, f := range shown {
-		text := fmt.Sprintf("  %s  %s  %s", l.palette.dim(pad(Elapsed(l.now.Sub(f.since)), 7)), pad(f.verb, verbWidth), pad(fit(f.name, name), name))
+		text := fmt.Sprintf("  %s  %s  %s", l.palette.dim(pad(Elapsed(l.now.Sub(f.since)), 7)), pad(f.verb, verbWidth), pad(fitEnd(f.label, name), name))
 		if f.message != "" {
 			text += "  " + f.message
 		}
@@ -153,35 +165,22 @@ func (l *Live) draw(block []string, width int) {
 	// One column stays free: a terminal that has written its last column may wrap at the next character.
 	limit := max(1, width-1)
 	var b strings.Builder
-	b.WriteString("\x1b[?2026h\x1b[?7l") // synchronized output where it is known; no automatic wrapping
-	if n := l.rows(width); n > 0 {
-		b.WriteString("\r")
-		if n > 1 {
-			b.WriteString(ansi.CursorUp(n - 1))
-		}
-		b.WriteString("\x1b[J")
+	b.WriteString("\x1b[?2026h") // synchronized output where it is known
+	if len(l.drawn) > 0 {
+		// From the second column on: tmux moves the screen into its history when that is erased from the very corner.
+		b.WriteString("\r \x1b[J\r")
 	}
 	for _, s := range l.pending {
-		b.WriteString(fit(s, limit) + "\r\n")
+		b.WriteString(strings.ReplaceAll(wrap(s, limit, tailHang)+"\n", "\n", "\r\n"))
 	}
-	l.pending, l.drawn = nil, nil
-	for i, s := range block {
-		if i > 0 {
-			b.WriteString("\r\n")
+	l.pending, l.drawn = nil, block
+	if len(block) > 0 {
+		b.WriteString("\x1b[?7l")
+		for _, s := range block {
+			b.WriteString("\r\n" + fit(s, limit))
 		}
-		s = fit(s, limit)
-		l.drawn = append(l.drawn, ansi.StringWidth(s))
-		b.WriteString(s)
+		b.WriteString("\r" + ansi.CursorUp(len(block)) + "\x1b[?7h")
 	}
-	b.WriteString("\x1b[?7h\x1b[?2026l")
+	b.WriteString("\x1b[?2026l")
 	_, _ = io.WriteString(l.to, b.String())
-}
-
-// rows is how many rows the drawn block takes now. A terminal that became narrower has reflowed its lines.
-func (l *Live) rows(width int) int {
-	n := 0
-	for _, w := range l.drawn {
-		n += max(1, (w+width-1)/width)
-	}
-	return n
 }

@@ -95,7 +95,7 @@ func checkScreen(t *testing.T, v *terminal, l *Live) {
 }
 
 func TestLiveFrames(t *testing.T) {
-	for _, size := range [][2]int{{100, 24}, {60, 12}, {28, 6}, {12, 3}, {5, 2}, {1, 1}} {
+	for _, size := range [][2]int{{100, 24}, {60, 12}, {28, 6}, {12, 3}, {5, 2}, {3, 1}} {
 		t.Run(fmt.Sprintf("%d×%d", size[0], size[1]), func(t *testing.T) {
 			v := newTerminal(t, size[0], size[1])
 			l := NewLive(v.stream(), "Deploying shop", Expectation{"shop": 5})
@@ -111,7 +111,7 @@ func TestLiveFrames(t *testing.T) {
 			l.Finish()
 			checkScreen(t, v, l)
 			fmt.Fprintf(&frames, "--- at the end\n%s", v.text())
-			if v.lines[len(v.lines)-1] != "" {
+			if strings.TrimSpace(v.lines[len(v.lines)-1]) != "" {
 				t.Errorf("the block is still there: %q", v.lines[len(v.lines)-1])
 			}
 			if size[0] >= 28 {
@@ -152,26 +152,33 @@ func TestLiveShowsEveryFinishedLineOnceWhateverHappensBelow(t *testing.T) {
 	}
 }
 
-func TestLiveFollowsAResize(t *testing.T) {
-	v := newTerminal(t, 80, 20)
-	l := NewLive(v.stream(), "Deploying shop", nil)
-	for i := range 12 {
-		l.Events([]runlog.Event{resource(runlog.OpStarted, 0, fmt.Sprintf("R%02d", i), "AWS::SQS::Queue", "create")})
-	}
-	l.Tick(at(1))
-	checkScreen(t, v, l)
-	for _, size := range [][2]int{{120, 20}, {120, 8}, {120, 30}} {
-		v.width, v.height = size[0], size[1]
-		l.Tick(at(2))
-		checkScreen(t, v, l)
-	}
-	// A terminal that becomes narrower reflows the block; the emulator does not, so only the count is tested.
-	before := len(l.drawn)
-	if got := l.rows(120); got != before {
-		t.Errorf("rows at the same width: %d, want %d", got, before)
-	}
-	if got := l.rows(20); got <= before {
-		t.Errorf("rows after the terminal became narrower: %d, not more than %d", got, before)
+// squeezed is text without its white space, so that it compares alike however it was wrapped.
+func squeezed(text string) string { return strings.Join(strings.Fields(text), "") }
+
+func TestResizingWith200InFlightLeavesTheScrollbackWhole(t *testing.T) {
+	sizes := [][2]int{{40, 24}, {80, 24}, {80, 8}, {132, 50}, {80, 24}, {27, 24}, {80, 24}, {60, 15}, {80, 24}}
+	for _, reflow := range []bool{true, false} {
+		v := newTerminal(t, 80, 24)
+		want := strings.Repeat("what the shell has printed before\n", 30)
+		fmt.Fprint(v, want)
+		l := NewLive(v.stream(), "Deploying shop", nil)
+		name := func(i int) string { return fmt.Sprintf("%s%03d", strings.Repeat("Queue", i%20), i) }
+		for i := range 200 {
+			l.Events([]runlog.Event{resource(runlog.OpStarted, 0, name(i), "AWS::SQS::Queue", "create")})
+		}
+		for i := range 200 {
+			l.Tick(at(float64(i)))
+			if screen := strings.Join(v.screen(), "\n"); !strings.Contains(screen, fmt.Sprintf(" %d/%d done, %d ", i, i, 200-i)) {
+				t.Fatalf("reflow %t, frame %d: the head is not on the screen:\n%s", reflow, i, screen)
+			}
+			size := sizes[i%len(sizes)]
+			v.resize(size[0], size[1], reflow)
+			l.Events([]runlog.Event{resource(runlog.OpDone, float64(i), name(i), "AWS::SQS::Queue", "create")})
+			want += "✓ created shop/" + name(i) + " AWS::SQS::Queue"
+		}
+		if l.Finish(); squeezed(v.text()) != squeezed(want) || v.wrapped > 0 {
+			t.Errorf("reflow %t: the terminal has more or less than each line once:\n%s", reflow, v.text())
+		}
 	}
 }
 

@@ -52,7 +52,7 @@ func (v *Plain) Tick(now time.Time) {
 		v.spoke = now
 		return
 	}
-	if now.Sub(v.spoke) < v.wait {
+	if silence := now.Sub(v.spoke); silence < v.wait || v.p.quiet && silence < maxHeartbeat {
 		return
 	}
 	v.spoke = now
@@ -81,6 +81,9 @@ func (v *Plain) print(ln line) {
 	if ln.detail != "" {
 		b.WriteString(": " + ln.detail)
 	}
+	if ln.path != "" {
+		b.WriteString("  [" + ln.path + "]")
+	}
 	_, _ = fmt.Fprintln(v.to, b.String())
 }
 
@@ -95,7 +98,8 @@ func (v *Plain) heartbeat(now time.Time) {
 		}
 		names = append(names, fmt.Sprintf("%s %s (%s)", f.verb, f.name, Elapsed(now.Sub(f.since))))
 	}
-	text := fmt.Sprintf("%s  %s: still working, %d/%d done", now.UTC().Format(time.TimeOnly), v.title, ended, total)
+	text := fmt.Sprintf("%s  %s: still working, %d/%d done", now.UTC().Format(time.TimeOnly), Clean(v.title), ended, total)
+	text = words(", ", text, v.p.timeLeft(now))
 	if len(names) > 0 {
 		text += "; " + strings.Join(names, ", ")
 	}

@@ -3,7 +3,7 @@ package views
 import (
 	"encoding/json"
 	"fmt"
-	"io"
+	"slices"
 	"sort"
 	"strings"
 
@@ -30,114 +30,21 @@ const valueLimit = 60
 // maxValueLines caps a value in the Detail style, unless Verbose asks for all of it.
 const maxValueLines = 30
 
-// PlanCounts says how many resources a plan would touch, by action.
-type PlanCounts struct {
-	Create, Update, Replace, Delete int
-	// Retain counts resources that leave the record and stay in AWS; Record changes of the record alone.
-	Retain, Record     int
-	Unchanged, Outputs int
-	// Undecided counts nested stacks that can't be compared, Later stacks that can't be before others are deployed: that is no
-	// difference by itself.
-	Undecided, Later int
-}
-
-// CountPlan counts the changes of all views.
-func CountPlan(list []plan.StackView) PlanCounts {
-	var c PlanCounts
-	for _, v := range list {
-		c.Unchanged += v.Unchanged
-		switch {
-		case v.Undecided != "":
-			c.Later++
-		case undecided(v) != "":
-			c.Undecided++
-		}
-		resources := 0
-		for _, ch := range v.Changes {
-			switch ch.Action {
-			case diff.ActionCreate:
-				c.Create++
-			case diff.ActionUpdate:
-				c.Update++
-			case diff.ActionReplace:
-				c.Replace++
-			case diff.ActionDelete:
-				if ch.Retain {
-					c.Retain++
-				} else {
-					c.Delete++
-				}
-			case diff.ActionNone:
-				if !ch.RecordOnly {
-					continue
-				}
-				c.Record++
-			}
-			resources++
-		}
-		for _, o := range v.Outputs {
-			if outputDiffers(o, resources) {
-				c.Outputs++
-			}
-		}
-	}
-	return c
-}
-
-// undecided says why a stack can't be compared, "" where it can.
-func undecided(v plan.StackView) string {
-	if v.Nested != nil && v.Nested.Undecided != "" {
-		return v.Nested.Undecided
-	}
-	return v.Undecided
-}
-
-// outputDiffers: an output that can't be computed before the deploy differs for certain only when some
-// resource does.
-func outputDiffers(o diff.OutputChange, resourceChanges int) bool {
-	return !(o.Kind == "modify" && o.Unknown && resourceChanges == 0)
-}
-
-// Any reports whether the plan changes anything at all, records and outputs included.
-func (c PlanCounts) Any() bool {
-	return c.Create+c.Update+c.Replace+c.Delete+c.Retain+c.Record+c.Outputs > 0
-}
-
-// String writes the counts as a sentence without its stop.
-func (c PlanCounts) String() string {
-	var parts []string
-	if !c.Any() {
-		parts = append(parts, "no changes")
-	}
-	add := func(n int, text string) {
-		if n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, text))
-		}
-	}
-	add(c.Create, "to create")
-	add(c.Update, "to update")
-	add(c.Replace, "to replace")
-	add(c.Delete, "to delete")
-	add(c.Retain, "to leave in AWS")
-	add(c.Record, "in the record only")
-	if c.Outputs > 0 {
-		parts = append(parts, plural(c.Outputs, "output")+" to change")
-	}
-	if c.Later > 0 {
-		parts = append(parts, plural(c.Later, "stack")+" not compared")
-	}
-	if c.Undecided > 0 {
-		parts = append(parts, plural(c.Undecided, "nested stack")+" not compared")
-	}
-	parts = append(parts, fmt.Sprintf("%d unchanged", c.Unchanged))
-	return strings.Join(parts, ", ")
-}
+// namedUnchanged is how many stacks without changes a plan names; more are only counted.
+const namedUnchanged = 3
 
 // Plan prints plan views for people and returns what they add up to.
 func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) PlanCounts {
 	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose}
-	for _, v := range list {
+	shown := slices.DeleteFunc(slices.Clone(list), Unchanged)
+	if s.Verbose || len(list)-len(shown) <= namedUnchanged {
+		shown = list
+	}
+	for _, v := range shown {
 		p.stack(v)
+	}
+	if n := len(list) - len(shown); n > 0 {
+		p.line(plural(n, "stack") + " without changes" + p.dim(" (--verbose names them)"))
 	}
 	counts := CountPlan(list)
 	label := "Plan: "
@@ -150,13 +57,13 @@ func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) PlanCo
 
 type planPrinter struct {
 	palette
-	to      io.Writer
+	to      Stream
 	width   int
 	style   PlanStyle
 	verbose bool
 }
 
-func (p planPrinter) line(s string) { _, _ = fmt.Fprintln(p.to, fit(s, p.width)) }
+func (p planPrinter) line(s string) { p.to.say(s, tailHang) }
 
 func (p planPrinter) stack(v plan.StackView) {
 	where := Clean(v.Region)
@@ -169,27 +76,21 @@ func (p planPrinter) stack(v plan.StackView) {
 		p.line("")
 		return
 	}
-	nameWidth, changes := 0, 0
-	for _, c := range v.Changes {
-		if c.Action != diff.ActionNone || c.RecordOnly {
-			changes++
-			nameWidth = max(nameWidth, ansi.StringWidth(Clean(c.LogicalID)))
-		}
-	}
-	nameWidth = min(nameWidth, 40)
+	var changes []diff.Change
+	var headings [][]string
 	actions := map[string]diff.Action{}
 	for _, c := range v.Changes {
-		actions[c.LogicalID] = c.Action
-	}
-	for _, c := range v.Changes {
-		if c.Action == diff.ActionNone && !c.RecordOnly {
-			continue
+		if actions[c.LogicalID] = c.Action; c.Action != diff.ActionNone || c.RecordOnly {
+			changes, headings = append(changes, c), append(headings, p.heading(c))
 		}
-		p.change(c, nameWidth, actions)
+	}
+	for i, heading := range columns(headings, p.width) {
+		_, _ = fmt.Fprintln(p.to, heading)
+		p.change(changes[i], actions)
 	}
 	shown := false
 	for _, o := range v.Outputs {
-		if !outputDiffers(o, changes) {
+		if !outputDiffers(o, len(changes)) {
 			continue
 		}
 		if !shown {
@@ -202,7 +103,7 @@ func (p planPrinter) stack(v plan.StackView) {
 	for _, e := range v.Replay {
 		p.entry(e)
 	}
-	if changes == 0 && !shown && len(v.Replay) == 0 {
+	if len(changes) == 0 && !shown && len(v.Replay) == 0 {
 		p.line("  no changes (" + plural(v.Unchanged, "resource") + " unchanged)")
 	}
 	p.line("")
@@ -250,7 +151,9 @@ func (p planPrinter) symbol(action string) (mark, word string) {
 	}
 }
 
-func (p planPrinter) change(c diff.Change, nameWidth int, actions map[string]diff.Action) {
+// heading has the cells of a change's first line. A log names it by its logical ID, which people search for; a terminal by its construct's
+// path, which is shorter, and leaves out the ID of what is new in a summary.
+func (p planPrinter) heading(c diff.Change) []string {
 	action := string(c.Action)
 	mark, word := p.symbol(action)
 	notes := ""
@@ -276,7 +179,21 @@ func (p planPrinter) change(c diff.Change, nameWidth int, actions map[string]dif
 	if c.DeleteFirst {
 		note("the old one is deleted before the new one is created")
 	}
-	p.line(fmt.Sprintf("  %s %s  %s  %s%s", mark, pad(word, 7), pad(p.bold(Clean(c.LogicalID)), nameWidth), p.dim(Clean(c.Type)), notes))
+	name, other := c.LogicalID, ""
+	switch label := c.Label(c.LogicalID); {
+	case label == c.LogicalID:
+	case p.width == 0:
+		other = "[" + label + "]"
+	case c.Action == diff.ActionCreate && p.style == Summary && !p.verbose:
+		name = label
+	default:
+		name, other = label, c.LogicalID
+	}
+	return []string{"  " + mark + " " + pad(word, 7), p.bold(Clean(name)), p.dim(Clean(words("  ", c.Type, other))) + notes}
+}
+
+// change prints what stands below a change's heading.
+func (p planPrinter) change(c diff.Change, actions map[string]diff.Action) {
 	if c.OldType != "" && c.OldType != c.Type {
 		p.line("       " + p.cyan("replaced because the type changes") + ": " + Clean(c.OldType) + " → " + Clean(c.Type))
 	}
@@ -339,11 +256,19 @@ func (p planPrinter) property(c diff.Change, ch diff.PropertyChange, actions map
 	}
 }
 
+// value is a value on one line, cut unless all is asked for.
+func (p planPrinter) value(v any) string {
+	if p.verbose {
+		return value(v, 0)
+	}
+	return value(v, valueLimit)
+}
+
 func (p planPrinter) old(v any) string {
 	if v == nil {
 		return p.dim("(not set)")
 	}
-	return value(v, valueLimit)
+	return p.value(v)
 }
 
 func (p planPrinter) new(ch diff.PropertyChange) string {
@@ -362,7 +287,7 @@ func (p planPrinter) new(ch diff.PropertyChange) string {
 	if ch.New == nil {
 		return p.dim("(removed)")
 	}
-	return value(ch.New, valueLimit)
+	return p.value(ch.New)
 }
 
 // block prints a value in full, as indented JSON.
@@ -408,7 +333,7 @@ func (p planPrinter) output(o diff.OutputChange) {
 	case o.Kind == "remove":
 		newText = "(removed)"
 	default:
-		newText = value(o.New, valueLimit)
+		newText = p.value(o.New)
 	}
 	text := oldText + " → " + newText
 	if o.Kind == "add" {

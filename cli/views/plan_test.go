@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mattn/go-runewidth"
-
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -71,22 +69,6 @@ func TestPlanForPeople(t *testing.T) {
 				t.Error("a control character of the template reached the output")
 			}
 		})
-	}
-}
-
-func TestPlanNeverWrapsOnATerminal(t *testing.T) {
-	for _, width := range []int{1, 7, 20, 40, 79, 200} {
-		v := newTerminal(t, width, 50)
-		s := &Streams{Out: v.stream()}
-		s.Plan(s.Out, bigPlan(), Detail)
-		for _, line := range v.lines {
-			if w := runewidth.StringWidth(line); w > width {
-				t.Errorf("width %d: a line is %d columns wide: %q", width, w, line)
-			}
-		}
-		if v.wrapped > 0 {
-			t.Errorf("width %d: %d lines wrapped", width, v.wrapped)
-		}
 	}
 }
 

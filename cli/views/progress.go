@@ -3,7 +3,9 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -12,6 +14,7 @@ import (
 // progress is what a person wants to know while a deployment runs. Live and Plain keep one each, so both tell
 // the same story.
 type progress struct {
+	manner
 	started  time.Time
 	command  runlog.Command
 	runs     map[string]*runProgress
@@ -34,6 +37,7 @@ type opKey struct{ run, logicalID, action string }
 type flight struct {
 	key     opKey
 	name    string
+	label   string
 	kind    string
 	verb    string
 	message string
@@ -76,6 +80,11 @@ func keyOf(e runlog.Event) opKey { return opKey{e.RunID, e.LogicalID, e.Action} 
 // apply takes one event and returns the line that it adds to the story; ok is false for an event that only
 // moves the state of what is in flight.
 func (p *progress) apply(e runlog.Event) (l line, ok bool) {
+	l, ok = p.take(e)
+	return l, ok && p.tells(e)
+}
+
+func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	if p.started.IsZero() {
 		p.started = e.Time
 	}
@@ -88,8 +97,10 @@ func (p *progress) apply(e runlog.Event) (l line, ok bool) {
 	case runlog.Planned:
 		r.total = e.Total
 		delete(p.stacks, r.stack)
+		return line{at: e.Time, tone: toneQuiet, verb: "planned", name: "stack " + stackName(e), detail: plural(e.Total, "operation") + ", run " + Clean(e.RunID)}, p.verbose && !r.deployment
 	case runlog.OpStarted, runlog.AssetStarted:
 		p.start(e)
+		return p.opLine(e, toneQuiet, present(e.Action)), p.verbose
 	case runlog.OpProgress:
 		p.start(e)
 		if f := p.inFlight[keyOf(e)]; f != nil {
@@ -142,7 +153,7 @@ func (p *progress) start(e runlog.Event) {
 	if p.inFlight[k] != nil || p.done[k] > 0 && e.Attempt <= p.done[k]-1 {
 		return
 	}
-	p.inFlight[k] = &flight{key: k, name: p.name(e), kind: Clean(e.ResourceType), verb: present(e.Action), since: e.Time}
+	p.inFlight[k] = &flight{key: k, name: p.name(e), label: p.label(e), kind: Clean(e.ResourceType), verb: present(e.Action), since: e.Time}
 }
 
 func (p *progress) end(e runlog.Event) {
@@ -221,8 +232,23 @@ func (p *progress) name(e runlog.Event) string {
 	}
 }
 
+// label is name with the construct's path in place of the logical ID, where that is known.
+func (p *progress) label(e runlog.Event) string {
+	if e.ConstructPath == "" {
+		return p.name(e)
+	}
+	first, _, _ := strings.Cut(e.ConstructPath, "/")
+	return Clean(first + "/" + e.Label(e.LogicalID))
+}
+
 func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 	l := line{at: e.Time, tone: t, verb: Clean(verb), name: p.name(e), kind: Clean(e.ResourceType), detail: Clean(e.Message)}
+	if e.ConstructPath != "" {
+		l.path = p.label(e)
+	}
+	if p.verbose {
+		l.detail = words(", ", l.detail, Clean(e.PhysicalID))
+	}
 	if e.DurationMs > 0 {
 		l.took = Elapsed(time.Duration(e.DurationMs) * time.Millisecond)
 	}
@@ -233,7 +259,7 @@ func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 }
 
 func (p *progress) finished(e runlog.Event) line {
-	l := line{at: e.Time, tone: toneGood, verb: string(e.Result), name: "stack " + stackName(e)}
+	l := line{at: e.Time, tone: toneGood, verb: runlog.Ending(e.Result, e.Failure), name: "stack " + stackName(e)}
 	switch e.Result {
 	case runlog.ResultFailed:
 		l.tone = toneBad
@@ -241,7 +267,10 @@ func (p *progress) finished(e runlog.Event) line {
 		l.tone = toneWarn
 	case runlog.ResultSucceeded:
 	}
-	if e.DurationMs > 0 {
+	if e.Failure.Cancelled() || e.Failure.NotBegun() {
+		l.tone = toneWarn
+	}
+	if e.DurationMs > 0 && e.DurationMs < never {
 		l.took = Elapsed(time.Duration(e.DurationMs) * time.Millisecond)
 	}
 	if e.Counts != nil {
@@ -252,6 +281,9 @@ func (p *progress) finished(e runlog.Event) line {
 	}
 	return l
 }
+
+// never is the duration in the last event of a run that has no start.
+const never = math.MaxInt64 / int64(time.Millisecond)
 
 func stackName(e runlog.Event) string { return Clean(cmp.Or(e.Stack, e.LogicalID)) }
 
@@ -280,6 +312,7 @@ type line struct {
 	tone   tone
 	verb   string
 	name   string
+	path   string
 	kind   string
 	took   string
 	detail string

@@ -34,12 +34,17 @@ type RunDocument struct {
 	Counts     runlog.Counts  `json:"counts"`
 	Outputs    map[string]any `json:"outputs"`
 	Error      *ErrorDocument `json:"error,omitempty"`
+	// Cancelled: the result is FAILED because somebody has cancelled the run.
+	Cancelled bool `json:"cancelled,omitempty"`
 }
 
 // ResultDocument is what deploy and destroy print with --json.
 type ResultDocument struct {
 	Result runlog.Result `json:"result"`
-	Runs   []RunDocument `json:"runs"`
+	// Runs has the run of each stack, in dependency order.
+	Runs []RunDocument `json:"runs"`
+	// Cancelled: the result is FAILED because somebody has cancelled the run.
+	Cancelled bool `json:"cancelled,omitempty"`
 	// Plan is there on a dry run, and when approval is what was missing.
 	Plan []plan.StackView `json:"plan,omitempty"`
 	// Error and Diagnostics are there when the deployment failed outside of any stack's run.
@@ -75,7 +80,7 @@ func NewRunDocument(o Outcome) RunDocument {
 	h := o.Header
 	d := RunDocument{
 		RunID: h.RunID, Stack: h.Stack.Name, Region: h.Stack.Region, Command: h.Command, Result: h.Result,
-		Waves: h.Waves, DurationMs: Duration(h).Milliseconds(), Counts: h.Counts, Outputs: o.Outputs,
+		Waves: h.Waves, DurationMs: Duration(h).Milliseconds(), Counts: h.Counts, Outputs: o.Outputs, Cancelled: h.Cancelled(),
 	}
 	if d.Outputs == nil {
 		d.Outputs = map[string]any{}
@@ -128,9 +133,12 @@ func (s *Streams) Failures(list []runlog.Event) {
 		if e.Stack != "" && e.Type == runlog.OpFail {
 			name = Clean(e.Stack) + "/" + name
 		}
-		_, _ = fmt.Fprintf(s.Err, "  %s %s\n", p.red("FAILED "+Clean(cmp.Or(e.Action, "publish"))), strings.TrimSpace(name+"  "+Clean(e.ResourceType)))
+		s.Err.say("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+words("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
-			_, _ = fmt.Fprintln(s.Err, indent(strings.TrimSpace(CleanLines(errorLines(e.Error))), "    "))
+			s.Err.say(indent(strings.TrimSpace(CleanLines(errorLines(e.Error))), "    "), 0)
+		}
+		if where := inApp(e.Origin); where != "" {
+			s.Err.say("    "+p.dim("at "+where), 3)
 		}
 	}
 }
@@ -151,21 +159,32 @@ func errorLines(err *runlog.OpError) string {
 func (s *Streams) Result(root runlog.Header, list []Outcome) {
 	p := s.Out.palette()
 	var total runlog.Counts
-	if len(list) > 0 {
+	if len(list) > 0 && !s.Quiet {
 		_, _ = fmt.Fprintln(s.Out)
 	}
 	for _, o := range list {
 		h := o.Header
 		total = addCounts(total, h.Counts)
-		_, _ = fmt.Fprintf(s.Out, "%s %s  %s in %s: %s\n", p.bold("Stack "+stackTitle(h.Stack.Name)), p.dim("("+Clean(h.Stack.Region)+")"),
-			resultWord(p, h.Result), Elapsed(Duration(h)), CountsLine(h.Counts))
+		line := p.bold("Stack "+stackTitle(h.Stack.Name)) + " " + p.dim("("+Clean(h.Stack.Region)+")") + "  " + endingWord(p, h)
+		if !h.Failure.NotBegun() {
+			line += " in " + Elapsed(Duration(h)) + ": " + CountsLine(h.Counts)
+		}
+		s.Out.say(line, tailHang)
 		if h.Command == runlog.CommandDeploy {
 			writeOutputs(s.Out, o.Outputs)
 		}
 	}
 	if len(list) > 1 {
-		_, _ = fmt.Fprintf(s.Out, "%s  %s in %s: %s\n", p.bold(plural(len(list), "stack")), resultWord(p, root.Result), Elapsed(Duration(root)), CountsLine(total))
+		s.Out.say(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(list), "stack")), endingWord(p, root), Elapsed(Duration(root)), CountsLine(total)), tailHang)
 	}
+}
+
+// endingWord is how a run has ended, in its colour.
+func endingWord(p palette, h runlog.Header) string {
+	if word := runlog.Ending(h.Result, h.Failure); word != string(h.Result) {
+		return p.yellow(word)
+	}
+	return resultWord(p, h.Result)
 }
 
 func resultWord(p palette, r runlog.Result) string {

@@ -2,7 +2,6 @@ package views
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -43,17 +42,19 @@ func (s *Streams) Rollouts(list []story.Summary, asJSON bool) error {
 // Rollout prints the events of a rollout, and where it stands.
 func (s *Streams) Rollout(r *RolloutDocument, asJSON bool) error {
 	if !asJSON {
-		s.rolloutEvents(s.Out, r, 0)
+		s.rolloutEvents(s.Out, r, 0, false)
 	}
 	return s.RolloutResult(r, asJSON)
 }
 
 // RolloutProgress prints the events of a rollout after the first few.
-func (s *Streams) RolloutProgress(r *RolloutDocument, shown int) { s.rolloutEvents(s.Err, r, shown) }
+func (s *Streams) RolloutProgress(r *RolloutDocument, shown int) {
+	s.rolloutEvents(s.Err, r, shown, s.Quiet)
+}
 
-func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int) {
+func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet bool) {
 	for _, e := range r.Events[shown:] {
-		if e.Type == story.Ended {
+		if e.Type == story.Ended || quiet && e.Type != rollout.ApprovalRequested && e.Type != story.Warned {
 			continue
 		}
 		what, paint := strings.ReplaceAll(lastWord(e.Type), "_", " "), to.palette().dim
@@ -65,7 +66,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int) {
 		case e.Type == rollout.ApprovalRequested || e.Type == story.Warned:
 			paint = to.palette().yellow
 		}
-		fmt.Fprintln(to, strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))))
+		to.say(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))), 10)
 		if e.Type == rollout.ApprovalRequested && r.Approval != nil && r.Approval.Reply == e.Data.Reply {
 			s.Notice("`slipway rollout approve %s` lets it go on, `reject` ends it.", r.ID)
 		}

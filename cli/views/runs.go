@@ -25,13 +25,20 @@ type RunEntry struct {
 	FinishedAt time.Time      `json:"finishedAt,omitzero"`
 	Counts     runlog.Counts  `json:"counts"`
 	Error      *ErrorDocument `json:"error,omitempty"`
+	// Cancelled: the result is FAILED because somebody has cancelled the run.
+	Cancelled bool `json:"cancelled,omitempty"`
+}
+
+// ended is as much of a header as tells how the run has ended.
+func (e RunEntry) ended() runlog.Header {
+	return runlog.Header{Result: e.Result, Failure: (*runlog.Failure)(e.Error)}
 }
 
 // NewRunEntry describes a run from its header.
 func NewRunEntry(h runlog.Header) RunEntry {
 	e := RunEntry{
 		RunID: h.RunID, Command: h.Command, Stacks: []string{}, Region: h.Stack.Region, Status: h.Status, Result: h.Result,
-		CreatedAt: h.CreatedAt, StartedAt: h.StartedAt, FinishedAt: h.FinishedAt, Counts: h.Counts,
+		CreatedAt: h.CreatedAt, StartedAt: h.StartedAt, FinishedAt: h.FinishedAt, Counts: h.Counts, Cancelled: h.Cancelled(),
 	}
 	if h.Result != "" && h.Result != runlog.ResultSucceeded {
 		e.Error = failureOf(h)
@@ -131,7 +138,7 @@ func RunSummary(h runlog.Header) string {
 func stateOf(e RunEntry) string {
 	switch e.Status {
 	case runlog.StatusClosed:
-		return string(e.Result)
+		return runlog.Ending(e.Result, e.ended().Failure)
 	case runlog.StatusNew:
 		return "WAITING"
 	case runlog.StatusSettling:
@@ -161,7 +168,7 @@ func (s *Streams) RunTable(list []RunEntry) {
 // RunDetail prints one run with its stacks and operations.
 func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
-	_, _ = fmt.Fprintf(s.Out, "%s  %s, asked for %s: %s\n", p.bold("Run "+Clean(d.RunID)), d.Command, moment(d.CreatedAt), s.state(d.RunEntry))
+	s.Out.say(fmt.Sprintf("%s  %s, asked for %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, moment(d.CreatedAt), s.state(d.RunEntry)), 2)
 	s.cause(d.RunEntry, "")
 	for _, r := range d.Runs {
 		if r.RunID != d.RunID {
@@ -188,13 +195,13 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 		}
 	}
 	if d.Next != "" {
-		_, _ = fmt.Fprintf(s.Out, "\n%s\n", d.Next)
+		s.Out.say("\n"+CleanLines(d.Next), 2)
 	}
 }
 
 func (s *Streams) state(e RunEntry) string {
 	if e.Status == runlog.StatusClosed {
-		return resultWord(s.Out.palette(), e.Result)
+		return endingWord(s.Out.palette(), e.ended())
 	}
 	return s.Out.palette().cyan(stateOf(e))
 }
@@ -204,8 +211,8 @@ func (s *Streams) cause(e RunEntry, margin string) {
 	if e.Error == nil {
 		return
 	}
-	_, _ = fmt.Fprintln(s.Out, margin+s.Out.palette().red(Clean(e.Error.Summary)))
+	s.Out.say(margin+s.Out.palette().red(Clean(e.Error.Summary)), 2)
 	if e.Error.Detail != "" {
-		_, _ = fmt.Fprintln(s.Out, indent(strings.TrimSpace(CleanLines(e.Error.Detail)), margin+"  "))
+		s.Out.say(indent(strings.TrimSpace(CleanLines(e.Error.Detail)), margin+"  "), 0)
 	}
 }

@@ -2,41 +2,27 @@ package views
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
-
-	"github.com/jedib0t/go-pretty/v6/table"
-	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// table prints rows in columns without a frame. On a terminal a row is cut at its width, elsewhere it is
-// whole.
+// table prints rows in columns without a frame.
 func (s *Streams) table(header []string, rows [][]string) {
-	t := table.NewWriter()
-	style := table.StyleDefault
-	style.Options = table.OptionsNoBordersAndSeparators
-	style.Box.PaddingLeft, style.Box.PaddingRight = "", "  "
-	style.Format.Header = text.FormatUpper
-	style.Size.WidthMax = s.Out.Width()
-	t.SetStyle(style)
-	t.SuppressTrailingSpaces()
-	t.AppendHeader(row(header))
-	for _, r := range rows {
-		t.AppendRow(row(r))
+	cells := make([][]string, len(rows)+1)
+	for _, name := range header {
+		cells[0] = append(cells[0], strings.ToUpper(name))
 	}
-	for _, l := range strings.Split(t.Render(), "\n") {
-		_, _ = fmt.Fprintln(s.Out, fit(strings.TrimRight(l, " "), s.Out.Width()))
+	for i, row := range rows {
+		for _, cell := range row {
+			cells[i+1] = append(cells[i+1], strings.TrimRight(Clean(cell), " "))
+		}
 	}
-}
-
-func row(cells []string) table.Row {
-	r := make(table.Row, len(cells))
-	for i, c := range cells {
-		r[i] = Clean(c)
+	for _, line := range columns(cells, s.Out.Width()) {
+		_, _ = fmt.Fprintln(s.Out, line)
 	}
-	return r
 }
 
 // StackEntry is one stack in the output of list and synth.
@@ -176,7 +162,16 @@ func (s *Streams) EventTable(list []runlog.Event) { s.EventTree("", list) }
 // EventTree prints the events of a stack's run and of those of the stacks nested in it, one a line.
 func (s *Streams) EventTree(stack string, list []runlog.Event) {
 	var rows [][]string
+	header := []string{"time", "event", "logical id", "action", "took", "type", "detail"}
+	paths := slices.ContainsFunc(list, func(e runlog.Event) bool { return e.ConstructPath != "" })
+	const pathColumn = 6
+	if paths {
+		header = slices.Insert(header, pathColumn, "construct")
+	}
 	for _, e := range list {
+		if e.Type == runlog.PlannedMore {
+			continue
+		}
 		detail := e.Message
 		switch {
 		case e.Error != nil:
@@ -187,15 +182,19 @@ func (s *Streams) EventTree(stack string, list []runlog.Event) {
 			detail = CountsLine(*e.Counts)
 		}
 		if e.Result != "" {
-			detail = strings.TrimSuffix(string(e.Result)+": "+detail, ": ")
+			detail = strings.TrimSuffix(runlog.Ending(e.Result, e.Failure)+": "+detail, ": ")
 		}
 		took := ""
-		if e.DurationMs > 0 {
+		if e.DurationMs > 0 && e.DurationMs < never {
 			took = Elapsed(time.Duration(e.DurationMs) * time.Millisecond)
 		}
-		rows = append(rows, []string{e.Time.UTC().Format("15:04:05.000"), string(e.Type), within(stack, e), e.Action, took, e.ResourceType, detail})
+		row := []string{e.Time.UTC().Format("15:04:05.000"), string(e.Type), within(stack, e), e.Action, took, e.ResourceType, detail}
+		if paths {
+			row = slices.Insert(row, pathColumn, e.Label(""))
+		}
+		rows = append(rows, row)
 	}
-	s.table([]string{"time", "event", "logical id", "action", "took", "type", "detail"}, rows)
+	s.table(header, rows)
 }
 
 // within names what an event of a stack's run is about, or of the run of one that is nested in it: that by the way to it.
@@ -212,13 +211,13 @@ func (s *Streams) RunHeading(h runlog.Header) {
 	p := s.Out.palette()
 	result := "still " + string(h.Status)
 	if h.Status == runlog.StatusClosed {
-		result = resultWord(p, h.Result)
+		result = endingWord(p, h)
 	}
 	stack := Clean(h.Stack.Name)
 	if h.Stack.Region != "" {
 		stack += " (" + Clean(h.Stack.Region) + ")"
 	}
-	_, _ = fmt.Fprintf(s.Out, "%s  %s of %s, %s: %s\n", p.bold("Run "+Clean(h.RunID)), h.Command, stack, moment(h.CreatedAt), result)
+	s.Out.say(fmt.Sprintf("%s  %s of %s, %s: %s", p.bold("Run "+Clean(h.RunID)), h.Command, stack, moment(h.CreatedAt), result), 2)
 }
 
 // Text prints text as data, cleaned, with a line end.

@@ -14,12 +14,14 @@ import (
 type terminal struct {
 	t             *testing.T
 	width, height int
-	lines         []string // everything ever on the terminal; the last `height` are on the screen
+	lines         []string // everything ever on the terminal
 	row           int
 	col           int
 	noWrap        bool
 	wrapped       int
 	escapes       int
+	// top is the first line on the screen: what is above it is scrollback, and out of reach.
+	top int
 }
 
 func newTerminal(t *testing.T, width, height int) *terminal {
@@ -65,8 +67,7 @@ func (v *terminal) escape(param string, final byte) {
 		if param != "" {
 			n, _ = strconv.Atoi(param)
 		}
-		top := max(0, len(v.lines)-v.height)
-		v.row = max(top, v.row-n)
+		v.row = max(v.top, v.row-n)
 	case final == 'J' && (param == "" || param == "0"):
 		v.lines = v.lines[:v.row+1]
 		v.lines[v.row] = cutColumns(v.lines[v.row], v.col)
@@ -85,6 +86,30 @@ func (v *terminal) feed() {
 	if v.row == len(v.lines) {
 		v.lines = append(v.lines, "")
 	}
+	v.top = max(v.top, v.row+1-v.height)
+}
+
+// resize does what terminals do. One that gets lower gives up the rows below the cursor first. One that gets narrower breaks its
+// lines and pushes the topmost into the scrollback, as tmux does, or without reflow just hides their ends, as xterm does.
+func (v *terminal) resize(width, height int, reflow bool) {
+	v.width, v.height = width, height
+	var lines []string
+	row, top := v.row, v.top
+	for i, line := range v.lines[:min(len(v.lines), max(row+1, top+height))] {
+		if i == top {
+			v.top = len(lines)
+		}
+		if i == row {
+			v.row = len(lines)
+		}
+		for reflow && runewidth.StringWidth(line) > width {
+			first := cutColumns(line, width)
+			lines, line = append(lines, first), line[len(first):]
+		}
+		lines = append(lines, line)
+	}
+	v.lines, v.top = lines, max(v.top, len(lines)-height)
+	v.row = max(v.row, v.top)
 }
 
 func (v *terminal) put(r rune) {
@@ -121,7 +146,7 @@ func cutColumns(s string, n int) string {
 
 // screen is what is visible, without blank lines at the end.
 func (v *terminal) screen() []string {
-	return v.lines[max(0, len(v.lines)-v.height):]
+	return v.lines[v.top:]
 }
 
 // text is everything that was ever visible.

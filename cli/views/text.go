@@ -68,6 +68,14 @@ func fit(s string, width int) string {
 	return ansi.Truncate(s, width, "…")
 }
 
+// fitEnd is fit for a path, whose end says most: it cuts the beginning.
+func fitEnd(s string, width int) string {
+	if over := ansi.StringWidth(s) - width; over > 0 {
+		return fit(ansi.TruncateLeft(s, over+1, "…"), width)
+	}
+	return s
+}
+
 // pad fills s with blanks up to width columns.
 func pad(s string, width int) string {
 	if n := width - ansi.StringWidth(s); n > 0 {

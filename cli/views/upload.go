@@ -52,7 +52,7 @@ func (u *upload) sent(done, total int64) {
 	case u.streams.Live:
 		u.drawn = true
 		_, _ = fmt.Fprint(to, "\r"+fit(text, to.Width()-1)+"\x1b[K")
-	case total < uploadTold:
+	case total < uploadTold || u.streams.Quiet:
 	case first || u.now().Sub(u.told) >= uploadEvery || done == total:
 		u.told = u.now()
 		_, _ = fmt.Fprintln(to, text)

@@ -12,6 +12,8 @@ import (
 	"os"
 
 	"golang.org/x/term"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
 // Default terminal size for a terminal that does not tell its own.
@@ -65,6 +67,15 @@ type Streams struct {
 	Live bool
 	// Verbose shows what is normally left out: skipped detail, full values.
 	Verbose bool
+	// Quiet leaves out progress: warnings, failures and results stay.
+	Quiet bool
+	// Told, when set, hears of every problem that is printed.
+	Told func(diag.Diagnostic)
+
+	// log is Err where nothing is drawn on it.
+	log *outlet
+	// unfiltered is Err without the filter that Filter has put before it.
+	unfiltered io.Writer
 }
 
 // NewStreams describes the process's own streams. getenv reads the environment: NO_COLOR turns colours off
@@ -89,7 +100,19 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 	}
 	s := &Streams{Out: stream(out), Err: stream(errs), In: in, InTerminal: term.IsTerminal(int(in.Fd()))}
 	s.Live = s.Err.Terminal && !dumb && !ci
+	if !s.Out.Terminal {
+		s.Out.Writer = &outlet{to: out}
+	}
+	if !s.Live {
+		s.log = &outlet{to: errs}
+		s.Err.Writer = s.log
+	}
 	return s
+}
+
+// Filter has all that slipway says on Err go through a filter. What a program that it runs says there stays that program's own.
+func (s *Streams) Filter(through func(io.Writer) io.Writer) {
+	s.unfiltered, s.Err.Writer = s.Err.Writer, through(s.Err.Writer)
 }
 
 // isSet reads a switch from the environment the way CI systems set it: any value but "", "0" and "false".

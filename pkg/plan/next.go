@@ -65,6 +65,8 @@ type Wave struct {
 	// or the run ends after a failure. Because gives the id of the failed operation behind each, where one is.
 	Skip    []string
 	Because map[string]string
+	// Stopped are those of Skip that depend on nothing that has failed: the run has ended before their turn.
+	Stopped map[string]bool
 	// Wait is how long to wait until a poll is due, when there is nothing else to do and Done is false.
 	Wait time.Duration
 	// Waiting counts the operations that have not begun and are in no list: what the work in flight may
@@ -138,9 +140,10 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 	}
 	if running == 0 && len(w.Start) == 0 {
 		// Whatever still waits will never run: the run has failed, or the plan is not one.
-		w.Done = true
+		w.Done, w.Stopped = true, map[string]bool{}
 		for i, op := range p.Operations {
 			if n.status[i] == StatusWaiting && !n.blocked[i] {
+				w.Stopped[op.ID] = true
 				if opts.Stop {
 					w.skip(op.ID, "")
 					continue

@@ -125,6 +125,9 @@ func TestNextNamesTheFailureBehindASkip(t *testing.T) {
 	if fmt.Sprint(w.Because) != "map[b:a c:a d:a]" {
 		t.Errorf("because %v", w.Because)
 	}
+	if fmt.Sprint(w.Stopped) != "map[d:true]" {
+		t.Errorf("stopped %v", w.Stopped)
+	}
 }
 
 func TestAWaveHasAtMost200Items(t *testing.T) {

@@ -235,7 +235,7 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 		case child.Status != runlog.StatusNew:
 			continue
 		}
-		child.Failure = &runlog.Failure{Summary: "the run was not begun", Detail: "its deployment ended before its turn came"}
+		child.Failure = &runlog.Failure{Summary: runlog.SummaryNotBegun, Detail: "its deployment ended before its turn came"}
 		if child, err = e.header().closeHeader(ctx, child, runlog.ResultFailed); err != nil {
 			return err
 		}

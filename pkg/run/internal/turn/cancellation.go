@@ -20,9 +20,9 @@ type Cancellation struct {
 // Summary is what is said of a run that was cancelled.
 func (c Cancellation) Summary() string {
 	if c.By == "" {
-		return "the run was cancelled"
+		return runlog.SummaryCancelled
 	}
-	return "the run was cancelled by " + c.By
+	return runlog.SummaryCancelled + " by " + c.By
 }
 
 // Failure is how a cancelled run ends.

@@ -233,7 +233,12 @@ func (t *Turn) About() wave.Operation {
 func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Operation) error {
 	for _, id := range next.Skip {
 		planned, reason := byID[id], "something it depends on was not done"
-		if t.Stop != nil && next.Because[id] == "" {
+		switch failed, known := byID[next.Because[id]]; {
+		case known && next.Stopped[id]:
+			reason = "the run had stopped: " + failed.LogicalID + " failed"
+		case known:
+			reason = "it depends on " + failed.LogicalID + ", which failed"
+		case t.Stop != nil:
 			reason = reasonCancelled
 		}
 		op := t.Ended(planned, runlog.OpSkipped, reason)

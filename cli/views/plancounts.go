@@ -1,0 +1,117 @@
+package views
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// PlanCounts says how many resources a plan would touch, by action.
+type PlanCounts struct {
+	Create, Update, Replace, Delete int
+	// Retain counts resources that leave the record and stay in AWS; Record changes of the record alone.
+	Retain, Record     int
+	Unchanged, Outputs int
+	// Undecided counts nested stacks that can't be compared, Later stacks that can't be before others are deployed: that is no
+	// difference by itself.
+	Undecided, Later int
+}
+
+// CountPlan counts the changes of all views.
+func CountPlan(list []plan.StackView) PlanCounts {
+	var c PlanCounts
+	for _, v := range list {
+		c.Unchanged += v.Unchanged
+		switch {
+		case v.Undecided != "":
+			c.Later++
+		case undecided(v) != "":
+			c.Undecided++
+		}
+		resources := 0
+		for _, ch := range v.Changes {
+			switch ch.Action {
+			case diff.ActionCreate:
+				c.Create++
+			case diff.ActionUpdate:
+				c.Update++
+			case diff.ActionReplace:
+				c.Replace++
+			case diff.ActionDelete:
+				if ch.Retain {
+					c.Retain++
+				} else {
+					c.Delete++
+				}
+			case diff.ActionNone:
+				if !ch.RecordOnly {
+					continue
+				}
+				c.Record++
+			}
+			resources++
+		}
+		for _, o := range v.Outputs {
+			if outputDiffers(o, resources) {
+				c.Outputs++
+			}
+		}
+	}
+	return c
+}
+
+// undecided says why a stack can't be compared, "" where it can.
+func undecided(v plan.StackView) string {
+	if v.Nested != nil && v.Nested.Undecided != "" {
+		return v.Nested.Undecided
+	}
+	return v.Undecided
+}
+
+// outputDiffers: an output that can't be computed before the deploy differs for certain only when some
+// resource does.
+func outputDiffers(o diff.OutputChange, resourceChanges int) bool {
+	return !(o.Kind == "modify" && o.Unknown && resourceChanges == 0)
+}
+
+// Any reports whether the plan changes anything at all, records and outputs included.
+func (c PlanCounts) Any() bool {
+	return c.Create+c.Update+c.Replace+c.Delete+c.Retain+c.Record+c.Outputs > 0
+}
+
+// String writes the counts as a sentence without its stop.
+func (c PlanCounts) String() string {
+	var parts []string
+	if !c.Any() {
+		parts = append(parts, "no changes")
+	}
+	add := func(n int, text string) {
+		if n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, text))
+		}
+	}
+	add(c.Create, "to create")
+	add(c.Update, "to update")
+	add(c.Replace, "to replace")
+	add(c.Delete, "to delete")
+	add(c.Retain, "to leave in AWS")
+	add(c.Record, "in the record only")
+	if c.Outputs > 0 {
+		parts = append(parts, plural(c.Outputs, "output")+" to change")
+	}
+	if c.Later > 0 {
+		parts = append(parts, plural(c.Later, "stack")+" not compared")
+	}
+	if c.Undecided > 0 {
+		parts = append(parts, plural(c.Undecided, "nested stack")+" not compared")
+	}
+	parts = append(parts, fmt.Sprintf("%d unchanged", c.Unchanged))
+	return strings.Join(parts, ", ")
+}
+
+// Unchanged reports whether a stack was compared, and nothing differs.
+func Unchanged(v plan.StackView) bool {
+	return len(v.Replay) == 0 && CountPlan([]plan.StackView{v}) == PlanCounts{Unchanged: v.Unchanged}
+}

@@ -1,0 +1,126 @@
+package views
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+)
+
+// wrapWord is a word with the blanks before it. A command in backticks is one word.
+var wrapWord = regexp.MustCompile(" *(?:`[^`]*`|[^ ])+")
+
+// wrap breaks a line between words into rows of at most width columns, and indents all but the first by hang. Width 0 means no
+// limit. A word that fits no row is broken, unless it is a command or a URL: the terminal wraps those, so that they can be copied.
+func wrap(line string, width, hang int) string {
+	if width <= 0 || ansi.StringWidth(line) <= width {
+		return line
+	}
+	hang = min(hang, width/4)
+	next := "\n" + strings.Repeat(" ", hang)
+	var b strings.Builder
+	column := 0
+	for i, spaced := range wrapWord.FindAllString(line, -1) {
+		if w := ansi.StringWidth(spaced); column+w <= width {
+			b.WriteString(spaced)
+			column += w
+			continue
+		}
+		word := strings.TrimLeft(spaced, " ")
+		if column = hang; i > 0 {
+			b.WriteString(next)
+		} else {
+			column = min(hang, len(spaced)-len(word))
+			b.WriteString(spaced[:column])
+		}
+		rows := []string{word}
+		if !strings.Contains(word, "`") && !strings.Contains(word, "://") {
+			rows = strings.Split(ansi.Hardwrap(word, width-hang, true), "\n")
+		}
+		if b.WriteString(strings.Join(rows, next)); len(rows) > 1 {
+			column = hang
+		}
+		column += ansi.StringWidth(rows[len(rows)-1])
+	}
+	return b.String()
+}
+
+// say prints lines that are clean already. On a terminal each is wrapped, and hangs by so much more than it is indented.
+func (s Stream) say(text string, hang int) {
+	width := s.Width()
+	for line := range strings.SplitSeq(text, "\n") {
+		_, _ = fmt.Fprintln(s, wrap(line, width, len(line)-len(strings.TrimLeft(line, " "))+hang))
+	}
+}
+
+const (
+	columnGap = 2
+	// tailRoom is the least room in which the rest of a row is wrapped beside the columns; tailHang its indent below them.
+	tailRoom = 24
+	tailHang = 4
+)
+
+// columns lays rows out in columns, and cuts nothing. Where they are wider than width (0: no limit), an overlong cell has the rest of
+// its row go on below it, still in their columns, and the cells for whose columns there is no room follow as wrapped text.
+func columns(rows [][]string, width int) []string {
+	starts := columnStarts(rows, 0)
+	if width > 0 && starts[len(starts)-1]-columnGap > width {
+		starts = columnStarts(rows, width*9/20)
+	}
+	lines := make([]string, len(rows))
+	for i, cells := range rows {
+		lines[i] = columnRow(cells, starts, width)
+	}
+	return lines
+}
+
+// columnStarts are where the columns begin, and one more would. Cells wider than limit, unless that is 0, don't widen theirs.
+func columnStarts(rows [][]string, limit int) []int {
+	starts := []int{0}
+	for _, cells := range rows {
+		for i, cell := range cells {
+			if i+1 == len(starts) {
+				starts = append(starts, 0)
+			}
+			if w := ansi.StringWidth(cell); limit == 0 || w <= limit {
+				starts[i+1] = max(starts[i+1], w)
+			}
+		}
+	}
+	for i := 1; i < len(starts); i++ {
+		starts[i] += starts[i-1] + columnGap
+	}
+	return starts
+}
+
+func columnRow(cells []string, starts []int, width int) string {
+	above, line := "", ""
+	for i, cell := range cells {
+		if cell == "" {
+			continue
+		}
+		crowded := line != "" && ansi.StringWidth(line)+columnGap > starts[i]
+		if width > 0 && starts[i]+ansi.StringWidth(cell) > width {
+			return above + columnTail(line, words("  ", slices.Clone(cells[i:])...), starts[i], width, crowded)
+		}
+		if crowded {
+			above, line = above+line+"\n", ""
+		}
+		line = pad(line, starts[i]) + cell
+	}
+	return above + line
+}
+
+// columnTail puts the rest of a row beside its beginning where there is room for its words, and else below it.
+func columnTail(line, rest string, start, width int, crowded bool) string {
+	room := width - start
+	switch {
+	case line == "":
+		return wrap(rest, width, tailHang)
+	case crowded || room < tailRoom || slices.ContainsFunc(strings.Fields(rest), func(w string) bool { return ansi.StringWidth(w) > room }):
+		return line + "\n" + wrap(pad("", tailHang)+rest, width, tailHang)
+	}
+	return pad(line, start) + strings.ReplaceAll(wrap(rest, room, 0), "\n", "\n"+pad("", start))
+}

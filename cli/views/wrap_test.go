@@ -1,0 +1,96 @@
+package views
+
+import (
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func TestAtAnyWidthNothingIsCutAndNothingSticksOut(t *testing.T) {
+	show := func(s *Streams) {
+		s.Plan(s.Out, bigPlan(), Detail)
+		s.EventTable(eventful())
+		s.Failures(eventful()[11:12])
+		s.Notice("%s", strings.Repeat("a notice ", 30))
+		s.Diagnostics(diag.Diagnostics{{Summary: strings.Repeat("名前", 50), Detail: strings.Repeat("why not ", 30) + "\nand more", Stack: "shop"}})
+	}
+	piped, whole, _ := buffers()
+	piped.Err = piped.Out
+	show(piped)
+	for _, width := range []int{2, 3, 7, 20, 33, 40, 61, 79, 80, 120, 200} {
+		v := newTerminal(t, width, 50)
+		to := v.stream()
+		to.Color = width%2 == 0
+		if show(&Streams{Out: to, Err: to}); v.wrapped > 0 || squeezed(v.text()) != squeezed(whole.String()) {
+			t.Errorf("width %d, %d lines too wide:\n%s", width, v.wrapped, v.text())
+		}
+	}
+}
+
+func TestCommandsAndLinksCanBeCopied(t *testing.T) {
+	got := wrap("Go back: `slipway rollback shop --local` or see https://example.com/a/long/way/down now", 20, 2)
+	if want := "Go back:\n  `slipway rollback shop --local`\n  or see\n  https://example.com/a/long/way/down\n  now"; got != want {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestPlansAndEventsShowConstructPathsAndKeepTheirColumns(t *testing.T) {
+	in := func(path string) construct.Origin {
+		return construct.Origin{ConstructPath: "Shop/" + path + "/Resource"}
+	}
+	changes := []diff.Change{
+		{LogicalID: "JobsDF1CC2D4", Type: "AWS::SQS::Queue", Action: diff.ActionCreate, Origin: in("Jobs")},
+		{LogicalID: "WorkerServiceRole2130CC7F", Type: "AWS::IAM::Role", Action: diff.ActionUpdate, Origin: in("Worker/ServiceRole\x1b[2J")},
+		{LogicalID: "CustomS3AutoDeleteObjectsCustomResourceProviderHandler9D90184F", Type: "AWS::Lambda::Function", Action: diff.ActionDelete},
+	}
+	var events []runlog.Event
+	for _, c := range changes {
+		e := resource(runlog.OpDone, 1, c.LogicalID, c.Type, string(c.Action))
+		e.Origin = c.Origin
+		events = append(events, e)
+	}
+	var all strings.Builder
+	for _, width := range []int{0, 80, 120} {
+		v := newTerminal(t, 300, 24)
+		to := Stream{Writer: v, Terminal: width > 0, Size: func() (int, int) { return width, 24 }}
+		s := &Streams{Out: to, Err: to, Live: to.Terminal}
+		s.Plan(to, []plan.StackView{{Stack: "shop", Region: "eu-west-1", Changes: changes}}, Summary)
+		view := s.Progress("", nil, nil)
+		view.Events(events)
+		view.Finish()
+		s.EventTable(append(events, runEvent(runlog.PlannedMore, 0, "s1")))
+		all.WriteString(v.text() + "---\n")
+	}
+	golden(t, "paths.golden", all.String())
+}
+
+func TestQuietAndVerboseProgress(t *testing.T) {
+	s, _, log := buffers()
+	for _, quiet := range []bool{true, false} {
+		s.Quiet, s.Verbose = quiet, !quiet
+		events := eventful()
+		events[6].PhysicalID = "shop-queue-1"
+		view := s.Progress("Deploying shop", nil, nil)
+		if view.Events(events); len(view.Failures()) != 1 {
+			t.Errorf("quiet %t: the failures are %v", quiet, view.Failures())
+		}
+		log.WriteString("---\n")
+	}
+	golden(t, "manners.golden", log.String())
+}
+
+func TestWhoIsAskedCanSeeDetailsFirst(t *testing.T) {
+	for typed, want := range map[string]bool{"d\ny\n": true, "details\nd\n": false} {
+		s, _, errs := buffers()
+		s.In = iotest.OneByteReader(strings.NewReader(typed))
+		if yes, err := s.Approve(t.Context(), "Deploy?", bigPlan()); err != nil || yes != want || !strings.Contains(errs.String(), `"maxReceiveCount": 3`) {
+			t.Errorf("%q: %t, %v:\n%s", typed, yes, err, errs)
+		}
+	}
+}

@@ -1,0 +1,132 @@
+package timeleft
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func at(second int) time.Time { return time.Unix(1e9+int64(second), 0) }
+
+// story makes events of "A:0-10 B:10", which has A done and B in flight. A name's first letter is its type.
+func story(text string, shift int) (list []runlog.Event) {
+	for word := range strings.FieldsSeq(text) {
+		id, times, _ := strings.Cut(word, ":")
+		for i, second := range strings.Split(times, "-") {
+			n, _ := strconv.Atoi(second)
+			list = append(list, runlog.Event{
+				Type: []runlog.EventType{runlog.OpStarted, runlog.OpDone}[i], Time: at(n + shift), Stack: "shop", LogicalID: id, ResourceType: id[:1], Action: "update",
+			})
+		}
+	}
+	return list
+}
+
+// earlier are the stories of runs, the newest first.
+type earlier []string
+
+func (e earlier) ListRuns(context.Context, runlog.Filter) (list []runlog.Header, _ error) {
+	for _, text := range e {
+		list = append(list, runlog.Header{RunID: text, Status: runlog.StatusClosed, Counts: runlog.Counts{Updated: len(strings.Fields(text))}})
+	}
+	return list, nil
+}
+
+func (e earlier) Events(_ context.Context, id, _ string) ([]runlog.Event, error) {
+	if id == "unreadable" {
+		return nil, errors.New("denied")
+	}
+	return story(id, -10000*(1+slices.Index(e, id))), nil
+}
+
+func planOf(ids string) (plans []plan.StackView) {
+	for id := range strings.FieldsSeq(ids) {
+		plans = append(plans, plan.StackView{Stack: "shop", Changes: []diff.Change{{LogicalID: id, Type: id[:1], Action: diff.ActionUpdate}}})
+	}
+	return plans
+}
+
+func TestEstimate(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		earlier        earlier
+		planned, sofar string
+		want           Estimate // after 20 seconds
+	}{
+		"a chain adds up, with its gaps":  {earlier{"A:0-60 B:62-100"}, "A B", "A:0", Estimate{Left: 80 * s}},
+		"side by side the longest counts": {earlier{"A:0-60 B:0-100"}, "A B", "A:0 B:0", Estimate{Left: 80 * s}},
+		"a chain beside a longer one":     {earlier{"A:0-30 B:30-50 C:0-90"}, "A B C", "A:0 C:0", Estimate{Left: 70 * s}},
+		"what is not planned is left out": {earlier{"A:0-30 B:30-900 C:900-910"}, "A C", "A:0", Estimate{Left: 20 * s}},
+		"what is done is left out":        {earlier{"A:0-60 B:60-100"}, "A B", "A:0-10 B:10", Estimate{Left: 30 * s}},
+		"the newest run wins":             {earlier{"", "", "", "", "", "A:0-30", "A:0-90"}, "A", "A:0", Estimate{Left: 10 * s}},
+		"unless another is more alike":    {earlier{"A:0-30", "A:0-90 B:90-95"}, "A B", "A:0", Estimate{Left: 75 * s}},
+		"from two runs, now side by side": {earlier{"A:0-30", "B:0-90"}, "A B", "A:0 B:0", Estimate{Left: 70 * s}},
+		"a new one of a known type":       {earlier{"A1:0-60"}, "A2", "A2:0", Estimate{Left: 40 * s}},
+		"a new type":                      {earlier{"A:0-60"}, "A B", "A:0", Estimate{Left: 40 * s, AtLeast: true}},
+		"without the plan":                {earlier{"A:0-60"}, "", "A:0", Estimate{Left: 40 * s, AtLeast: true}},
+		"a little late":                   {earlier{"A:0-18"}, "A", "A:0", Estimate{}},
+		"slow":                            {earlier{"A:0-5 B:5-15"}, "A B", "A:0", Estimate{Left: 10 * s, AtLeast: true, Slow: true}},
+		"a first deploy":                  {nil, "A", "A:0", Estimate{AtLeast: true}},
+		"history can't be read":           {earlier{"unreadable"}, "A", "A:0", Estimate{AtLeast: true}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := New(c.earlier, planOf(c.planned))
+			f.Events(story(c.sofar, 0))
+			for second := range 20 {
+				f.Tick(at(second))
+				synctest.Wait()
+			}
+			if got := f.Estimate(at(20)); got != c.want {
+				t.Errorf("%s: %+v, want %+v", name, got, c.want)
+			}
+			f.Events([]runlog.Event{{Type: runlog.OpFail}})
+			if got := f.Estimate(at(20)); got != (Estimate{}) {
+				t.Errorf("%s, after a failure: %+v", name, got)
+			}
+		})
+	}
+}
+
+func TestWhoAttachesLaterGoesByWhatTheRunHasAnnounced(t *testing.T) {
+	f := New(nil, nil)
+	outline := &runlog.Outline{Operations: []runlog.PlannedOp{{LogicalID: "A", Type: "A", Action: "update"}, {LogicalID: "B", Type: "B", Action: "update"}}}
+	f.Events(append(story("A:0-5", 0), runlog.Event{Type: runlog.Planned, Stack: "shop", Outline: outline}))
+	f.learn([]timings{timingsOf(story("A:0-10 B:10-70", -100))})
+	if got := f.Estimate(at(5)); got.Left != time.Minute {
+		t.Errorf("%+v", got)
+	}
+}
+
+// stuck is a log that does not answer.
+type stuck struct {
+	earlier
+	asked int
+}
+
+func (s *stuck) ListRuns(ctx context.Context, _ runlog.Filter) ([]runlog.Header, error) {
+	s.asked++
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestAShortRunAsksNothingAndNoneWaitsForHistory(t *testing.T) {
+	for seconds, want := range map[int]int{2: 0, 60: 1} {
+		log := &stuck{}
+		f := New(log, planOf("A"))
+		for second := range seconds {
+			f.Tick(at(second))
+		}
+		if f.Finish(); log.asked != want {
+			t.Errorf("in %d s the log was asked %d times", seconds, log.asked)
+		}
+	}
+}
