@@ -234,6 +234,7 @@ func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Ass
 	if list == nil {
 		list = []plan.StackView{}
 	}
+	env.reports.Plans = list
 	return planned{runID: runID, views: list, warnings: found}, nil
 }
 

@@ -57,8 +57,12 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 func (env *environment) follower(plane Plane, title string, expect views.Expectation, plans ...plan.StackView) (*views.Follower, views.ProgressView) {
 	forecast := timeleft.New(plane.Log(), plans)
 	view := env.streams.Progress(title, expect, forecast.Estimate)
+	renderers := []views.Renderer{forecast, view}
+	if env.reports.wanted {
+		renderers = append(renderers, &env.reports)
+	}
 	can := plane.Capabilities()
-	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: []views.Renderer{forecast, view}}, view
+	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: renderers}, view
 }
 
 // report says how a run that was followed has ended, and returns that as an exitError.
@@ -67,6 +71,7 @@ func (env *environment) report(ctx context.Context, plane Plane, stacks []*assem
 	if err != nil {
 		return err
 	}
+	env.reports.Run, env.reports.Stacks = root, outcomes
 	env.streams.Failures(view.Failures())
 	told := map[string]bool{}
 	for _, e := range view.Failures() {

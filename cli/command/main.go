@@ -50,7 +50,8 @@ type environment struct {
 	// json: the command prints a document.
 	json bool
 	// place are the flags that a command which is advised needs to work where this one does.
-	place string
+	place   string
+	reports reports
 	// interrupts tells of a second Ctrl-C; nil where nobody can press it.
 	interrupts *interrupts
 }
@@ -77,6 +78,11 @@ func execute(ctx context.Context, env *environment, args []string) int {
 	root := newRoot(env)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
+	return env.reports.write(ctx, env.streams, env.exitCode(ctx, cmd, err))
+}
+
+// exitCode says what has failed a command, unless that has said it itself.
+func (env *environment) exitCode(ctx context.Context, cmd *cobra.Command, err error) int {
 	if err == nil {
 		return exitDone
 	}

@@ -65,6 +65,7 @@ waves of what can make progress now, and shows every step.`,
 	add(commandsLocal, newSandbox(env, global))
 	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newCompletion(env))
 	takeHabits(root, env.streams)
+	takeReports(root, env)
 	root.SetHelpCommandGroupID(commandsOther)
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.streams.Help(helpText(cmd)) })
 	root.SetUsageFunc(func(cmd *cobra.Command) error { env.streams.Help(helpText(cmd)); return nil })

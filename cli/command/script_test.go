@@ -23,6 +23,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv(processTest) != "" {
 		os.Exit(Main()) // a test runs this binary as the command itself
 	}
+	if filepath.Base(os.Args[0]) != "slipway" {
+		_ = os.Unsetenv("GITHUB_ACTIONS") // the job that runs these tests is not theirs to report to
+	}
 	testscript.Main(m, map[string]func(){
 		"slipway": func() {
 			env := &environment{

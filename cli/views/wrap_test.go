@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -28,7 +30,7 @@ func TestAtAnyWidthNothingIsCutAndNothingSticksOut(t *testing.T) {
 		to := v.stream()
 		to.Color = width%2 == 0
 		if show(&Streams{Out: to, Err: to}); v.wrapped > 0 || squeezed(v.text()) != squeezed(whole.String()) {
-			t.Errorf("width %d, %d lines too wide:\n%s", width, v.wrapped, v.text())
+			t.Errorf("width %d, %d lines too wide:\n%s", width, v.wrapped, cmp.Diff(squeezed(whole.String()), squeezed(v.text())))
 		}
 	}
 }

@@ -5,9 +5,9 @@
 package timeleft
 
 import (
-	"cmp"
 	"context"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -50,15 +50,18 @@ type timings map[Operation]timing
 func timingsOf(events []runlog.Event) timings {
 	runlog.InOrder(events)
 	begun, done := timings{}, timings{}
-	var free time.Time
+	var ends []time.Time
 	for _, e := range events {
 		op := operationOf(e)
 		t, known := begun[op]
 		switch {
 		case e.Type == runlog.OpStarted && !known:
-			begun[op] = timing{free: cmp.Or(free, e.Time), start: e.Time}
+			begun[op] = timing{free: e.Time, start: e.Time}
 		case e.Type == runlog.OpDone && known:
-			t.end, free = e.Time, e.Time
+			if before := sort.Search(len(ends), func(i int) bool { return ends[i].After(t.start) }); before > 0 {
+				t.free = ends[before-1]
+			}
+			t.end, ends = e.Time, append(ends, e.Time)
 			done[op], done[op.kind()] = t, t
 		}
 	}

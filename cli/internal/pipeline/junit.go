@@ -1,0 +1,116 @@
+package pipeline
+
+import (
+	"cmp"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+type testSuites struct {
+	XMLName xml.Name    `xml:"testsuites"`
+	Name    string      `xml:"name,attr"`
+	Suites  []testSuite `xml:"testsuite"`
+}
+
+type testSuite struct {
+	Name     string     `xml:"name,attr"`
+	Tests    int        `xml:"tests,attr"`
+	Failures int        `xml:"failures,attr"`
+	Errors   int        `xml:"errors,attr"`
+	Skipped  int        `xml:"skipped,attr"`
+	Time     string     `xml:"time,attr"`
+	Cases    []testCase `xml:"testcase"`
+}
+
+type testCase struct {
+	Class   string   `xml:"classname,attr"`
+	Name    string   `xml:"name,attr"`
+	File    string   `xml:"file,attr,omitempty"`
+	Time    string   `xml:"time,attr,omitempty"`
+	Failure *verdict `xml:"failure"`
+	Error   *verdict `xml:"error"`
+	Skipped *verdict `xml:"skipped"`
+}
+
+// verdict has its message twice: some viewers show the one, some the other.
+type verdict struct {
+	Message string `xml:"message,attr"`
+	Text    string `xml:",chardata"`
+}
+
+func because(text string) *verdict { return &verdict{Message: text, Text: text} }
+
+func seconds(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seconds()) }
+
+func (s *testSuite) add(c testCase) {
+	switch s.Tests++; {
+	case c.Failure != nil:
+		s.Failures++
+	case c.Error != nil:
+		s.Errors++
+	case c.Skipped != nil:
+		s.Skipped++
+	}
+	c.Class = s.Name
+	s.Cases = append(s.Cases, c)
+}
+
+// JUnit writes a suite for each run, with a case for each operation and one for the run itself. What has refused the command is an
+// error, so a command that failed never leaves a report that passes.
+func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
+	doc := testSuites{Name: r.Command}
+	for _, run := range r.runs() {
+		doc.Suites = append(doc.Suites, run.suite(checkout))
+	}
+	own := testSuite{Name: r.Command, Time: seconds(0)}
+	for _, d := range r.Problems {
+		if d.Severity == diag.Error {
+			file, _ := sourceIn(d.Origin, checkout)
+			own.add(testCase{Name: views.Clean(join(": ", d.Where(), d.Summary)), File: file, Error: because(views.CleanLines(join("\n", d.Error(), d.Next)))})
+		}
+	}
+	if len(doc.Suites)+own.Tests == 0 {
+		own.add(testCase{Name: "plan"})
+	}
+	if own.Tests > 0 {
+		doc.Suites = append(doc.Suites, own)
+	}
+	body, err := xml.MarshalIndent(doc, "", "  ")
+	if err == nil {
+		_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, body)
+	}
+	return err
+}
+
+func (r run) suite(checkout fs.FS) testSuite {
+	suite := testSuite{Name: views.Clean(cmp.Or(join(" in ", r.Stack.Name, r.Stack.Region), "deployment")), Time: seconds(views.Duration(r.Header))}
+	for _, s := range r.steps {
+		c := testCase{Name: s.name(), Time: seconds(s.Time.Sub(s.began))}
+		c.File, _ = sourceIn(s.Origin, checkout)
+		switch {
+		case s.failed():
+			c.Failure = because(said(s.Event))
+		case s.skipped():
+			c.Skipped = because(said(s.Event))
+		case !s.ended && r.Result != runlog.ResultSucceeded:
+			c.Error = because("the run has ended without its result")
+		}
+		suite.add(c)
+	}
+	whole := testCase{Name: r.name()}
+	switch {
+	case r.Failure.NotBegun():
+		whole.Skipped = because(r.ending())
+	case r.Result != runlog.ResultSucceeded:
+		whole.Failure = because(r.ending())
+	}
+	suite.add(whole)
+	return suite
+}

@@ -1,0 +1,211 @@
+package pipeline
+
+import (
+	"bytes"
+	"encoding/json"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	stdhtml "html"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/renderer/html"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// awkward has what means something in one of the formats.
+const awkward = "</code><img src=x> ]]> \"&\n\n# [a](https://example.com) `|*b* @all\r::error::x,y=100%0A ##[group]\x00\x1b[2J\xff"
+
+var checkout = fstest.MapFS{"lib/shop.ts": {}}
+
+func at(second int64) time.Time { return time.Unix(1e9+second, 0) }
+
+// failedDeploy has text wherever a user chooses the words.
+func failedDeploy(text string) *Report {
+	origin := construct.Origin{ConstructPath: "Shop/" + text + "/Resource", Source: "/build/lib/shop.ts:12"}
+	root := runlog.Header{RunID: "d", Root: "d", Command: "deploy", Result: runlog.ResultFailed, StartedAt: at(0), FinishedAt: at(9), Failure: &runlog.Failure{Summary: text}}
+	stack := root
+	stack.RunID, stack.Stack.Name = "s", text
+	r := &Report{
+		Command: "slipway deploy", Run: root, Stacks: []views.Outcome{{Header: stack, Outputs: map[string]any{text: text}}},
+		Plans: []plan.StackView{{Stack: text, Broadened: []diff.Broadening{{LogicalID: text, Allows: text}}, Changes: []diff.Change{
+			{LogicalID: "Queue", Action: diff.ActionCreate},
+			{LogicalID: "Table", Type: text, Action: diff.ActionReplace, Stateful: true, Origin: origin, Changes: []diff.PropertyChange{{Path: text, New: "a value"}}},
+			{LogicalID: "Kept", Action: diff.ActionDelete, Retain: true},
+		}}},
+	}
+	r.Problem(diag.Diagnostic{Severity: diag.Warning, Summary: text, Stack: text})
+	add := func(second int64, t runlog.EventType, action, op string) {
+		e := runlog.Event{ID: runlog.EventID(1, op, t, 1), Type: t, Time: at(second), RunID: "s", Stack: text, LogicalID: strings.TrimSuffix(op, ".undo"), Action: action}
+		if t == runlog.OpFail {
+			e.Error, e.Origin = &runlog.OpError{Code: "Denied", Message: text}, origin
+		}
+		r.Events([]runlog.Event{e})
+	}
+	add(1, runlog.OpStarted, "create", "Queue")
+	add(2, runlog.OpRetry, "create", "Queue")
+	add(4, runlog.OpDone, "create", "Queue")
+	add(6, runlog.OpFail, "replace", "Table")
+	add(5, runlog.OpStarted, "replace", "Table") // read late
+	add(6, runlog.OpSkip, "forget", "Kept")
+	add(7, runlog.OpStarted, "delete", "Queue.undo")
+	r.Events([]runlog.Event{{Type: runlog.Warned, Stack: text, Message: text}})
+	return r
+}
+
+// rendered are the elements and the text of the page that a summary becomes.
+func rendered(t *testing.T, summary string) (elements []string, text string) {
+	var page bytes.Buffer
+	if err := goldmark.New(goldmark.WithExtensions(extension.GFM), goldmark.WithRendererOptions(html.WithUnsafe())).Convert([]byte(summary), &page); err != nil {
+		t.Fatal(err)
+	}
+	tag := regexp.MustCompile(`<[^>]*>`)
+	return tag.FindAllString(page.String(), -1), stdhtml.UnescapeString(tag.ReplaceAllString(page.String(), ""))
+}
+
+func TestInTheSummaryTextStaysText(t *testing.T) {
+	want, _ := rendered(t, failedDeploy("plain").Summary(SummaryLimit))
+	got, text := rendered(t, failedDeploy(awkward).Summary(SummaryLimit))
+	if !slices.Equal(got, want) || !strings.Contains(text, "Denied: "+views.Clean(awkward)) {
+		t.Errorf("elements %v of:\n%s", got, text)
+	}
+	if !regexp.MustCompile(`(?s)FAILED.*Problems \(2\).*holds data.*stays in AWS.*Allowed anew.*Queue`).MatchString(text) || strings.Contains(text, "a value") {
+		t.Errorf("the order is wrong, or a value is shown:\n%s", text)
+	}
+}
+
+func TestALargeRunStaysWithinGitHubsLimits(t *testing.T) {
+	r := failedDeploy(strings.Repeat("<", 300))
+	r.Plans, r.Problems = slices.Repeat(r.Plans, 1700), slices.Repeat(r.Problems, 600)
+	for _, room := range []int{SummaryLimit, 50000, frameBytes, 10} {
+		if s := r.Summary(room); len(s) > room || room >= frameBytes && !(strings.Contains(s, "deletions (3400)") && strings.Contains(s, " more<")) {
+			t.Errorf("%d bytes in a room of %d", len(s), room)
+		}
+	}
+	var log strings.Builder
+	if r.Annotations(&log, checkout); !strings.HasPrefix(log.String(), "::error ") || strings.Count(log.String(), "\n::warning ") != annotationsShown {
+		t.Error(log.String())
+	}
+}
+
+func TestAnAnnotationIsOneCommandAtItsLine(t *testing.T) {
+	var log strings.Builder
+	failedDeploy("a,b::%0A\r::c").Annotations(&log, checkout)
+	want := "::error title=slipway deploy%3A a%2Cb%3A%3A%250A %3A%3Ac/Table,file=lib/shop.ts,line=12::replace a,b::%250A ::c failed%0ADenied: a,b::%250A ::c\n" +
+		"::warning title=slipway deploy%3A a%2Cb%3A%3A%250A %3A%3Ac::a,b::%250A%0A::c\n"
+	if log.String() != want {
+		t.Error(log.String())
+	}
+}
+
+func TestTheLogHasNoCommands(t *testing.T) {
+	var log, document bytes.Buffer
+	fmt.Fprint(NoCommands(&log), "AWS::S3::Bucket\n \u00a0::error::x\n:::y ###[z]\n")
+	if want := "AWS::S3::Bucket\n \u00a0: :error::x\n: ::y ### [z]\n"; log.String() != want {
+		t.Errorf("%q", log.String())
+	}
+	const text = `\##[error]` + "\n::x"
+	var back string
+	if err := errors.Join(views.WriteJSON(NoCommandsInJSON(&document), text), json.Unmarshal(document.Bytes(), &back)); err != nil || back != text || strings.Contains(document.String(), "##[") {
+		t.Errorf("%s: %v", &document, err)
+	}
+}
+
+func TestGitLabCountsAReplacementTwiceAndNothingThatStays(t *testing.T) {
+	if got := failedDeploy("x").GitLab(); got != (GitLabCounts{Create: 2, Delete: 1}) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func suitesOf(t *testing.T, r *Report) []testSuite {
+	var file bytes.Buffer
+	var doc testSuites
+	if err := errors.Join(r.JUnit(&file, checkout), xml.Unmarshal(file.Bytes(), &doc)); err != nil {
+		t.Fatal(err)
+	}
+	return doc.Suites
+}
+
+func TestJUnit(t *testing.T) {
+	s := suitesOf(t, failedDeploy(awkward))[1]
+	if s.Name != views.Clean(awkward) || s.Tests != 5 || s.Failures != 2 || s.Skipped != 1 || s.Errors != 1 {
+		t.Fatalf("%+v", s)
+	}
+	if c := s.Cases; c[0].Time != "3.000" || c[1].Time != "1.000" || c[1].File != "lib/shop.ts" || c[1].Failure.Text != "Denied: "+views.Clean(awkward) || c[3].Name != "delete Queue (undo)" {
+		t.Errorf("%+v", c)
+	}
+	for errs, r := range []*Report{{}, {Problems: diag.Errorf("refused", "")}} {
+		if s := suitesOf(t, r); len(s) != 1 || s[0].Tests != 1 || s[0].Errors != errs {
+			t.Errorf("without a run: %+v", s)
+		}
+	}
+}
+
+func TestATraceIsATreeBelowItsParent(t *testing.T) {
+	const trace, parent = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
+	for given, want := range map[string]string{"00-" + trace + "-" + parent + "-01": parent, "00-" + trace + "-0000000000000000-01": "", "nonsense": ""} {
+		var doc struct {
+			ResourceSpans []struct{ ScopeSpans []struct{ Spans []span } }
+		}
+		if err := json.Unmarshal(failedDeploy(awkward).Trace(Tracing{Parent: given}), &doc); err != nil {
+			t.Fatal(err)
+		}
+		spans, depth, got := doc.ResourceSpans[0].ScopeSpans[0].Spans, map[string]int{want: 1}, ""
+		for _, s := range spans {
+			if depth[s.SpanID] != 0 || (s.TraceID == trace) != (want != "") || len(s.TraceID) != 32 {
+				t.Errorf("%s: %+v", given, s)
+			}
+			depth[s.SpanID] = depth[s.Parent] + 1
+			got += fmt.Sprintf("%d/%s/%d/%d ", depth[s.Parent], time.Duration(s.End-s.Start), s.Status.Code, len(s.Events))
+		}
+		if got != "1/9s/2/0 2/9s/2/0 3/3s/0/1 3/1s/2/0 3/0s/0/0 3/2s/0/0 " || spans[3].Status.Message != "Denied: "+views.Clean(awkward) {
+			t.Errorf("%s: depth, time, status and events are %s", given, got)
+		}
+	}
+}
+
+func TestACollectorGetsTheTraceAndNoErrorHasItsKey(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch body, _ := io.ReadAll(r.Body); {
+		case r.URL.Path == "/moved":
+			http.Redirect(w, r, "/v1/traces", http.StatusFound)
+		case r.URL.Path == "/full":
+			fmt.Fprint(w, `{"partialSuccess": {"rejectedSpans": "3"}}`)
+		case r.URL.Path == "/broken":
+			panic(http.ErrAbortHandler)
+		case r.URL.Path != "/v1/traces" || string(body) != "{}" || r.Header.Get("Authorization") != "Basic s3cret+=":
+			w.WriteHeader(http.StatusBadRequest)
+		}
+	}))
+	defer server.Close()
+	for path, want := range map[string]string{"/": "<nil>", "/moved": "302", "/full": "rejected 3", "/broken?key=s3cret": "EOF"} {
+		c, err := NewCollector(server.URL+path, "a=b, authorization=Basic%20s3cret+=")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(c.Send(t.Context(), []byte("{}"))); !strings.Contains(got, want) || strings.Contains(got, "s3cret") {
+			t.Errorf("%s: %s", path, got)
+		}
+	}
+	for _, headers := range []string{"s3cret", "Key: s3cret==", "a=s3cret%0Ab"} {
+		if _, err := NewCollector(server.URL, headers); err == nil || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%s: %v", headers, err)
+		}
+	}
+}

@@ -1,0 +1,184 @@
+// Package pipeline tells other programs what a command has planned and done: GitHub Actions by a job summary and annotations, GitLab
+// by the counts of a merge request, test viewers by JUnit, tracing systems by OpenTelemetry's protocol.
+//
+// All of them are made of one Report, from what every caller of a plane may read. None has a property's value. Names and messages are
+// users' text, and each format keeps them text in its own way.
+package pipeline
+
+import (
+	"cmp"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Report is a command as far as it has come. It is a views.Renderer, and so learns the events of a run.
+type Report struct {
+	// Command is "slipway deploy".
+	Command string
+	// Plans is nil where nothing was planned.
+	Plans []plan.StackView
+	// Run is zero unless one was followed to its end. Stacks are the runs of its stacks.
+	Run    runlog.Header
+	Stacks []views.Outcome
+	// Problems are those beside failed operations.
+	Problems diag.Diagnostics
+
+	steps []*step
+	byID  map[[2]string]*step
+	// told are the summaries of the problems, by stack and logical ID.
+	told map[[2]string][]string
+}
+
+// step is one operation on a resource or an asset. Its event is that of its end, or of its start while it has none.
+type step struct {
+	runlog.Event
+	began   time.Time
+	ended   bool
+	retries []runlog.Event
+}
+
+// Events implements views.Renderer.
+func (r *Report) Events(list []runlog.Event) {
+	for _, e := range list {
+		switch e.Type {
+		case runlog.OpStarted, runlog.AssetStarted:
+			r.step(e)
+		case runlog.OpRetry:
+			s := r.step(e)
+			s.retries = append(s.retries, e)
+		case runlog.OpDone, runlog.OpFail, runlog.OpSkip, runlog.OpRetain, runlog.AssetPublished, runlog.AssetFailed, runlog.AssetSkipped:
+			s := r.step(e)
+			s.Event, s.ended = e, true
+		case runlog.Warned:
+			told := func(summary string) bool { return strings.Contains(e.Message, summary) }
+			if !slices.ContainsFunc(r.told[[2]string{e.Stack, e.LogicalID}], told) { // a run repeats the warnings of its plan
+				r.Problem(diag.Diagnostic{Severity: diag.Warning, Summary: e.Message, Stack: e.Stack, LogicalID: e.LogicalID, Origin: e.Origin})
+			}
+		}
+	}
+}
+
+// Tick implements views.Renderer.
+func (r *Report) Tick(time.Time) {}
+
+// Finish implements views.Renderer.
+func (r *Report) Finish() {}
+
+// Problem adds one.
+func (r *Report) Problem(d diag.Diagnostic) {
+	if r.told == nil {
+		r.told = map[[2]string][]string{}
+	}
+	where := [2]string{d.Stack, d.LogicalID}
+	r.Problems, r.told[where] = append(r.Problems, d), append(r.told[where], d.Summary)
+}
+
+func (r *Report) step(e runlog.Event) *step {
+	if r.byID == nil {
+		r.byID = map[[2]string]*step{}
+	}
+	id := [2]string{e.RunID, e.Subject()}
+	s := r.byID[id]
+	if s == nil {
+		s = &step{Event: e, began: e.Time}
+		r.byID[id], r.steps = s, append(r.steps, s)
+	}
+	if began := e.Time.Add(-time.Duration(e.DurationMs) * time.Millisecond); began.Before(s.began) {
+		s.began = began
+	}
+	return s
+}
+
+func (s *step) failed() bool  { return s.Type == runlog.OpFail || s.Type == runlog.AssetFailed }
+func (s *step) skipped() bool { return s.Type == runlog.OpSkip || s.Type == runlog.AssetSkipped }
+
+// name is the same from run to run, and no two steps of a stack share it: "create Jobs", "delete Jobs (undo)".
+func (s *step) name() string {
+	name, role := s.Action+" "+s.Label(s.LogicalID), plan.RoleOf(s.Subject())
+	if role.Old {
+		name += " (replaced)"
+	}
+	if role.Undo {
+		name += " (undo)"
+	}
+	return views.Clean(name)
+}
+
+// said is what the service or the engine has said of an event.
+func said(e runlog.Event) string {
+	if e.Error != nil {
+		return views.ErrorText(e.Error)
+	}
+	return views.Clean(e.Message)
+}
+
+// run is a header with its steps.
+type run struct {
+	runlog.Header
+	steps []*step
+}
+
+// runs are the one that was followed, then those of its stacks.
+func (r *Report) runs() []run {
+	if r.Run.RunID == "" {
+		return nil
+	}
+	of := map[string][]*step{}
+	for _, s := range r.steps {
+		of[s.RunID] = append(of[s.RunID], s)
+	}
+	list := []run{{r.Run, of[r.Run.RunID]}}
+	for _, o := range r.Stacks {
+		if o.Header.RunID != r.Run.RunID {
+			list = append(list, run{o.Header, of[o.Header.RunID]})
+		}
+	}
+	return list
+}
+
+func (r run) name() string { return views.Clean(join(" ", string(r.Command), r.Stack.Name)) }
+
+func (r run) began() time.Time { return cmp.Or(r.StartedAt, r.CreatedAt) }
+
+// ending is how the run has ended, and why.
+func (r run) ending() string {
+	f := cmp.Or(r.Failure, &runlog.Failure{})
+	return views.Clean(join(": ", runlog.Ending(r.Result, f), f.Summary, f.Detail))
+}
+
+// findings are all problems: failed operations, the first one first, then other errors, then warnings.
+func (r *Report) findings() (list diag.Diagnostics) {
+	failed := slices.DeleteFunc(slices.Clone(r.steps), func(s *step) bool { return !s.failed() })
+	slices.SortStableFunc(failed, func(a, b *step) int { return a.Time.Compare(b.Time) })
+	for _, s := range failed {
+		list = append(list, diag.Diagnostic{Severity: diag.Error, Summary: s.name() + " failed", Detail: said(s.Event), Stack: s.Stack, LogicalID: s.LogicalID, Origin: s.Origin})
+	}
+	if r.Run.Cancelled() {
+		list = append(list, diag.Diagnostic{Severity: diag.Warning, Summary: r.Run.Failure.Summary, Detail: r.Run.Failure.Detail})
+	}
+	list = append(list, r.Problems...)
+	slices.SortStableFunc(list, func(a, b diag.Diagnostic) int { return cmp.Compare(a.Severity, b.Severity) })
+	return list
+}
+
+// join joins the texts that are not empty.
+func join(between string, texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), between)
+}
+
+// sourceIn is the file of a checkout and the line that a resource comes from, or nothing.
+func sourceIn(o construct.Origin, checkout fs.FS) (file, line string) {
+	source := o.SourceIn(checkout)
+	if colon := strings.LastIndexByte(source, ':'); colon > 0 && fs.ValidPath(source[:colon]) {
+		return source[:colon], source[colon+1:]
+	}
+	return "", ""
+}

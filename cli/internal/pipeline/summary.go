@@ -1,0 +1,142 @@
+package pipeline
+
+import (
+	"fmt"
+	"html"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// SummaryLimit is the size above which GitHub drops a step's summary altogether.
+const SummaryLimit = 1 << 20
+
+const (
+	// A table has at most tableRows rows, and is folded above openRows. A cell has at most cellBytes of text.
+	tableRows = 500
+	openRows  = 20
+	cellBytes = 2000
+	// frameBytes is kept free for all that is not a row.
+	frameBytes = 4096
+)
+
+// Summary is GitHub's job summary in at most room bytes: what has failed, then what is lost, then the rest.
+//
+// Users' text stands in code elements of HTML blocks. No Markdown is read in such a block, and no link or mention is made in code.
+func (r *Report) Summary(room int) string {
+	if room < frameBytes {
+		return ""
+	}
+	s := &summary{room: room - frameBytes}
+	switch {
+	case r.Run.RunID != "":
+		fmt.Fprintf(s, "\n### %s: %s\n\n<p>%s in %s, run %s</p>\n\n", r.Command, runlog.Ending(r.Run.Result, r.Run.Failure),
+			views.CountsLine(r.Run.Counts), views.Elapsed(views.Duration(r.Run)), code(r.Run.RunID))
+	case r.Problems.HasErrors():
+		fmt.Fprintf(s, "\n### %s: FAILED\n\n", r.Command)
+	default:
+		fmt.Fprintf(s, "\n### %s: %s\n\n", r.Command, views.CountPlan(r.Plans))
+	}
+	var problems, stacks, outputs, allowed []string
+	for _, d := range r.findings() {
+		problems = append(problems, row(code(string(d.Severity)), code(d.Where(), d.ConstructPath), code(d.Summary, d.Detail, d.Next)))
+	}
+	for _, o := range r.Stacks {
+		h := o.Header
+		stacks = append(stacks, row(code(h.Stack.Name), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.CountsLine(h.Counts)))
+		for _, name := range slices.Sorted(maps.Keys(o.Outputs)) {
+			outputs = append(outputs, row(code(h.Stack.Name), code(name), code(fmt.Sprint(o.Outputs[name]))))
+		}
+	}
+	for _, v := range r.Plans {
+		for _, b := range v.Broadened {
+			allowed = append(allowed, row(code(v.Stack+"/"+b.LogicalID), code(b.Allows), code(b.To), code(b.On), code(b.If)))
+		}
+	}
+	losses, others := r.changeRows()
+	s.table("Problems", problems, "", "where", "what")
+	s.table("Stacks", stacks, "stack", "region", "result", "resources")
+	s.table("Planned replacements and deletions", losses, "action", "stack", "resource", "type", "properties")
+	s.table("Allowed anew", allowed, "by", "what", "to", "on", "if")
+	s.table("Planned changes", others, "action", "stack", "resource", "type", "properties")
+	s.table("Outputs", outputs, "stack", "name", "value")
+	return s.String()
+}
+
+// changeRows are those of the changes that end a resource's life, and of all others.
+func (r *Report) changeRows() (losses, others []string) {
+	for _, v := range r.Plans {
+		for _, c := range v.Changes {
+			var paths []string
+			for _, p := range c.Changes {
+				if c.Action == diff.ActionUpdate || c.Action == diff.ActionReplace {
+					paths = append(paths, p.Path)
+				}
+			}
+			action, into := string(c.Action), &losses
+			switch {
+			case c.Action == diff.ActionNone && !c.RecordOnly:
+				continue
+			case c.Action == diff.ActionNone:
+				action, into = "record", &others
+			case c.Action != diff.ActionReplace && c.Action != diff.ActionDelete:
+				into = &others
+			case c.Retain:
+				action += ", stays in AWS"
+			case c.Stateful:
+				action += ", <strong>holds data</strong>"
+			}
+			*into = append(*into, row(action, code(v.Stack), code(c.Label(""), c.LogicalID), code(c.Type), code(strings.Join(paths, ", "))))
+		}
+	}
+	return losses, others
+}
+
+type summary struct {
+	strings.Builder
+	// room is what is left for rows.
+	room int
+}
+
+// table writes as many rows as fit into half of the room, so that the next table has some too.
+func (s *summary) table(title string, rows []string, columns ...string) {
+	if len(rows) == 0 {
+		return
+	}
+	open := ""
+	if len(rows) <= openRows {
+		open = " open"
+	}
+	fmt.Fprintf(s, "<details%s><summary>%s (%d)</summary>\n<table>\n<tr><th>%s</th></tr>\n", open, title, len(rows), strings.Join(columns, "</th><th>"))
+	kept := s.room / 2
+	for i, r := range rows {
+		if i == tableRows || s.room-len(r) < kept {
+			fmt.Fprintf(s, "<tr><td colspan=\"%d\">and %d more</td></tr>\n", len(columns), len(rows)-i)
+			break
+		}
+		s.room -= len(r)
+		s.WriteString(r)
+	}
+	s.WriteString("</table>\n</details>\n\n")
+}
+
+func row(cells ...string) string {
+	return "<tr><td>" + strings.Join(cells, "</td><td>") + "</td></tr>\n"
+}
+
+// code shows texts as they are, one below the other. It has no line end, since an empty line would end the HTML block.
+func code(texts ...string) string {
+	for i, text := range texts {
+		if text = views.Clean(text); len(text) > cellBytes {
+			text = strings.ToValidUTF8(text[:cellBytes], "") + "…"
+		}
+		if texts[i] = ""; text != "" {
+			texts[i] = "<code>" + html.EscapeString(text) + "</code>"
+		}
+	}
+	return join("<br>", texts...)
+}

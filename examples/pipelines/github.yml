@@ -1,0 +1,56 @@
+# .github/workflows/deploy.yml: the differences of every pull request, and a deploy of main, through a control plane.
+# Variables of the repository: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION.
+name: deploy
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions: {}
+
+env:
+  SLIPWAY_VERSION: ${{ vars.SLIPWAY_VERSION }}
+
+jobs:
+  diff:
+    # A fork gets no token.
+    if: github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name == github.repository
+    runs-on: ubuntu-latest
+    permissions: {contents: read, id-token: write}
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version: stable, cache: false}
+      - run: go install -tags lambda.norpc "github.com/slipway-cdk/slipway/cli/slipway@$SLIPWAY_VERSION"
+      - run: npm ci
+      - uses: aws-actions/configure-aws-credentials@v5
+        with:
+          role-to-assume: ${{ vars.PLAN_ROLE }}
+          aws-region: ${{ vars.AWS_REGION }}
+      - run: slipway diff --all
+
+  deploy:
+    if: github.event_name == 'push'
+    runs-on: ubuntu-latest
+    # The role trusts this environment: limit it to main in the repository's settings.
+    environment: production
+    concurrency: {group: production, cancel-in-progress: false}
+    permissions: {contents: read, id-token: write}
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6
+        with: {go-version: stable, cache: false}
+      - run: go install -tags lambda.norpc "github.com/slipway-cdk/slipway/cli/slipway@$SLIPWAY_VERSION"
+      - run: npm ci
+      - uses: aws-actions/configure-aws-credentials@v5
+        with:
+          role-to-assume: ${{ vars.DEPLOY_ROLE }}
+          aws-region: ${{ vars.AWS_REGION }}
+      # With exec the signal of a cancelled job reaches Slipway, which cancels the run.
+      - run: exec slipway deploy --all --yes --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
+      - uses: actions/upload-artifact@v5
+        if: always()
+        with: {name: reports, path: reports}

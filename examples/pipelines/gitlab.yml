@@ -1,0 +1,46 @@
+# .gitlab-ci.yml: the differences of every merge request, and a deploy of the default branch, through a control plane.
+# Variables of the project: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION.
+workflow:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+
+install:
+  stage: build
+  image: golang:1.26
+  script:
+    - CGO_ENABLED=0 GOBIN="$PWD/.bin" go install -tags lambda.norpc "github.com/slipway-cdk/slipway/cli/slipway@$SLIPWAY_VERSION"
+  artifacts: {paths: [.bin], expire_in: 1 day}
+
+.slipway: &slipway
+  stage: deploy
+  image: node:22
+  id_tokens:
+    ID_TOKEN: {aud: sts.amazonaws.com}
+  before_script:
+    - npm ci
+    - export PATH="$PWD/.bin:$PATH" AWS_ROLE_SESSION_NAME=gitlab AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
+    - printf %s "$ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
+
+diff:
+  <<: *slipway
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  variables: {AWS_ROLE_ARN: $PLAN_ROLE}
+  script:
+    - slipway diff --all --gitlab-report reports/plan.json
+  artifacts:
+    reports: {terraform: reports/plan.json}
+
+deploy:
+  <<: *slipway
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  environment: production
+  resource_group: production
+  variables: {AWS_ROLE_ARN: $DEPLOY_ROLE}
+  script:
+    - slipway deploy --all --yes --wait-for-lock 30m --junit reports/junit.xml
+  artifacts:
+    when: always
+    reports: {junit: reports/junit.xml}
