@@ -29,14 +29,21 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 func waysOn(root runlog.Header, stacks []runlog.Header, place string) []string {
 	ways := []string{"To go on, run the same `slipway " + string(root.Command) + "` again: it does nothing twice."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
-	names := ""
+	names, whole := "", false
 	for _, h := range stacks {
-		if h.Command == runlog.CommandDeploy && h.Cancelled() && (changed(h.Counts) || changed(h.Nested)) && !strings.Contains(h.Stack.Name, "~") {
+		switch {
+		case h.Command != runlog.CommandDeploy || !changed(h.Counts) && !changed(h.Nested) || strings.Contains(h.Stack.Name, "~"):
+		case h.Cancelled():
 			names += " " + forShell(h.Stack.Name)
+		case h.Result == runlog.ResultSucceeded:
+			whole = true
 		}
 	}
 	if names != "" {
 		ways = append(ways, "To go back: `slipway rollback"+names+place+"`")
+	}
+	if whole {
+		ways = append(ways, "A stack that has SUCCEEDED goes back by a deploy of its former version.")
 	}
 	return ways
 }

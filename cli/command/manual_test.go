@@ -6,6 +6,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -45,36 +46,50 @@ func TestTheManualListsCommandsAndFlags(t *testing.T) {
 	}
 }
 
-// manualFlag is a row of the table of flags: a flag with the same meaning in several commands.
+// manualFlag is a flag with the commands in which it has the same meaning.
 type manualFlag struct {
 	flag     *pflag.Flag
-	group    string
 	commands []string
 }
 
-// manualTables renders the commands, and the flags under the headings that they have in the help.
+// explained: the page has the meaning of deploy's flags and of those that commands share. The help has that of the others.
+func (f *manualFlag) explained() bool {
+	return len(f.commands) > 1 || f.commands[0] == "deploy" || f.commands[0] == "all"
+}
+
+// manualTables renders the commands with their own flags, then the other flags below the commands that have them.
 func manualTables(root *cobra.Command) string {
-	var b strings.Builder
 	var flags []*manualFlag
-	b.WriteString("| command | what it does |\n|---|---|\n")
-	visitCommands(root, func(cmd *cobra.Command) {
-		name := strings.TrimPrefix(cmd.CommandPath(), "slipway ")
-		fmt.Fprintf(&b, "| `%s` | %s |\n", strings.TrimSuffix(strings.TrimPrefix(cmd.UseLine(), "slipway "), " [flags]"), cmd.Short)
-		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) { flags = addManualFlag(flags, f, name) })
-	})
+	nameOf := func(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
 	root.PersistentFlags().VisitAll(func(f *pflag.Flag) { flags = addManualFlag(flags, f, "all") })
-	b.WriteString("\n| flag | of | meaning |\n|---|---|---|\n")
-	for _, group := range []string{groupSelection, groupRun, groupApp, groupOutput, groupWhere} {
-		var above []string
-		for _, f := range flags {
-			if f.group == group {
-				b.WriteString(f.row(above))
-				above = f.commands
-			}
+	visitCommands(root, func(cmd *cobra.Command) {
+		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) { flags = addManualFlag(flags, f, nameOf(cmd)) })
+	})
+	own, rows := map[string][]string{}, map[string]string{}
+	for _, f := range flags {
+		if of := strings.Join(f.commands, ", "); f.explained() {
+			rows[of] += f.row()
+		} else {
+			own[of] = append(own[of], "--"+f.flag.Name)
 		}
+	}
+	var b strings.Builder
+	b.WriteString("|command|what it does|its own flags|\n|-|-|-|\n")
+	visitCommands(root, func(cmd *cobra.Command) {
+		fmt.Fprintf(&b, "|`%s`|%s|", inCell(strings.TrimSuffix(strings.TrimPrefix(cmd.UseLine(), "slipway "), " [flags]")), cmd.Short)
+		if names := own[nameOf(cmd)]; names != nil {
+			fmt.Fprintf(&b, "`%s`", strings.Join(names, " "))
+		}
+		b.WriteString("|\n")
+	})
+	b.WriteString("\n|flag|meaning|\n|-|-|\n")
+	for _, of := range slices.Sorted(maps.Keys(rows)) {
+		fmt.Fprintf(&b, "||**%s**|\n%s", of, rows[of])
 	}
 	return b.String()
 }
+
+func inCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
 // visitCommands visits the commands that do something, in the order of the help.
 func visitCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
@@ -94,19 +109,15 @@ func addManualFlag(flags []*manualFlag, f *pflag.Flag, command string) []*manual
 	if f.Hidden || f.Name == "help" || f.Name == "json" {
 		return flags
 	}
-	group := ""
-	if a := f.Annotations[flagGroup]; len(a) > 0 {
-		group = a[0]
-	}
 	i := slices.IndexFunc(flags, func(have *manualFlag) bool { return have.flag.Name == f.Name && have.flag.Usage == f.Usage })
 	if i < 0 {
-		return append(flags, &manualFlag{flag: f, group: group, commands: []string{command}})
+		return append(flags, &manualFlag{flag: f, commands: []string{command}})
 	}
 	flags[i].commands = append(flags[i].commands, command)
 	return flags
 }
 
-func (f *manualFlag) row(above []string) string {
+func (f *manualFlag) row() string {
 	value, usage := pflag.UnquoteUsage(f.flag)
 	name := "--" + f.flag.Name
 	if value != "" {
@@ -115,18 +126,13 @@ func (f *manualFlag) row(above []string) string {
 	if once, repeated := strings.CutSuffix(usage, "; may be repeated"); repeated {
 		name, usage = name+" …", once
 	}
-	name = "`" + name + "`"
 	if f.flag.Shorthand != "" {
-		name = "`-" + f.flag.Shorthand + "`, " + name
+		name = "-" + f.flag.Shorthand + ", " + name
 	}
 	if d := f.flag.DefValue; !slices.Contains([]string{"", "0", "0s", "[]", "false"}, d) {
 		usage += " (default " + d + ")"
 	}
-	of := strings.Join(f.commands, ", ")
-	if len(above) > 1 && slices.Equal(above, f.commands) {
-		of = "″"
-	}
-	return fmt.Sprintf("| %s | %s | %s |\n", name, of, usage)
+	return fmt.Sprintf("|`%s`|%s|\n", inCell(name), inCell(usage))
 }
 
 var (

@@ -112,7 +112,7 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 	if detach && r.junit+r.trace != "" {
 		return usage("--junit and --trace need the command to stay until the run has ended", "Leave out --detach, or give them to `slipway runs watch`.")
 	}
-	if watch, _ := cmd.Flags().GetBool("watch"); watch || cmd.CalledAs() == "watch" {
+	if watch, _ := cmd.Flags().GetBool("watch"); watch || cmd.Name() == "deploy" && cmd.CalledAs() == "watch" {
 		if r.junit+r.trace+r.gitlab != "" {
 			return usage("--junit, --trace and --gitlab-report are about one run", "Leave out --watch.")
 		}

@@ -39,6 +39,9 @@ type Live struct {
 // verbWidth is the width of the longest verb, "publishing".
 const verbWidth = 10
 
+// maxBlock rows still fit 24 when each is broken in two, as when a large window is made small again.
+const maxBlock = 11
+
 // spinner is in ASCII: every terminal font has it and it is one column wide everywhere.
 var spinner = [...]string{"|", "/", "-", `\`}
 
@@ -89,7 +92,8 @@ func (l *Live) finished(ln line) string {
 	if ln.detail != "" {
 		parts = append(parts, ln.detail)
 	}
-	if ln.kind != "" {
+	// The plan has told the type: of what went well it is worth no second row.
+	if fits := ansi.StringWidth(strings.Join(parts, "  ")+"  "+ln.kind) < l.to.Width(); ln.kind != "" && (fits || ln.tone != toneGood || l.p.verbose) {
 		parts = append(parts, l.palette.dim(ln.kind))
 	}
 	if ln.path != "" && l.p.verbose {
@@ -114,7 +118,7 @@ func (l *Live) style(t tone) (mark string, paint func(string) string) {
 // block is what stands at the bottom: one line about the whole and one for each operation in flight, in a third of the
 // terminal: it stays on the screen, where it can be erased, when that reflows to a third of its width.
 func (l *Live) block(width, height int) []string {
-	rows := min(height-1, max((height-1)/3, 4))
+	rows := min(height-1, max((height-1)/3, 4), maxBlock)
 	if l.p.quiet {
 		rows = min(rows, 1)
 	}

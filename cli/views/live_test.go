@@ -2,6 +2,7 @@ package views
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -173,8 +174,8 @@ func TestResizingWith200InFlightLeavesTheScrollbackWhole(t *testing.T) {
 			}
 			size := sizes[i%len(sizes)]
 			v.resize(size[0], size[1], reflow)
-			l.Events([]runlog.Event{resource(runlog.OpDone, float64(i), name(i), "AWS::SQS::Queue", "create")})
-			want += "✓ created shop/" + name(i) + " AWS::SQS::Queue"
+			l.Events([]runlog.Event{resource(runlog.OpDone, float64(i), name(i), "", "create")})
+			want += "✓ created shop/" + name(i)
 		}
 		if l.Finish(); squeezed(v.text()) != squeezed(want) || v.wrapped > 0 {
 			t.Errorf("reflow %t: the terminal has more or less than each line once:\n%s", reflow, v.text())
@@ -191,7 +192,7 @@ func TestLiveColoursAreNeverCutOpen(t *testing.T) {
 	}
 	l.Finish()
 	for _, line := range strings.Split(out.String(), "\r\n") {
-		if i := strings.LastIndex(line, "\x1b[3"); i >= 0 && !strings.Contains(line[i:], "\x1b[0m") {
+		if codes := regexp.MustCompile(`\x1b\[\d+m`).FindAllString(line, -1); len(codes) > 0 && codes[len(codes)-1] != "\x1b[0m" {
 			t.Errorf("a colour is not reset at the end of its line: %q", line)
 		}
 	}

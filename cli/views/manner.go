@@ -19,7 +19,7 @@ func (s *Streams) Progress(title string, expect Expectation, left func(time.Time
 	m := manner{quiet: s.Quiet, verbose: s.Verbose && !s.Quiet, left: left}
 	if s.Live {
 		v := NewLive(s.Err, title, expect)
-		v.p.manner = m
+		v.p.manner, v.p.oneStack = m, len(expect) == 1
 		return v
 	}
 	v := NewPlain(s.Err, title, expect)
@@ -31,6 +31,9 @@ func (s *Streams) Progress(title string, expect Expectation, left func(time.Time
 type manner struct {
 	quiet, verbose bool
 	left           func(time.Time) timeleft.Estimate
+
+	// oneStack: labels need not begin with their stack.
+	oneStack bool
 
 	// said is the time left as of a moment: it is worked out once a second.
 	said string

@@ -15,6 +15,7 @@ import (
 // the same story.
 type progress struct {
 	manner
+	expected Expectation
 	started  time.Time
 	command  runlog.Command
 	runs     map[string]*runProgress
@@ -49,6 +50,7 @@ type Expectation map[string]int
 
 func newProgress(expect Expectation) *progress {
 	p := &progress{
+		expected: expect,
 		runs:     map[string]*runProgress{},
 		inFlight: map[opKey]*flight{},
 		done:     map[opKey]int{},
@@ -234,6 +236,9 @@ func (p *progress) name(e runlog.Event) string {
 
 // label is name with the construct's path in place of the logical ID, where that is known.
 func (p *progress) label(e runlog.Event) string {
+	if _, planned := p.expected[e.Stack]; p.oneStack && planned && e.LogicalID != "" {
+		return Clean(e.Label(e.LogicalID))
+	}
 	if e.ConstructPath == "" {
 		return p.name(e)
 	}
@@ -243,7 +248,7 @@ func (p *progress) label(e runlog.Event) string {
 
 func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 	l := line{at: e.Time, tone: t, verb: Clean(verb), name: p.name(e), kind: Clean(e.ResourceType), detail: Clean(e.Message)}
-	if e.ConstructPath != "" {
+	if e.ConstructPath != "" || p.oneStack {
 		l.path = p.label(e)
 	}
 	if p.verbose {

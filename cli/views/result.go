@@ -127,7 +127,7 @@ func (s *Streams) Failures(list []runlog.Event) {
 		return
 	}
 	p := s.Err.palette()
-	_, _ = fmt.Fprintln(s.Err, p.red(plural(len(list), "operation")+" failed:"))
+	s.Err.say(p.red(plural(len(list), "operation")+" failed:"), 0)
 	for _, e := range list {
 		name := Clean(e.LogicalID)
 		if e.Stack != "" && e.Type == runlog.OpFail {

@@ -9,8 +9,8 @@ import (
 	"github.com/charmbracelet/x/ansi"
 )
 
-// wrapWord is a word with the blanks before it. A command in backticks is one word.
-var wrapWord = regexp.MustCompile(" *(?:`[^`]*`|[^ ])+")
+// wrapWord is a word with the blanks before it. A command in backticks is one word, and so is a time.
+var wrapWord = regexp.MustCompile(" *(?:`[^`]*`|[0-9] s\\b|[^ ])+")
 
 // wrap breaks a line between words into rows of at most width columns, and indents all but the first by hang. Width 0 means no
 // limit. A word that fits no row is broken, unless it is a command or a URL: the terminal wraps those, so that they can be copied.
@@ -44,8 +44,13 @@ func wrap(line string, width, hang int) string {
 		}
 		column += ansi.StringWidth(rows[len(rows)-1])
 	}
-	return b.String()
+	return painted.ReplaceAllStringFunc(b.String(), func(run string) string {
+		return strings.ReplaceAll(run, "\n", "\x1b[0m\n"+run[:strings.IndexByte(run, 'm')+1])
+	})
 }
+
+// painted is a colour with its text. Every row closes its own.
+var painted = regexp.MustCompile(`\x1b\[[1-9]\d*m[^\x1b]*`)
 
 // say prints lines that are clean already. On a terminal each is wrapped, and hangs by so much more than it is indented.
 func (s Stream) say(text string, hang int) {

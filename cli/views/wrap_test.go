@@ -63,7 +63,7 @@ func TestPlansAndEventsShowConstructPathsAndKeepTheirColumns(t *testing.T) {
 		to := Stream{Writer: v, Terminal: width > 0, Size: func() (int, int) { return width, 24 }}
 		s := &Streams{Out: to, Err: to, Live: to.Terminal}
 		s.Plan(to, []plan.StackView{{Stack: "shop", Region: "eu-west-1", Changes: changes}}, Summary)
-		view := s.Progress("", nil, nil)
+		view := s.Progress("", Expectation{"shop": 3}, nil)
 		view.Events(events)
 		view.Finish()
 		s.EventTable(append(events, runEvent(runlog.PlannedMore, 0, "s1")))
