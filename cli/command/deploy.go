@@ -28,6 +28,7 @@ type deployFlags struct {
 	ViaCloudControl         []string
 	ViaDirect               []string
 	DisableValidation       bool
+	OnDrift                 onDrift
 	Watch                   bool
 	BuildImages, SkipAssets bool
 	Stacks                  int
@@ -117,6 +118,9 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 					if err := f.change.habits.tag(d.stacks); err != nil {
 						return err
 					}
+					if err := f.OnDrift.beforeDeploy(ctx, env, plane, d.stacks, f.change); err != nil {
+						return err
+					}
 					return env.change(ctx, plane, d.asm, d.stacks, f.change, change{
 						command: runlog.CommandDeploy, parameters: d.parameters,
 						options: run.Options{
@@ -147,6 +151,7 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 		fs.StringArrayVar(&f.ViaCloudControl, "recreate-via-cc-api", nil, "make the resource with this logical `ID` again through Cloud Control; may be repeated")
 		fs.StringArrayVar(&f.ViaDirect, "recreate-via-sdk-provider", nil, "make the resource with this logical `ID` again through its service's own API; may be repeated")
 		fs.BoolVar(&f.Watch, "watch", false, "deploy now, and whenever a file of the app changes")
+		fs.Var(&f.OnDrift, "on-drift", "look for drift first; `WHAT` to do: warn, fail or revert")
 		buildFlag(fs, &f.BuildImages)
 		fs.BoolVar(&f.SkipAssets, "skip-assets", false, "publish no assets: slipway publish-assets has")
 		fs.IntVar(&f.Stacks, "stack-concurrency", request.StacksAtOnce, "work on at most `N` stacks at once")

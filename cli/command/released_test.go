@@ -161,6 +161,7 @@ var documents = map[string]struct {
 	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
 	"record":    {json.RawMessage{}, []string{"state show"}}, // as it is stored: docs/compatibility.md
+	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
 	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"state mv"}},
 	"resources": {[]views.SandboxEntry{}, []string{"sandbox list"}},
 	"resource":  {views.SandboxEntry{}, []string{"sandbox show"}},

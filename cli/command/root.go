@@ -62,6 +62,7 @@ waves of what can make progress now, and shows every step.`,
 	}
 	add(commandsDeploy, newDeploy(env, global), newDiff(env, global), newDestroy(env, global), newRollback(env, global), newRollout(env, global), newPublishAssets(env, global), newCancel(env, global, "cancel"))
 	add(commandsInspect, newSynth(env, global), newList(env, global), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
+	add(commandsInspect, newDrift(env, global))
 	add(commandsLocal, newSandbox(env, global))
 	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newCompletion(env))
 	takeHabits(root, env.streams)

@@ -73,6 +73,9 @@ type taskOutcome[R any] struct {
 // runTask carries out a task and waits for its end. A run that has failed is no error.
 func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCall) (taskOutcome[R], error) {
 	out := taskOutcome[R]{dryRun: t.dryRun}
+	if wait := t.options.WaitForLock; wait < 0 || wait > run.MaxWaitForLock {
+		return out, usage("--wait-for-lock must be between 0 and 2h", "")
+	}
 	asked, err := format.Marshal(t.input)
 	if err != nil {
 		return out, fmt.Errorf("encoding the input of %s: %w", t.command, err)
@@ -133,10 +136,7 @@ func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 // changeRecords shows what a task would do, asks, and carries it out on the records that were shown. With --yes it is carried out at
 // once. show prints a report, and says whether it has anything to do.
 func changeRecords[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
-	if f.WaitForLock < 0 || f.WaitForLock > run.MaxWaitForLock*time.Second {
-		return usage("--wait-for-lock must be between 0 and 2h", "")
-	}
-	t.options.WaitForLock, t.dryRun = int((f.WaitForLock+time.Second-1)/time.Second), f.DryRun || !f.Yes
+	t.options.WaitForLock, t.dryRun = int(f.WaitForLock.Seconds()), f.DryRun || !f.Yes
 	out, err := runTask[R](ctx, env, plane, t)
 	if err != nil {
 		return err

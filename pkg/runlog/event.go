@@ -43,6 +43,9 @@ const (
 	RollbackStarted EventType = "ROLLBACK_STARTED"
 	Warned          EventType = "WARNING"
 	RunFinished     EventType = "RUN_FINISHED"
+	// Drifted: a resource is modified or deleted, as Action says; Message names the properties. DriftChecked sums up a stack.
+	Drifted      EventType = "RESOURCE_DRIFTED"
+	DriftChecked EventType = "DRIFT_CHECKED"
 )
 
 // Event is one line of a run's story. It carries metadata, never a property value.

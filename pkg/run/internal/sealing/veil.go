@@ -19,6 +19,9 @@ type Veil struct {
 	redactor *secret.Redactor
 	// plain are the texts whose dynamic references are known to name no secret.
 	plain map[string]bool
+	// resolved are what texts with references come to, named the secrets among that with their references.
+	resolved map[string]any
+	named    map[string]string
 }
 
 // Resolve resolves the dynamic references in a value for the stack that ctx acts for.
@@ -29,16 +32,18 @@ func (vault Vault) Resolve(ctx context.Context, v any) (secret.Resolved, error) 
 
 // Veil makes the veil of a resource of the stack that ctx acts for. A reference that can't be resolved is taken for a secret.
 func (vault Vault) Veil(ctx context.Context, r *state.Resource) Veil {
-	v, named := Veil{record: r, plain: map[string]bool{}}, map[string]string{}
+	v := Veil{record: r, plain: map[string]bool{}, resolved: map[string]any{}, named: map[string]string{}}
 	secret.Leaves(r.Properties, func(leaf any) any {
 		if text, ok := leaf.(string); ok && secret.HasReference(text) {
 			resolved, err := vault.Resolve(ctx, text)
-			v.plain[text] = err == nil && len(resolved.Secrets) == 0
-			maps.Copy(named, resolved.Secrets)
+			if err == nil {
+				v.plain[text], v.resolved[text] = len(resolved.Secrets) == 0, resolved.Value
+			}
+			maps.Copy(v.named, resolved.Secrets)
 		}
 		return leaf
 	})
-	v.redactor = secret.NewRedactor(nil, named)
+	v.redactor = secret.NewRedactor(nil, v.named)
 	return v
 }
 

@@ -31,7 +31,7 @@ func (s *Session) lockAll(ctx context.Context) error {
 // lock takes locks, once the file names them.
 func (s *Session) lock(ctx context.Context, refs ...runlog.StackRef) error {
 	if s.DryRun {
-		return nil
+		return s.outwait(ctx, refs)
 	}
 	named := len(s.file.Locks)
 	for _, ref := range refs {
@@ -59,7 +59,7 @@ func (s *Session) take(ctx context.Context, ref runlog.StackRef) error {
 	h := s.header
 	h.Stack = ref
 	answer, err := s.runner.Desk.Take(ctx, lock.Of(h))
-	limit := time.Duration(s.Request.Options.WaitForLock) * time.Second
+	limit := s.patience()
 	switch {
 	case err != nil:
 		return err
@@ -75,7 +75,26 @@ func (s *Session) take(ctx context.Context, ref runlog.StackRef) error {
 		ev.ID = runlog.EventID(0, "lock."+names.Digest(ev.Message)[:8], ev.Type, 0)
 		s.runner.Events.Write(ctx, ev)
 	}
-	s.again = time.Duration(max(answer.Seconds, lock.Pause(s.age()))) * time.Second
+	return s.pause(ctx, answer.Seconds)
+}
+
+func (s *Session) patience() time.Duration {
+	return time.Duration(s.Request.Options.WaitForLock) * time.Second
+}
+
+// outwait lets a run that takes no locks wait for those of others, for as long as it would.
+func (s *Session) outwait(ctx context.Context, refs []runlog.StackRef) error {
+	for _, ref := range refs {
+		if s.age() < s.patience() && !s.runner.Desk.Free(ctx, lock.Run{Stack: ref.Name, Region: ref.Region}) {
+			return s.pause(ctx, 0)
+		}
+	}
+	return nil
+}
+
+// pause ends the turn for at least some seconds.
+func (s *Session) pause(ctx context.Context, seconds int) error {
+	s.again = time.Duration(max(seconds, lock.Pause(s.age()))) * time.Second
 	if err := s.runner.Linger(ctx, s.again/3); err != nil {
 		return err
 	}

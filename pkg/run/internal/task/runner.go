@@ -58,8 +58,8 @@ type Runner struct {
 }
 
 const (
-	// patience: a wait is at least that part of the run's age, so that the history of its execution grows with the logarithm of it.
-	patience = 100
+	// waitShare: a wait is at least that part of the run's age, so that the history of its execution grows with the logarithm of it.
+	waitShare = 100
 	// longestWait leaves time to renew the locks.
 	longestWait = state.LockTTL / 3
 )
@@ -77,7 +77,7 @@ func (r Runner) Turn(ctx context.Context, h runlog.Header, kind Kind) (step.Step
 		}
 	}
 	if s.file.Result == "" {
-		wait := min(max(s.again, s.age()/patience, time.Second), longestWait)
+		wait := min(max(s.again, s.age()/waitShare, time.Second), longestWait)
 		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int((wait + time.Second - 1) / time.Second)}, nil
 	}
 	return step.Step{RunID: h.RunID, Kind: step.Done, Decision: h.Decision + 1}, s.end(ctx)

@@ -47,7 +47,7 @@ const mostNotes = 100
 
 func (s *Session) asked() request.Task { return *cmp.Or(s.Request.Options.Task, &request.Task{}) }
 
-func (s *Session) age() time.Duration { return s.Clock.Now().Sub(s.header.CreatedAt) }
+func (s *Session) age() time.Duration { return max(s.Clock.Now().Sub(s.header.CreatedAt), 0) }
 
 // Input reads what the command was given. A member that is not known is refused: it may have been meant to narrow.
 func (s *Session) Input(into any) error {
@@ -177,6 +177,27 @@ func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
 		family = append(family, more...)
 	}
 	return family, nil
+}
+
+// Families are those of all stacks of the request. One without a record is refused, or passed over.
+func (s *Session) Families(ctx context.Context, skipAbsent bool) ([]*Stack, error) {
+	asked, err := s.Stacks(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var all []*Stack
+	for _, st := range asked {
+		absent := st.Deployed()
+		if absent != nil && skipAbsent {
+			continue
+		}
+		family, err := s.Family(ctx, st)
+		if err := cmp.Or(absent, err); err != nil {
+			return nil, err
+		}
+		all = append(all, family...)
+	}
+	return all, nil
 }
 
 // IsNested reports whether a resource is a stack with a record of its own.

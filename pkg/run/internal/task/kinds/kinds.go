@@ -6,13 +6,17 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/drifting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/editing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 var all = map[runlog.Command]task.Kind{
-	tasks.StateMove: {Turn: editing.Move},
+	tasks.Drift:       {Turn: drifting.Turn, ReadOnly: true},
+	tasks.DriftAccept: {Turn: drifting.Turn},
+	tasks.DriftRevert: {Turn: drifting.Turn},
+	tasks.StateMove:   {Turn: editing.Move},
 }
 
 // Of returns the kind of task that a command is.

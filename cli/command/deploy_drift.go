@@ -1,0 +1,83 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// onDrift is what a deploy does about drift; "" does not look for any. It is a pflag.Value.
+type onDrift string
+
+const (
+	driftWarns   onDrift = "warn"
+	driftFails   onDrift = "fail"
+	driftReverts onDrift = "revert"
+)
+
+func (o *onDrift) String() string { return string(*o) }
+func (o *onDrift) Type() string   { return "string" }
+
+func (o *onDrift) Set(word string) error {
+	if *o = onDrift(word); *o != driftWarns && *o != driftFails && *o != driftReverts {
+		return errors.New("it must be warn, fail or revert")
+	}
+	return nil
+}
+
+// beforeDeploy looks for drift in the stacks that are deployed already. But for a warning, the deploy goes on only when it is known that
+// there is none.
+func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane, stacks []*assembly.Stack, f changeFlags) error {
+	if o == "" {
+		return nil
+	}
+	in := &tasks.DriftInput{SkipAbsent: true}
+	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: run.Options{WaitForLock: int(f.WaitForLock.Seconds())}}
+	report, sure, err := env.showDrift(ctx, plane, t)
+	if err != nil || o == driftWarns {
+		return err
+	}
+	left := report.Drifted()
+	if in.Approved = mendable(report); o == driftReverts && sure && left > 0 && left == len(in.Approved) {
+		if f.DryRun {
+			env.streams.Notice("The deploy would take this drift back first.")
+			return nil
+		}
+		if !f.Yes && f.habits.RequireApproval != approveNever {
+			if err := env.confirm(ctx, "Take these changes back?"); err != nil {
+				return err
+			}
+		}
+		t.command = tasks.DriftRevert
+		if report, sure, err = env.showDrift(ctx, plane, t); err != nil {
+			return err
+		}
+		left = report.Drifted()
+	}
+	switch {
+	case left > 0:
+		return usage(fmt.Sprintf("nothing was deployed: there is drift in %d of the resources", left),
+			"`slipway drift` has --revert and --accept for what is modified; what is deleted is made again after `slipway state rm`.")
+	case !sure:
+		return usage("nothing was deployed: it is not known whether there is drift", "Run the command again, or with --on-drift warn.")
+	}
+	return nil
+}
+
+// showDrift runs a task about drift beside the progress of a deploy. sure: nothing was left out.
+func (env *environment) showDrift(ctx context.Context, plane Plane, t taskCall) (report tasks.DriftReport, sure bool, err error) {
+	out, err := runTask[tasks.DriftReport](ctx, env, plane, t)
+	found := headerDiagnostics(out.Header)
+	if err := cmp.Or(err, ctx.Err(), found.Err()); err != nil || out.Report == nil {
+		return report, false, err
+	}
+	env.streams.Drift(env.streams.Err, *out.Report)
+	env.streams.Diagnostics(found)
+	return *out.Report, out.Header.Result == runlog.ResultSucceeded, nil
+}

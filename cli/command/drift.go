@@ -1,0 +1,156 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// driftFlags are the flags of drift.
+type driftFlags struct {
+	taskFlags
+	app                 appFlags
+	All, Accept, Revert bool
+}
+
+func newDrift(env *environment, global *globalFlags) *cobra.Command {
+	f := &driftFlags{}
+	cmd := &cobra.Command{
+		Use:   "drift [STACK…]",
+		Short: "Find what was changed outside of deploys",
+		Long: `Drift reads the resources of stacks, and of those nested in them, and compares each with its baseline: what was
+read of it after its last deploy. "-" is the baseline, "+" the live value. Secrets are neither compared nor shown.
+
+--accept makes the live values the baseline. What was deployed stays in the record, so the next deploy finds no
+change. --revert updates the resources to their baselines, and never makes or replaces one.
+
+STACK is a stack's name. --all is every stack with a record; in a control plane, every stack of the app.
+The exit code is 1 for drift that is only looked at, and 2 when something could not be read, accepted or reverted.`,
+		Example: `  slipway drift --all --local
+  slipway drift guestbook-web --json
+
+  # Keep what somebody has changed by hand, or take it back
+  slipway drift guestbook-web --accept
+  slipway drift guestbook-web --revert --yes`,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.check(args); err != nil {
+				return err
+			}
+			ctx, region := cmd.Context(), askedRegion(cmd, global)
+			return env.withPlane(ctx, global, func(plane Plane) error {
+				stacks, err := recordedStacks(ctx, plane, args, region, f.Account)
+				if len(args) == 0 {
+					stacks, err = env.unnamedStacks(ctx, plane, *global, region, *f)
+				}
+				if err != nil {
+					return err
+				}
+				return env.drift(ctx, plane, stacks, *f)
+			})
+		},
+	}
+	f.register(cmd)
+	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) { fs.BoolVar(&f.All, "all", false, "all stacks") })
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&f.Accept, "accept", false, "make the live values the baseline")
+		fs.BoolVar(&f.Revert, "revert", false, "update the resources to their baselines")
+	})
+	f.app.register(cmd.Flags())
+	return cmd
+}
+
+func (f driftFlags) check(args []string) error {
+	for _, name := range args {
+		if outer := state.OutermostStack(name); outer != name {
+			return usage("stack "+name+" is looked at with the stack around it", "Name "+outer+".")
+		}
+	}
+	switch {
+	case f.Accept && f.Revert:
+		return usage("--accept and --revert exclude each other", "")
+	case f.All && len(args) > 0:
+		return usage("--all and the names of stacks exclude each other", "")
+	}
+	return nil
+}
+
+// unnamedStacks are all stacks, or the only one: of the records, or of the app where one is named or the records are out of reach.
+func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global globalFlags, region string, f driftFlags) ([]*assembly.Stack, error) {
+	if plane.Capabilities().Reports != nil || f.app.App != "" {
+		asm, err := env.synthesize(ctx, plane, f.app, global)
+		if err != nil {
+			return nil, err
+		}
+		return env.chooseStacks(asm, nil, assembly.SelectOptions{All: f.All})
+	}
+	refs, err := plane.States().List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var stacks []*assembly.Stack
+	for _, ref := range refs {
+		if state.OutermostStack(ref.Stack) == ref.Stack && (region == "" || state.Region(region) == ref.Region) {
+			stacks = append(stacks, stackAt(ctx, plane, ref, f.Account))
+		}
+	}
+	switch {
+	case len(stacks) == 0:
+		return nil, usage("no stack has been deployed here"+inRegion(region), "Deploy one first.")
+	case len(stacks) > 1 && !f.All:
+		return nil, usage(fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the ones that you mean, or give --all.")
+	}
+	return stacks, nil
+}
+
+func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assembly.Stack, f driftFlags) error {
+	in := &tasks.DriftInput{SkipAbsent: f.All}
+	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: run.Options{WaitForLock: int(f.WaitForLock.Seconds())}}
+	show := func(w io.Writer, r tasks.DriftReport) bool {
+		env.streams.Drift(w, r)
+		in.Approved = mendable(r)
+		return len(in.Approved) > 0
+	}
+	switch {
+	case f.Accept:
+		t.command = tasks.DriftAccept
+		return changeRecords(ctx, env, plane, t, f.taskFlags, "Make these values the baseline?", show)
+	case f.Revert:
+		t.command = tasks.DriftRevert
+		return changeRecords(ctx, env, plane, t, f.taskFlags, "Take these changes back?", show)
+	}
+	out, err := runTask[tasks.DriftReport](ctx, env, plane, t)
+	if err != nil {
+		return err
+	}
+	report := cmp.Or(out.Report, &tasks.DriftReport{})
+	if out.dryRun = true; !f.JSON {
+		env.streams.Drift(env.streams.Out, *report)
+	}
+	if err := out.end(env, f.JSON); report.Drifted() == 0 || out.interrupted {
+		return err
+	}
+	env.streams.Notice("--revert takes the changes back, --accept keeps them.")
+	return exitError{exitFailed}
+}
+
+// mendable are the fingerprints of what can be accepted or reverted.
+func mendable(r tasks.DriftReport) (fingerprints []string) {
+	for _, stack := range r.Stacks {
+		for _, f := range stack.Resources {
+			if f.Status == tasks.Modified {
+				fingerprints = append(fingerprints, f.Fingerprint())
+			}
+		}
+	}
+	return fingerprints
+}

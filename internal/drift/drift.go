@@ -1,0 +1,172 @@
+// Package drift compares a live resource with its baseline: what was read of it after it was last deployed or, where that has nothing
+// to say, what was sent. It is pure, and is given live models whose secrets are masked.
+//
+// Compared are the tags, and the properties that the template gives or the baseline has a value for. A deploy reads no more than it
+// needs, so that a baseline lacks a property does not say that the resource did.
+package drift
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Difference is one place at which a resource has drifted.
+type Difference struct {
+	// Path is dotted, and begins with the property. A tag is named by its key.
+	Path string `json:"path"`
+	// Expected is the value of the baseline, absent where something was added.
+	Expected any `json:"expected,omitempty"`
+	// Actual is the live value, absent where something was removed.
+	Actual any `json:"actual,omitempty"`
+}
+
+// Properties are those that differences are in, sorted.
+func Properties(found []Difference) []string {
+	var list []string
+	for _, d := range found {
+		name, _, _ := strings.Cut(d.Path, ".")
+		list = append(list, name)
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// Subject is a recorded resource.
+type Subject struct {
+	*state.Resource
+	// Dependents are the resources of its stack that depend on it. What they have done to it since is no drift.
+	Dependents []*state.Resource
+}
+
+func (s Subject) shape() shape {
+	t, _ := schema.Lookup(s.ResourceType)
+	return shape{cmp.Or(t, &schema.Type{})}
+}
+
+// Compare lists the differences, by path.
+func (s Subject) Compare(live map[string]any) []Difference {
+	var found []Difference
+	t, all := s.shape(), map[string]any{}
+	maps.Copy(all, live)
+	maps.Copy(all, s.ObservedProperties)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		path := []string{name}
+		before, _ := s.attached(name, s.ObservedProperties[name])
+		own, _ := s.attached(name, live[name])
+		sent, was, now := t.plain(path, s.Properties[name]), t.plain(path, before), t.plain(path, own)
+		_, observed := s.ObservedProperties[name]
+		switch {
+		case s.scaled(name):
+		case !observed && sent != nil:
+			found = differences(found, name, sent, asFarAs(sent, now))
+		case t.isTags(path) && s.ObservedProperties != nil:
+			found = differences(found, name, orEmpty(was), orEmpty(now))
+		case sent != nil, was != nil && now != nil && !slices.Contains(t.CreateOnly, name):
+			found = differences(found, name, was, now)
+		}
+	}
+	return found
+}
+
+func orEmpty(v any) any {
+	if v == nil {
+		return map[string]any{}
+	}
+	return v
+}
+
+func differences(found []Difference, path string, was, now any) []Difference {
+	a, isObject := was.(map[string]any)
+	if b, both := now.(map[string]any); isObject && both {
+		all := maps.Clone(a)
+		maps.Copy(all, b)
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			found = differences(found, path+"."+name, a[name], b[name])
+		}
+		return found
+	}
+	// Some readers say false where others say nothing.
+	if text(was) == text(now) || was == nil && now == false || was == false && now == nil {
+		return found
+	}
+	return append(found, Difference{Path: path, Expected: was, Actual: now})
+}
+
+// asFarAs is a live value as far as what was sent speaks of it: services fill in members, and references have been resolved.
+func asFarAs(sent, live any) any {
+	switch sent := sent.(type) {
+	case string:
+		if secret.HasReference(sent) {
+			return sent
+		}
+	case map[string]any:
+		if members, ok := live.(map[string]any); ok {
+			out := map[string]any{}
+			for name, member := range sent {
+				out[name] = asFarAs(member, members[name])
+			}
+			return out
+		}
+	case []any:
+		items, _ := live.([]any)
+		lacks := func(want any) bool {
+			return !slices.ContainsFunc(items, func(item any) bool { return text(asFarAs(want, item)) == text(want) })
+		}
+		if len(items) == len(sent) && !slices.ContainsFunc(sent, lacks) {
+			return sent
+		}
+	}
+	return live
+}
+
+// scaled reports whether a property is left to automatic scaling.
+func (s Subject) scaled(name string) bool {
+	if !slices.Contains([]string{"DesiredCount", "DesiredCapacity", "ProvisionedThroughput", "ProvisionedConcurrencyConfig"}, name) {
+		return false
+	}
+	return s.Properties[name] == nil || slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool {
+		return slices.Contains([]string{"AWS::ApplicationAutoScaling::ScalableTarget", "AWS::AutoScaling::ScalingPolicy", "AWS::AutoScaling::ScheduledAction"}, r.ResourceType)
+	})
+}
+
+// attached divides the value of a property into the resource's own and the items that are resources themselves: a policy of a role, a
+// rule of a security group, a subscription of a topic.
+func (s Subject) attached(name string, v any) (own any, others []any) {
+	list, ok := v.([]any)
+	if !ok || len(s.Dependents) == 0 {
+		return v, nil
+	}
+	sent, _ := s.Properties[name].([]any)
+	return slices.DeleteFunc(slices.Clone(list), func(item any) bool {
+		theirs := slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool { return standsFor(item, r) }) &&
+			!slices.ContainsFunc(sent, func(declared any) bool { return text(asFarAs(declared, item)) == text(declared) })
+		if theirs {
+			others = append(others, item)
+		}
+		return theirs
+	}), others
+}
+
+// standsFor reports whether an item is the id of a resource, or has nothing but properties of it.
+func standsFor(item any, r *state.Resource) bool {
+	members, ok := item.(map[string]any)
+	if !ok {
+		return item == r.PhysicalID
+	}
+	shared := 0
+	for name, member := range members {
+		switch {
+		case name == "PolicyDocument" && r.Properties[name] != nil, text(member) == text(r.Properties[name]): // its document is that resource's drift
+			shared++
+		case member != "" && !strings.HasSuffix(name, "OwnerId"):
+			return false
+		}
+	}
+	return shared > 1
+}

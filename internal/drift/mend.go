@@ -1,0 +1,104 @@
+package drift
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Accepted is the baseline with the live values of some properties. The rest stays as whichever tool has read it.
+func (s Subject) Accepted(live map[string]any, properties []string) map[string]any {
+	if s.ObservedProperties == nil {
+		return live
+	}
+	out := maps.Clone(s.ObservedProperties)
+	for _, name := range properties {
+		put(out, name, live[name])
+	}
+	return out
+}
+
+// Update is what a provider is asked to take drift back.
+type Update struct {
+	Previous map[string]any `json:"previous"`
+	Desired  map[string]any `json:"desired"`
+}
+
+// Revert is the update that gives some properties the values of the baseline again. All others are as they were last sent, or as they
+// were accepted: a provider may send them along.
+func (s Subject) Revert(live map[string]any, properties []string) Update {
+	t, u := s.shape(), Update{Desired: map[string]any{}}
+	for name, sent := range s.Properties {
+		u.Desired[name] = sent
+		if !slices.Contains(t.CreateOnly, name) {
+			put(u.Desired, name, s.baseline(name))
+		}
+		if s.scaled(name) && live[name] != nil {
+			u.Desired[name] = t.settable([]string{name}, live[name])
+		}
+	}
+	u.Previous = maps.Clone(u.Desired)
+	for _, name := range properties {
+		want := s.baseline(name)
+		if _, others := s.attached(name, live[name]); len(others) > 0 {
+			own, _ := want.([]any)
+			want = slices.Concat(own, others)
+		}
+		put(u.Desired, name, want)
+		put(u.Previous, name, t.settable([]string{name}, live[name]))
+	}
+	return u
+}
+
+// baseline is the value of a property that can be sent: in the words of the template where those mean the same, or have parts that are
+// never read.
+func (s Subject) baseline(name string) any {
+	t, path, sent := s.shape(), []string{name}, s.Properties[name]
+	observed, was := s.ObservedProperties[name]
+	observed, _ = s.attached(name, observed)
+	unread := text(without(path, sent, t.IsWriteOnly)) != text(sent)
+	if !was || unread || text(t.plain(path, sent)) == text(t.plain(path, observed)) {
+		return sent
+	}
+	return t.settable(path, observed)
+}
+
+// settable is a value that was read, without what only AWS sets.
+func (s shape) settable(path []string, v any) any {
+	if list, ok := v.([]any); ok && s.isTags(path) {
+		v = slices.DeleteFunc(slices.Clone(list), func(item any) bool {
+			tag, _ := item.(map[string]any)
+			return foreignTag.MatchString(fmt.Sprint(tag["Key"]))
+		})
+	}
+	return without(path, v, func(at []string) bool {
+		return s.IsReadOnly(at) || len(at) == 2 && s.isTags(path) && foreignTag.MatchString(at[1])
+	})
+}
+
+func without(path []string, v any, drops func([]string) bool) any {
+	if drops(path) {
+		return nil
+	}
+	switch v := v.(type) {
+	case map[string]any:
+		out := map[string]any{}
+		for name, member := range v {
+			put(out, name, without(below(path, name), member, drops))
+		}
+		return out
+	case []any:
+		out := make([]any, len(v))
+		for i, item := range v {
+			out[i] = without(below(path, "*"), item, drops)
+		}
+		return out
+	}
+	return v
+}
+
+func put(object map[string]any, name string, v any) {
+	if object[name] = v; v == nil {
+		delete(object, name)
+	}
+}

@@ -1,0 +1,185 @@
+// Package drifting has the tasks that look for drift, accept it and take it back. What counts as drift is in internal/drift.
+package drifting
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/drift"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const (
+	// batch is how many resources are read between two looks at the clock, abreast how many at once.
+	batch   = 64
+	abreast = 8
+	// turnTime is after how long a turn leaves the rest to the next one.
+	turnTime = 2 * time.Minute
+	// tries is how often a call is made that may succeed later.
+	tries = 5
+)
+
+// progress is what a run keeps from turn to turn.
+type progress struct {
+	Report tasks.DriftReport `json:"report"`
+	// Places say how far each stack was read, by account, region and name.
+	Places  map[string]*place `json:"places"`
+	Reverts []*revert         `json:"reverts,omitempty"`
+}
+
+// place is where a stack is in the report, the record that it is compared with, and the last resource that was read.
+type place struct {
+	Index int    `json:"index"`
+	ETag  string `json:"etag"`
+	After string `json:"after,omitempty"`
+	Done  bool   `json:"done,omitempty"`
+}
+
+// check is one turn.
+type check struct {
+	*task.Session
+	progress
+	in    tasks.DriftInput
+	began time.Time
+}
+
+// Turn looks for drift, and does about it what the run's command says.
+func Turn(ctx context.Context, s *task.Session) error {
+	c := &check{Session: s, began: s.Clock.Now(), progress: progress{Report: tasks.DriftReport{Stacks: []tasks.DriftStack{}}, Places: map[string]*place{}}}
+	if err := cmp.Or(s.Input(&c.in), s.Memo(&c.progress)); err != nil {
+		return err
+	}
+	stacks, err := s.Families(ctx, c.in.SkipAbsent)
+	if err != nil {
+		return err
+	}
+	done := true
+	for i := 0; i < len(stacks) && done; i++ {
+		if done, err = c.stack(ctx, stacks[i]); err != nil {
+			return err
+		}
+	}
+	if done {
+		err = c.revertAll(ctx)
+	} else {
+		s.Again(0)
+	}
+	s.Report = c.progress.Report
+	return err
+}
+
+func (c *check) late() bool { return c.Clock.Now().Sub(c.began) > turnTime }
+
+// stack goes on with a stack for as long as there is time.
+func (c *check) stack(ctx context.Context, st *task.Stack) (done bool, err error) {
+	report, key := &c.progress.Report, names.Stack(st.StackRef)
+	if c.Places[key] == nil {
+		c.Places[key] = &place{Index: len(report.Stacks), ETag: st.Ledger.StateETag}
+		report.Stacks = append(report.Stacks, tasks.DriftStack{Stack: st.Name, Region: st.Region, Resources: []tasks.Finding{}})
+	}
+	at := c.Places[key]
+	if at.Done {
+		return true, nil
+	}
+	all := subjects(st.Ledger.Record)
+	for ids := range slices.Chunk(slices.DeleteFunc(names.Sorted(all), func(id string) bool { return id <= at.After }), batch) {
+		if c.late() {
+			return false, nil
+		}
+		seen := c.lookAll(ctx, st, all, ids)
+		busy, err := c.busy(ctx, st, at.ETag)
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return false, err
+		}
+		for _, look := range seen {
+			if busy {
+				look = look.unchecked("somebody works on the stack")
+			}
+			c.note(st, at.Index, look)
+		}
+		at.After = ids[len(ids)-1]
+	}
+	at.Done = true
+	st.Tell(runlog.Event{Type: runlog.DriftChecked, Message: report.Stacks[at.Index].Summary()})
+	return true, nil
+}
+
+// busy reports whether what was read without the lock may be the work of a deploy.
+func (c *check) busy(ctx context.Context, st *task.Stack, etag string) (bool, error) {
+	if !c.DryRun {
+		return false, nil
+	}
+	_, err := c.Planner.States.ReadLock(ctx, st.Name, st.Region)
+	if state.IsNotFound(err) {
+		var now string
+		if now, err = c.Planner.States.ETag(ctx, st.Name, st.Region); now == etag {
+			return false, err
+		}
+	}
+	c.Partial(st.Refusal("", "somebody works on stack "+st.Name+": its drift can't be told", "Run the command again when that has ended.")[0])
+	return true, err
+}
+
+// note puts what was seen of a resource into the report and the events.
+func (c *check) note(st *task.Stack, index int, seen look) {
+	into := &c.progress.Report.Stacks[index]
+	switch seen.Status {
+	case "":
+		into.InSync++
+		return
+	case tasks.Unchecked:
+		if seen.failed {
+			c.leave(st, seen.Finding, "it could not be read", seen.Reason, "Run the command again; the stack's role must be allowed to read it.")
+		}
+	default:
+		st.Tell(event(runlog.Drifted, seen.Finding, seen.Status))
+		if c.Request.Command != tasks.Drift {
+			c.mend(st, &seen, index)
+		}
+	}
+	into.Resources = append(into.Resources, seen.Finding)
+}
+
+// mend accepts a finding, or plans its revert.
+func (c *check) mend(st *task.Stack, seen *look, index int) {
+	properties := drift.Properties(seen.Differences)
+	switch {
+	case seen.Status == tasks.Deleted:
+		c.leave(st, seen.Finding, "it was deleted", "", "After `slipway state rm "+st.Name+" "+seen.LogicalID+"` the next deploy makes it again.")
+	case c.DryRun:
+	case len(c.in.Approved) > 0 && !slices.Contains(c.in.Approved, seen.Fingerprint()):
+		c.leave(st, seen.Finding, "it has changed since it was shown", "", "Run the command again.")
+	case c.Request.Command == tasks.DriftAccept:
+		accepted := *seen.subject.Resource
+		accepted.ObservedProperties = seen.subject.Accepted(seen.live, properties)
+		st.Ledger.Record.Resources[seen.LogicalID], st.Ledger.Changed = &accepted, true
+		seen.Status = tasks.Accepted
+		st.Tell(event(runlog.OpDone, seen.Finding, "accept"))
+	default:
+		c.Reverts = append(c.Reverts, &revert{Stack: index, Finding: len(c.progress.Report.Stacks[index].Resources), Update: seen.subject.Revert(seen.live, properties)})
+	}
+}
+
+// leave says why a resource stays as it is.
+func (c *check) leave(st *task.Stack, f tasks.Finding, summary, detail, next string) {
+	c.Partial(diag.Diagnostic{Stack: st.Name, LogicalID: f.LogicalID, Summary: summary, Detail: detail, Next: next})
+	ev := event(runlog.OpSkip, f, "")
+	ev.Message = summary
+	st.Tell(ev)
+}
+
+// event names the properties of a finding, and none of their values.
+func event(t runlog.EventType, f tasks.Finding, action string) runlog.Event {
+	return runlog.Event{
+		Type: t, LogicalID: f.LogicalID, ResourceType: f.Type, PhysicalID: f.PhysicalID, Action: action,
+		Message: strings.Join(drift.Properties(f.Differences), ", "),
+	}
+}
