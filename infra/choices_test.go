@@ -30,7 +30,7 @@ func TestWhatIsPutIntoAnInboxIsToldToTheTrigger(t *testing.T) {
 
 func TestNothingThatIsToldIsLost(t *testing.T) {
 	f := readTemplate(t)
-	for id, r := range f.of(t, "AWS::Events::Rule", 5) {
+	for id, r := range f.of(t, "AWS::Events::Rule", 7) {
 		targets := at(r.Properties, "Targets").([]any)
 		for _, target := range targets {
 			if rendered(at(target, "DeadLetterConfig.Arn")) != "[Undelivered.Arn]" || at(target, "RetryPolicy.MaximumRetryAttempts") == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
 // function is a Lambda function and its role.
@@ -63,7 +64,7 @@ type size struct {
 func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found archives) functions {
 	recovery := []statement{
 		s.stateObjects("State", readWriteDelete, recordObjects, ownObjects), s.stateObjects("Registry", readDelete, registryObjects), s.stateBucketListing(),
-		journal(kept, keepJournal), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), s.readResponses(),
+		journal(kept, keepJournal), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), s.readResponses(), forgetRuns(kept),
 		// Who settles a dead run goes on with what its provisioners have begun. The planner does so when it meets a
 		// dead run's lock, the janitor when it is told.
 		cloudControl(), s.executionRolesMay(),
@@ -76,7 +77,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			600, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 			// A caller's archive and submission are named by their keys alone; an inbox's object by its version.
-			withAll(append(planFacts(), readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), writeReports(kept))...)...),
+			withAll(append(append(planFacts(), listRuns(kept, dynamo.RunsIndex)...), readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), writeReports(kept))...)...),
 		provisioner: newFunction(s, kept, found, size{
 			"Provisioner", "provisioner", "Carries out one operation on one resource", 512,
 			// A wave's slice is five minutes at most, and no call outlives it by more than half a minute.
@@ -99,7 +100,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			"Janitor", "janitor", "Settles runs whose execution has died", 1769,
 			// Twenty operations at a time, each for four minutes.
 			longest, 0,
-		}, []condition{s.stateKeyUse(), s.tableKeyUse()}, withAll(append(listRuns(kept), tellFailure(undelivered))...)...),
+		}, []condition{s.stateKeyUse(), s.tableKeyUse()}, withAll(append(listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), tellFailure(undelivered))...)...),
 		trigger: newFunction(s, kept, found, size{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is put into an inbox", 256,
 			// It makes two calls, and is told again.

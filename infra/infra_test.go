@@ -235,7 +235,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"ResponsesRole", "s3", map[string]string{bucket + "/custom-resource-responses/*": " PutObject"}},
 		{"ResponsesRole", "kms", map[string]string{"[StateBucketKeyArn]": " GenerateDataKey"}},
 		{"PlannerRole", "states", describe},
-		{"JanitorRole", "states", describe},
+		{"JanitorRole", "states", with(describe, map[string]string{states + "stateMachine:[NamePrefix]-run": " StartExecution"})},
 		{"ProvisionerRole", "states", map[string]string{}},
 		{"PublisherRole", "states", map[string]string{}},
 		{"PublisherRole", "cloudformation", map[string]string{}},
@@ -245,7 +245,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"TriggerRole", "kms", map[string]string{"[UploadsKeyArn]": " Decrypt"}},
 		{"ProvisionerRole", "dynamodb", map[string]string{"[RunLog.Arn]": " GetItem PutItem ConditionCheckItem"}},
 		{"JanitorRole", "dynamodb", map[string]string{
-			"[RunLog.Arn]":            " Query UpdateItem GetItem PutItem ConditionCheckItem BatchGetItem",
+			"[RunLog.Arn]":            " Query UpdateItem GetItem PutItem ConditionCheckItem DeleteItem BatchGetItem",
 			"[RunLog.Arn]/index/open": " Query", "[RunLog.Arn]/index/runs": " Query",
 		}},
 		{"RunMachineRole", "lambda", map[string]string{
@@ -338,7 +338,7 @@ func TestADeadExecutionIsSettled(t *testing.T) {
 		}
 	}
 	send := at(f.Resources["UndeliveredPolicy"].Properties, "PolicyDocument.Statement.0")
-	if rendered(at(send, "Condition.ArnEquals.aws:SourceArn")) != `[{"Fn::GetAtt":["RunDied","Arn"]},{"Fn::GetAtt":["Sweep","Arn"]},{"Fn::GetAtt":["InboxObject","Arn"]},{"Fn::GetAtt":["RolloutSweep","Arn"]},{"Fn::GetAtt":["RolloutStopped","Arn"]}]` || text(at(send, "Action")) != `["sqs:SendMessage"]` {
+	if rendered(at(send, "Condition.ArnEquals.aws:SourceArn")) != `[{"Fn::GetAtt":["RunDied","Arn"]},{"Fn::GetAtt":["Sweep","Arn"]},{"Fn::GetAtt":["InboxObject","Arn"]},{"Fn::GetAtt":["RolloutSweep","Arn"]},{"Fn::GetAtt":["RolloutStopped","Arn"]},{"Fn::GetAtt":["Drift","Arn"]},{"Fn::GetAtt":["Collect","Arn"]}]` || text(at(send, "Action")) != `["sqs:SendMessage"]` {
 		t.Errorf("the queue's policy is %s", text(send))
 	}
 }
@@ -380,7 +380,7 @@ func TestAlarmsReachTheTopicIfThereIsOne(t *testing.T) {
 		}
 	}
 	var body struct{ Widgets []any }
-	if err := json.Unmarshal([]byte(rendered(f.Resources["Dashboard"].Properties["DashboardBody"])), &body); err != nil || len(body.Widgets) != 12 {
+	if err := json.Unmarshal([]byte(rendered(f.Resources["Dashboard"].Properties["DashboardBody"])), &body); err != nil || len(body.Widgets) != 13 {
 		t.Errorf("the dashboard has %d widgets: %v", len(body.Widgets), err)
 	}
 }

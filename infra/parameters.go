@@ -77,7 +77,7 @@ func newParameters(scope constructs.Construct) parameters {
 	p.subnets = list("SubnetIds", "The subnets of a VPC that the functions run in, if they are to. They need a way to AWS's services.")
 	p.securityGroups = list("SecurityGroupIds", "The security groups of the functions in a VPC.")
 	p.alarmTopic = text("AlarmTopicArn", "The SNS topic that alarms are sent to, if there is one.", "^(arn:[a-z-]+:sns:.+)?$", "")
-	p.journalDays = number("JournalDays", "For how many days after its end a run's events are kept; 0 is for ever.", 90, 0, 36500).ValueAsString()
+	p.journalDays = number("JournalDays", "For how many days after its end a run and its events are kept; 0 is for ever.", 90, 0, 36500).ValueAsString()
 	p.stateFormat = number("StateFormat", "The version of cdkd's state format that the records of new stacks get: the highest that every cdkd of yours reads.",
 		state.DefaultVersion, state.OldestNewVersion, state.DefaultVersion).ValueAsString()
 	p.uploadDays = number("UploadDays", "For how many days uploads are kept.", 30, 1, 3650).ValueAsNumber()

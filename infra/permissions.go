@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
-	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
 // statement is one statement of a policy. Effect is Allow when empty.
@@ -127,12 +126,15 @@ func journal(kept stores, actions []string) statement {
 	return statement{Sid: "Journal", Action: actions, Resource: []any{kept.table.AttrArn()}}
 }
 
-// listRuns lets the sweep find the runs that are not closed, and the newest: the indexes tell which there are, the
+// listRuns lets a function find runs: the indexes tell which there are, the
 // headers are in the table.
-func listRuns(kept stores) []statement {
-	index := *kept.table.AttrArn() + "/index/"
+func listRuns(kept stores, indexes ...string) []statement {
+	var resources []any
+	for _, name := range indexes {
+		resources = append(resources, *kept.table.AttrArn()+"/index/"+name)
+	}
 	return []statement{
-		{Sid: "ListRuns", Action: []string{"dynamodb:Query"}, Resource: []any{index + dynamo.OpenIndex, index + dynamo.RunsIndex}},
+		{Sid: "ListRuns", Action: []string{"dynamodb:Query"}, Resource: resources},
 		{Sid: "ReadRuns", Action: []string{"dynamodb:BatchGetItem"}, Resource: []any{kept.table.AttrArn()}},
 	}
 }
@@ -197,7 +199,7 @@ func writeReports(kept stores) statement {
 	}}
 }
 
-// startRuns lets the trigger start executions.
+// startRuns lets a function start executions.
 func (s settings) startRuns() statement {
 	return statement{Sid: "StartRuns", Action: []string{"states:StartExecution"}, Resource: []any{s.runMachineARN()}}
 }

@@ -27,6 +27,7 @@ func newRules(s settings, kept stores, fns functions, m machines, undelivered aw
 	})
 	rules := []awsevents.CfnRule{newDeathRule(s, m, queue), sweep, newInboxRule(s, kept, fns.trigger, queue)}
 	rules = append(rules, newRolloutRules(s, fns.rollout, m.rollout, queue)...)
+	rules = append(rules, newUpkeepRules(s, fns.janitor, queue)...)
 	// The functions' own retries come after EventBridge's: it has delivered once Lambda has taken the event.
 	newFailureTarget(s, fns.trigger, queue, 6*60*60)
 	newFailureTarget(s, fns.janitor, queue, 5*60)
@@ -93,10 +94,15 @@ const sweepSchedule = "rate(5 minutes)"
 
 // newSweepRule has a function sweep whenever a rule says so.
 func newSweepRule(s settings, id string, fn function, queue *string, when *awsevents.CfnRuleProps) awsevents.CfnRule {
+	return newActionRule(s, id, "sweep", fn, queue, when)
+}
+
+// newActionRule asks a function for one of its actions whenever a rule says so.
+func newActionRule(s settings, id, action string, fn function, queue *string, when *awsevents.CfnRuleProps) awsevents.CfnRule {
 	when.Targets = []any{&awsevents.CfnRule_TargetProperty{
-		Id: jsii.String("sweep"), Arn: fn.AttrArn(), Input: jsii.String(`{"action":"sweep"}`),
+		Id: jsii.String(action), Arn: fn.AttrArn(), Input: jsii.String(`{"action":"` + action + `"}`),
 		DeadLetterConfig: deadLetters(queue),
-		// The next sweep does what this one could not.
+		// The next call does what this one could not.
 		RetryPolicy: retries(5*60, 3),
 	}}
 	rule := awsevents.NewCfnRule(s.stack, jsii.String(id), when)

@@ -88,6 +88,7 @@ func newDashboard(s settings, kept stores, fns functions, m machines, undelivere
 	graph("Runs by result", "Sum", own(controlplane.RunsMetric, controlplane.ResultDimension, "SUCCEEDED", "PARTIAL", "FAILED")...)
 	graph("Duration of runs (s)", "p90", []any{controlplane.MetricsNamespace, controlplane.RunDurationMetric, controlplane.PlaneDimension, s.prefix})
 	graph("Operations by status", "Sum", own(controlplane.OperationsMetric, controlplane.StatusDimension, "SUCCEEDED", "FAILED", "SKIPPED")...)
+	graph("Drifted resources", "Sum", []any{controlplane.MetricsNamespace, controlplane.DriftedMetric, controlplane.PlaneDimension, s.prefix})
 	graph("Dead runs settled", "Sum", []any{controlplane.MetricsNamespace, controlplane.SettledMetric, controlplane.PlaneDimension, s.prefix})
 	graph("Executions started", "Sum", perMachine("ExecutionsStarted")...)
 	graph("Executions failed", "Sum", perMachine("ExecutionsFailed")...)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -80,6 +81,7 @@ STACK is the stack's name.`,
 		fs.StringVar(&f.Run, "run", "", "show the run with this `ID`")
 	})
 	jsonFlag(cmd, &f.JSON, "print the events as one JSON document")
+	cmd.AddCommand(newEventsPrune(env, global))
 	return cmd
 }
 
@@ -132,7 +134,10 @@ func findRun(ctx context.Context, log runlog.Store, stack, region, runID string)
 		}
 		return runlog.Header{}, nil, severalRegions(stack, names)
 	}
-	return changes[0], changes[1:min(len(changes), maxOtherRuns+1)], nil
+	// A look for drift, which comes every day, does not hide the last change.
+	at := max(slices.IndexFunc(changes, func(h runlog.Header) bool { return h.Command != tasks.Drift }), 0)
+	others := slices.Concat(changes[:at], changes[at+1:])
+	return changes[at], others[:min(len(others), maxOtherRuns)], nil
 }
 
 // refusedPlan returns the latest plan that was refused for the sake of a stack: all that there is to tell of one that nothing was ever

@@ -17,17 +17,22 @@ func newGC(env *environment, global *globalFlags) *cobra.Command {
 	f := &gcFlags{}
 	cmd := &cobra.Command{
 		Use:   "gc",
-		Short: "Find published assets that no stack needs",
+		Short: "Find published assets, or runs, that no stack needs",
 		Long: `Gc lists the files and container images that no record in the state bucket refers to and that are older than
 --older-than. Nothing is deleted without --delete.
 
 It looks at the storage for assets that cdkd's bootstrap has made for the region, or at that of --local. The buckets of
-CDK's own bootstrap are left alone: CloudFormation's stacks need them too, and keep no records here.`,
+CDK's own bootstrap are left alone: CloudFormation's stacks need them too, and keep no records here.
+
+With --runs it looks at runs that have ended, and at the templates that were uploaded for them. It spares the run that
+has last changed each stack, and those that a lock, a rollback journal or a rollout names. A control plane does this
+by itself every day.`,
 		Example: `  # What could go?
   slipway gc --direct
 
   # Delete what nobody has needed for a quarter
-  slipway gc --older-than 90 --delete --yes --direct`,
+  slipway gc --older-than 90 --delete --yes --direct
+  slipway gc --runs --older-than 90 --delete --yes --direct`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.Days < 1 {
@@ -38,6 +43,7 @@ CDK's own bootstrap are left alone: CloudFormation's stacks need them too, and k
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.IntVar(&f.Days, "older-than", 30, "leave alone what is younger than `DAYS`")
+		fs.BoolVar(&f.Runs, "runs", false, "old runs, in place of assets")
 		fs.BoolVar(&f.Delete, "delete", false, "delete what was found")
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 	})
@@ -48,6 +54,7 @@ CDK's own bootstrap are left alone: CloudFormation's stacks need them too, and k
 // gcFlags are the flags of gc.
 type gcFlags struct {
 	Days   int
+	Runs   bool
 	Delete bool
 	Yes    bool
 	JSON   bool
@@ -55,6 +62,9 @@ type gcFlags struct {
 
 // collect finds what is not needed, and deletes it where that is asked for.
 func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) error {
+	if f.Runs {
+		return env.collectRuns(ctx, plane, f)
+	}
 	published := plane.Capabilities().Published
 	if published == nil {
 		return diag.Diagnostics{{

@@ -19,7 +19,7 @@ func helpText(cmd *cobra.Command) string {
 		text = cmd.Short + "."
 	}
 	b.WriteString(strings.TrimSpace(text) + "\n\nUsage\n  ")
-	if cmd.HasAvailableSubCommands() {
+	if cmd.HasAvailableSubCommands() && cmd.Use == cmd.Name() {
 		b.WriteString(cmd.CommandPath() + " COMMAND [flags]\n")
 	} else {
 		b.WriteString(cmd.UseLine() + "\n")

@@ -97,6 +97,9 @@ func visitCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
 		switch {
 		case !sub.IsAvailableCommand() || sub.Name() == "help":
 		case sub.HasAvailableSubCommands():
+			if sub.Use != sub.Name() { // it takes arguments of its own
+				visit(sub)
+			}
 			visitCommands(sub, visit)
 		default:
 			visit(sub)
@@ -155,7 +158,7 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 				t.Errorf("%s: there is no command %q", where, m[0])
 				continue
 			}
-			if sub, _, err := root.Find(m[1:]); m[2] != "" && cmd.HasAvailableSubCommands() && (err != nil || sub == cmd) {
+			if sub, _, err := root.Find(m[1:]); m[2] != "" && cmd.HasAvailableSubCommands() && cmd.Use == cmd.Name() && (err != nil || sub == cmd) {
 				t.Errorf("%s: there is no command %q", where, m[0])
 			}
 		}

@@ -160,9 +160,10 @@ var documents = map[string]struct {
 	"run":       {views.RunDetailDocument{}, []string{"runs show"}},
 	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
-	"record":    {json.RawMessage{}, []string{"state show"}}, // as it is stored: docs/compatibility.md
+	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // as it is stored: docs/compatibility.md
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
-	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"state mv"}},
+	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"state mv", "state rm", "state push", "scrub"}},
+	"pruned":    {views.TaskDocument[tasks.PruneReport]{}, []string{"events prune"}},
 	"resources": {[]views.SandboxEntry{}, []string{"sandbox list"}},
 	"resource":  {views.SandboxEntry{}, []string{"sandbox show"}},
 	"published": {views.PublishedDocument{}, []string{"publish-assets"}},

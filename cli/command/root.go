@@ -62,7 +62,7 @@ waves of what can make progress now, and shows every step.`,
 	}
 	add(commandsDeploy, newDeploy(env, global), newDiff(env, global), newDestroy(env, global), newRollback(env, global), newRollout(env, global), newPublishAssets(env, global), newCancel(env, global, "cancel"))
 	add(commandsInspect, newSynth(env, global), newList(env, global), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
-	add(commandsInspect, newDrift(env, global))
+	add(commandsInspect, newDrift(env, global), newScrub(env, global))
 	add(commandsLocal, newSandbox(env, global))
 	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newCompletion(env))
 	takeHabits(root, env.streams)
@@ -73,7 +73,7 @@ waves of what can make progress now, and shows every step.`,
 	root.SetOut(env.streams.Out)
 	root.SetErr(env.streams.Err)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
+		if args := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.Use == cmd.Name() && len(args) > 0 {
 			return cmd.Args(cmd, args) // the command is what there is none of, whatever flags follow
 		}
 		return usage(err.Error(), cmp.Or(insteadOf(err), "`"+cmd.CommandPath()+" --help` lists the flags."))

@@ -294,6 +294,20 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		{2, false, "deploy Source --yes VALUES", exitDone, "SUCCEEDED", 0},
 		{2, false, "diff App --json VALUES", exitDone, `"differences": true`, 0},
 		{2, false, "deploy App --yes --verbose VALUES EVENTS", exitDone, "SUCCEEDED", 2},
+		{2, false, "drift App --json", exitDone, `"inSync": 36`, 0},
+		{2, false, "drift App --verbose MEDDLED", exitFailed, "12 modified", 0},
+		{2, true, "drift App --revert --yes --json", exitPartial, "Refused", 2},
+		{2, false, "deploy App --yes --on-drift revert VALUES", exitDone, "6 reverted", 2},
+		{2, false, "drift App --accept --yes --json MEDDLED", exitDone, "12 accepted", 0},
+		{2, false, "scrub App --yes VALUES", exitDone, "nothing to change", 0},
+		{2, false, "state mv App GivenFunction Moved --yes", exitDone, "to Moved", 0},
+		{2, false, "state pull App", exitDone, "***", 0},
+		{2, false, "state rm App KeyFunction --yes", exitDone, "forget", 0},
+		{2, false, "state push App PULLED --yes --force", exitDone, "KeyFunction", 0},
+		{2, false, "state mv App Moved GivenFunction --yes", exitDone, "to GivenFunction", 0},
+		{2, false, "state browse App resources --json", exitDone, "***", 0},
+		{2, false, "events prune App --keep 3 --yes", exitDone, "3 stay", 0},
+		{2, false, "gc --runs", exitDone, "0 runs", 0},
 		{3, true, "deploy App --yes VALUES EVENTS", exitFailed, "Refused", 2},
 		{3, false, "deploy App --yes --parameters Round=3", exitFailed, "parameter Given is needed", 2},
 		{3, true, "deploy App --yes --json --no-rollback VALUES EVENTS", exitFailed, "Refused", 2},
@@ -321,11 +335,17 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		}
 		events := filepath.Join(s.dir, "events.json")
 		args := strings.Fields(c.command)
-		args = strings.Fields(strings.NewReplacer("VALUES", "--parameters-file "+filepath.Join(s.app, args[1]+".values"), "EVENTS", "--json-into "+events).Replace(c.command))
-		if args[0] == "deploy" || args[0] == "diff" || args[0] == "destroy" {
+		args = strings.Fields(strings.NewReplacer("MEDDLED", "", "PULLED", filepath.Join(s.app, "pull"), "VALUES", "--parameters-file "+filepath.Join(s.app, args[1]+".values"), "EVENTS", "--json-into "+events).Replace(c.command))
+		if args[0] == "deploy" || args[0] == "diff" || args[0] == "scrub" || args[0] == "destroy" {
 			args = append(args, "--app", s.app)
 		}
+		if strings.Contains(c.command, "MEDDLED") {
+			kept{s.inside}.meddleBesideSecrets()
+		}
 		text, code := s.execute(args...)
+		if args[1] == "pull" {
+			s.write("pull", text)
+		}
 		if code != c.code || !strings.Contains(text, c.says) {
 			t.Errorf("%s: exit code %d without %q:\n%.1500s", s.step, code, c.says, text)
 		}

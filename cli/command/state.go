@@ -12,13 +12,14 @@ import (
 func newState(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "state",
-		Short: "Look at the records of deployed stacks",
-		Long:  "State looks at the records of deployed stacks: what Slipway knows to be there. It needs no app.",
+		Short: "Look at the records of deployed stacks, and edit them",
+		Long:  "State shows and edits the records of deployed stacks: what Slipway knows to be there. It needs no app.",
 		Example: `  slipway state list --local
   slipway state show guestbook-web --local`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newStateList(env, global), newStateShow(env, global), newStateMove(env, global))
+	cmd.AddCommand(newStateList(env, global), newStateShow(env, global), newStateBrowse(env, global),
+		newStatePull(env, global), newStatePush(env, global), newStateMove(env, global), newStateRemove(env, global))
 	return cmd
 }
 

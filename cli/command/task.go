@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -95,6 +96,9 @@ func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCa
 	report, err := plane.Capabilities().TaskReport(context.WithoutCancel(ctx), runID)
 	if err == nil && len(report.Body) > 0 {
 		err = format.Unmarshal(report.Body, &out.Report)
+	}
+	if err == nil && out.Report == nil && out.Header.Result != runlog.ResultFailed {
+		err = errors.New("the run has done its work, but its report is lost")
 	}
 	if err != nil {
 		return out, fmt.Errorf("reading the report of run %s: %w", runID, err)

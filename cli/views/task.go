@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/retention"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -33,4 +34,18 @@ func Edits(w io.Writer, r tasks.EditReport) bool {
 		fmt.Fprintln(w, "There is nothing to change.")
 	}
 	return len(r.Edits) > 0
+}
+
+// Pruned lists the runs whose events go, and reports whether there are any.
+func Pruned(w io.Writer, r tasks.PruneReport) bool {
+	for _, id := range r.Pruned {
+		fmt.Fprintln(w, "prune  "+Clean(id))
+	}
+	fmt.Fprintf(w, "The events of %s go, those of %d stay.\n", plural(len(r.Pruned), "run"), r.Kept)
+	return len(r.Pruned) > 0
+}
+
+// OldRuns sums up what gc has found of runs.
+func OldRuns(f retention.Found) string {
+	return fmt.Sprintf("%s and %s, %s", plural(len(f.Runs), "run"), plural(len(f.Templates), "uploaded template"), size(f.Bytes))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/retention"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
@@ -16,6 +17,8 @@ type UnusedDocument struct {
 	// Published is how many assets there are, or were, in all, and Records how many records were read.
 	Published int `json:"published"`
 	Records   int `json:"records"`
+	// Old is what was found with --runs.
+	Old *retention.Found `json:"old,omitempty"`
 }
 
 // NewUnused is the document of a search.

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // Accepted is the baseline with the live values of some properties. The rest stays as whichever tool has read it.
@@ -51,13 +54,14 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 }
 
 // baseline is the value of a property that can be sent: in the words of the template where those mean the same, or have parts that are
-// never read.
+// never read, or where all that was read is masked.
 func (s Subject) baseline(name string) any {
 	t, path, sent := s.shape(), []string{name}, s.Properties[name]
 	observed, was := s.ObservedProperties[name]
 	observed, _ = s.attached(name, observed)
 	unread := text(without(path, sent, t.IsWriteOnly)) != text(sent)
-	if !was || unread || text(t.plain(path, sent)) == text(t.plain(path, observed)) {
+	masked := strings.Contains(text(observed), secret.Mask) && text(observed) == text(secret.Masked(observed))
+	if !was || unread || masked && sent != nil || text(t.plain(path, sent)) == text(t.plain(path, observed)) {
 		return sent
 	}
 	return t.settable(path, observed)

@@ -3,6 +3,7 @@
 package tasks
 
 import (
+	"encoding/json"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -57,4 +58,26 @@ func (e Edit) Detail() string {
 		return "to " + e.To
 	}
 	return strings.Join(e.Members, ", ")
+}
+
+// PullInput is that of StatePull.
+type PullInput struct {
+	Stack string `json:"stack"`
+}
+
+// PullReport has a record as it is stored, which may be damaged.
+type PullReport struct {
+	Record []byte `json:"record"`
+}
+
+// PushInput is that of StatePush.
+type PushInput struct {
+	Stack  string          `json:"stack"`
+	Record json.RawMessage `json:"record"`
+}
+
+// RemoveInput is that of StateRemove. Without logical IDs the whole record goes.
+type RemoveInput struct {
+	Stack      string   `json:"stack"`
+	LogicalIDs []string `json:"logicalIds,omitempty"`
 }

@@ -10,7 +10,11 @@ import (
 
 // Planner opens a run, decides its waves and closes it.
 func (p *Plane) Planner(ctx context.Context, payload []byte) ([]byte, error) {
-	return p.expire(ctx, p.Engine.HandlePlanner, payload)
+	answer, err := p.expire(ctx, p.Engine.HandlePlanner, payload)
+	if err != nil {
+		return nil, err
+	}
+	return p.withDrift(ctx, payload, answer)
 }
 
 // Provisioner carries out one operation on one resource.
@@ -23,8 +27,14 @@ func (p *Plane) Publisher(ctx context.Context, payload []byte) ([]byte, error) {
 	return p.Engine.HandlePublisher(ctx, payload)
 }
 
-// Janitor settles a run whose execution has died, or sweeps for all of those.
+// Janitor settles a run whose execution has died, sweeps for all of those, or does what a schedule asks for.
 func (p *Plane) Janitor(ctx context.Context, payload []byte) ([]byte, error) {
+	switch aboutOf(payload).Action {
+	case ActionDrift:
+		return p.checkDrift(ctx)
+	case ActionCollect:
+		return p.collect(ctx)
+	}
 	return p.expire(ctx, p.Engine.HandleJanitor, payload)
 }
 

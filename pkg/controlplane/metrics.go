@@ -19,10 +19,11 @@ const (
 	ResultDimension = "Result" // of RunsMetric: SUCCEEDED, FAILED, PARTIAL
 	StatusDimension = "Status" // of OperationsMetric: SUCCEEDED, FAILED, SKIPPED
 
-	RunsMetric        = "Runs"        // runs that have ended, those of deployments and of stacks
-	RunDurationMetric = "RunDuration" // from the submission of a run to its end, in seconds
-	OperationsMetric  = "Operations"  // operations on resources and assets that have ended
-	SettledMetric     = "Settled"     // dead runs that were settled
+	RunsMetric        = "Runs"             // runs that have ended, those of deployments and of stacks
+	RunDurationMetric = "RunDuration"      // from the submission of a run to its end, in seconds
+	OperationsMetric  = "Operations"       // operations on resources and assets that have ended
+	SettledMetric     = "Settled"          // dead runs that were settled
+	DriftedMetric     = "DriftedResources" // those of one stack, at each scheduled look
 )
 
 // metrics writes metrics in CloudWatch's embedded format: a line of a function's log that CloudWatch reads numbers from
@@ -85,6 +86,7 @@ func measured(payload, answer []byte, now time.Time) []metric {
 		Result  runlog.Result   `json:"result"`
 		Status  runlog.OpStatus `json:"status"`
 		Settled bool            `json:"settled"`
+		Drifted *float64        `json:"drifted"`
 	}
 	if json.Unmarshal(payload, &asked) != nil || json.Unmarshal(answer, &told) != nil {
 		return nil
@@ -98,6 +100,9 @@ func measured(payload, answer []byte, now time.Time) []metric {
 		ended = runlog.ResultSucceeded
 	}
 	var out []metric
+	if told.Drifted != nil {
+		out = append(out, metric{name: DriftedMetric, unit: "Count", value: *told.Drifted})
+	}
 	switch {
 	case asked.Action == run.ActionClose || told.Kind == run.StepRefused || unchanged:
 		out = append(out, metric{name: RunsMetric, unit: "Count", value: 1, dimension: ResultDimension, of: string(ended)})

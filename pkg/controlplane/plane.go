@@ -33,10 +33,11 @@ import (
 type Plane struct {
 	Engine *run.Engine
 
-	env    Environment
-	bucket *sdk.Client
-	log    *dynamo.Store
-	clock  clock.Clock
+	env     Environment
+	bucket  *sdk.Client
+	log     *dynamo.Store
+	clock   clock.Clock
+	machine executions
 }
 
 // New connects the engine. It calls nothing: clients connect when they are first used. cfg must have the
@@ -67,7 +68,7 @@ func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 		vault = &secret.Vault{Objects: objects, Sealer: &secret.KMS{Client: kms.NewFromConfig(cfg), KeyID: env.VaultKey, Objects: objects}}
 	}
 	return &Plane{
-		env: env, bucket: bucket, log: log, clock: clk,
+		env: env, bucket: bucket, log: log, clock: clk, machine: machine,
 		Engine: &run.Engine{
 			Objects: files, Log: log, Clock: clk, Holder: holder(env), Logger: logger,
 			States:      &state.Store{Objects: files, Clock: clk},

@@ -72,7 +72,7 @@ func (w *world) name(part string) string { return w.prefix + "-" + part }
 func policy(d controlplane.Descriptor, plane string) []byte {
 	roles := `"roles":[{"arn":"arn:aws:iam::` + d.Account + `:role/` + install.RoleName(plane, d.Region) + `"}]`
 	return []byte(`{"version":1,"rules":[
-		{"principals":["*"],"stacks":["*"],"commands":["deploy","destroy","rollback","plan","cancel","approve"],"options":["*"],
+		{"principals":["*"],"stacks":["*"],"commands":["deploy","destroy","rollback","plan","cancel","approve","drift"],"options":["*"],
 			"functions":["*"],"origins":["http://127.0.0.1:*"],` + roles + `},
 		{"inboxes":["web"],"stacks":["*"],"commands":["deploy"],` + roles + `}]}`)
 }

@@ -158,6 +158,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 		w.want(w.byCaller(runlog.CommandDestroy, "", second, nil), runlog.ResultSucceeded, "the destroy")
 		w.inbox(i)
 	}
+	w.upkeep()
 	w.rollout()
 	w.compare()
 	// What comes after is counted, and not recorded.

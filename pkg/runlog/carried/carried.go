@@ -148,3 +148,6 @@ func (l *Log) Events(ctx context.Context, runID, after string) ([]runlog.Event, 
 	}
 	return l.Store.Events(ctx, runID, after)
 }
+
+// Unwrap returns the store behind the memory.
+func (l *Log) Unwrap() runlog.Store { return l.Store }

@@ -22,7 +22,7 @@
 // an operation, whatever the resources look like. Writers of one process do not race each other for it: what has
 // gathered while a write was under way goes into the next one together (desk.go).
 //
-// Nothing here is deleted but the entry of an open run. What is below slipway/log may be expired by age, by a
+// Only forget.go deletes more than the entry of an open run. What is below slipway/log may be expired by age, by a
 // lifecycle rule of the bucket, once no run is as old as that and still open.
 package objects
 

@@ -21,7 +21,7 @@ import (
 // Run checks everything that the contract of runlog.Store promises. open returns an empty store; it is called
 // once per case.
 func Run(t *testing.T, open func(t *testing.T) runlog.Store) {
-	for _, promises := range []contract.Promises[runlog.Store]{ofHeaders, ofLists, ofOps, ofEvents} {
+	for _, promises := range []contract.Promises[runlog.Store]{ofHeaders, ofLists, ofOps, ofEvents, ofForgetting} {
 		promises.Check(t, open)
 	}
 }

@@ -76,7 +76,9 @@ func (c *check) step(ctx context.Context, st *task.Stack, r *revert, f *tasks.Fi
 		progress, err := c.send(ctx, st, r, f.LogicalID, subject.Resource)
 		if err != nil {
 			if r.Failures++; provider.Retryable(err) && r.Failures < tries {
-				r.Handle = nil
+				if !provider.IsUndecided(err) {
+					r.Handle = nil
+				}
 				return time.Second << r.Failures
 			}
 			c.leave(st, *f, "it could not be reverted", err.Error(), next)

@@ -22,14 +22,11 @@ var logicalID = regexp.MustCompile(`^[A-Za-z0-9]{1,255}$`)
 // Move gives a resource another logical ID in its stack.
 func Move(ctx context.Context, s *task.Session) error {
 	var in tasks.MoveInput
-	if err := s.Input(&in); err != nil {
-		return err
-	}
-	st, err := s.Stack(ctx, in.Stack, "")
+	st, err := open(ctx, s, &in, &in.Stack)
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(st.Deployed(), st.Settled(ctx), recorded(st, in.From)); err != nil {
+	if err := cmp.Or(st.Damage, st.Deployed(), st.Settled(ctx), recorded(st, in.From)); err != nil {
 		return err
 	}
 	rec := st.Ledger.Record
@@ -52,7 +49,7 @@ func recorded(st *task.Stack, ids ...string) error {
 	var unknown diag.Diagnostics
 	for _, id := range ids {
 		if st.Ledger.Record.Resources[id] == nil {
-			unknown = append(unknown, st.Refusal(id, fmt.Sprintf("the record has no resource %q", id), "`slipway state show "+st.Name+"` lists its resources.")...)
+			unknown = append(unknown, st.Refusal(id, fmt.Sprintf("the record has no resource %q", id), "`slipway state browse "+st.Name+" resources` lists them.")...)
 		}
 	}
 	return unknown.Err()

@@ -201,6 +201,7 @@ func (c *comparison) publish(ctx context.Context) error {
 		var more diag.Diagnostics
 		p.nested, more = nestedIn(c.places, c.ledger.Stands, c.result)
 		p.come, p.gone = residents(c.facts.Types, c.stack.Name, c.result.Changes, c.ledger.Stands, c.result.Desired)
+		p.desired = c.result.Desired
 		p.places, p.marks, p.needs = c.places, c.result.Secrets, append(p.needs, c.readsOfNested()...)
 		c.add(more)
 	}

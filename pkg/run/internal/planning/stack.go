@@ -69,6 +69,7 @@ type Stack struct {
 	Reads     []string
 	writes    map[string]facts.Written
 	secrets
+	desired map[string]map[string]any
 	// parent is the plan of the stack around a nested one. again: that has to run it, whatever becomes of its resource.
 	parent *Stack
 	again  bool

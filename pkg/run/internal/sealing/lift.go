@@ -37,7 +37,7 @@ func (v *Veil) Lift(properties map[string]any, live func() (map[string]any, erro
 	if err != nil {
 		return nil, err
 	}
-	v.redactor = secret.NewRedactor(taken, v.named)
+	v.redactor, v.blind = secret.NewRedactor(taken, v.named), len(taken) > 0
 	return out.(map[string]any), nil
 }
 

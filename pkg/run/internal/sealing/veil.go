@@ -2,11 +2,13 @@ package sealing
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -17,6 +19,8 @@ import (
 type Veil struct {
 	record   *state.Resource
 	redactor *secret.Redactor
+	// blind: values were lifted of which it is not known which part is the secret.
+	blind bool
 	// plain are the texts whose dynamic references are known to name no secret.
 	plain map[string]bool
 	// resolved are what texts with references come to, named the secrets among that with their references.
@@ -58,7 +62,14 @@ func (v Veil) Attributes(live map[string]any) map[string]any {
 }
 
 // Failure masks an error.
-func (v Veil) Failure(err error) error { return masking{redactor: v.redactor}.failure(err) }
+func (v Veil) Failure(err error) error {
+	err = masking{redactor: v.redactor}.failure(err)
+	var failure *provider.Error
+	if v.blind && errors.As(err, &failure) {
+		failure.Message = "what the service has said is withheld: it may quote a part of a NoEcho value"
+	}
+	return err
+}
 
 // object masks each member like what was read of it before, which has its shape, and else like what was sent.
 func (v Veil) object(live, before map[string]any) map[string]any {

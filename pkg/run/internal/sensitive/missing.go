@@ -43,7 +43,7 @@ func (v *Places) Outdated(ctx context.Context, id string, marks []intrinsic.Mark
 	for _, m := range marks {
 		was, recorded := v.Masked[sealing.PlaceKey(id, m.Path)]
 		was, of := ledger.DigestOf(id, was)
-		digest, err := v.digest(ctx, of, m)
+		digest, err := v.Digest(ctx, of, m)
 		if err != nil {
 			return nil, err
 		}

@@ -56,7 +56,7 @@ func (v *Places) output(ctx context.Context, name string, recorded, value any, m
 		origins, whole.Secrets, whole.Waits = append(origins, m.Origin), append(whole.Secrets, m.Secrets...), append(whole.Waits, m.Waits...)
 	}
 	whole.Origin = origins
-	digest, err := v.digest(ctx, relay.Place, whole)
+	digest, err := v.Digest(ctx, relay.Place, whole)
 	if len(intrinsic.HasUnknown(value)) > 0 {
 		value = nil
 	}

@@ -42,8 +42,8 @@ func (v *Places) Scope() *intrinsic.Scope {
 	return scope
 }
 
-// digest is the digest of a place, "" while something that it needs does not exist yet.
-func (v *Places) digest(ctx context.Context, id string, m intrinsic.Mark) (string, error) {
+// Digest is the digest of a place, "" while something that it needs does not exist yet.
+func (v *Places) Digest(ctx context.Context, id string, m intrinsic.Mark) (string, error) {
 	if len(m.Waits) > 0 {
 		return "", nil
 	}
@@ -67,7 +67,7 @@ func (v *Places) Unchanged(ctx context.Context, id string, m intrinsic.Mark, bef
 		return nil, false, nil
 	}
 	was, id = ledger.DigestOf(id, was)
-	digest, err := v.digest(ctx, id, m)
+	digest, err := v.Digest(ctx, id, m)
 	return recorded, err == nil && digest != "" && digest == was, err
 }
 
@@ -105,7 +105,7 @@ func (v *Places) Conceal(ctx context.Context, in *wave.Operation, properties map
 		} else {
 			return nil, v.Missing(outdated(in.Operation.LogicalID, m)...)
 		}
-		if secrets.Masked[secret.Path(m.Path).Key()], err = v.digest(ctx, in.Operation.LogicalID, m); err != nil {
+		if secrets.Masked[secret.Path(m.Path).Key()], err = v.Digest(ctx, in.Operation.LogicalID, m); err != nil {
 			return nil, err
 		}
 	}

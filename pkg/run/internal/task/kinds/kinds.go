@@ -16,6 +16,11 @@ var all = map[runlog.Command]task.Kind{
 	tasks.Drift:       {Turn: drifting.Turn, ReadOnly: true},
 	tasks.DriftAccept: {Turn: drifting.Turn},
 	tasks.DriftRevert: {Turn: drifting.Turn},
+	tasks.EventsPrune: {Turn: editing.Prune},
+	tasks.Scrub:       {Turn: editing.Scrub},
+	tasks.StatePull:   {Turn: editing.Pull, ReadOnly: true},
+	tasks.StatePush:   {Turn: editing.Push},
+	tasks.StateRemove: {Turn: editing.Remove},
 	tasks.StateMove:   {Turn: editing.Move},
 }
 

@@ -1,0 +1,56 @@
+package command
+
+import (
+	"testing"
+)
+
+func TestDriftIsFoundRevertedAndAccepted(t *testing.T) {
+	k := newKept(t, keptApp)
+	k.does("drift", exitDone, "3 in sync, 1 unchecked")
+	meddle := func() {
+		k.byHand("Jobs", func(live object) { live["DelaySeconds"], live["Tags"] = 7, []any{object{"Key": "by", "Value": "hand"}} })
+		k.byHand("Group", func(live object) { live["Description"] = "second" })
+	}
+	meddle()
+	k.does("drift App", exitFailed, "2 modified", "DelaySeconds\n      - 1\n      + 7", "Tags.by")
+	k.does("drift --all --json", exitFailed, `"actual": "second"`)
+	k.does("events App", exitDone, "create", "drift  SUCCEEDED")
+	k.does("drift --revert --dry-run", exitDone, "Nothing was changed")
+	k.does("drift --revert", exitFailed, "approval is needed")
+	k.does("drift --revert --yes", exitDone, "2 reverted")
+	k.does("events App --json", exitDone, "RESOURCE_DRIFTED", "DelaySeconds, Tags")
+	k.does("runs watch App", exitDone)
+	k.does("drift", exitDone, "3 in sync")
+
+	meddle()
+	k.does("drift --accept --yes", exitDone, "2 accepted")
+	k.does("drift", exitDone, "3 in sync")
+	k.does("diff --fail --app @", exitDone)
+
+	k.byHand("Mail", nil)
+	k.does("drift", exitFailed, "1 deleted")
+	k.does("drift --revert --yes", exitPartial, "slipway state rm App Mail")
+	k.does("deploy --app @ --yes --on-drift revert", exitFailed, "nothing was deployed")
+	k.does("state rm App Mail --yes", exitDone)
+	k.does("deploy --app @ --yes --on-drift fail", exitDone, "1 created")
+}
+
+func TestADeployDoesAboutDriftWhatItIsTold(t *testing.T) {
+	k := kept{newInside(t, keptApp)}
+	k.does("deploy --app @ --yes --on-drift fail", exitDone, "4 created")
+	k.byHand("Jobs", func(live object) { live["DelaySeconds"] = 7 })
+	k.does("deploy --app @ --yes --on-drift warn", exitDone, "1 modified")
+	k.does("deploy --app @ --yes --on-drift revert --dry-run", exitDone, "would take this drift back")
+	k.does("deploy --app @ --on-drift revert", exitFailed, "approval is needed")
+	k.does("deploy --app @ --yes --on-drift fail --json", exitFailed, "there is drift in 1", `"result": "FAILED"`)
+	k.does("deploy --app @ --yes --on-drift revert", exitDone, "1 reverted")
+	k.does("drift", exitDone)
+}
+
+// meddleBesideSecrets changes the objects and lists in which secretsApp has secrets of every kind.
+func (k kept) meddleBesideSecrets() {
+	k.byHand("Function", func(live object) { live["Environment"].(object)["Variables"].(object)["By"] = "hand" })
+	k.byHand("JoinedGroup", func(live object) {
+		live["Tags"] = append([]any{object{"Key": "by", "Value": "hand"}}, live["Tags"].([]any)...)
+	})
+}

@@ -1,0 +1,36 @@
+package main
+
+import (
+	"github.com/aws/aws-cdk-go/awscdk/v2"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
+	"github.com/aws/jsii-runtime-go"
+
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+)
+
+const daily = "rate(1 day)"
+
+// newUpkeepRules have the janitor look for drift, and delete old runs.
+func newUpkeepRules(s settings, janitor function, queue *string) []awsevents.CfnRule {
+	schedule := awscdk.NewCfnParameter(s.stack, jsii.String("DriftSchedule"), &awscdk.CfnParameterProps{
+		Type: jsii.String("String"), Default: daily, AllowedPattern: jsii.String(`^(off|rate\([1-9][0-9]* (hour|day)s?\)|cron\(.+\))$`),
+		Description: jsii.String("When all stacks are looked at for drift, once an hour at most: a schedule of EventBridge, or off."),
+	}).ValueAsString()
+	off := awscdk.NewCfnCondition(s.stack, jsii.String("NoDriftSchedule"), &awscdk.CfnConditionProps{Expression: awscdk.Fn_ConditionEquals(schedule, "off")})
+	ifOff := func(then, otherwise any) *string {
+		return awscdk.Token_AsString(awscdk.Fn_ConditionIf(off.LogicalId(), then, otherwise), nil)
+	}
+	return []awsevents.CfnRule{
+		newActionRule(s, "Drift", controlplane.ActionDrift, janitor, queue, &awsevents.CfnRuleProps{
+			Description: jsii.String("Slipway: looks for drift"), ScheduleExpression: ifOff(daily, schedule), State: ifOff("DISABLED", "ENABLED"),
+		}),
+		newActionRule(s, "Collect", controlplane.ActionCollect, janitor, queue, &awsevents.CfnRuleProps{
+			Description: jsii.String("Slipway: deletes old runs"), ScheduleExpression: jsii.String(daily),
+		}),
+	}
+}
+
+// forgetRuns lets a function delete from the run log.
+func forgetRuns(kept stores) statement {
+	return statement{Sid: "ForgetRuns", Action: []string{"dynamodb:DeleteItem"}, Resource: []any{kept.table.AttrArn()}}
+}

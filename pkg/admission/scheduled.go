@@ -1,0 +1,24 @@
+package admission
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Scheduled returns the role under which the control plane looks at a stack by itself: that of the first rule which lets anybody deploy
+// it or look for its drift. ok is false where none does. own is the control plane's account.
+func (p Policy) Scheduled(stack runlog.StackRef, own string) (role *run.Role, ok bool) {
+	anybody := Policy{Rules: slices.Clone(p.Rules)}
+	for i := range anybody.Rules {
+		anybody.Rules[i].Principals = []string{"*"}
+	}
+	for _, command := range []runlog.Command{tasks.Drift, runlog.CommandDeploy} {
+		if role, no := anybody.Decide(Ask{Who: Who{Principal: "schedule"}, Command: command, Stack: stack, Own: own}); no == nil {
+			return role, true
+		}
+	}
+	return nil, false
+}

@@ -1,0 +1,44 @@
+//go:build emulators
+
+package leastprivilege
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/retention"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// upkeep has a caller prune events, and the janitor do what its schedules ask for.
+func (w *world) upkeep() {
+	w.Helper()
+	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune"]}]}`))
+	all := func(s *run.Submission) {
+		s.Options = run.Options{Task: &request.Task{Input: []byte(`{"stack":"web"}`)}}
+	}
+	w.want(w.byCaller(tasks.EventsPrune, "", w.synthesized(app(w.T, "1")), all), runlog.ResultSucceeded, "the pruning")
+
+	env, then := w.env, time.Now().AddDate(-1, 0, 0)
+	env.JournalRetention = retention.Youngest
+	janitor, id := controlplane.New(w.config("janitor"), env, nil), run.NewRunID(then)
+	_, err := janitor.Engine.Log.CreateRun(w.Context(), runlog.Header{RunID: id, Root: id, Kind: runlog.KindDeployment, Status: runlog.StatusClosed, CreatedAt: then, FinishedAt: then})
+	w.must(err)
+	answer, err := janitor.Janitor(w.Context(), []byte(`{"action":"gc"}`))
+	w.must(err)
+	if _, err := janitor.Engine.Log.Header(w.Context(), id); !errors.Is(err, runlog.ErrNotFound) || string(answer) != `{"runs":1}` {
+		w.Errorf("the janitor has answered %s, and of the old run is said: %v", answer, err)
+	}
+	// The emulator knows nothing of this process's state machines.
+	if _, err := janitor.Janitor(w.Context(), []byte(`{"action":"drift"}`)); !strings.Contains(fmt.Sprint(err), "StateMachineDoesNotExist") {
+		w.Errorf("the janitor has not come to start a look for drift: %v", err)
+	}
+	w.rules("")
+}

@@ -1,0 +1,31 @@
+package editing
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+)
+
+// Pull reports a record as it is stored.
+func Pull(ctx context.Context, s *task.Session) error {
+	var in tasks.PullInput
+	st, err := open(ctx, s, &in, &in.Stack)
+	if err != nil {
+		return err
+	}
+	if err := st.Deployed(); err != nil {
+		return err
+	}
+	body, err := s.Planner.States.Stored(ctx, st.Name, st.Region)
+	s.Report = tasks.PullReport{Record: body}
+	return err
+}
+
+// open reads the input of a task, and opens the stack that a member of it names. Its record may be damaged.
+func open(ctx context.Context, s *task.Session, in any, name *string) (*task.Stack, error) {
+	if err := s.Input(in); err != nil {
+		return nil, err
+	}
+	return s.Salvage(ctx, *name, "")
+}

@@ -1,0 +1,209 @@
+package editing
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Push replaces a record, also a damaged one, or brings one back.
+func Push(ctx context.Context, s *task.Session) error {
+	var in tasks.PushInput
+	st, err := open(ctx, s, &in, &in.Stack)
+	if err != nil {
+		return err
+	}
+	rec, err := state.Decode(in.Record)
+	if err != nil {
+		return diag.From(err).InStack(st.Name)
+	}
+	l := st.Ledger
+	wrong := misfits(rec, st.StackRef)
+	if l.Stands != nil && !s.Request.Options.Force {
+		wrong = append(wrong, departures(l.Stands, rec)...)
+		err = st.Settled(ctx)
+	}
+	if err := cmp.Or(wrong.InStack(st.Name).Err(), err); err != nil {
+		return err
+	}
+	exports := rec.Exports()
+	gone := slices.DeleteFunc(names.Sorted(l.Record.Exports()), func(name string) bool { return exports[name] != nil })
+	if err := cmp.Or(unowned(ctx, s, st, rec), unimported(ctx, s, st, gone, nil)); err != nil {
+		return err
+	}
+	report := tasks.EditReport{Edits: replaced(st, rec)}
+	l.Record, l.Changed, s.Report = rec, len(report.Edits) > 0, report
+	return nil
+}
+
+func wrongMember(id, member, summary, next string) diag.Diagnostic {
+	return diag.Diagnostic{Severity: diag.Error, LogicalID: id, Path: member, Summary: summary, Next: next}
+}
+
+// misfits are what no record of the stack may say.
+func misfits(rec *state.Record, ref runlog.StackRef) (wrong diag.Diagnostics) {
+	const next = "Correct the file."
+	if rec.StackName != ref.Name {
+		wrong = append(wrong, wrongMember("", "stackName", fmt.Sprintf("the record is of stack %q", rec.StackName), "Push it to that stack."))
+	}
+	if rec.Region != "" && state.Region(rec.Region) != state.Region(ref.Region) {
+		wrong = append(wrong, wrongMember("", "region", fmt.Sprintf("the record is of region %q, not of %s", rec.Region, ref.Region), "Leave out --region."))
+	}
+	for _, id := range names.Sorted(rec.Resources) {
+		r := rec.Resources[id]
+		for _, rule := range []struct {
+			holds           bool
+			member, summary string
+		}{
+			{logicalID.MatchString(id), "", "that is no logical ID"},
+			{r.PhysicalID != "", "physicalId", "the resource has no physical ID"},
+			{strings.Contains(r.ResourceType, "::"), "resourceType", "that is no type of a resource"},
+			{slices.Contains([]string{"", "sdk", "cc-api"}, r.ProvisionedBy), "provisionedBy", "it must be sdk or cc-api"},
+			{slices.Contains([]string{"", "Delete", "Retain", "RetainExceptOnCreate", "Snapshot"}, r.DeletionPolicy), "deletionPolicy", "there is no such policy"},
+			{slices.Contains([]string{"", "Delete", "Retain", "Snapshot"}, r.UpdateReplacePolicy), "updateReplacePolicy", "there is no such policy"},
+		} {
+			if !rule.holds {
+				wrong = append(wrong, wrongMember(id, rule.member, rule.summary, next))
+			}
+		}
+	}
+	return wrong
+}
+
+// departures say why a record is not an edit of the one that stands.
+func departures(stands, rec *state.Record) (wrong diag.Diagnostics) {
+	const again = "Pull the record again and repeat the edit, or pass --force."
+	if rec.StackInstanceID != stands.StackInstanceID {
+		wrong = append(wrong, wrongMember("", "stackInstanceId", "the record is of another life of the stack", again))
+	} else if rec.LastModified != stands.LastModified && len(changedMembers(stands, rec)) > 0 {
+		wrong = append(wrong, wrongMember("", "lastModified", "the record has been written since this one was pulled", again))
+	}
+	unknown := func(id string, members, known map[string]json.RawMessage) {
+		for _, name := range names.Sorted(members) {
+			if known[name] == nil {
+				wrong = append(wrong, wrongMember(id, name, "this member is not known", "Correct its name, or pass --force to keep it."))
+			}
+		}
+	}
+	unknown("", rec.Extra, stands.Extra)
+	known := map[string]json.RawMessage{}
+	for _, r := range stands.Resources {
+		maps.Copy(known, r.Extra)
+	}
+	for _, id := range names.Sorted(rec.Resources) {
+		unknown(id, rec.Resources[id].Extra, known)
+	}
+	return wrong
+}
+
+// identity tells a resource from all others of its account and region; "" where its physical ID does not: that of a custom resource,
+// or of a part that is named within another resource.
+func identity(r *state.Resource) string {
+	t, known := schema.Lookup(r.ResourceType)
+	if !known || provider.IsCustom(r.ResourceType) || !strings.HasPrefix(r.PhysicalID, "arn:") && (len(t.PrimaryIdentifier) != 1 || !t.Provisionable) {
+		return ""
+	}
+	return r.ResourceType + " " + r.PhysicalID
+}
+
+// unowned refuses resources that are new to the record and have an owner: here, or in another stack of the account and region.
+func unowned(ctx context.Context, s *task.Session, st *task.Stack, rec *state.Record) error {
+	come := map[string]string{}
+	for _, id := range names.Sorted(rec.Resources) {
+		if r := rec.Resources[id]; identity(r) != "" && !ledger.Same(st.Ledger.Record.Resources[id], r) {
+			come[identity(r)] = id
+		}
+	}
+	if len(come) == 0 {
+		return nil
+	}
+	var wrong diag.Diagnostics
+	search := func(in *state.Record) {
+		for _, owner := range names.Sorted(in.Resources) {
+			if id := come[identity(in.Resources[owner])]; id != "" && (in != rec || id != owner) {
+				wrong = append(wrong, wrongMember(id, "physicalId", "the resource belongs to "+in.StackName+"/"+owner, "Take it out of one of the two."))
+			}
+		}
+	}
+	search(rec)
+	states := s.Planner.States
+	refs, err := states.List(ctx)
+	for _, ref := range refs {
+		if ref.Stack == st.Name || ref.Region != state.Region(st.Region) {
+			continue
+		}
+		other, err := ledger.Load(ctx, states, runlog.StackRef{Name: ref.Stack, Region: ref.Region})
+		unread, err := stored.Refusal(err)
+		switch {
+		case err != nil:
+			return err
+		case unread != nil:
+			s.Note(diag.Diagnostic{Severity: diag.Warning, Stack: st.Name, Summary: "it is not known what stack " + ref.Stack + " owns: its record can't be read"})
+		case cmp.Or(other.Sidecar.Next.Account, st.Account) == st.Account:
+			search(other.Record)
+		}
+	}
+	return cmp.Or(err, wrong.InStack(st.Name).Err())
+}
+
+// replaced lists how a record differs from that of a stack. The digests of secrets stay with the resources that do.
+func replaced(st *task.Stack, rec *state.Record) []tasks.Edit {
+	l, edits := st.Ledger, []tasks.Edit{}
+	if l.Stands == nil {
+		edits = append(edits, edited(st, "", nil, tasks.Edit{Action: tasks.Added}))
+	} else if members := slices.DeleteFunc(changedMembers(l.Stands, rec), func(name string) bool { return name == "resources" }); len(members) > 0 {
+		edits = append(edits, edited(st, "", nil, tasks.Edit{Action: tasks.Changed, Members: members}))
+	}
+	all := maps.Clone(l.Record.Resources)
+	maps.Copy(all, rec.Resources)
+	for _, id := range names.Sorted(all) {
+		was, now := l.Record.Resources[id], rec.Resources[id]
+		e := tasks.Edit{Action: tasks.Changed}
+		switch {
+		case was == nil:
+			e.Action = tasks.Added
+		case now == nil:
+			e.Action = tasks.Forgotten
+		default:
+			if e.Members = changedMembers(was, now); len(e.Members) == 0 {
+				continue
+			}
+		}
+		if was != nil && !ledger.Same(was, now) {
+			l.Mask(id, nil)
+		}
+		edits = append(edits, edited(st, id, all[id], e))
+	}
+	return edits
+}
+
+// changedMembers names the members in which two records, or those of two resources, differ. When they were written is none.
+func changedMembers(was, now json.Marshaler) []string {
+	var members [2]map[string]any
+	for i, record := range []json.Marshaler{was, now} {
+		body, _ := record.MarshalJSON() // it was decoded from JSON
+		_ = format.Unmarshal(body, &members[i])
+	}
+	all := slices.Concat(names.Sorted(members[0]), names.Sorted(members[1]))
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(name string) bool {
+		return name == "lastModified" || reflect.DeepEqual(members[0][name], members[1][name])
+	})
+}

@@ -1,0 +1,122 @@
+package editing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Remove takes resources out of a record, or removes it altogether. Nested stacks go with what they are in.
+func Remove(ctx context.Context, s *task.Session) error {
+	var in tasks.RemoveInput
+	st, err := open(ctx, s, &in, &in.Stack)
+	if err != nil {
+		return err
+	}
+	if err := st.Deployed(); err != nil {
+		return err
+	}
+	r := &removal{Session: s}
+	if len(in.LogicalIDs) == 0 {
+		err = r.stack(ctx, st)
+	} else {
+		err = r.resources(ctx, st, slices.Compact(slices.Sorted(slices.Values(in.LogicalIDs))))
+	}
+	if err == nil {
+		s.Report = tasks.EditReport{Edits: r.edits}
+	}
+	return err
+}
+
+type removal struct {
+	*task.Session
+	edits []tasks.Edit
+}
+
+func (r *removal) stack(ctx context.Context, st *task.Stack) error {
+	if !r.Request.Options.Force {
+		if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
+			return st.Refusal("", "stack "+st.Name+" is a resource of another one", "Run `slipway state rm "+st.Name[:i]+" "+st.Name[i+1:]+"`, or pass --force.")
+		}
+		if st.Damage != nil {
+			return st.Refusal("", "the record is damaged: what it holds can't be shown", "Mend it with `slipway state pull` and `slipway state push`, or pass --force.")
+		}
+		if st.Ledger.Protected(false) {
+			return st.Refusal("", "stack "+st.Name+" is protected against termination", "Pass --force if its record is to go all the same.")
+		}
+		if err := st.Settled(ctx); err != nil {
+			return err
+		}
+	}
+	return r.family(ctx, st)
+}
+
+func (r *removal) resources(ctx context.Context, st *task.Stack, ids []string) error {
+	if err := cmp.Or(st.Damage, st.Settled(ctx), recorded(st, ids...)); err != nil {
+		return err
+	}
+	for _, id := range ids {
+		res := st.Ledger.Record.Resources[id]
+		r.edits = append(r.edits, edited(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
+		if st.Ledger.Forget(id); !task.IsNested(res) {
+			continue
+		}
+		inner, err := r.Stack(ctx, state.NestedStackName(st.Name, id), st.Region)
+		if err == nil {
+			err = r.family(ctx, inner)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// family removes the record of a stack and those of the stacks in it, and lists all that nobody will know of then.
+func (r *removal) family(ctx context.Context, outer *task.Stack) error {
+	family, err := r.Family(ctx, outer)
+	if err != nil {
+		return err
+	}
+	for _, st := range family {
+		rec := st.Ledger.Record
+		if err := unimported(ctx, r.Session, st, names.Sorted(rec.Exports()), family); err != nil {
+			return err
+		}
+		forget := func(id string, res *state.Resource) {
+			r.edits = append(r.edits, edited(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
+		}
+		forget("", nil)
+		for _, id := range names.Sorted(rec.Resources) {
+			forget(id, rec.Resources[id])
+		}
+		for _, o := range rec.Orphans {
+			forget(o.LogicalID, o.Resource)
+		}
+		for _, old := range st.Ledger.Cleanup {
+			forget(old.LogicalID, old.Resource)
+		}
+		st.Remove = true
+	}
+	return nil
+}
+
+// unimported refuses to take away exports that a stack imports which stays.
+func unimported(ctx context.Context, s *task.Session, st *task.Stack, exports []string, going []*task.Stack) error {
+	if len(exports) == 0 || s.Request.Options.Force {
+		return nil
+	}
+	importers, _, err := s.Planner.States.FindImporters(ctx, st.Name, st.Region, exports)
+	for _, i := range importers {
+		if !slices.ContainsFunc(going, func(other *task.Stack) bool { return other.Name == i.Stack }) {
+			return st.Refusal("", "stack "+i.Stack+" still imports "+i.ExportName, "Deploy that stack without the import first, or pass --force.")
+		}
+	}
+	return err
+}

@@ -1,0 +1,60 @@
+package dynamo
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+var _ runlog.Forgetter = (*Store)(nil)
+
+// deletedAtOnce is how many of the largest items a transaction of 4 MB takes.
+const deletedAtOnce = 10
+
+// ForgetEvents implements runlog.Forgetter.
+func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
+	if err := s.deleteAll(ctx, between(runKey(runID), eventSort, eventSortEnd), eventSort+runlog.EndID()); err != nil {
+		return fmt.Errorf("deleting the events of run %s: %w", runID, err)
+	}
+	return nil
+}
+
+// Forget implements runlog.Forgetter. What was too large for an item is among the run's objects, and goes with those.
+func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
+	for _, in := range []*dynamodb.QueryInput{
+		between(opsKey(h.RunID), opSort, opSortEnd), between(runKey(h.RunID), eventSort, headerSort),
+	} {
+		if err := s.deleteAll(ctx, in, ""); err != nil {
+			return fmt.Errorf("deleting run %s: %w", h.RunID, err)
+		}
+	}
+	return nil
+}
+
+// deleteAll deletes what a query finds, in its order, but for the item with one sort key.
+func (s *Store) deleteAll(ctx context.Context, in *dynamodb.QueryInput, but string) error {
+	var found []types.TransactWriteItem
+	in.ProjectionExpression = aws.String("pk, sk")
+	err := s.query(ctx, in, func(item map[string]types.AttributeValue) (bool, error) {
+		if sk := textOf(item, "sk"); sk != but {
+			found = append(found, types.TransactWriteItem{Delete: &types.Delete{TableName: &s.Table, Key: key(textOf(item, "pk"), sk)}})
+		}
+		return true, nil
+	})
+	for some := range slices.Chunk(found, deletedAtOnce) {
+		if err != nil {
+			break
+		}
+		err = s.repeat(ctx, func() error {
+			_, err := s.Client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: some})
+			return err
+		})
+	}
+	return err
+}

@@ -1,0 +1,29 @@
+package runlog
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// Forgetter is a Store that deletes what it has of closed runs. Both calls may be repeated, and go on where they were interrupted.
+type Forgetter interface {
+	// ForgetEvents deletes the events of a run but for its last: whoever follows the run waits for that.
+	ForgetEvents(ctx context.Context, runID string) error
+	// Forget deletes all of a run, its header last.
+	Forget(ctx context.Context, h Header) error
+}
+
+// EndID is the id of the last event of every run.
+func EndID() string { return EventID(FinalWave, "run", RunFinished, 0) }
+
+// ForgetterOf returns a store, or the one behind it, as a Forgetter.
+func ForgetterOf(s Store) (Forgetter, error) {
+	switch s := s.(type) {
+	case Forgetter:
+		return s, nil
+	case interface{ Unwrap() Store }:
+		return ForgetterOf(s.Unwrap())
+	}
+	return nil, diag.Errorf("nothing can be deleted from this run log", "")
+}

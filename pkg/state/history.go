@@ -1,0 +1,49 @@
+package state
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Stored returns the record of a stack byte for byte, whatever is in it, or ErrNotFound.
+func (s *Store) Stored(ctx context.Context, stack, region string) ([]byte, error) {
+	data, _, _, err := s.read(ctx, stack, region)
+	return data, err
+}
+
+// DeploymentIDs lists the runs whose events stand beside the record of a stack, oldest first.
+func (s *Store) DeploymentIDs(ctx context.Context, stack, region string) ([]string, error) {
+	base := s.deploymentsKey(stack, region, "")
+	infos, err := s.Objects.List(ctx, base)
+	if err != nil {
+		return nil, fmt.Errorf("listing the deployments of stack %s: %w", stack, err)
+	}
+	var ids []string
+	for _, info := range infos {
+		if id, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, base), ".jsonl"); ok {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
+// ForgetDeployments deletes the events of a run and of all before it, once the index names them no more. It may be repeated.
+func (s *Store) ForgetDeployments(ctx context.Context, stack, region, newest string) error {
+	x, etag, err := s.LoadDeployments(ctx, stack, region)
+	if err != nil {
+		return err
+	}
+	if etag != "" {
+		x.Runs, x.LastModified = slices.DeleteFunc(x.Runs, func(r DeploymentRun) bool { return r.RunID <= newest }), s.now().UnixMilli()
+		body, err := pretty(x)
+		if err == nil {
+			_, err = s.put(ctx, s.deploymentsKey(stack, region, "index.json"), body, etag, nil)
+		}
+		if err != nil {
+			return fmt.Errorf("pruning the deployments index of stack %s: %w", stack, err)
+		}
+	}
+	return s.pruneDeployments(ctx, stack, region, newest+"\x00") // the first text that sorts after it
+}
