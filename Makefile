@@ -96,6 +96,11 @@ test-emulators: ## run the suites against AWS emulators in a Python venv; SAM va
 	pkg/emulators/run.sh
 	sh infra/validate.sh
 
+.PHONY: test-interop
+test-interop: ## work beside cdkd on an emulator, and move stacks from and to its CloudFormation; CDKD=FILE is cdkd's program
+	@test -f '$(CDKD)' || { echo "CDKD=FILE must name cdkd's program" >&2; exit 1; }
+	CDKD='$(CDKD)' SLIPWAY_KILL_SEED=$(SEED) PACKAGES=./pkg/emulators/interop GO_TEST_ARGS=-v pkg/emulators/run.sh ministack
+
 test-apps: ## compare six CDK apps with cdk synth, and deploy them with --local, --direct and an emulated control plane
 	examples/apps/install.sh
 	SLIPWAY_TEST_APPS=$(CURDIR)/examples/apps PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestApps/$(APP)' pkg/emulators/run.sh ministack

@@ -19,6 +19,7 @@ import (
 // eventsFlags are the flags of events.
 type eventsFlags struct {
 	Run  string
+	Cdkd bool
 	JSON bool
 }
 
@@ -29,7 +30,7 @@ func newEvents(env *environment, global *globalFlags) *cobra.Command {
 		Short: "Show what a run has done to a stack",
 		Long: `Events shows the story of a stack's latest deploy or destroy, or of the run that --run names.
 Of a stack that was never deployed it shows the plan that was refused last.
-STACK is the stack's name.`,
+STACK is the stack's name. With --direct or --cdkd the runs of cdkd on the same bucket count too.`,
 		Example: `  slipway events guestbook-web --local
   slipway events guestbook-web --run 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("the name of a STACK"),
@@ -38,7 +39,11 @@ STACK is the stack's name.`,
 			ctx := cmd.Context()
 			region := askedRegion(cmd, global)
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				header, earlier, err := findRun(ctx, plane.Log(), args[0], region, f.Run)
+				log, err := env.logBesideCdkd(ctx, plane, args[0], region, f.Cdkd)
+				if err != nil {
+					return err
+				}
+				header, earlier, err := findRun(ctx, log, args[0], region, f.Run)
 				if err != nil {
 					return err
 				}
@@ -48,7 +53,7 @@ STACK is the stack's name.`,
 				}
 				var list []runlog.Event
 				for _, h := range family {
-					events, err := plane.Log().Events(ctx, h.RunID, "")
+					events, err := log.Events(ctx, h.RunID, "")
 					if err != nil {
 						return fmt.Errorf("reading the events of run %s: %w", h.RunID, err)
 					}
@@ -79,6 +84,7 @@ STACK is the stack's name.`,
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Run, "run", "", "show the run with this `ID`")
+		fs.BoolVar(&f.Cdkd, "cdkd", false, "have a control plane look for runs of cdkd too")
 	})
 	jsonFlag(cmd, &f.JSON, "print the events as one JSON document")
 	cmd.AddCommand(newEventsPrune(env, global))

@@ -162,7 +162,7 @@ var documents = map[string]struct {
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
 	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // as it is stored: docs/compatibility.md
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
-	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"state mv", "state rm", "state push", "scrub"}},
+	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "orphan", "export", "refactor", "state mv", "state rm", "state push", "scrub"}},
 	"pruned":    {views.TaskDocument[tasks.PruneReport]{}, []string{"events prune"}},
 	"resources": {[]views.SandboxEntry{}, []string{"sandbox list"}},
 	"resource":  {views.SandboxEntry{}, []string{"sandbox show"}},

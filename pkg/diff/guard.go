@@ -127,7 +127,7 @@ func (d *differ) renames() diag.Diagnostics {
 				Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
 				Detail:  fmt.Sprintf("a new %s can't be created while the old one has the same %s", c.Type, key[0]),
-				Next:    fmt.Sprintf("Keep the logical ID %s, change %s, or remove the old one in a deploy of its own first.", old, key[0]),
+				Next:    fmt.Sprintf("Run `slipway refactor` if it is the same resource. Else keep the logical ID %s, change %s, or remove the old one in a deploy of its own first.", old, key[0]),
 			})
 		}
 	}

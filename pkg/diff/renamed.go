@@ -55,7 +55,7 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 			Severity: diag.Warning, LogicalID: c.LogicalID,
 			Summary: fmt.Sprintf("%s looks like %s under another logical ID", c.LogicalID, old),
 			Detail:  fmt.Sprintf("both are %s with the same properties; %s is created and %s deleted", c.Type, c.LogicalID, old),
-			Next:    fmt.Sprintf("If it is meant to be the same resource, keep the logical ID %s.", old),
+			Next:    fmt.Sprintf("If it is meant to be the same resource, run `slipway refactor` first, or keep the logical ID %s.", old),
 		}
 		if stateful(d.in.lookup(c.Type), c.Type, d.in.Record.Resources[old].Properties) {
 			warning.Detail += ", with its data"
@@ -65,7 +65,7 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 	if more > 0 {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Warning, Summary: fmt.Sprintf("%d more resources look like others under another logical ID", more),
-			Next: "If they are meant to be the same resources, keep their logical IDs.",
+			Next: "If they are meant to be the same resources, run `slipway refactor` first, or keep their logical IDs.",
 		})
 	}
 	return diags

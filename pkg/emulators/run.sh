@@ -6,6 +6,7 @@
 #
 #   PYTHON       the Python to make the environment with: see python.sh
 #   PACKAGES     the packages to test, default all that have suites for emulators
+#   CDKD         cdkd's program, for the tests beside it; without it they are left out
 #   GO_TEST_ARGS more arguments for go test, for example -v or -race
 #
 # What each emulator cannot do is probed by the suites and printed as a table at the end.
@@ -14,8 +15,9 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
 venv=$here/.venv
-packages=${PACKAGES:-"./pkg/objectstore/s3/... ./pkg/lookup/cloud ./pkg/upload ./pkg/runlog/objects ./examples/guestbook ./pkg/bootstrap ./pkg/runlog/dynamo/... ./pkg/controlplane/... ./pkg/provider/conformance ./pkg/provider/custom ./pkg/provider/oracle ./pkg/macro ./pkg/emulators/leastprivilege ./pkg/emulators/endtoend"}
+packages=${PACKAGES:-"./pkg/objectstore/s3/... ./pkg/lookup/cloud ./pkg/upload ./pkg/runlog/objects ./examples/guestbook ./pkg/bootstrap ./pkg/runlog/dynamo/... ./pkg/controlplane/... ./pkg/provider/conformance ./pkg/provider/custom ./pkg/provider/oracle ./pkg/macro ./pkg/emulators/leastprivilege ./pkg/emulators/interop ./pkg/emulators/endtoend"}
 [ $# -gt 0 ] || set -- ministack moto
+[ -z "${CDKD:-}" ] || CDKD=$(cd "$(dirname "$CDKD")" && pwd)/$(basename "$CDKD")
 
 "$here/python.sh"
 
@@ -116,6 +118,7 @@ case $packages in
 		CDK_OUTDIR=$work/plane CDK_CONTEXT_JSON="{\"dist\":\"$work/dist\"}" "$work/infra"
 	)
 	;;
+*interop*) (cd "$root" && go build -o "$work/slipway" ./cli/slipway) ;;
 esac
 
 failed=

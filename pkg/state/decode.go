@@ -279,6 +279,7 @@ func (d *decoder) resource(v any, there bool, logicalID, path string) *Resource 
 		Extra:               d.extra(m, resourceJSON{}, logicalID, path),
 	}
 	d.resourceMembers(m, res, logicalID, at)
+	res.Properties = res.resolvedAs(false)
 	if m["resourceType"] == "" {
 		d.report(logicalID, at("resourceType"), "it must name the resource's type, and is an empty string")
 	}

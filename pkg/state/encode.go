@@ -107,7 +107,7 @@ func (r *Resource) MarshalJSON() ([]byte, error) {
 func (r *Resource) plain() resourceJSON {
 	return resourceJSON{
 		PhysicalID: r.PhysicalID, ResourceType: r.ResourceType,
-		Properties: orEmpty(r.Properties), Attributes: orEmpty(r.Attributes),
+		Properties: orEmpty(r.resolvedAs(true)), Attributes: orEmpty(r.Attributes),
 		Dependencies: r.Dependencies, Metadata: r.Metadata,
 		DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
 		ProvisionedBy: r.ProvisionedBy, ObservedProperties: r.ObservedProperties,

@@ -28,6 +28,8 @@ EXPECTED = [
     ("ministack.core.lambda_runtime", "Worker._spawn", ["self"]),
     ("ministack.services.ecr", "_get_authorization_token", ["data"]),
     ("ministack.services.stepfunctions", "_execute_task", ["state_def", "raw_input", "execution", "ctx"]),
+    ("ministack.services.cloudformation.provisioners", "_nested_stack_lookup_name", ["physical_id_or_arn"]),
+    ("ministack.services.cloudformation.handlers", "_describe_stack_resources", ["params"]),
     ("ministack.app", "main", []),
 ]
 
@@ -142,8 +144,37 @@ def heed_timeout_paths(machines: Any) -> None:
     machines._execute_task = execute
 
 
+def import_nested_stacks(service: Any, provisioners: Any) -> None:
+    """Lets a change set import a stack as a nested one, which MiniStack does not. AWS takes none that was last imported into."""
+
+    def adopt(identifier: dict[str, str]) -> tuple[str, dict[str, str]]:
+        stack = service._stacks[provisioners._nested_stack_lookup_name(identifier["StackId"])]
+        if stack["StackStatus"] not in ("CREATE_COMPLETE", "UPDATE_COMPLETE", "UPDATE_ROLLBACK_COMPLETE"):
+            raise ValueError(f"Stack {stack['StackId']} is not in an importable status")
+        return stack["StackId"], {"Outputs." + o["OutputKey"]: o["OutputValue"] for o in stack["Outputs"]}
+
+    provisioners._RESOURCE_HANDLERS["AWS::CloudFormation::Stack"]["import"] = adopt
+
+
+def find_owners(service: Any, handlers: Any) -> None:
+    """Lets DescribeStackResources find a stack by the PhysicalResourceId of a resource: MiniStack wants its name."""
+
+    def describe(params: dict[str, Any]) -> Any:
+        wanted = handlers._p(params, "PhysicalResourceId")
+        for name, stack in service._stacks.items():
+            ids = [r.get("PhysicalResourceId") for r in stack["_resources"].values()]
+            if wanted and wanted in ids and stack["StackStatus"] != "DELETE_COMPLETE":
+                params = {"StackName": [name]}
+        return handlers._describe_stack_resources(params)
+
+    handlers._ACTION_HANDLERS["DescribeStackResources"] = describe
+
+
 def main():
     check()
+    stacks = "ministack.services.cloudformation"
+    import_nested_stacks(importlib.import_module(stacks), importlib.import_module(stacks + ".provisioners"))
+    find_owners(importlib.import_module(stacks), importlib.import_module(stacks + ".handlers"))
     heed_timeout_paths(importlib.import_module("ministack.services.stepfunctions"))
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")

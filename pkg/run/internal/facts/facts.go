@@ -3,6 +3,7 @@
 package facts
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -167,6 +168,8 @@ func (f Set) Generation(given map[string]string) state.Generation {
 // store.
 func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Stack, t *template.Template, l *ledger.Ledger, pseudo intrinsic.Pseudo, earlier *Earlier) (Set, *template.Template, diag.Diagnostics, error) {
 	pseudo.NotificationARNs = s.NotificationARNs
+	former := l.Record.Former()
+	pseudo.StackName, pseudo.StackID = cmp.Or(former.StackName, pseudo.StackName), cmp.Or(former.StackID, pseudo.StackID)
 	f := Set{Pseudo: pseudo}
 	params, err := g.parameters(ctx, req.VaultRun(), s, t, l.Generation)
 	if err != nil {

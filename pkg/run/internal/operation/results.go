@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -21,13 +22,13 @@ func (w Worker) succeed(ctx context.Context, op runlog.Op, input wave.Operation,
 	if input.Nested() && relay.Masked(p.Attributes) {
 		conceal = w.secretOutputs
 	} else if !p.NoEcho || p.Skipped != "" {
-		return succeeded(op, input, route, before, p)
+		return w.succeeded(ctx, op, input, route, before, p)
 	}
 	handle, digests, err := conceal(ctx, input, &p)
 	if err != nil {
 		return op, err
 	}
-	if op, err = succeeded(op, input, route, before, p); err != nil || op.Status != runlog.OpSucceeded {
+	if op, err = w.succeeded(ctx, op, input, route, before, p); err != nil || op.Status != runlog.OpSucceeded {
 		return op, err
 	}
 	op.Attributes, op.Masked = handle, maps.Clone(op.Masked)
@@ -38,7 +39,7 @@ func (w Worker) succeed(ctx context.Context, op runlog.Op, input wave.Operation,
 	return op, nil
 }
 
-func succeeded(op runlog.Op, input wave.Operation, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
+func (w Worker) succeeded(ctx context.Context, op runlog.Op, input wave.Operation, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
 	op.Handle, op.Error = nil, nil
 	if p.Skipped != "" {
 		op.Status, op.Reason = runlog.OpSkipped, p.Skipped
@@ -88,6 +89,7 @@ func succeeded(op runlog.Op, input wave.Operation, route provider.Route, before 
 	if state.MarksNoEcho(input.Format) {
 		after.MarkNoEcho(input.Secrets != nil, p.NoEcho)
 	}
+	after.SetResolved(w.Sealing.Plain(ctx, input.Root, input.Role, secret.Where{Account: input.Account, Region: input.Region}, after.Properties))
 	raw, err := format.Marshal(after)
 	if err != nil {
 		return op, fmt.Errorf("encoding the record of %s: %w", op.LogicalID, err)

@@ -34,7 +34,7 @@ func TestAnUpdateKeepsWhatItsAnswerLeavesOut(t *testing.T) {
 		{"a creation keeps nothing", plan.ActionCreate, provider.Progress{Done: true}, "", nil, object{"P": "new"}},
 	} {
 		in := wave.Operation{Operation: plan.Operation{Action: c.action}, Properties: object{"P": "new"}}
-		op, err := succeeded(runlog.Op{Type: "AWS::SNS::Topic"}, in, provider.RouteSDK, before, c.answer)
+		op, err := Worker{}.succeeded(t.Context(), runlog.Op{Type: "AWS::SNS::Topic"}, in, provider.RouteSDK, before, c.answer)
 		if err != nil || op.Status != runlog.OpSucceeded || op.PhysicalID != c.id {
 			t.Fatalf("%s: %+v, %v", c.name, op, err)
 		}

@@ -71,6 +71,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	}
 	if !diags.HasErrors() {
 		diags = append(diags, supply(plans, earlier)...)
+		diags = append(diags, proposed(plans)...)
 	}
 	return plans, append(diags, unmatched(req.Options.RecreateVia, plans)...), nil
 }

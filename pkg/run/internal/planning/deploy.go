@@ -114,7 +114,7 @@ func (c *comparison) compare(ctx context.Context) error {
 			c.add(found)
 			return nil
 		}
-		if c.result, more = diff.Compute(c.in); failure != nil {
+		if c.result, more = c.Compute(ctx, c.stack.StackRef, c.in); failure != nil {
 			return failure
 		}
 		if recorded != nil && orphans.Release(c.result.Changes, recorded.Orphans) {

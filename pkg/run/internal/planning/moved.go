@@ -20,6 +20,8 @@ type resident struct {
 	names []string
 	// stateful: it holds data.
 	stateful bool
+	// properties may hold secrets.
+	properties map[string]any
 }
 
 // residents finds those that come and those that go. rec and desired are what a stack has and is to have.
@@ -28,10 +30,11 @@ func residents(types schema.Registered, stack string, changes []diff.Change, rec
 		r := resident{stack: stack, id: c.LogicalID, typeName: c.Type}
 		switch before := ledger.Recorded(rec, c.LogicalID); {
 		case c.Action == diff.ActionCreate && !c.Adopted:
-			r.names = givenNames(types, c.Type, desired[c.LogicalID])
+			r.names, r.properties = givenNames(types, c.Type, desired[c.LogicalID]), desired[c.LogicalID]
 			come = append(come, r)
 		case c.Action == diff.ActionDelete && before != nil:
 			r.names, r.stateful = append(givenNames(types, c.Type, before.Properties), before.PhysicalID), diff.Stateful(before)
+			r.properties = before.Properties
 			gone = append(gone, r)
 		}
 	}
@@ -75,10 +78,10 @@ func moved(family []*Stack, o request.Options) diag.Diagnostics {
 				switch {
 				case sharesName(from.gone[i], came):
 					d.Detail = "it would be made anew before the one that is deployed goes, and both have one name"
-					d.Next = "Leave it where it is, or give it another name."
+					d.Next = "Move it with `slipway refactor` first, or give it another name."
 				case from.gone[i].stateful && !o.ForceStatefulRecreation:
 					d.Detail = "it would be made anew, without the data that the one which is deployed holds"
-					d.Next = "Leave it where it is, or pass --force-stateful-recreation if that is meant."
+					d.Next = "Move it with `slipway refactor` first, or pass --force-stateful-recreation if that is meant."
 				default:
 					continue
 				}

@@ -50,6 +50,9 @@ func replacingPaths(c diff.Change) []string {
 // warning.
 func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *ledger.Ledger, o request.Options) (diag.Diagnostics, error) {
 	severity := o.Severity()
+	if h := l.Stands.Handover(); h != nil {
+		return h.Refusal(s.Name, severity), nil
+	}
 	moving, err := planner.States.PendingMoves(ctx)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
@@ -53,6 +54,9 @@ func (st *Stack) check(ctx context.Context) error {
 	s, key, etag := st.session, names.Stack(st.StackRef), st.Ledger.StateETag
 	if in := cmp.Or(st.Generation.Account, st.Account); in != st.Account && etag != "" {
 		return st.Refusal("", "stack "+st.Name+" is deployed in account "+in+", not in "+st.Account, "Pass --account "+in+".")
+	}
+	if h := st.Ledger.Stands.Handover(); h != nil && s.Request.Command == tasks.DriftRevert {
+		return h.Refusal(st.Name, diag.Error) // the resources may be CloudFormation's
 	}
 	if _, checked := s.file.Report.Seen[key]; checked {
 		return nil
@@ -110,6 +114,9 @@ func (st *Stack) Deployed() error {
 
 // Settled refuses a stack in the midst of something that relies on its record as it is.
 func (st *Stack) Settled(ctx context.Context) error {
+	if h := st.Ledger.Stands.Handover(); h != nil {
+		return h.Refusal(st.Name, diag.Error)
+	}
 	states := st.session.Planner.States
 	moving, err := states.PendingMoves(ctx)
 	if err != nil {

@@ -6,8 +6,13 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/adoption"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/drifting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/editing"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/handover"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/history"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/refactoring"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -22,6 +27,12 @@ var all = map[runlog.Command]task.Kind{
 	tasks.StatePush:   {Turn: editing.Push},
 	tasks.StateRemove: {Turn: editing.Remove},
 	tasks.StateMove:   {Turn: editing.Move},
+	tasks.Import:      drafting.Patient(adoption.Import),
+	tasks.Orphan:      {Turn: adoption.Orphan},
+	tasks.Migrate:     {Turn: handover.Migrate},
+	tasks.Export:      drafting.Patient(handover.Export),
+	tasks.Refactor:    drafting.Patient(refactoring.Refactor),
+	tasks.History:     {Turn: history.Read, ReadOnly: true},
 }
 
 // Of returns the kind of task that a command is.

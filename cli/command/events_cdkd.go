@@ -1,0 +1,152 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// sharedLog is a plane's run log with the runs of one stack that only the files beside its record tell of: cdkd's, and those of
+// other planes on the same bucket.
+type sharedLog struct {
+	runlog.Store
+	states *state.Store
+	others map[string]runlog.Header
+	// told are the events that a control plane has reported, by run.
+	told map[string][]state.DeploymentEvent
+}
+
+// logBesideCdkd adds them. The caller of a control plane may not read its bucket: there it takes a run, which is only made if asked for.
+func (env *environment) logBesideCdkd(ctx context.Context, plane Plane, stack, region string, asked bool) (runlog.Store, error) {
+	log := sharedLog{Store: plane.Log(), states: plane.States(), others: map[string]runlog.Header{}, told: map[string][]state.DeploymentEvent{}}
+	if plane.Capabilities().Reports == nil {
+		if err := log.find(ctx, stack, region); err != nil {
+			env.streams.Notice("Runs of cdkd are left out: %v", err)
+		}
+		return log, nil
+	}
+	if !asked {
+		return log, nil
+	}
+	at := stackAt(ctx, plane, state.Ref{Stack: stack, Region: region}, "")
+	out, err := runTask[[]tasks.PastRun](ctx, env, plane, taskCall{command: tasks.History, stacks: []*assembly.Stack{at}, dryRun: true})
+	if err != nil || out.Report == nil {
+		return log, cmp.Or(err, headerDiagnostics(out.Header).Err())
+	}
+	for _, past := range *out.Report {
+		log.add(stack, past.Region, past.Run)
+		log.told[past.Run.RunID] = past.Events
+	}
+	return log, out.end(env, false)
+}
+
+func (l sharedLog) add(stack, region string, r state.DeploymentRun) {
+	l.others[r.RunID] = runlog.Header{
+		RunID: r.RunID, Root: r.RunID, Kind: runlog.KindStack, Command: runlog.Command(state.Printable(r.Command)),
+		Stack: runlog.StackRef{Name: stack, Region: region}, Status: runlog.StatusClosed, Result: runlog.Result(state.Printable(r.Result)),
+		CreatedAt: cdkdTime(r.StartedAt), StartedAt: cdkdTime(r.StartedAt), FinishedAt: cdkdTime(r.FinishedAt),
+	}
+}
+
+func (l sharedLog) find(ctx context.Context, stack, region string) error {
+	folder := strings.TrimSuffix(l.states.StateKey(stack, "x"), "x/state.json")
+	files, err := l.states.Objects.List(ctx, folder)
+	if err != nil {
+		return err
+	}
+	seen := map[string]bool{}
+	for _, file := range files {
+		in, _, ok := strings.Cut(strings.TrimPrefix(file.Key, folder), "/deployments/")
+		if !ok || seen[in] || region != "" && in != state.Region(region) {
+			continue
+		}
+		seen[in] = true
+		index, _, err := l.states.LoadDeployments(ctx, stack, in)
+		if err != nil {
+			return err
+		}
+		for _, r := range index.Runs {
+			l.add(stack, in, r)
+		}
+	}
+	return nil
+}
+
+// cdkdTime is zero for a time that is missing.
+func cdkdTime(text string) time.Time {
+	t, _ := time.Parse(time.RFC3339Nano, text)
+	return t
+}
+
+// ListRuns implements runlog.Store.
+func (l sharedLog) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
+	runs, err := l.Store.ListRuns(ctx, f)
+	own := len(runs)
+	for id, h := range l.others {
+		if h.Stack.Name == f.Stack.Name && !slices.ContainsFunc(runs, func(own runlog.Header) bool { return own.RunID == id }) {
+			runs = append(runs, h)
+		}
+	}
+	if len(runs) > own {
+		slices.SortFunc(runs, func(a, b runlog.Header) int { return cmp.Compare(b.RunID, a.RunID) })
+	}
+	return runs, err
+}
+
+// Header implements runlog.Store.
+func (l sharedLog) Header(ctx context.Context, runID string) (runlog.Header, error) {
+	h, err := l.Store.Header(ctx, runID)
+	if other, known := l.others[runID]; known && errors.Is(err, runlog.ErrNotFound) {
+		return other, nil
+	}
+	return h, err
+}
+
+// Events implements runlog.Store.
+func (l sharedLog) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
+	events, err := l.Store.Events(ctx, runID, after)
+	h, known := l.others[runID]
+	if !known || len(events) > 0 || err != nil && !errors.Is(err, runlog.ErrNotFound) {
+		return events, err
+	}
+	told, reported := l.told[runID]
+	if err = nil; !reported {
+		told, err = l.states.LoadDeploymentEvents(ctx, h.Stack.Name, h.Stack.Region, runID)
+	}
+	for i, d := range told {
+		events = append(events, cdkdEvent(h, i, d))
+	}
+	return events, err
+}
+
+// cdkdEvent says the nth event of a run in Slipway's words.
+func cdkdEvent(h runlog.Header, n int, d state.DeploymentEvent) runlog.Event {
+	e := runlog.Event{
+		Version: runlog.EventVersion, Type: runlog.EventType(d.EventType), Time: cdkdTime(d.Timestamp), RunID: h.RunID, Root: h.RunID,
+		Stack: d.StackName, Region: h.Stack.Region, Command: h.Command, LogicalID: d.LogicalID, ResourceType: d.ResourceType,
+		Action: strings.ToLower(d.Operation), PhysicalID: d.PhysicalID, Message: d.Reason, Result: runlog.Result(d.Result),
+	}
+	e.ID = runlog.EventID(n, cmp.Or(d.LogicalID, "run"), e.Type, 1)
+	if d.CdkdVersion != "" && e.Message == "" {
+		e.Message = "by cdkd " + d.CdkdVersion
+	}
+	if d.DurationMs != nil {
+		e.DurationMs = *d.DurationMs
+	}
+	if c := d.Counts; c != nil {
+		e.Counts = &runlog.Counts{Created: c.Created, Updated: c.Updated, Deleted: c.Deleted, Failed: c.Failed, Skipped: c.Skipped}
+	}
+	if f := d.Error; f != nil {
+		e.Error = &runlog.OpError{Kind: provider.KindFailed, Code: f.AWSErrorCode, Message: f.Message, RequestID: f.RequestID}
+	}
+	return e
+}

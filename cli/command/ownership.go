@@ -1,0 +1,69 @@
+package command
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+)
+
+// ownershipFlags are the flags that import, orphan, export and refactor share.
+type ownershipFlags struct {
+	task   taskFlags
+	app    appFlags
+	values parameterFlags
+}
+
+func (f *ownershipFlags) register(cmd *cobra.Command) {
+	f.task.register(cmd)
+	f.values.register(cmd.Flags())
+	f.app.register(cmd.Flags())
+	cmd.ValidArgsFunction = cobra.NoFileCompletions
+}
+
+// changeOwners carries out such a command on stacks of the app.
+func (env *environment) changeOwners(ctx context.Context, global *globalFlags, stacks []string, f ownershipFlags, t taskCall, question string) error {
+	return env.withPlane(ctx, global, func(plane Plane) error {
+		several := t.command == tasks.Refactor
+		d, err := env.desired(ctx, plane, stacks, *global, f.app, selectionFlags{All: several && len(stacks) == 0, Exclusively: !several}, f.values)
+		if err != nil {
+			return err
+		}
+		for _, s := range d.stacks {
+			if f.task.Account != "" && s.Account != f.task.Account {
+				return usage("the app does not put stack "+s.Name+" into account "+f.task.Account, "Name the account in the stack's env.")
+			}
+		}
+		t.asm, t.stacks, t.parameters, t.options.SkipAssets = d.asm, d.stacks, d.parameters, true
+		return changeRecords(ctx, env, plane, t, f.task, question, views.Edits)
+	})
+}
+
+// handoverFlags registers the flags of a way from or to CloudFormation.
+func handoverFlags(cmd *cobra.Command, in *tasks.HandoverInput) {
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.StringVar(&in.Name, "cfn-stack-name", "", "`NAME` of the stack in CloudFormation, if it is another one")
+		fs.BoolVar(&in.Abort, "abort", false, "take back what an interrupted run has begun")
+	})
+}
+
+// readMapping has a mapping file read, if one is named.
+func readMapping(ctx context.Context, path string, read func([]byte) error) error {
+	if path == "" {
+		return nil
+	}
+	body, err := input.FileOrPipe(ctx, path, limits.Settings)
+	if err == nil {
+		err = read(body)
+	}
+	if err != nil {
+		return diag.Diagnostics{{Severity: diag.Error, Summary: "the mapping " + path + " can't be read", Detail: err.Error(), Next: "--help shows its form."}}
+	}
+	return nil
+}

@@ -1,0 +1,75 @@
+package cfn
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// Driver carries changes out.
+type Driver struct {
+	Service
+	// Attempt begins the names of its change sets. Another attempt tries anew what has failed in this one.
+	Attempt string
+	// Begun are the IDs of the attempt's change sets, by name. The caller keeps them between calls.
+	Begun map[string]string
+}
+
+// Apply takes a change one step further. step tells it from the attempt's others.
+func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, err error) {
+	name := d.Attempt + "-" + step
+	if d.Begun[name] == "" {
+		if d.Begun[name], err = d.Propose(ctx, name, c); err != nil {
+			return false, err
+		}
+	}
+	p, err := d.Proposal(ctx, d.Begun[name])
+	switch {
+	case err != nil:
+		return false, err
+	case p.Status == "FAILED" && (strings.Contains(p.Reason, "didn't contain changes") || strings.Contains(p.Reason, "No updates are to be performed")):
+		return true, nil
+	case p.Status == "CREATE_PENDING", p.Status == "CREATE_IN_PROGRESS", p.Execution == "EXECUTE_IN_PROGRESS":
+		return false, nil
+	case p.Execution == "AVAILABLE" && len(p.Lost) > 0:
+		return false, refusal(p.Lost[0], "CloudFormation would remove or replace resources of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
+	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
+		// GetTemplate gives "?" for what is not ASCII.
+		return false, refusal(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
+			"the template that CloudFormation gives back is not the one that it has deployed; give every resource the DeletionPolicy Retain with cdk deploy")
+	case p.Execution == "AVAILABLE":
+		return false, d.Execute(ctx, d.Begun[name])
+	case p.Status == "FAILED", p.Execution == "UNAVAILABLE", p.Execution == "OBSOLETE":
+		return false, refusal("", "CloudFormation does not take the change of its stack "+Name(c.Stack), cmp.Or(p.Reason, p.Execution))
+	}
+	s, err := d.Stack(ctx, c.Stack)
+	if err != nil || s.Busy() {
+		return false, err
+	}
+	if s.Steady() && !strings.Contains(s.Status, "ROLLBACK") && p.Execution != "EXECUTE_FAILED" {
+		return true, nil
+	}
+	return false, d.failed(ctx, c.Stack, "change")
+}
+
+func (d Driver) failed(ctx context.Context, stack, verb string) error {
+	id, reason, err := d.Failure(ctx, stack)
+	if err != nil {
+		reason = err.Error()
+	}
+	return refusal(id, "CloudFormation has failed to "+verb+" its stack "+Name(stack), reason)
+}
+
+func refusal(logicalID, summary, detail string) error {
+	return diag.Diagnostics{{Severity: diag.Error, LogicalID: logicalID, Summary: summary, Detail: detail}}
+}
+
+// Name is the name of a stack, given that or its ID.
+func Name(stack string) string {
+	if parts := strings.Split(stack, "/"); len(parts) == 3 {
+		return parts[1]
+	}
+	return stack
+}

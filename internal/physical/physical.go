@@ -1,0 +1,226 @@
+// Package physical translates between what one resource is called: by people (a name, an ARN), by CloudFormation (what Ref gives), by
+// its registry and Cloud Control (the primary identifier), and by a record (docs/state-format.md#physical-ids). It is pure: whether
+// a guess is right only a read tells.
+package physical
+
+import (
+	"cmp"
+	"encoding/json"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// Described is a resource as its template has it, with the properties that are known.
+type Described struct {
+	Type            *schema.Type
+	Account, Region string
+	Properties      map[string]any
+}
+
+// derived are the recorded IDs that follow from properties, of types that CloudFormation calls otherwise. Of properties with a
+// slash between them the first counts that is given; "0" takes the first of a list, "=" begins a default.
+var derived = map[string][]string{
+	"AWS::IAM::Policy":               {"PolicyName"},
+	"AWS::S3::BucketPolicy":          {"Bucket"},
+	"AWS::SQS::QueuePolicy":          {"0Queues"},
+	"AWS::SNS::TopicPolicy":          {"Topics"},
+	"AWS::ApiGateway::Stage":         {"StageName"},
+	"AWS::ApiGatewayV2::Stage":       {"StageName"},
+	"AWS::ApiGateway::Method":        {"RestApiId", "ResourceId", "HttpMethod"},
+	"AWS::Lambda::EventInvokeConfig": {"FunctionName", "Qualifier"},
+	"AWS::Route53::RecordSet":        {"HostedZoneId", "Name", "Type"},
+	"AWS::EC2::NetworkAclEntry":      {"NetworkAclId", "RuleNumber", "Egress/=false"},
+	"AWS::EC2::VPCGatewayAttachment": {"InternetGatewayId/VpnGatewayId", "VpcId"},
+	"AWS::EC2::Route":                {"RouteTableId", "DestinationCidrBlock/DestinationIpv6CidrBlock/DestinationPrefixListId"},
+	"AWS::EC2::SecurityGroupIngress": {"GroupId", "IpProtocol", "FromPort/=-1", "ToPort/=-1", "CidrIp/CidrIpv6/SourcePrefixListId/SourceSecurityGroupId"},
+}
+
+// Derived is the recorded ID of a type whose properties decide it, "" for others.
+func (d Described) Derived() string {
+	var parts []string
+	for _, choice := range derived[d.Type.Name] {
+		part := ""
+		for name := range strings.SplitSeq(choice, "/") {
+			value := Text(d.Properties[name])
+			switch name[0] {
+			case '=':
+				value = name[1:]
+			case '0':
+				value, _, _ = strings.Cut(Text(d.Properties[name[1:]]), ",")
+			}
+			part = cmp.Or(part, value)
+		}
+		if part == "" {
+			return ""
+		}
+		parts = append(parts, part)
+	}
+	return strings.Join(parts, "|")
+}
+
+// Name is what the template calls the resource, "" where it leaves that open.
+func (d Described) Name() string {
+	if rule, ok := provider.NameRuleOf(d.Type.Name); ok {
+		return Text(d.Properties[rule.Property])
+	}
+	return cmp.Or(d.Derived(), d.identifier(""))
+}
+
+// Guesses are the IDs under which the provider of a route may know what is called so, the likeliest first.
+func (d Described) Guesses(called string, route provider.Route) []string {
+	guesses := []string{called}
+	switch {
+	case d.Type.Name == queue && !strings.Contains(called, "://"), d.Type.Name == "AWS::EC2::EIP" && !strings.Contains(called, "|"):
+		return nil // only a list tells
+	case called == d.Derived() && route != provider.RouteCloudControl:
+		return guesses
+	case isARN(called) && !d.knownByARN() && d.knownByName():
+		whole := strings.TrimSuffix(strings.SplitN(called, ":", 6)[5], ":*")
+		rest := whole[strings.IndexAny(whole, ":/")+1:]
+		guesses = []string{rest, "/" + rest, whole, Last(whole), called}
+		if d.Type.Name == "AWS::SSM::Parameter" && strings.Contains(rest, "/") {
+			guesses = guesses[1:2]
+		}
+	case !isARN(called) && d.knownByARN():
+		guesses = []string{d.arn(called), called}
+	}
+	if len(d.Type.PrimaryIdentifier) > 1 {
+		if route == provider.RouteCloudControl {
+			guesses = []string{d.identifier(called), called}
+		} else {
+			guesses = []string{called, d.identifier(called), called[strings.LastIndexByte(called, '|')+1:]}
+		}
+	}
+	return slices.Compact(slices.DeleteFunc(guesses, func(id string) bool { return id == "" }))
+}
+
+func isARN(id string) bool { return strings.HasPrefix(id, "arn:") && strings.Count(id, ":") >= 5 }
+
+// Last is the name at the end of an ARN or a URL.
+func Last(id string) string { return id[strings.LastIndexAny(id, ":/")+1:] }
+
+// Means reports whether an identifier that a service lists is that of what is called so, where no guess could tell: an address
+// or an ARN that ends with the name, or one that has it as a part and agrees with the properties.
+func (d Described) Means(listed, called string) bool {
+	if parts := strings.Split(listed, "|"); len(parts) > 1 && len(parts) == len(d.Type.PrimaryIdentifier) {
+		for i, path := range d.Type.PrimaryIdentifier {
+			if cmp.Or(Text(d.Properties[path]), parts[i]) != parts[i] {
+				return false
+			}
+		}
+		return slices.Contains(parts, called)
+	}
+	if fields := strings.Split(called, ":"); d.Type.Name == queue && isARN(called) {
+		return fields[3] == d.Region && strings.HasSuffix(listed, "/"+fields[4]+"/"+fields[5])
+	}
+	if strings.HasPrefix(d.Type.Name, "AWS::ElasticLoadBalancingV2::") {
+		listed = listed[:max(strings.LastIndexByte(listed, '/'), 0)] // the name is last but one
+	}
+	if _, name, ok := strings.Cut(listed, ":secret:"); ok {
+		return name[:max(strings.LastIndexByte(name, '-'), 0)] == called
+	}
+	return (d.Type.Name == queue || isARN(listed) && d.arn(called) == "") && Last(listed) == called
+}
+
+// queue is the type that is known by an address.
+const queue = "AWS::SQS::Queue"
+
+// Fits reports whether a resource that was found by a part of an ARN has that ARN, and is no namesake from another account or region.
+func Fits(called string, attributes map[string]any) bool {
+	own := Text(attributes["Arn"])
+	return !isARN(called) || !isARN(own) || strings.TrimSuffix(own, ":*") == strings.TrimSuffix(called, ":*")
+}
+
+// Proper is the ID that a deploy records of a resource which its service has shown under a name or an alias as well.
+func (d Described) Proper(id string, attributes map[string]any) string {
+	if key := d.Type.PrimaryIdentifier; d.knownByARN() && !isARN(id) || d.Type.Name == "AWS::KMS::Key" {
+		return cmp.Or(Text(attributes[key[0]]), id)
+	}
+	return id
+}
+
+func (d Described) knownByName() bool {
+	key := d.Type.PrimaryIdentifier
+	return len(key) == 1 && (d.Type.Properties[key[0]] != nil || strings.HasPrefix(d.Type.Name, "AWS::EC2::"))
+}
+
+func (d Described) knownByARN() bool {
+	key := d.Type.PrimaryIdentifier
+	return len(key) == 1 && strings.HasSuffix(strings.ToLower(key[0]), "arn") || d.Type.Name == "AWS::SecretsManager::Secret"
+}
+
+// arn is that of a name, "" where it takes more to tell.
+func (d Described) arn(name string) string {
+	form := d.Type.ARN
+	switch d.Type.Name {
+	case "AWS::SecretsManager::Secret":
+		return "" // it ends with letters of the service's choice
+	case "AWS::Events::Rule":
+		form = "arn:${Partition}:events:${Region}:${Account}:rule/${Name}"
+		name = name[strings.LastIndexByte(name, '|')+1:]
+		if bus := Last(Text(d.Properties["EventBusName"])); bus != "" && bus != "default" {
+			name = bus + "/" + name
+		}
+	case "AWS::IAM::ManagedPolicy":
+		name = strings.TrimPrefix(Text(d.Properties["Path"]), "/") + name
+	}
+	known := map[string]string{"Partition": intrinsic.PartitionOf(d.Region), "Region": d.Region, "Account": d.Account}
+	open := 0
+	arn := os.Expand(form, func(field string) string {
+		if known[field] == "" {
+			open++
+		}
+		return cmp.Or(known[field], name)
+	})
+	if open != 1 {
+		return ""
+	}
+	return arn
+}
+
+// identifier is the primary identifier from the properties, with own for the one part that they lack.
+func (d Described) identifier(own string) string {
+	if strings.Contains(own, "|") {
+		return own
+	}
+	var parts []string
+	for _, path := range d.Type.PrimaryIdentifier {
+		part := Text(d.Properties[path])
+		if part == "" {
+			part, own = own, ""
+		}
+		if part == "" {
+			return ""
+		}
+		parts = append(parts, part)
+	}
+	if own != "" && !slices.Contains(parts, own) {
+		return "" // the properties speak of another one
+	}
+	return strings.Join(parts, "|")
+}
+
+// Text is a scalar, or a list of them with commas; "" for all else.
+func Text(v any) string {
+	switch v := v.(type) {
+	case string:
+		return v
+	case json.Number:
+		return v.String()
+	case bool:
+		return strconv.FormatBool(v)
+	case []any:
+		parts := make([]string, len(v))
+		for i, item := range v {
+			parts[i] = Text(item)
+		}
+		return strings.Join(parts, ",")
+	}
+	return ""
+}

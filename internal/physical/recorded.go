@@ -1,0 +1,88 @@
+package physical
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Identifier is the primary identifier of a recorded resource, by part: what an import into CloudFormation asks for. missing names
+// a part that the record does not tell.
+func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, missing string) {
+	key, own := t.PrimaryIdentifier, strings.Split(r.PhysicalID, "|")
+	parts = map[string]string{}
+	if r.ProvisionedBy == string(provider.RouteCloudControl) && len(own) == len(key) {
+		for i, path := range key {
+			parts[path] = own[i]
+		}
+		return parts, ""
+	}
+	spare := len(own) == 1
+	for i, path := range key {
+		told := func(in map[string]any) string {
+			if text := Text(in[path]); !strings.Contains(text, "***") && !strings.Contains(text, "{{resolve:") {
+				return text
+			}
+			return ""
+		}
+		part := cmp.Or(told(r.Attributes), told(r.Properties), told(r.ObservedProperties))
+		switch {
+		case part != "":
+		case path == "AttachmentType" && r.Properties["InternetGatewayId"] != nil:
+			part = "IGW"
+		case path == "AttachmentType":
+			part = "VGW"
+		case len(own) == len(key):
+			part = own[i]
+		case spare:
+			part, spare = r.PhysicalID, false
+		default:
+			return nil, path
+		}
+		parts[path] = part
+	}
+	return parts, ""
+}
+
+// Keys tell resources of an account apart, whoever has recorded them and by which route: two records that share a key are of one
+// resource. A custom resource has none, since its handler may call all the same.
+func Keys(region string, r *state.Resource) []string {
+	if provider.IsCustom(r.ResourceType) {
+		return nil
+	}
+	service, _, _ := strings.Cut(strings.TrimPrefix(r.ResourceType, "AWS::"), "::")
+	if slices.Contains([]string{"IAM", "S3", "Route53", "CloudFront", "Organizations"}, service) {
+		region = ""
+	}
+	prefix := r.ResourceType + " " + state.Region(region) + " "
+	var keys []string
+	if r.ResourceType == "AWS::IAM::Policy" {
+		for _, kind := range []string{"Roles", "Users", "Groups"} {
+			holders, _ := r.Properties[kind].([]any)
+			for _, holder := range holders {
+				keys = append(keys, prefix+kind+" "+Text(holder)+" "+Text(r.Properties["PolicyName"]))
+			}
+		}
+		return keys
+	}
+	t, known := schema.Lookup(r.ResourceType)
+	if !known || len(t.PrimaryIdentifier) == 0 {
+		return []string{prefix + r.PhysicalID}
+	}
+	parts, missing := Identifier(t, r)
+	if missing != "" || len(parts) == 1 {
+		keys = append(keys, prefix+Text(r.Properties["ApiId"])+r.PhysicalID) // every API may have a stage of one name
+	}
+	if missing == "" {
+		prefix += Text(r.Properties["ApiId"])
+		for _, path := range t.PrimaryIdentifier {
+			prefix += parts[path] + "|"
+		}
+		keys = append(keys, strings.TrimSuffix(prefix, "|"))
+	}
+	return slices.Compact(keys)
+}

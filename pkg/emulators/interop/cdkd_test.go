@@ -1,0 +1,198 @@
+//go:build emulators
+
+package interop
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+func besideCdkd(t *testing.T) *world {
+	if os.Getenv("CDKD") == "" {
+		t.Skip("CDKD does not name cdkd's program")
+	}
+	w := newWorld(t)
+	w.env = append(w.env, state.FormatVariable+"=8") // what every cdkd reads
+	return w
+}
+
+func (w *world) cdkd(line string) *exec.Cmd {
+	return w.command("node", append([]string{os.Getenv("CDKD")}, strings.Fields(line)...)...)
+}
+
+// compared is a stack in the diff of either tool.
+type compared struct {
+	Stack   string
+	Changes []struct{ LogicalID, Action, ChangeType string }
+	// Outputs are Slipway's, the other two cdkd's.
+	Outputs, OutputChanges []struct{ Name string }
+	Children               []compared
+}
+
+// listed are the changes, a line each. Outputs count where no resource changes.
+func listed(stacks []compared) (lines []string) {
+	for _, s := range stacks {
+		for _, c := range s.Changes {
+			lines = append(lines, s.Stack+" "+c.LogicalID+" "+c.Action+strings.ToLower(c.ChangeType))
+		}
+		if outputs := append(s.Outputs, s.OutputChanges...); len(s.Changes) == 0 && len(outputs) > 0 {
+			lines = append(lines, fmt.Sprint(s.Stack, outputs))
+		}
+		lines = append(lines, listed(s.Children)...)
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+func (w *world) slipwayDiff() []string {
+	w.Helper()
+	out, _ := w.run(0, w.slipway("diff --json"))
+	var doc struct{ Stacks []compared }
+	w.ok(json.Unmarshal([]byte(out), &doc))
+	return listed(doc.Stacks)
+}
+
+func (w *world) cdkdDiff() []string {
+	w.Helper()
+	out, _ := w.run(0, w.cdkd("diff --all --recursive --json"))
+	var stacks []compared
+	w.ok(json.Unmarshal([]byte(out), &stacks))
+	return listed(stacks)
+}
+
+func (w *world) expect(got []string, want ...string) {
+	w.Helper()
+	if !slices.Equal(got, want) {
+		w.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// tool is one of the two, with what it spells its own way.
+type tool struct {
+	command func(*world, string) *exec.Cmd
+	diff    func(*world) []string
+	orphan  string
+	ours    bool
+}
+
+var tools = map[string]tool{
+	"slipway": {(*world).slipway, (*world).slipwayDiff, "orphan App App/Subject", true},
+	"cdkd":    {(*world).cdkd, (*world).cdkdDiff, "orphan App/Subject", false},
+}
+
+func TestWhatOneToolHasDoneIsNoChangeToTheOther(t *testing.T) {
+	for _, app := range []string{"messaging", "function", "storage", "references", "exports", "nested"} {
+		for _, pair := range [][2]string{{"slipway", "cdkd"}, {"cdkd", "slipway"}} {
+			t.Run(app+"-by-"+pair[0], func(t *testing.T) { besideCdkd(t).life(app, tools[pair[0]], tools[pair[1]]) })
+		}
+	}
+}
+
+func (w *world) life(app string, actor, other tool) {
+	step := func(line string, want ...string) {
+		w.Helper()
+		w.run(0, actor.command(w, line+" --yes"))
+		w.expect(other.diff(w), want...)
+	}
+	w.write(app, 1, 1, nil)
+	all := w.slipwayDiff()
+	step("deploy --all")
+	run := must2(w.states.LoadDeployments(w.Context(), "App", region)).Runs[0].RunID
+	if told, _ := w.run(0, other.command(w, "events App --run "+run)); !strings.Contains(told, "Subject") {
+		w.Errorf("the other tool tells of the deploy:\n%s", told)
+	}
+	w.write(app, 2, 1, nil)
+	step("deploy --all")
+	w.write(app, 2, 2, nil)
+	step("deploy --all --force-stateful-recreation")
+
+	w.write(app, 2, 2, object{
+		"Knob":   object{"Type": "AWS::SSM::Parameter", "Properties": object{"Name": "/knob", "Type": "String", "Value": "middle"}},
+		"Added":  object{"Type": "AWS::SNS::Topic"},
+		"Broken": object{"Type": "AWS::SNS::Topic", "DependsOn": []string{"Knob", "Added"}, "Properties": object{"DisplayName": "{{resolve:secretsmanager:missing}}"}},
+	})
+	if w.run(1, actor.command(w, "deploy --all --no-rollback --yes")); w.record("App").Resources["Added"] == nil {
+		w.Fatal("the failed deploy has left nothing to undo")
+	}
+	w.write(app, 2, 2, nil)
+	step("rollback App")
+
+	w.parameter("/knob", "high")
+	step("drift App --accept")
+	w.expect([]string{fmt.Sprint(w.record("App").Resources["Knob"].ObservedProperties["Value"])}, "high")
+
+	subject := w.record("App").Resources["Subject"].PhysicalID
+	step(actor.orphan, "App Subject create")
+	step("import App --resource Subject=" + subject)
+	if actor.ours {
+		w.keepsSecrets()
+	}
+	step("destroy --all", all...)
+}
+
+func must2[T any](v T, _ string, err error) T { return must(v, err) }
+
+// added is what each format has brought, to the record or to the resource Jobs.
+var added = map[int]struct{ record, resource string }{
+	9:  {record: `{"exportNames": []}`},
+	10: {resource: `{"observedBaselineRefused": true, "observedBaselineRefusalReason": "unverifiable-parameter"}`},
+	11: {resource: `{"noEchoAttributeNames": ["Token"]}`},
+	12: {resource: `{"referenceProvenance": {"{{resolve:ssm:/secure}}": {"region": "us-east-1", "versions": ["1"]}}}`},
+	13: {`{"stackInstanceId": "11111111-2222-4333-8444-555555555555"}`, `{"nameGeneration": 2}`},
+	14: {resource: `{"unsettledProperties": ["RedrivePolicy"]}`},
+	15: {resource: `{"unsettledItems": {"RedrivePolicy": ["maxReceiveCount"]}}`},
+	16: {record: `{"stackIdFromInstance": true}`},
+	17: {resource: `{"noEchoValueMacs": {"Tags": {"Word": "kms-hmac-sha256:arn:aws:kms:us-east-1:111111111111:key/1:AAAA"}}}`},
+	18: {resource: `{"referenceProvenance": {"{{resolve:ssm:/secure}}": {"region": "us-east-1", "versions": ["1"], "versionsSent": true}}}`},
+}
+
+// The releases that write these formats need not be at hand: the record that cdkd has written gets their members, one format after the other.
+func TestNewerFormatsKeepTheirVersionAndTheirMembers(t *testing.T) {
+	w := besideCdkd(t)
+	w.write("messaging", 1, 1, nil)
+	w.run(0, w.cdkd("deploy --all --yes"))
+	key, subject := w.states.StateKey("App", region), w.record("App").Resources["Subject"].PhysicalID
+	stored := func() (record, jobs object) {
+		w.ok(json.Unmarshal(must(w.states.Objects.Get(t.Context(), key)).Body, &record))
+		return record, record["resources"].(object)["Jobs"].(object)
+	}
+	for version := 9; version <= state.NewestVersion; version++ {
+		record, jobs := stored()
+		for v := 9; v <= version; v++ {
+			w.ok(json.Unmarshal([]byte(cmp.Or(added[v].record, "{}")), &record))
+			w.ok(json.Unmarshal([]byte(cmp.Or(added[v].resource, "{}")), &jobs))
+		}
+		record["version"] = float64(version)
+		must(w.states.Objects.Put(t.Context(), key, must(json.Marshal(record)), objectstore.Condition{}))
+
+		w.does("orphan App Subject --yes", "import App --yes --resource Subject="+subject)
+		after, jobsAfter := stored()
+		for _, member := range []string{"version", "exportNames", "stackInstanceId", "stackIdFromInstance"} {
+			w.expect([]string{fmt.Sprint(member, after[member])}, fmt.Sprint(member, record[member]))
+		}
+		w.expect([]string{fmt.Sprint(jobsAfter)}, fmt.Sprint(jobs))
+		if version < 14 {
+			w.expect(w.slipwayDiff())
+		} else {
+			w.expect(w.slipwayDiff(), "App Jobs update")
+		}
+
+		w.write("messaging", version, version, nil)
+		w.parameter("/knob", strconv.Itoa(version))
+		w.does("deploy --all --yes --force-stateful-recreation", "drift App --accept --yes", "diff --fail")
+		if got := w.record("App").Version; got != min(version, state.DefaultVersion) {
+			t.Errorf("format %d has become %d", version, got)
+		}
+	}
+	w.does("destroy --all --yes")
+}

@@ -1,0 +1,244 @@
+//go:build emulators
+
+package interop
+
+import (
+	"cmp"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/internal/cfn"
+)
+
+const (
+	migrate = "import App --migrate-from-cloudformation --yes"
+	export  = "export App --yes"
+	word    = " --parameters Word=" + marker + "word"
+)
+
+// create has CloudFormation deploy a template, with parameters as key and value.
+func (w *world) create(name string, body []byte, parameters ...string) {
+	in := &cloudformation.CreateStackInput{StackName: &name, TemplateBody: new(string(body)), Capabilities: types.Capability("").Values()}
+	for pair := range slices.Chunk(parameters, 2) {
+		in.Parameters = append(in.Parameters, types.Parameter{ParameterKey: &pair[0], ParameterValue: &pair[1]})
+	}
+	must(w.cfn.API.CreateStack(w.Context(), in))
+	if !w.await(name).Steady() {
+		w.Fatal(w.cfn.Failure(w.Context(), name))
+	}
+}
+
+func (w *world) await(name string) *cfn.Stack {
+	for {
+		if s := must(w.cfn.Stack(w.Context(), name)); !s.Busy() {
+			return s
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+}
+
+// named are the physical IDs that stacks of CloudFormation have, by logical ID.
+func (w *world) named() map[string][]string {
+	ids := map[string][]string{}
+	for _, s := range must(w.cfn.API.DescribeStacks(w.Context(), &cloudformation.DescribeStacksInput{})).Stacks {
+		if w.await(*s.StackId) == nil {
+			continue
+		}
+		for id, physicalID := range must(w.cfn.Resources(w.Context(), *s.StackId)) {
+			ids[id] = append(ids[id], physicalID)
+		}
+	}
+	delete(ids, "Kid")
+	return ids
+}
+
+// oneOwner checks that each of the first resources has one. It is CloudFormation's while a stack has it, and else Slipway's; a record
+// that names it beside a stack must be one that Slipway does not act on.
+func (w *world) oneOwner(first map[string][]string, after string) {
+	named, root, kid := w.named(), w.record("App"), w.record("App~Kid")
+	for id, was := range first {
+		recorded := cmp.Or(root.Resources[id], kid.Resources[id])
+		owners := named[id]
+		if recorded != nil && (len(owners) == 0 || root.Handover() == nil) {
+			owners = append(owners, recorded.PhysicalID)
+		}
+		if len(owners) != 1 || owners[0] != was[0] && id != "Policy" { // which has no ID of its own
+			w.Errorf("after %s, %s %v is owned as %v", after, id, was, owners)
+		}
+	}
+	if len(w.policies(first["Role"][0])) == 0 {
+		w.Errorf("after %s the role has no policy", after)
+	}
+}
+
+func (w *world) policies(role string) []string {
+	return must(iam.NewFromConfig(w.cfg).ListRolePolicies(w.Context(), &iam.ListRolePoliciesInput{RoleName: &role})).PolicyNames
+}
+
+func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
+	w := newWorld(t)
+	w.write("shop", 1, 1, nil)
+	must(w.cfn.S3.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("assets-" + w.account)}))
+	w.ok(w.cfn.Publish(t.Context(), "assets-"+w.account, "kid.json", must(os.ReadFile(w.file("kid.json")))))
+	w.create("App", must(os.ReadFile(w.file("App.json"))), "Word", marker+"word", "Delay", "7")
+	w.refuses(migrate, "NoEcho parameter Word is needed")
+
+	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64))
+	seed = cmp.Or(seed, rand.Uint64())
+	t.Logf("SLIPWAY_KILL_SEED=%d", seed)
+	first, random, kills, looks := w.named(), rand.New(rand.NewPCG(seed, 0)), 0, 0
+	finish := func(line string) {
+		for w.interrupted(line+word, func(request string) bool {
+			if !writes(request) || strings.HasSuffix(request, "task.json") {
+				return kills < 30 && random.IntN(400) == 0
+			}
+			w.oneOwner(first, request)
+			looks++
+			return kills < 30 && random.IntN(5) == 0
+		}) {
+			if kills++; w.record("App").Handover() != nil && len(w.named()) > 0 && w.record("App~Kid").Resources != nil {
+				w.refuses("destroy App --dry-run", "CloudFormation")
+			}
+		}
+	}
+	for round := 0; kills < 30 && !t.Failed(); round++ {
+		finish(migrate)
+		if named := w.named(); len(named) > 0 {
+			t.Fatalf("CloudFormation still has %v", named)
+		}
+		if round > 0 {
+			w.does("deploy App --yes" + word) // the nested template has the address that the export gave it
+		}
+		// The plan of a nested stack is not given the secrets of its parent, and shows what they go into.
+		w.expect(w.slipwayDiff(), "App~Kid Value update")
+		w.refuses(export, "NoEcho parameter Word is needed")
+		finish(export)
+		w.oneOwner(first, "the export")
+		s, body := w.await("App"), string(must(w.cfn.Template(t.Context(), "App")))
+		if left := must(w.states.List(t.Context())); len(left) > 0 || s.Parameters["Delay"] != "7" || len(s.Exports) != 1 || strings.Count(body, "Retain") != 1 {
+			t.Fatalf("the records are %v, the stack is %+v with %s", left, s, body)
+		}
+		if policies := w.policies(first["Role"][0]); !slices.Equal(policies, []string{"jobs"}) {
+			t.Fatalf("the role has the policies %v", policies)
+		}
+		t.Logf("round %d: %d kills, %d looks at the owners", round+1, kills, looks)
+	}
+	w.does(migrate + word) // which finds every resource alive
+	w.keepsSecrets()
+}
+
+func TestTheFirstDiffShowsWhatTheAppHasChangedSinceCloudFormation(t *testing.T) {
+	w := newWorld(t)
+	w.write("wide", 1, 1, nil)
+	w.create("Older", must(os.ReadFile(w.file("App.json"))))
+	w.write("wide", 2, 1, nil)
+	w.does(migrate + " --cfn-stack-name Older")
+	w.expect(w.slipwayDiff(), "App Subject update")
+	w.does("drift App", "deploy App --yes", "diff --fail")
+	w.keepsSecrets()
+	w.does("destroy App --yes")
+}
+
+func TestWhatCannotBeHandedOverStaysWhereItIs(t *testing.T) {
+	w := newWorld(t)
+	at := func(action string) func(string) bool { return func(request string) bool { return request == action } }
+	w.write("plain", 1, 1, nil)
+	w.refuses(migrate, "CloudFormation has no stack App")
+	w.refuses(export, "no record of stack")
+	w.refuses(migrate+" --abort", "no unfinished import")
+	w.create("App", must(os.ReadFile(w.file("App.json"))))
+	w.refuses("import App --yes", "CloudFormation has it in stack App")
+
+	w.create("Reader", []byte(`{"Resources": {"Other": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::ImportValue": "jobs"}}}}}`))
+	w.refuses(migrate, "Reader imports jobs")
+	w.ok(w.cfn.Delete(t.Context(), "Reader"))
+	w.await("Reader")
+	w.ok(w.cfn.Protect(t.Context(), "App"))
+	w.refuses(migrate, "against termination")
+	must(w.cfn.API.UpdateTerminationProtection(t.Context(), &cloudformation.UpdateTerminationProtectionInput{StackName: new("App"), EnableTerminationProtection: new(false)}))
+
+	w.interrupted(migrate, at("ExecuteChangeSet"))
+	for _, line := range []string{export, "deploy App --yes", "orphan App Knob --yes", "drift App --revert --yes"} {
+		w.refuses(line, "on its way from CloudFormation")
+	}
+	w.does(migrate+" --abort", migrate+" --dry-run")
+	w.expect(slices.Sorted(maps.Keys(w.record("App").Resources)))
+	w.interrupted(migrate, at("DeleteStack"))
+	w.refuses(migrate+" --abort", "has let go of the stack")
+	w.does(migrate, migrate, "deploy App --yes")
+
+	w.write("plain", 2, 1, nil)
+	w.refuses(export, "a deploy would update Subject")
+	w.write("plain", 1, 1, nil)
+	w.create("Taken", []byte(`{"Resources": {"Other": {"Type": "AWS::SNS::Topic"}}}`))
+	w.refuses(export+" --cfn-stack-name Taken", "has a stack Taken already")
+	w.refuses(migrate+" --cfn-stack-name Taken", "has a record already")
+	w.interrupted(export, at("ExecuteChangeSet"))
+	w.does(export+" --abort", export+" --dry-run")
+	must(ssm.NewFromConfig(w.cfg).DeleteParameter(t.Context(), &ssm.DeleteParameterInput{Name: new("/knob")}))
+	w.refuses(export, "The stack stays with Slipway")
+	if s := w.await("App"); s != nil || w.record("App").Handover() != nil {
+		t.Fatalf("the export has left %+v, or its mark", s)
+	}
+	w.parameter("/knob", "low")
+	w.does(export, export)
+}
+
+func TestAMoveOrAnImportThatIsKilledIsFinishedByTheNextCall(t *testing.T) {
+	w := newWorld(t)
+	w.write("before", 1, 1, nil)
+	w.does("deploy --all --yes")
+	topic := w.record("App").Resources["Subject"].PhysicalID
+	for n, killed := 1, true; killed; n++ {
+		killedAt := func(line string) bool {
+			left := n
+			return w.interrupted(line, func(request string) bool {
+				if writes(request) {
+					left--
+				}
+				return left == 0
+			})
+		}
+		w.write("after", 1, 1, nil)
+		killed = killedAt("refactor --yes")
+		w.does("refactor --dry-run")
+		if from, to := w.record("App").Resources["Subject"], w.record("Base").Resources["Moved"]; (from == nil) == (to == nil) {
+			t.Fatalf("killed at write %d, the stacks have %v and %v", n, from, to)
+		}
+		w.does("refactor --yes", "diff --fail", "orphan Base Moved --yes")
+		w.write("before", 1, 1, nil)
+		killedAt("import App --yes --resource Subject=" + topic)
+		w.does("import App --yes --resource Subject="+topic, "diff --fail")
+	}
+	w.keepsSecrets()
+}
+
+func TestTheAnswerOfACustomResourceIsAskedForAgainAndStaysSecret(t *testing.T) {
+	w := newWorld(t)
+	w.write("custom", 1, 1, nil)
+	w.create("App", must(os.ReadFile(w.file("App.json"))))
+	w.does(migrate)
+	w.keepsSecrets()
+	w.expect(w.slipwayDiff(), "App Subject update", "App Token update")
+	w.does("deploy App --yes", "diff --fail")
+	w.refuses(export, "--recreate-custom-resources")
+	w.refuses(export+" --recreate-custom-resources", "what it makes of Token is secret")
+	w.does("orphan App Subject --yes", "import App --yes")
+	w.keepsSecrets()
+
+	w.write("custom", 1, 1, object{"Subject": object{"Type": "AWS::SSM::Parameter", "Properties": object{"Name": "/token", "Type": "String", "Value": object{"Ref": "Token"}}}})
+	w.does("deploy App --yes", export+" --recreate-custom-resources")
+	w.expect(w.named()["Token"], "token")
+}

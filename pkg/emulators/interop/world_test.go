@@ -1,0 +1,233 @@
+//go:build emulators
+
+package interop
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+	"golang.org/x/tools/txtar"
+
+	"github.com/slipway-cdk/slipway/internal/cfn/client"
+	"github.com/slipway-cdk/slipway/pkg/emulators"
+	bucket "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const (
+	region = "us-east-1"
+	// marker begins every secret.
+	marker = "marker-"
+)
+
+type object = map[string]any
+
+// world is an account of the emulator with a state bucket, and a folder with an app.
+type world struct {
+	*testing.T
+	account, dir string
+	cfg          aws.Config
+	states       *state.Store
+	cfn          client.Client
+	env          []string
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func (w *world) ok(err error) {
+	w.Helper()
+	if err != nil {
+		w.Fatal(err)
+	}
+}
+
+func newWorld(t *testing.T) *world {
+	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
+		t.Skip("only MiniStack has accounts by access key, and imports into CloudFormation")
+	}
+	w := &world{T: t, account: fmt.Sprint(1e11 + rand.Int64N(8e11)), dir: t.TempDir(), cfg: emulators.Config(t)}
+	w.cfg.Credentials = credentials.NewStaticCredentialsProvider(w.account, "test", "")
+	w.cfn = client.Client{API: cloudformation.NewFromConfig(w.cfg), S3: bucket.NewClient(w.cfg, region), Account: w.account}
+	w.states = &state.Store{Objects: &bucket.Store{Client: w.cfn.S3, Bucket: "cdkd-state-" + w.account, Owner: w.account}}
+	w.env = []string{
+		"PATH=" + os.Getenv("PATH"), "HOME=" + w.dir, "AWS_ENDPOINT_URL=" + *w.cfg.BaseEndpoint, "AWS_ACCESS_KEY_ID=" + w.account,
+		"AWS_SECRET_ACCESS_KEY=test", "AWS_REGION=" + region, "AWS_EC2_METADATA_DISABLED=true", "NO_COLOR=1",
+		"NODE_COMPILE_CACHE=" + filepath.Join(filepath.Dir(os.Getenv("SLIPWAY_TEST_PROGRAM")), "node"),
+	}
+	w.ok(os.WriteFile(filepath.Join(w.dir, "cdk.json"), []byte(`{"app": "app"}`), 0o600))
+	w.run(0, w.command(os.Getenv("SLIPWAY_TEST_PROGRAM"), "bootstrap", "--bucket-only", "--yes"))
+	w.parameter("/plain", "plain")
+	must(ssm.NewFromConfig(w.cfg).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/secure"), Value: new(marker + "secure"), Type: "SecureString"}))
+	must(secretsmanager.NewFromConfig(w.cfg).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{Name: new("word"), SecretString: new(marker + "secret")}))
+	return w
+}
+
+func (w *world) parameter(name, value string) {
+	must(ssm.NewFromConfig(w.cfg).PutParameter(w.Context(), &ssm.PutParameterInput{Name: &name, Value: &value, Type: "String", Overwrite: new(true)}))
+}
+
+// write puts a version of an app into the folder. Its stack App gets a parameter to turn behind its back, and more resources.
+func (w *world) write(app string, update, replace int, more object) {
+	fill := strings.NewReplacer("@U", strconv.Itoa(update), "@R", strconv.Itoa(replace), "@BUCKET", "assets-"+w.account)
+	w.ok(os.MkdirAll(w.file(""), 0o700))
+	artifacts, before := object{}, []string{}
+	for _, f := range must(txtar.ParseFile("testdata/apps.txtar")).Files {
+		name, of := strings.CutPrefix(f.Name, app+"/")
+		if !of {
+			continue
+		}
+		var doc object
+		w.ok(json.Unmarshal([]byte(fill.Replace(string(f.Data))), &doc))
+		stack, resources := strings.TrimSuffix(name, ".json"), doc["Resources"].(object)
+		if stack == "App" {
+			resources["Knob"] = object{"Type": "AWS::SSM::Parameter", "Properties": object{"Name": "/knob", "Type": "String", "Value": "low"}}
+			maps.Copy(resources, more)
+		}
+		if subject, ok := resources["Subject"].(object); ok {
+			subject["Metadata"] = object{"aws:cdk:path": "App/Subject/Resource"}
+		}
+		w.ok(os.WriteFile(w.file(name), must(json.Marshal(doc)), 0o600))
+		if stack != "kid" {
+			artifacts[stack] = object{
+				"type": "aws:cloudformation:stack", "environment": "aws://" + w.account + "/" + region, "properties": object{"templateFile": name}, "dependencies": before,
+			}
+			before = []string{stack}
+		}
+	}
+	w.ok(os.WriteFile(w.file("manifest.json"), must(json.Marshal(object{"version": "48.0.0", "artifacts": artifacts})), 0o600))
+}
+
+func (w *world) file(name string) string { return filepath.Join(w.dir, "app", name) }
+
+func (w *world) command(program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(w.Context(), program, args...)
+	cmd.Dir, cmd.Env = w.dir, slices.Clone(w.env)
+	return cmd
+}
+
+func (w *world) slipway(line string) *exec.Cmd {
+	return w.command(os.Getenv("SLIPWAY_TEST_PROGRAM"), strings.Fields(line+" --direct")...)
+}
+
+// run expects an exit code, and no secret in what is printed.
+func (w *world) run(code int, cmd *exec.Cmd) (stdout, stderr string) {
+	w.Helper()
+	var out, errs strings.Builder
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	err := cmd.Run()
+	if cmd.ProcessState.ExitCode() != code || strings.Contains(out.String()+errs.String(), marker) {
+		w.Fatalf("%s: %v, want exit code %d and no secret\n%s%s", cmd, err, code, &out, &errs)
+	}
+	return out.String(), errs.String()
+}
+
+// does runs commands of Slipway that succeed.
+func (w *world) does(lines ...string) {
+	w.Helper()
+	for _, line := range lines {
+		w.run(0, w.slipway(line))
+	}
+}
+
+func (w *world) refuses(line, why string) {
+	w.Helper()
+	if _, said := w.run(1, w.slipway(line)); !strings.Contains(strings.Join(strings.Fields(said), " "), why) {
+		w.Errorf("%s does not say %q:\n%s", line, why, said)
+	}
+}
+
+// record is empty where there is none.
+func (w *world) record(stack string) *state.Record {
+	rec, _, err := w.states.Load(w.Context(), stack, region)
+	if state.IsNotFound(err) {
+		return &state.Record{}
+	}
+	return must(rec, err)
+}
+
+// keepsSecrets looks for the marker in all that the state bucket has.
+func (w *world) keepsSecrets() {
+	w.Helper()
+	for _, file := range must(w.states.Objects.List(w.Context(), "")) {
+		if bytes.Contains(must(w.states.Objects.Get(w.Context(), file.Key)).Body, []byte(marker)) {
+			w.Errorf("%s has a secret", file.Key)
+		}
+	}
+}
+
+// interrupted runs a command behind a proxy that passes one request at a time. After each, before its answer is given, kill says whether
+// the process dies; it gets the request's method and path, or its action of CloudFormation. A process that lives has to succeed.
+func (w *world) interrupted(line string, kill func(request string) bool) (killed bool) {
+	w.Helper()
+	cmd, proxy := w.slipway(line), httputil.NewSingleHostReverseProxy(must(url.Parse(*w.cfg.BaseEndpoint)))
+	var turn sync.Mutex
+	front := httptest.NewServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
+		turn.Lock()
+		defer turn.Unlock()
+		body, err := io.ReadAll(r.Body)
+		if killed || err != nil {
+			return
+		}
+		request, answer := r.Method+" "+r.URL.Path, httptest.NewRecorder()
+		if strings.Contains(r.Header.Get("Authorization"), "/cloudformation/") {
+			request = must(url.ParseQuery(string(body))).Get("Action")
+		}
+		if bytes.Contains(body, []byte(marker)) && request != "CreateChangeSet" {
+			w.Errorf("%s has a secret", request)
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		proxy.ServeHTTP(answer, r)
+		if kill(request) {
+			killed = cmd.Process.Kill() == nil
+			return
+		}
+		maps.Copy(to.Header(), answer.Header())
+		to.WriteHeader(answer.Code)
+		_, _ = answer.Body.WriteTo(to)
+	}))
+	var said strings.Builder
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(cmd.Env, "AWS_ENDPOINT_URL="+front.URL), &said, &said
+	turn.Lock()
+	err := cmd.Start()
+	turn.Unlock()
+	err = errors.Join(err, cmd.Wait())
+	front.Close()
+	if err != nil && !killed || strings.Contains(said.String(), marker) {
+		w.Fatalf("%s: %v\n%s", line, err, &said)
+	}
+	return killed
+}
+
+// writes reports whether a request changes a stack of CloudFormation, a file beside a record, or what a task has decided.
+func writes(request string) bool {
+	method, path, _ := strings.Cut(request, " ")
+	return slices.Contains([]string{"CreateChangeSet", "ExecuteChangeSet", "DeleteStack"}, request) ||
+		(method == "PUT" || method == "DELETE") && slices.Contains([]string{"state.json", "sidecar.json", "task.json"}, filepath.Base(path))
+}

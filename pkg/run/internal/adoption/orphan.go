@@ -1,0 +1,114 @@
+package adoption
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// Orphan takes resources out of a stack's record, and leaves them in AWS.
+func Orphan(ctx context.Context, s *task.Session) error {
+	var in tasks.OrphanInput
+	root, err := drafting.Sole(ctx, s, &in)
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(root.Deployed(), root.Settled(ctx)); err != nil {
+		return err
+	}
+	o := orphaner{session: s, met: map[string]bool{}}
+	for _, name := range in.Resources {
+		o.met[strings.TrimSuffix(name, "/")] = false
+	}
+	if err := o.stack(ctx, root, request.Nested{TemplateKey: root.TemplateKey, Nested: root.Nested}); err != nil {
+		return err
+	}
+	var refused diag.Diagnostics
+	for _, name := range names.Sorted(o.met) {
+		if !o.met[name] {
+			refused = append(refused, root.Refusal(name, "the record has no resource "+name, "`slipway state show "+root.Name+"` lists the logical IDs.")...)
+		}
+	}
+	if len(refused) > 0 {
+		return refused
+	}
+	if len(o.declared) > 0 {
+		s.Note(diag.Diagnostic{
+			Severity: diag.Warning, Stack: root.Name, Summary: "the app still has " + strings.Join(o.declared[:min(len(o.declared), 10)], ", "),
+			Next: "Remove what was orphaned from the app, or the next deploy creates it anew.",
+		})
+	}
+	s.Report = o.report
+	return nil
+}
+
+type orphaner struct {
+	session *task.Session
+	// met tells of each name whether it has meant a resource.
+	met      map[string]bool
+	declared []string
+	report   tasks.EditReport
+}
+
+// means reports whether a path is named, or a construct around it.
+func (o *orphaner) means(path string) (meant bool) {
+	for ; path != ""; path = path[:max(strings.LastIndexByte(path, '/'), 0)] {
+		if _, named := o.met[path]; named {
+			o.met[path], meant = true, true
+		}
+	}
+	return meant
+}
+
+func (o *orphaner) stack(ctx context.Context, st *task.Stack, source request.Nested) error {
+	var declared map[string]*template.Resource
+	if source.TemplateKey != "" {
+		t, err := stored.Template(ctx, o.session.Planner.Objects, source.TemplateKey)
+		if _, failed := stored.Refusal(err); failed != nil {
+			return failed
+		} else if err == nil { // else logical IDs still do
+			declared = t.Resources
+		}
+	}
+	for _, id := range names.Sorted(st.Ledger.Record.Resources) {
+		r, wanted, address := st.Ledger.Record.Resources[id], declared[id], drafting.Address(st.Name, id)
+		byPath := wanted != nil && o.means(drafting.ConstructPath(wanted))
+		meant := o.means(address) || byPath || st.Remove
+		if task.IsNested(r) {
+			inner, err := o.session.Stack(ctx, state.NestedStackName(st.Name, id), st.Region)
+			if err != nil {
+				return err
+			}
+			inner.Remove = meant
+			if err := o.stack(ctx, inner, source.Nested[id]); err != nil {
+				return err
+			}
+		}
+		if !meant {
+			continue
+		}
+		if wanted != nil {
+			o.declared = append(o.declared, address)
+		}
+		st.Ledger.Forget(id)
+		o.report.Edits = append(o.report.Edits, drafting.Told(st, drafting.Edit(st, tasks.Forgotten, id, r)))
+	}
+	if !st.Remove {
+		return nil
+	}
+	importers, _, err := o.session.Planner.States.FindImporters(ctx, st.Name, st.Region, nil)
+	if len(importers) > 0 {
+		return st.Refusal("", "stack "+importers[0].Stack+" imports "+importers[0].ExportName, "Deploy that stack without the import first.")
+	}
+	return err
+}

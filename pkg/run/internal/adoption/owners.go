@@ -1,0 +1,173 @@
+package adoption
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/cfn"
+	"github.com/slipway-cdk/slipway/internal/physical"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Adopter adopts resources for one turn of a task.
+type Adopter struct {
+	session *task.Session
+	secrets *secret.Resolver
+	// owners are by physical.Keys, nil before the first question.
+	owners map[string][]owner
+	// listed are identifiers by type, and seen what was read in searches by tag.
+	listed map[string][]string
+	seen   map[[2]string]*found
+}
+
+type owner struct {
+	state.Ref
+	id string
+	// left: a rollback has left it, and its stack may take it back.
+	left bool
+}
+
+// New makes an Adopter.
+func New(s *task.Session) *Adopter {
+	return &Adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Sealing.Secrets}, listed: map[string][]string{}, seen: map[[2]string]*found{}}
+}
+
+// FromCloudFormation is the record of a resource that CloudFormation has made from the draft's template, and knows by an ID.
+func (a *Adopter) FromCloudFormation(ctx context.Context, d *drafting.Draft, want *drafting.Wanted, physicalID string) (*state.Resource, error) {
+	q, err := a.search(ctx, d, want)
+	if err != nil {
+		return nil, err
+	}
+	f, err := q.called(ctx, q.Derived())
+	if err == nil && f == nil {
+		f, err = q.selected(ctx, tasks.Selector{Called: physicalID})
+	}
+	if err != nil {
+		return nil, err
+	}
+	r, err := q.record(f)
+	if err != nil {
+		return nil, err
+	}
+	return r, a.own(ctx, d, want.LogicalID, r)
+}
+
+// Apply puts a draft into its ledger, unless its name or one of its exports is taken.
+func (a *Adopter) Apply(ctx context.Context, d *drafting.Draft) error {
+	s := a.session
+	prefix, err := s.Planner.States.PrefixOf(ctx, d.Name, d.Region)
+	if err != nil {
+		return err
+	}
+	if d.Ledger.Stands == nil && prefix != "" && prefix != s.Planner.States.OwnPrefix() {
+		return d.Refusal("", "stack "+d.Name+" is deployed under the prefix "+prefix+" of this bucket", "Use that prefix.")
+	}
+	taken, err := s.Planner.Exports.GuardOwners(d.Context(ctx), s.Request, d.Asked, d.Ledger.Stands, d.Outputs, nil)
+	if err = cmp.Or(err, taken.InStack(d.Name).Err()); err == nil {
+		d.Apply(true)
+	}
+	return err
+}
+
+// own notes whose a resource becomes, and refuses one that a record of the account has, or that this task has taken already.
+func (a *Adopter) own(ctx context.Context, d *drafting.Draft, id string, r *state.Resource) error {
+	if a.owners == nil {
+		if err := a.readOwners(ctx, d.Account); err != nil {
+			a.owners = nil
+			return err
+		}
+	}
+	here := state.Ref{Stack: d.Name, Region: state.Region(d.Region)}
+	for _, key := range physical.Keys(d.Region, r) {
+		for _, o := range a.owners[key] {
+			if !o.left || o.Ref != here {
+				return d.Refusal(id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.id, o.Stack),
+					"Name another resource, move this one with `slipway refactor`, or let go of it there with `slipway orphan`.")
+			}
+		}
+	}
+	a.note(owner{Ref: here, id: id}, r)
+	return nil
+}
+
+func (a *Adopter) note(o owner, r *state.Resource) {
+	for _, key := range physical.Keys(o.Region, r) {
+		a.owners[key] = append(a.owners[key], o)
+	}
+}
+
+// readOwners reads every record. What awaits its deletion counts: the next deploy of its stack would delete it.
+func (a *Adopter) readOwners(ctx context.Context, account string) error {
+	states := a.session.Planner.States
+	refs, err := states.List(ctx)
+	if err != nil {
+		return err
+	}
+	a.owners = map[string][]owner{}
+	for _, ref := range refs {
+		l, err := ledger.Load(ctx, states, runlog.StackRef{Name: ref.Stack, Region: ref.Region})
+		if _, failed := stored.Refusal(err); failed != nil {
+			return failed
+		}
+		if err != nil {
+			a.session.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it can't be told whether stack " + ref.Stack + " has these resources too", Detail: "its record can't be read"})
+			continue
+		}
+		if cmp.Or(l.Sidecar.Next.Account, account) != account {
+			continue
+		}
+		for _, id := range names.Sorted(l.Record.Resources) {
+			a.note(owner{Ref: ref, id: id}, l.Record.Resources[id])
+		}
+		for _, old := range l.Cleanup {
+			a.note(owner{Ref: ref, id: "the replaced " + old.LogicalID}, old.Resource)
+		}
+		for _, o := range l.Record.Orphans {
+			a.note(owner{Ref: ref, id: o.LogicalID, left: true}, o.Resource)
+		}
+	}
+	return nil
+}
+
+// CloudFormation is that of the stack which the context acts for, nil in a simulated account.
+func CloudFormation(ctx context.Context, s *task.Session) cfn.Service {
+	connector, ok := s.Planner.Macros.Macros.(cfn.Connector)
+	if !ok {
+		return nil
+	}
+	return connector.CloudFormation(ctx, func(ctx context.Context, body []byte) (string, error) {
+		return stored.KeepTemplate(ctx, s.Planner.Objects, body, "template for CloudFormation")
+	})
+}
+
+// notCloudFormations refuses a resource that a stack of CloudFormation has.
+func (a *Adopter) notCloudFormations(ctx context.Context, d *drafting.Draft, r *state.Resource) error {
+	service := CloudFormation(ctx, a.session)
+	ref, known := intrinsic.Ref(d.Input.Scope, diff.Readable(r))
+	if service == nil || !known || provider.IsCustom(r.ResourceType) {
+		return nil
+	}
+	stack, err := service.Owner(ctx, r.ResourceType, physical.Text(ref))
+	refused, err := stored.Refusal(err)
+	if len(refused) > 0 {
+		a.session.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it can't be told whether a stack of CloudFormation has these resources too", Detail: refused[0].Summary})
+	}
+	if stack == "" {
+		return err
+	}
+	return d.Refusal("", r.PhysicalID+" would have two owners: CloudFormation has it in stack "+stack,
+		"Take that stack over with --migrate-from-cloudformation, or remove the resource from it under the DeletionPolicy Retain.")
+}

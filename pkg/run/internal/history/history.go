@@ -1,0 +1,31 @@
+// Package history reads the runs that stand beside the records of stacks, for a caller who may not read the state bucket.
+package history
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+)
+
+// Read reports them with their events.
+func Read(ctx context.Context, s *task.Session) error {
+	runs := []tasks.PastRun{}
+	for _, st := range s.Request.Stacks {
+		index, _, err := s.Planner.States.LoadDeployments(ctx, st.Name, st.Region)
+		if err != nil {
+			return err
+		}
+		for _, r := range index.Runs {
+			events, err := s.Planner.States.LoadDeploymentEvents(ctx, st.Name, st.Region, r.RunID)
+			if err != nil {
+				s.Note(diag.Diagnostic{Severity: diag.Warning, Stack: st.Name, Summary: "run " + r.RunID + " is left out", Detail: err.Error()})
+				continue
+			}
+			runs = append(runs, tasks.PastRun{Region: st.Region, Run: r, Events: events})
+		}
+	}
+	s.Report = runs
+	return nil
+}

@@ -1,0 +1,94 @@
+package refactoring
+
+import (
+	"maps"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
+)
+
+// matcher pairs wanted resources with departed ones. A pair is certain when the two share a trait that no third resource has. What a
+// wanted resource is like depends on the pairs before it, so a rival may turn up late: the trait is then given up, and all begins anew.
+type matcher struct {
+	// mapped are the given pairs, by where they go.
+	mapped map[place]place
+	having map[trait][]place
+	shared map[trait]bool
+
+	// The rest belongs to one round.
+	moves, doubts []move
+	taken         map[place]trait
+	settled       bool
+}
+
+type move struct{ from, to place }
+
+// trait is one of diff.Traits, in an account and region. A lower rank says more.
+type trait struct {
+	rank                  int
+	account, region, text string
+}
+
+func traits(p place, typeName string, properties map[string]any) (list []trait) {
+	for rank, text := range diff.Traits(p.id, typeName, properties) {
+		if text != "" {
+			list = append(list, trait{rank, p.stack.Account, p.stack.Region, text})
+		}
+	}
+	return list
+}
+
+// index notes the departed resources that the mapping leaves.
+func (m *matcher) index(departed []place) {
+	m.having, m.shared = map[trait][]place{}, map[trait]bool{}
+	given := map[place]bool{}
+	for _, from := range m.mapped {
+		given[from] = true
+	}
+	for _, p := range departed {
+		for _, t := range traits(p, p.recorded().ResourceType, p.recorded().Properties) {
+			if !given[p] {
+				m.having[t] = append(m.having[t], p)
+			}
+		}
+	}
+}
+
+// begin begins a round, unless the last one has met no rival.
+func (m *matcher) begin() bool {
+	if m.settled {
+		return false
+	}
+	m.moves, m.doubts, m.taken, m.settled = nil, nil, map[place]trait{}, true
+	return true
+}
+
+func (m *matcher) match(to place, want *drafting.Wanted) (place, bool) {
+	if from, given := m.mapped[to]; given {
+		m.moves = append(m.moves, move{from, to})
+		return from, true
+	}
+	properties := maps.Clone(want.Record.Properties)
+	for _, name := range want.Unknown {
+		properties[name] = intrinsic.Unknown{Refs: []string{name}}
+	}
+	var doubt []move
+	for _, t := range traits(to, want.Type, properties) {
+		if len(m.having[t]) == 0 {
+			continue
+		}
+		from := m.having[t][0]
+		switch by, taken := m.taken[from]; {
+		case len(m.having[t]) > 1 || m.shared[t]:
+			doubt = []move{{from, to}}
+		case !taken:
+			m.taken[from], m.moves = t, append(m.moves, move{from, to})
+			return from, true
+		case by.rank >= t.rank:
+			m.shared[by], m.settled = true, false
+		}
+	}
+	m.doubts = append(m.doubts, doubt...)
+	return place{}, false
+}
