@@ -109,6 +109,28 @@ test-packages: TARGETS = linux_$(shell $(GO) env GOARCH)
 test-packages: packages ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
 	SLIPWAY_TEST_PACKAGES=$(CURDIR)/dist/packages PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackage' pkg/emulators/run.sh ministack
 
+CONSOLE := internal/console/web
+.PHONY: lint-console test-console bench-console screenshots .cache/standin
+lint: lint-console
+
+$(CONSOLE)/node_modules: $(CONSOLE)/package-lock.json
+	cd $(CONSOLE) && npm ci --no-audit --no-fund && touch node_modules
+
+.cache/standin:
+	$(GO) build -o $@ ./internal/console/standin
+
+lint-console: $(CONSOLE)/node_modules
+	cd $(CONSOLE) && npm run --silent lint
+
+test-console: build .cache/standin $(CONSOLE)/node_modules ## drive the console in Chromium, from PATH or CHROMIUM=FILE
+	node --test --test-concurrency=1 $(CONSOLE)/test/*.test.js
+
+bench-console: .cache/standin $(CONSOLE)/node_modules ## measure the console in Chromium at 10, 500 and 5,000 resources; ROUNDS=N
+	node $(CONSOLE)/test/bench.js $(ROUNDS)
+
+screenshots: test-console ## put the pictures of those tests into the manual; needs pngquant
+	for name in timeline dark rollout; do pngquant --force --nofs --strip 64 -o docs/images/console-$$name.png .cache/screenshots/console-$$name.png || exit; done
+
 test-diff-oracle: ## compare replacement verdicts with cloudformation-diff and the registry schemas
 	sh pkg/diff/oracle/run.sh
 

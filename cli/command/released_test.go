@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/rollouts/story"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -158,6 +159,8 @@ var documents = map[string]struct {
 	"events":    {[]views.EventEntry{}, []string{"events"}},
 	"runs":      {[]views.RunEntry{}, []string{"runs list"}},
 	"run":       {views.RunDetailDocument{}, []string{"runs show"}},
+	"diagnosis": {diagnosis.Report{}, []string{"diagnose"}},
+	"console":   {consoleDocument{}, []string{"console"}},
 	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
 	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // as it is stored: docs/compatibility.md

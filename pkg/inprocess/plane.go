@@ -119,6 +119,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.TaskReport = func(ctx context.Context, runID string) (request.TaskReport, error) {
 		return run.TaskReport(ctx, p.Engine, runID)
 	}
+	c.Dead = p.Engine.Dead
 	if p.RolloutDir != "" {
 		c.Rollouts = p.rollouts()
 	}

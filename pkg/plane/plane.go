@@ -52,6 +52,8 @@ type Capabilities struct {
 	// the runs whose process is gone.
 	Carry      func(ctx context.Context, runID string) error
 	SettleDead func(ctx context.Context) error
+	// Dead lists those runs, and changes nothing.
+	Dead func(ctx context.Context) ([]runlog.Header, error)
 	// TaskReport returns what a command that works on records has reported, once its run has ended.
 	TaskReport func(ctx context.Context, runID string) (request.TaskReport, error)
 	// Rollouts take a version through environments in stages.

@@ -44,7 +44,7 @@ func (e *Engine) Begin(ctx context.Context, o *order.Order, secrets order.Secret
 }
 
 func started(o *order.Order) story.Event {
-	return fitted(story.Event{Number: 1, Time: o.CreatedAt, Type: story.Started, Message: o.Name, By: o.Caller})
+	return fitted(story.Event{Number: 1, Time: o.CreatedAt, Type: story.Started, Message: o.Name, By: o.Caller, Steps: story.Steps(o.Flow)})
 }
 
 func (e *Engine) usable(ctx context.Context, o *order.Order) error {

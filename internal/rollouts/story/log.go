@@ -34,6 +34,12 @@ func (l Log) Append(ctx context.Context, id string, events ...Event) error {
 		if e.Type == Started {
 			entry.RunID, entry.ID = index, e.Time.UTC().Format("20060102T150405.000")+"-"+id
 			entry.ChildRun = id
+			e.Steps = nil // the list is read as a whole
+			listed, err := entryOf(index, entry.ID, e)
+			if err != nil {
+				return err
+			}
+			entry.Message = listed.Message
 			entries = append(entries, entry)
 		}
 	}

@@ -32,6 +32,8 @@ type Event struct {
 	Trigger string       `json:"trigger,omitempty"`
 	Result  string       `json:"result,omitempty"`
 	By      string       `json:"by,omitempty"`
+	// Steps are those of the flow, on the first event.
+	Steps []rollout.Data `json:"steps,omitempty"`
 }
 
 // Reported tells the events that a receiver gets.

@@ -1,0 +1,94 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"net"
+
+	"github.com/pkg/browser"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/console"
+)
+
+// consoleDocument says where the console is.
+type consoleDocument struct {
+	// URL lets one browser in.
+	URL string `json:"url"`
+}
+
+func newConsole(env *environment, global *globalFlags) *cobra.Command {
+	var port uint16
+	var actions, noOpen bool
+	cmd := &cobra.Command{
+		Use:   "console [RUN]",
+		Short: "Look at runs and rollouts in a browser",
+		Long: `Console serves a page on 127.0.0.1 until Ctrl-C: runs with their failures, timeline, graph, resources, events, diff
+and state, and rollouts with their stages. It reads with your credentials. The link that it prints works once; when
+it has been used the next one is printed. RUN, as for "slipway diagnose", is the run to begin with.`,
+		Example: `  slipway console --local
+
+  # Approve rollouts from a laptop, through ssh -L 7070:127.0.0.1:7070
+  slipway console --allow-actions --port 7070 --no-open`,
+		Args:              optionalRun,
+		ValidArgsFunction: completeRuns(env, global),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			return env.withPlane(ctx, global, func(p Plane) (err error) {
+				var runID string
+				if len(args) > 0 {
+					if runID, err = runInQuestion(ctx, p.Log(), args); err != nil {
+						return err
+					}
+				}
+				listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+				if err != nil {
+					return usage("the console can't be served: "+err.Error(), "Take another --port, or none.")
+				}
+				defer func() { _ = listener.Close() }() // Serve has closed it, if it came to that
+				server := console.New(p, console.Options{
+					Address: listener.Addr().String(), Place: consolePlace(global), AllowActions: actions,
+					Caller: caller(env.getenv), Reader: diagnosisReader(cmd, global),
+					NextLink: func(link string) { fmt.Fprintln(env.streams.Err, "Opened. For another browser:", link) },
+				})
+				if err := env.announceConsole(server.Link(runID), !noOpen); err != nil {
+					return err
+				}
+				return server.Serve(ctx, listener)
+			})
+		},
+	}
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&actions, "allow-actions", false, "let the page approve, reject and cancel in your name")
+		fs.Uint16Var(&port, "port", 0, "listen on port `N` (default: a free one)")
+		fs.BoolVar(&noOpen, "no-open", false, "start no browser; without a terminal none is started anyway")
+	})
+	jsonFlag(cmd, new(bool), "print the link as one JSON document")
+	return cmd
+}
+
+func (env *environment) announceConsole(link string, open bool) error {
+	if env.json {
+		return views.WriteJSON(env.streams.Out, consoleDocument{URL: link})
+	}
+	fmt.Fprintln(env.streams.Out, link)
+	env.streams.Notice("The link works once. Ctrl-C ends the console.")
+	// Over ssh a browser would begin on the wrong machine, or in this terminal.
+	if open && env.streams.Out.Terminal && env.getenv("SSH_CONNECTION") == "" {
+		browser.Stdout, browser.Stderr = io.Discard, io.Discard
+		go func() { _ = browser.OpenURL(link) }() // where there is none, the link is on the screen
+	}
+	return nil
+}
+
+func consolePlace(g *globalFlags) string {
+	switch {
+	case g.Local:
+		return "simulated AWS"
+	case g.Direct:
+		return "direct"
+	}
+	return "control plane " + g.Plane
+}

@@ -1,0 +1,119 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/chronicle"
+	"github.com/slipway-cdk/slipway/internal/diagnosis"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func newDiagnose(env *environment, global *globalFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "diagnose [RUN]",
+		Short: "Say why a run has failed, and what to do",
+		Long: `Diagnose tells the root cause of a failed run first: the construct, the line of the app that makes it, what AWS
+has answered, and the next command. It changes nothing, and exits with 0 whatever it finds.
+
+RUN is the id of a run, its beginning or end, the name of a stack, or the name or ARN of an execution of Step
+Functions. Without it the latest run is meant. Older versions of the CDK, and apps in other languages than
+TypeScript and JavaScript, may need CDK_DEBUG=true to record source lines.`,
+		Example: `  slipway diagnose --local
+  slipway diagnose guestbook-web --json --local`,
+		Args:              optionalRun,
+		ValidArgsFunction: completeRuns(env, global),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			return env.withPlane(ctx, global, func(p Plane) error {
+				id, err := runInQuestion(ctx, p.Log(), args)
+				if err != nil {
+					return err
+				}
+				c := chronicle.New(id)
+				if err := c.ReadOn(ctx, p.Log()); err != nil {
+					return err
+				}
+				if err := c.FindAbandoned(ctx, p.Capabilities().Dead); err != nil {
+					return err
+				}
+				report := diagnosisReader(cmd, global).Diagnose(c)
+				if env.json {
+					return views.WriteJSON(env.streams.Out, report)
+				}
+				env.streams.Diagnosis(report)
+				return nil
+			})
+		},
+	}
+	jsonFlag(cmd, new(bool), "print one JSON document")
+	return cmd
+}
+
+func optionalRun(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	return oneArgument("a RUN")(cmd, args)
+}
+
+// diagnosisReader is who has typed a command: what they are told to type next leads to the same plane.
+func diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
+	r := diagnosis.Reader{Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		switch {
+		case !slices.Contains(f.Annotations[flagGroup], groupWhere):
+		case f.Value.Type() == "bool" && f.Value.String() == "true":
+			r.Flags = append(r.Flags, "--"+f.Name)
+		default:
+			r.Flags = append(r.Flags, "--"+f.Name+"="+f.Value.String())
+		}
+	})
+	return r
+}
+
+// executionOfRun is the end of an execution's name: see execution.Name.
+var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
+
+// runInQuestion finds the run that somebody asks about. Unlike resolveRun it knows those that were refused before their stacks had runs.
+func runInQuestion(ctx context.Context, log runlog.Store, args []string) (string, error) {
+	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: 100})
+	if err != nil {
+		return "", fmt.Errorf("listing the runs: %w", err)
+	}
+	newestFirst(latest)
+	if len(args) == 0 {
+		for _, h := range latest {
+			if !changesNothing(h) || h.Command == runlog.CommandPlan && h.Result == runlog.ResultFailed {
+				return h.Root, nil
+			}
+		}
+		return "", usage("there is no recent run", "`slipway runs list` shows the runs.")
+	}
+	word := args[0]
+	if m := executionOfRun.FindStringSubmatch(word); m != nil {
+		word = m[1]
+	}
+	refuses := func(d diag.Diagnostic) bool { return d.Severity == diag.Error && d.Stack == word }
+	for _, h := range latest {
+		if slices.ContainsFunc(h.Diagnostics, refuses) {
+			return h.RunID, nil
+		}
+		if h.Stack.Name == word {
+			break
+		}
+	}
+	h, err := resolveRun(ctx, log, word)
+	if h.Failure.NotBegun() {
+		return h.Root, err // the cause is in another stack
+	}
+	return h.RunID, err
+}

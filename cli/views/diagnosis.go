@@ -1,0 +1,65 @@
+package views
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/slipway-cdk/slipway/internal/diagnosis"
+)
+
+// causesShown is how many causes are told without --verbose: the first must stay on the screen.
+const causesShown = 3
+
+// Diagnosis tells why a run has failed, the root cause first.
+func (s *Streams) Diagnosis(r diagnosis.Report) {
+	if len(r.Causes) == 0 {
+		s.Text("Nothing has gone wrong in %s %s: %s.", r.Command, r.RunID, r.Standing)
+		return
+	}
+	head := "Root cause: "
+	for i, c := range r.Causes {
+		if i == causesShown && !s.Verbose {
+			s.Text("%d more: --verbose tells all.", len(r.Causes)-i)
+			break
+		}
+		s.diagnosedCause(head, c)
+		head = "Also: "
+	}
+	s.Text("%s %s: %s", r.Command, r.RunID, r.Standing)
+	for _, line := range r.Aftermath {
+		s.Text("%s", line)
+	}
+}
+
+func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
+	const labels = 11
+	p, margin := s.Out.palette(), strings.Repeat(" ", labels+2)
+	fmt.Fprintln(s.Out, p.red(head)+p.bold(Clean(c.Summary)))
+	part := func(label, text string) {
+		text = strings.TrimSpace(CleanLines(text))
+		if room := s.Out.Width() - len(margin); room > labels {
+			text = ansi.Wordwrap(text, room, "")
+		}
+		if text != "" {
+			fmt.Fprintln(s.Out, "  "+p.dim(pad(label+":", labels))+strings.ReplaceAll(text, "\n", "\n"+margin))
+		}
+	}
+	part("construct", c.ConstructPath)
+	part("source", c.Source)
+	part("where", words(" ", words("/", c.Stack, c.LogicalID), c.Type, c.Property))
+	if c.Said != nil {
+		part("answer", words(": ", c.Said.Code, c.Said.Message))
+		part("request", c.Said.RequestID)
+	}
+	if c.Attempts > 1 {
+		part("attempts", fmt.Sprint(c.Attempts))
+	}
+	part("why", c.Detail)
+	part("next", c.Advice)
+	for _, command := range c.Commands { // never broken: they are copied
+		fmt.Fprintln(s.Out, margin+p.cyan(Clean(command)))
+	}
+	fmt.Fprintln(s.Out)
+}

@@ -1,0 +1,78 @@
+// Asking the server, again and again.
+/** @import { About } from "../types.ts" */
+import { signal } from "@preact/signals";
+import { useEffect, useRef, useState } from "preact/hooks";
+
+export const about = signal(/** @type {About | undefined} */ (undefined));
+
+/** After this many milliseconds without an answer the page says so. */
+const overdue = 5000;
+const afterFailure = 1000;
+
+/**
+ * @template T
+ * @param {string} path
+ * @param {object} [body] makes it a POST
+ * @returns {Promise<T>}
+ */
+export async function ask(path, body) {
+  const headers = { Authorization: `Bearer ${localStorage.getItem("key")}` };
+  const response = await fetch(`api/${path}`, { method: body ? "POST" : "GET", headers, body: JSON.stringify(body) }).catch(() => {
+    throw new Error("`slipway console` does not answer. Has it been ended?");
+  });
+  const answer = await response.json().catch(() => ({ problem: response.statusText }));
+  if (!response.ok) throw new Error(answer.problem);
+  return answer;
+}
+
+/** @param {unknown} error */
+export const messageOf = (error) => (error instanceof Error ? error.message : String(error));
+
+/**
+ * @template T
+ * @typedef {{ value?: T, problem?: string, heard?: number }} Known what was last heard and when, and why nothing has been since
+ */
+
+/**
+ * Keeps something up to date while the page is visible. What is known stays when a look fails.
+ * @template T
+ * @param {(last?: T) => Promise<{ value: T, over?: boolean, problem?: string }>} look
+ * @param {number} slower than a run is looked at
+ * @param {unknown[]} inputs make it look at once when they change
+ */
+export function useWatch(look, slower, inputs) {
+  const [known, setKnown] = useState(/** @type {Known<T>} */ ({}));
+  const latest = useRef(known);
+  useEffect(() => {
+    let ended = false;
+    /** @param {Known<T>} change */
+    function learn(change) {
+      if (ended) return;
+      const { value, problem } = latest.current;
+      latest.current = { ...latest.current, ...change };
+      if (latest.current.value !== value || latest.current.problem !== problem) setKnown(latest.current);
+    }
+    async function once() {
+      const late = setTimeout(() => learn({ problem: "The plane is slow to answer." }), overdue);
+      try {
+        const { value, over, problem } = await look(latest.current.value);
+        learn({ value, problem, heard: problem ? latest.current.heard : Date.now() });
+        if (over) ended = true;
+      } catch (error) {
+        learn({ problem: messageOf(error) });
+      }
+      clearTimeout(late);
+    }
+    (async () => {
+      while (!ended) {
+        if (!document.hidden || !latest.current.value) await once();
+        const pause = Math.max((about.value?.every ?? 0) * slower, latest.current.problem ? afterFailure : 0);
+        await new Promise((resolve) => setTimeout(resolve, pause));
+      }
+    })();
+    return () => {
+      ended = true;
+    };
+  }, inputs);
+  return known;
+}

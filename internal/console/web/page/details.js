@@ -1,0 +1,73 @@
+// What is told at length: the failures of a run, and the selected operation.
+/** @import { Cause, OpError, Report, Task } from "../types.ts" */
+import { badge, facts, html, joined, mark, span } from "./parts.js";
+import { adjust, href, place } from "./place.js";
+import { keyOf, timesOf } from "./schedule.js";
+import { actionOf } from "./timeline.js";
+
+const mostLinks = 12;
+
+/** @param {string} [text] */
+const code = (text) => text && html`<code>${text}</code>`;
+
+/** @param {OpError} [e] */
+const answer = (e) => e && html`${joined(": ", e.code, e.message)} ${e.requestId && html`<small>request ${e.requestId}</small>`}`;
+
+/** @param {string} selected @param {unknown} text */
+const link = (selected, text) => html`<a href=${href({ ...place.value, selected })}>${text}</a>`;
+
+/** @param {Cause} c */
+function cause(c) {
+  const where = joined(" ", c.constructPath ?? joined("/", c.stack, c.logicalId), c.property);
+  return html`<h2>${c.summary}</h2>${facts({
+    Where: where && html`${c.operation ? link(keyOf(c.runId, c.operation), where) : where} ${code(c.source)}`,
+    Answer: answer(c.said),
+    Why: c.detail,
+    Next: html`${c.advice} ${c.commands.map((command) => html`<kbd>${command}</kbd>`)}`,
+  })}`;
+}
+
+/** @param {{ report?: Report }} props */
+export function Failures({ report }) {
+  const [root, ...others] = report?.causes ?? [];
+  if (!root) return null;
+  return html`<section class="notice failures ${root.retrying ? "warn" : "bad"}" aria-label="Failures" tabindex="0">
+    ${cause(root)}${facts({ Outcome: report?.aftermath?.join(" ") })}
+    ${others.length > 0 && html`<details><summary>More that has gone wrong</summary>${others.map(cause)}</details>`}
+  </section>`;
+}
+
+/** @param {Task[]} tasks */
+function links(tasks) {
+  const more = tasks.length > mostLinks && `and ${tasks.length - mostLinks} more`;
+  return (
+    tasks.length && html`${tasks.slice(0, mostLinks).map(({ key, op }) => html`<div>${mark(op.status)}${link(key, op.name)}</div>`)}${more}`
+  );
+}
+
+/** @param {{ task: Task, all: Map<string, Task>, now: number }} props */
+export function Details({ task, all, now }) {
+  const { op } = task;
+  const t = timesOf(task, now);
+  return html`<section class="details" aria-label="Details">
+    <div class="title"><h2>${op.name}</h2><button aria-label="Close" onClick=${() => adjust({ selected: undefined })}>✕</button></div>
+    ${facts({
+      Status: html`${badge(op.status)} ${actionOf(task)}`,
+      Answer: answer(op.error),
+      Note: op.message,
+      Type: op.type,
+      Construct: op.constructPath,
+      Source: code(op.source),
+      "Logical ID": code(op.logicalId),
+      "Physical ID": code(op.physicalId),
+      Changes: op.properties?.join(", "),
+      Attempts: op.attempt !== 1 && op.attempt,
+      Waiting: t && span(t.waiting),
+      [op.end && !op.child ? "Call" : "At work"]: t && span(t.call),
+      Settling: t?.settling && span(t.settling),
+      Run: op.child && html`<a href=${href({ run: op.child })}>${op.child}</a>`,
+      Needs: links(task.needs),
+      "Needed by": links([...all.values()].filter((other) => other.needs.includes(task))),
+    })}
+  </section>`;
+}

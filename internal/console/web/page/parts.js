@@ -1,0 +1,105 @@
+// The small parts that pages are made of.
+/** @import { Known } from "./api.js" */
+import htm from "htm";
+import { h } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { about, ask, messageOf } from "./api.js";
+import { adjust, place } from "./place.js";
+
+export const html = htm.bind(h);
+
+/** @type {Record<string, string>} */
+const tones = {
+  succeeded: "good",
+  failed: "bad",
+  interrupted: "bad",
+  running: "busy",
+  settling: "busy",
+  retrying: "warn",
+  waiting: "warn",
+  partial: "warn",
+  unfinished: "warn",
+  cancelled: "warn",
+};
+
+/** @type {Record<string, string>} */
+const signs = { good: "✓", bad: "✕", busy: "●", warn: "!", idle: "○" };
+
+/** The class that colours a status. @param {string} status */
+export const tone = (status) => tones[status.toLowerCase()] ?? "idle";
+
+/** What tells a status without colour. @param {string} status */
+export const sign = (status) => signs[tone(status)];
+
+/** @param {string} status */
+export const badge = (status) =>
+  html`<span class="badge ${tone(status)}"><span aria-hidden="true">${sign(status)}</span>${status.toLowerCase()}</span>`;
+
+/** @param {string} status */
+export const mark = (status) => html`<span class="mark ${tone(status)}" role="img" aria-label=${status}>${sign(status)}</span>`;
+
+/** @param {number} ms */
+export function span(ms) {
+  const s = Math.round(ms / 1000);
+  if (ms < 1000) return `${Math.max(0, Math.round(ms))} ms`;
+  if (s < 60) return `${Math.round(ms / 100) / 10} s`;
+  const minutes = Math.floor(s / 60);
+  return (s < 3600 ? `${minutes} min ${s % 60} s` : `${Math.floor(s / 3600)} h ${minutes % 60} min`).replace(/ 0 \w+$/, "");
+}
+
+/** @param {number | string} time */
+export const moment = (time) => new Date(time).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
+
+/** @param {number | string} time */
+export const clock = (time) => new Date(time).toTimeString().slice(0, 8);
+
+/** @param {string} [type] */
+export const shortType = (type) => type?.replace(/^AWS::/, "") ?? "";
+
+/** @param {string} between @param {(string | undefined)[]} texts */
+export const joined = (between, ...texts) => texts.filter(Boolean).join(between);
+
+/** The facts that are known. @param {Record<string, unknown>} list */
+export const facts = (list) =>
+  html`<dl>${Object.entries(list).map(([name, value]) => (value ? html`<dt>${name}</dt><dd>${value}</dd>` : null))}</dl>`;
+
+/** Says why what is shown may be old, or that there is nothing yet. @param {Known<unknown>} known */
+export function freshness({ value, problem, heard }) {
+  if (!problem) return value ? null : html`<p class="empty">Reading…</p>`;
+  return html`<p class="notice warn" role="alert">${heard && html`<b>Showing what was known at ${clock(heard)}; still trying. </b>`}${problem}</p>`;
+}
+
+/** The heading of a page. It takes the focus, so that a screen reader tells where a link has led. @param {{ text: string }} props */
+export function Title({ text }) {
+  const element = useRef(/** @type {HTMLElement | null} */ (null));
+  useEffect(() => {
+    if (document.activeElement?.id !== "search") element.current?.focus();
+  }, []);
+  useEffect(() => {
+    document.title = `${text} · Slipway`;
+  }, [text]);
+  return html`<h1 tabindex="-1" ref=${element}>${text}</h1>`;
+}
+
+export function Search() {
+  const change = (/** @type {{ currentTarget: HTMLInputElement }} */ e) => adjust({ q: e.currentTarget.value });
+  return html`<input id="search" type="search" aria-label="Search" aria-keyshortcuts="/" placeholder="Search  /" value=${place.value.q ?? ""} onInput=${change} />`;
+}
+
+/** A button that changes something. @param {{ label: string, path: string, body?: object, question?: string, kind?: string }} props */
+export function Action({ label, path, body = {}, question, kind }) {
+  const [sent, setSent] = useState(false);
+  const [problem, setProblem] = useState("");
+  const allowed = about.value?.actions;
+  function act() {
+    if (question && !confirm(question)) return;
+    setSent(true);
+    setProblem("");
+    ask(path, body).catch((error) => {
+      setSent(false);
+      setProblem(messageOf(error));
+    });
+  }
+  return html`<button class=${kind} disabled=${sent || !allowed} title=${allowed ? undefined : "Needs --allow-actions"} onClick=${act}>${label}${sent && "…"}</button>
+    ${problem && html`<p class="notice bad" role="alert">${problem}</p>`}`;
+}

@@ -1,0 +1,30 @@
+// Where the page is: run, tab, filters and selection are all in the address.
+import { signal } from "@preact/signals";
+
+/** @typedef {Record<string, string | undefined>} Place */
+
+/** @returns {Place} */
+const read = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
+
+export const place = signal(read());
+addEventListener("hashchange", () => {
+  place.value = read();
+});
+
+/** @param {Place} to */
+export function href(to) {
+  return `#${new URLSearchParams(Object.entries(to).flatMap(([name, value]) => (value ? [[name, value]] : [])))}`;
+}
+
+/** Changes a part of the address, without a new entry in the history. @param {Place} change */
+export function adjust(change) {
+  place.value = { ...place.value, ...change };
+  history.replaceState(null, "", href(place.value));
+}
+
+/** Makes a test for the words that are searched for. */
+export function searched() {
+  const words = (place.value.q ?? "").toLowerCase().split(/\s+/).filter(Boolean);
+  return (/** @type {(string | undefined)[]} */ ...texts) =>
+    words.every((word) => texts.some((text) => text?.toLowerCase().includes(word)));
+}

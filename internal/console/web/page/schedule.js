@@ -1,0 +1,118 @@
+// From operations to their order: waves, waiting and the critical path. Pure, and linear but for one sort.
+/** @import { Heading, News, Op, Run, Task } from "../types.ts" */
+
+const phases = ["forward", "cleanup", "rollback"];
+
+/** @param {string} run @param {string} id */
+export const keyOf = (run, id) => `${run}/${id}`;
+
+/**
+ * Adds news to what is known of a run. Without any, it is the same object until the next second.
+ * @param {Run | undefined} known
+ * @param {News} news
+ * @returns {Run}
+ */
+export function merge(known, news) {
+  const last = known?.reading === news.reading ? known : undefined;
+  if (last?.revision === news.revision && last.over === news.over && !news.events && news.now - last.now < 1000) return last;
+  const ops = last && !news.ops ? last.ops : new Map(last?.ops);
+  for (const op of news.ops ?? []) ops.set(keyOf(op.run, op.id), op);
+  const events = last?.events ?? [];
+  return { runs: [], ...last, ...news, ops, events: news.events ? events.concat(news.events).sort((a, b) => a.time - b.time) : events };
+}
+
+/**
+ * @template T
+ * @param {Iterable<T>} items
+ * @param {(item: T) => string} by
+ */
+export function grouped(items, by) {
+  /** @type {Map<string, T[]>} */
+  const groups = new Map();
+  for (const item of items) {
+    const group = groups.get(by(item));
+    if (group) group.push(item);
+    else groups.set(by(item), [item]);
+  }
+  return groups;
+}
+
+/** The one that has ended last, or is still going on. @param {Task[]} tasks */
+function latest(tasks) {
+  /** @type {Task | undefined} */
+  let last;
+  for (const task of tasks) {
+    if (task.op.start && (!last || (task.op.end ?? Infinity) >= (last.op.end ?? Infinity))) last = task;
+  }
+  return last;
+}
+
+/** Puts each task in the wave after all that it needs. A chain may be too long for recursion. @param {Task[]} tasks @param {number} first */
+function rank(tasks, first) {
+  const open = [...tasks];
+  for (let task = open.pop(); task; task = open.pop()) {
+    if (task.wave === 0) {
+      task.wave = -1;
+      open.push(task, ...task.needs.filter((need) => need.wave === 0));
+    } else if (task.wave < 0) task.wave = task.needs.reduce((wave, need) => Math.max(wave, need.wave + 1), first);
+  }
+}
+
+/** The tasks of one run, by waves. A phase waits for all of the one before it. @param {Heading} run @param {Op[]} ops */
+function ofRun(run, ops) {
+  /** @type {Task[]} */
+  const tasks = ops.map((op) => ({ key: keyOf(op.run, op.id), op, stack: run.stack.name, needs: [], wave: 0, critical: false }));
+  const byID = new Map(tasks.map((task) => [task.op.id, task]));
+  for (const task of tasks) task.needs = task.op.after?.flatMap((id) => byID.get(id) ?? []) ?? [];
+  /** @type {Task[]} */
+  let before = [];
+  for (const phase of phases) {
+    const own = tasks.filter((task) => (task.op.phase || "forward") === phase);
+    rank(own, before.reduce((wave, task) => Math.max(wave, task.wave), 0) + 1);
+    const gate = latest(before);
+    for (const task of own) {
+      task.blocker = latest(gate ? [gate, ...task.needs] : task.needs);
+      task.ready = task.blocker ? task.blocker.op.end : run.opened;
+    }
+    before = before.concat(own);
+  }
+  return tasks.sort((a, b) => a.wave - b.wave);
+}
+
+/**
+ * All tasks by key, those of a stack right after the one that has started it. The critical path leads back from the last end, each time
+ * to what was waited for longest.
+ * @param {Heading[]} runs
+ * @param {Map<string, Op>} ops
+ */
+export function schedule(runs, ops) {
+  const byRun = grouped(ops.values(), (op) => op.run);
+  const left = new Map(runs.map((run) => [run.id, ofRun(run, byRun.get(run.id) ?? [])]));
+  /** @type {Map<string, Task>} */
+  const all = new Map();
+  /** @param {string} id @param {boolean} critical */
+  function add(id, critical) {
+    const tasks = left.get(id) ?? [];
+    left.delete(id);
+    for (let task = latest(tasks); critical && task && !task.critical; task = task.blocker) task.critical = true;
+    for (const task of tasks) {
+      all.set(task.key, task);
+      if (task.op.child) add(task.op.child, task.critical);
+    }
+  }
+  for (const run of runs) add(run.id, run === runs[0]);
+  return all;
+}
+
+/**
+ * The three parts of a task's time. Where the call ends and the settling begins is known once it has ended.
+ * @param {Task} task
+ * @param {number} now
+ */
+export function timesOf({ op, ready }, now) {
+  if (!op.start) return undefined;
+  const from = Math.min(ready ?? op.start, op.start);
+  const took = Math.max(0, (op.end ?? now) - op.start);
+  const settling = Math.min(took, op.settling ?? 0);
+  return { from, waiting: op.start - from, call: took - settling, settling, took };
+}

@@ -1,0 +1,101 @@
+// The tabs that are plain tables: Resources, Events, Diff and State.
+/** @import { Difference, Line, Recorded, Run, Tab, Task } from "../types.ts" */
+import { ask, useWatch } from "./api.js";
+import { taskGrid, textGrid } from "./grid.js";
+import { badge, clock, freshness, html, shortType, tone } from "./parts.js";
+import { place, searched } from "./place.js";
+import { keyOf } from "./schedule.js";
+import { actionOf } from "./timeline.js";
+
+/** @param {Tab} props */
+export function Resources({ tasks }) {
+  return taskGrid({
+    label: "Resources",
+    heads: ["Status", "Stack", "Resource", "Type", "Action", "Physical ID"],
+    rows: tasks.filter((task) => task.stack),
+    cells: (task) => [
+      badge(task.op.status),
+      task.stack,
+      task.op.name,
+      shortType(task.op.type),
+      actionOf(task),
+      html`<code>${task.op.physicalId}</code>`,
+    ],
+  });
+}
+
+/** @param {Tab} props */
+export function Events({ run, all, tasks }) {
+  const stacks = new Map(run.runs.map((r) => [r.id, r.stack.name]));
+  const left = new Set(tasks.map((task) => task.key));
+  const matches = searched();
+  const { only } = place.value;
+  /** @param {Line} e */
+  function cells(e) {
+    const what = e.type.replace("RESOURCE_", "").replaceAll("_", " ").toLowerCase();
+    return [
+      html`<code>${clock(e.time)}</code>`,
+      html`<span class="toned ${tone(what)}">${what}</span>`,
+      stacks.get(e.run),
+      all.get(keyOf(e.run, e.op))?.op.name,
+      e.text,
+    ];
+  }
+  const rows = run.events.filter((e) => (!only && matches(e.type, e.text)) || left.has(keyOf(e.run, e.op)));
+  return textGrid({ label: "Events", heads: ["Time", "Event", "Stack", "Resource", "Message"], rows, cells });
+}
+
+/**
+ * Reads something about the stacks of a run, and again when one of them begins or ends.
+ * @template T
+ * @param {Run} run
+ * @param {string} what
+ * @returns {import("./api.js").Known<T>}
+ */
+function useOfStacks(run, what) {
+  return useWatch(async () => ({ value: await ask(`runs/${run.runs[0].id}/${what}`), over: true }), 1, [
+    run.runs.map((r) => r.standing).join(),
+  ]);
+}
+
+/** @type {Record<string, string[]>} */
+const changes = { create: ["+", "good"], update: ["~", "busy"], replace: ["±", "warn"], delete: ["−", "bad"] };
+
+/** @param {{ task: Task, change?: Partial<Difference> }} row */
+function diffCells({ task: { op, stack }, change }) {
+  const [symbol, shade] = changes[op.action] ?? ["=", "idle"];
+  if (!change)
+    return [
+      html`<b class="toned ${shade}">${symbol} ${op.action}</b>`,
+      html`${op.name} <small>${shortType(op.type)} in ${stack}</small>`,
+      "",
+      "",
+    ];
+  const path = html`<code class="inner">${change.path}</code> ${change.replaces && html`<small class="toned warn">replaces</small>`}`;
+  return ["", path, change.old && html`<del class="bad">${change.old}</del>`, change.new && html`<ins class="good">${change.new}</ins>`];
+}
+
+/** @param {Tab} props */
+export function Diff({ run, tasks }) {
+  /** @type {import("./api.js").Known<Record<string, Difference[]>>} */
+  const known = useOfStacks(run, "diff");
+  const planned = tasks.filter(({ stack, op }) => stack && (op.id === op.logicalId || run.runs[0].command !== "deploy"));
+  const rows = planned.flatMap((task) => {
+    const list = known.value?.[keyOf(task.op.run, task.op.logicalId)] ?? task.op.properties?.map((path) => ({ path })) ?? [];
+    return [{ task }, ...list.map((change) => ({ task, change }))];
+  });
+  const withheld = planned.some((task) => task.op.properties && known.value && !known.value[task.key]);
+  return html`${known.problem && freshness(known)}${textGrid({ label: "Diff", heads: ["Change", "Resource", "Before", "After"], rows, cells: diffCells })}
+    ${withheld && html`<p class="legend">A control plane shows values only to who has asked for the plan.</p>`}`;
+}
+
+/** @param {Tab} props */
+export function State({ run }) {
+  /** @type {import("./api.js").Known<Recorded[]>} */
+  const known = useOfStacks(run, "state");
+  const matches = searched();
+  const rows = known.value?.filter((r) => matches(r.stack, r.name, r.type, r.value));
+  const cells = (/** @type {Recorded} */ r) => [r.stack, r.name, shortType(r.type), r.type ? html`<code>${r.value}</code>` : r.value];
+  return html`${freshness(known)}${rows && textGrid({ label: "State", heads: ["Stack", "Name", "Type", "Physical ID or value"], rows, cells })}
+    <p class="legend">What is recorded now, which later runs may have changed.</p>`;
+}

@@ -1,0 +1,178 @@
+// What the server sends; the Go types of the same names say what the members mean.
+
+export interface About {
+  place: string;
+  account: string;
+  region: string;
+  actions: boolean;
+  every: number;
+}
+
+export interface OpError {
+  code?: string;
+  message: string;
+  requestId?: string;
+}
+
+export interface Heading {
+  id: string;
+  parent?: string;
+  command: string;
+  standing: string;
+  stack: { account: string; region: string; name: string };
+  owner: string;
+  start: number;
+  opened?: number;
+  end?: number;
+  counts: Record<string, number>;
+  failure?: { summary: string };
+  stacks?: string[];
+}
+
+export interface Op {
+  run: string;
+  id: string;
+  name: string;
+  logicalId: string;
+  type?: string;
+  action: string;
+  phase: string;
+  status: string;
+  constructPath?: string;
+  source?: string;
+  after?: string[];
+  properties?: string[];
+  start?: number;
+  end?: number;
+  settling?: number;
+  attempt?: number;
+  physicalId?: string;
+  child?: string;
+  message?: string;
+  error?: OpError;
+}
+
+/** An operation in its place among the others. */
+export interface Task {
+  key: string;
+  op: Op;
+  stack: string;
+  needs: Task[];
+  /** The earliest wave in which it can begin, from 1. */
+  wave: number;
+  /** When all that it waits for had ended, and which of that was the last. */
+  ready?: number;
+  blocker?: Task;
+  critical: boolean;
+}
+
+export interface Cause {
+  summary: string;
+  runId: string;
+  operation?: string;
+  stack?: string;
+  logicalId?: string;
+  constructPath?: string;
+  source?: string;
+  property?: string;
+  said?: OpError;
+  retrying?: boolean;
+  detail?: string;
+  advice: string;
+  commands: string[];
+}
+
+export interface Report {
+  causes: Cause[];
+  aftermath?: string[];
+}
+
+export interface Line {
+  time: number;
+  type: string;
+  run: string;
+  op: string;
+  text: string;
+}
+
+export interface News {
+  reading: string;
+  revision: number;
+  now: number;
+  over: boolean;
+  problem?: string;
+  link?: string;
+  runs?: Heading[];
+  ops?: Op[];
+  report?: Report;
+  events?: Line[];
+}
+
+/** All the news of a run so far. */
+export interface Run {
+  reading: string;
+  revision: number;
+  now: number;
+  over: boolean;
+  link?: string;
+  runs: Heading[];
+  ops: Map<string, Op>;
+  report?: Report;
+  events: Line[];
+}
+
+/** What every tab of a run gets: all tasks by key, and those that the filters leave. */
+export interface Tab {
+  run: Run;
+  all: Map<string, Task>;
+  tasks: Task[];
+}
+
+export interface Difference {
+  path: string;
+  old: string;
+  new: string;
+  replaces: boolean;
+}
+
+export interface Recorded {
+  stack: string;
+  name: string;
+  type: string;
+  value: string;
+}
+
+export interface StepData {
+  position?: number[];
+  stage_name?: string;
+  step_type?: string;
+  environment?: string;
+  service?: string;
+  reason?: string;
+  error?: string;
+  reply?: string;
+}
+
+export interface StoryEvent {
+  time: string;
+  type: string;
+  data: StepData;
+  message?: string;
+  runId?: string;
+  result?: string;
+  by?: string;
+  steps?: StepData[];
+}
+
+export interface Rollout {
+  id: string;
+  flow: string;
+  caller: string;
+  status: string;
+  startedAt: string;
+  finishedAt?: string;
+  stage?: StepData;
+  approval?: StepData;
+  failure?: StepData;
+  events: StoryEvent[];
+}

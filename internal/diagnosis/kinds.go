@@ -1,0 +1,131 @@
+package diagnosis
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/chronicle"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// finding is what a refusal means. Unlike the engine it may go by the words of a message: it is advice, and shown beside them.
+type finding struct {
+	kind, why, advice string
+	commands          []string
+}
+
+var byKind = map[provider.Kind]finding{
+	provider.KindAlreadyExists: {kind: "name-taken", why: "its name is taken",
+		advice: "Give it another name, or none so that one is generated. If the other one is meant to be this resource, import it."},
+	provider.KindRecentlyDeleted: {kind: "name-not-free", why: "its name belongs to something that was just deleted",
+		advice: "Wait until the service has let go of the name, or take another."},
+	provider.KindInvalid: {kind: "bad-value", why: "a value is not accepted",
+		advice: "Correct the value that the message names, where the construct is made."},
+	provider.KindImmutable: {kind: "immutable", why: "a property can't be changed in place",
+		advice: "Take the change back, or give the construct another id: that makes a new resource, without the data of this one."},
+	provider.KindNotFound: {kind: "missing", why: "it, or something that it refers to, does not exist",
+		advice: "Check the names and ARNs that it is given, and whether somebody has deleted something by hand."},
+	provider.KindDependencyViolation: {kind: "in-use", why: "it is still in use, or not empty",
+		advice: "Remove what uses it or is in it."},
+	provider.KindProtected: {kind: "protected", why: "its deletion protection is on",
+		advice: "Turn the protection off first, or retain the resource."},
+	provider.KindConflict: {kind: "busy", why: "something else is changing it",
+		advice: "Wait until the other change has ended."},
+	provider.KindThrottled: {kind: "throttled", why: "the service keeps throttling",
+		advice: "Try again when less is going on in the account."},
+	provider.KindUnavailable: {kind: "unavailable", why: "the service fails or can't be reached",
+		advice: "Look at https://health.aws.amazon.com/health/status and at the network, then try again."},
+	provider.KindPropagation: {kind: "role-unusable", why: "the service can't use a role, policy or key that it is given",
+		advice: "Check that the role trusts the service and allows what the message names, and that the resource depends on its policy."},
+	provider.KindUnsupported: {kind: "unsupported", why: "this can't be done for its type here",
+		advice: "Check that the type and this feature exist in the region."},
+	provider.KindTimeout: {kind: "timeout", why: "it did not become ready in time",
+		advice: "Look in its service for what it waits for: a health check, a validation record, capacity. --no-rollback keeps what is around it."},
+}
+
+var (
+	expired      = regexp.MustCompile(`^(ExpiredToken|InvalidClientTokenId|UnrecognizedClient|InvalidCredentials|SignatureDoesNotMatch)`)
+	quota        = regexp.MustCompile(`(?i)(limit|quota) ?(exceeded|reached)|^TooMany|exceed(s|ed)? (the |your )?quota|maximum number of .* reached`)
+	deniedAction = regexp.MustCompile(`not authorized to perform:? ([\w-]+:\w+)`)
+	deniedRole   = regexp.MustCompile(`:assumed-role/([\w+=,.@-]+)/`)
+	deniedBy     = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
+)
+
+func (to Reader) explain(r *chronicle.Run, op *chronicle.Op) finding {
+	e, region := op.Error, r.Stack.Region
+	f, known := byKind[e.Kind]
+	switch {
+	case expired.MatchString(e.Code):
+		return finding{"credentials", "the credentials have expired or are not valid", "Sign in again.", to.aws(region, "sts", "get-caller-identity")}
+	case e.Code == "NotInvoked":
+		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{to.slipway("doctor")}}
+	case provider.IsCustom(op.Type) && e.Kind == provider.KindTimeout:
+		return finding{"handler-silent", "its handler never answered",
+			"Read the handler's log. It must answer on every path, and from a VPC it needs a route to S3.", to.handlerLog(r, op)}
+	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
+		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", to.handlerLog(r, op)}
+	case e.Kind == provider.KindAccessDenied, !known && deniedAction.MatchString(e.Message):
+		return permission(e.Message)
+	case e.Kind != provider.KindThrottled && (quota.MatchString(e.Code) || quota.MatchString(e.Message)), quotaOfThrottled(e.Message):
+		return finding{"quota", "a quota of the account is used up", "Remove what is not needed, or ask for more in Service Quotas.", to.quotas(region, op.Type)}
+	case !known:
+		return finding{kind: "failed", why: "the call has failed", advice: "Go by the message; AWS Support can look up a request's id."}
+	}
+	return f
+}
+
+// quotaOfThrottled: some services have one code for too many calls and for too many resources.
+func quotaOfThrottled(message string) bool {
+	lower := strings.ToLower(message)
+	return quota.MatchString(message) && !strings.Contains(lower, "request") && !strings.Contains(lower, "rate")
+}
+
+func permission(message string) finding {
+	who, what := "the role that deploys", "the call"
+	f := finding{kind: "permission", why: "a permission is missing"}
+	if m := deniedRole.FindStringSubmatch(message); m != nil {
+		who = "the role " + m[1]
+	}
+	if m := deniedAction.FindStringSubmatch(message); m != nil {
+		what, f.why = m[1], m[1]+" is not allowed"
+	}
+	switch by := deniedBy.FindString(message); {
+	case by != "":
+		f.advice = "A " + by + " is in the way: have it allow " + what + " to " + who + "."
+	case strings.Contains(message, "explicit deny"):
+		f.advice = "Remove the statement that denies " + what + " to " + who + "."
+	default:
+		f.advice = "Allow " + what + " to " + who + "."
+	}
+	return f
+}
+
+// handlerLog reads the log of a custom resource's function, where the run tells which that is.
+func (to Reader) handlerLog(r *chronicle.Run, op *chronicle.Op) []string {
+	var commands []string
+	for _, id := range op.After {
+		if f := r.Op(id); f != nil && f.Type == "AWS::Lambda::Function" && f.PhysicalID != "" {
+			since := time.UnixMilli(op.Start).UTC().Format(time.RFC3339)
+			commands = append(commands, to.aws(r.Stack.Region, "logs", "tail", "/aws/lambda/"+f.PhysicalID, "--since", since)...)
+		}
+	}
+	return commands
+}
+
+var (
+	// quotaServices have the same name in Service Quotas as in their types. The quotas of networks are not among EC2's.
+	quotaServices = strings.Fields("apigateway autoscaling dynamodb ec2 ecr ecs eks events kinesis kms lambda logs rds s3 secretsmanager sns sqs ssm")
+	network       = regexp.MustCompile(`^AWS::EC2::(VPC|Subnet|Route|NatGateway|InternetGateway|SecurityGroup|Network)`)
+)
+
+func (to Reader) quotas(region, resourceType string) []string {
+	service, _, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(resourceType, "AWS::")), "::")
+	if network.MatchString(resourceType) {
+		service = "vpc"
+	} else if !slices.Contains(quotaServices, service) {
+		return nil
+	}
+	return to.aws(region, "service-quotas", "list-service-quotas", "--service-code", service)
+}
