@@ -15,6 +15,7 @@ func TestDriftIsFoundRevertedAndAccepted(t *testing.T) {
 	k.does("drift App", exitFailed, "2 modified", "DelaySeconds\n      - 1\n      + 7", "Tags.by")
 	k.does("drift --all --json", exitFailed, `"actual": "second"`)
 	k.does("events App", exitDone, "create", "drift  SUCCEEDED")
+	k.does("runs show App --json", exitDone, `"command": "deploy"`)
 	k.does("drift --revert --dry-run", exitDone, "Nothing was changed")
 	k.does("drift --revert", exitFailed, "approval is needed")
 	k.does("drift --revert --yes", exitDone, "2 reverted")

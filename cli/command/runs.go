@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -104,9 +105,9 @@ func changes(list []runlog.Header) []runlog.Header {
 	return slices.DeleteFunc(slices.Clone(list), changesNothing)
 }
 
-// changesNothing: a run that only plans, or only cancels another one.
+// changesNothing: a run that only plans or looks, or only cancels another one.
 func changesNothing(h runlog.Header) bool {
-	return h.Command == runlog.CommandPlan || h.Command == runlog.CommandCancel
+	return h.Command == runlog.CommandPlan || h.Command == runlog.CommandCancel || h.Command == tasks.Drift || h.Command == tasks.StatePull
 }
 
 // newestFirst sorts runs by when they were asked for.

@@ -25,7 +25,7 @@ func newRunsList(env *environment, global *globalFlags) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List the runs, newest first",
 		Long: `List shows the deploys and destroys, newest first, with the stacks that each is about. With --stack it shows
-what was done to one stack, and with --all every run: those of single stacks and those that only plan or cancel, too.`,
+what was done to one stack, and with --all every run: those of single stacks and those that only plan, look or cancel, too.`,
 		Example: `  slipway runs list --local
   slipway runs list --stack guestbook-web --limit 5 --json --local`,
 		Args:              noArguments,

@@ -62,7 +62,7 @@ func (s Subject) Compare(live map[string]any) []Difference {
 		sent, was, now := t.plain(path, s.Properties[name]), t.plain(path, before), t.plain(path, own)
 		_, observed := s.ObservedProperties[name]
 		switch {
-		case s.scaled(name):
+		case s.scaled(name), s.asSent(name, own):
 		case !observed && sent != nil:
 			found = differences(found, name, sent, asFarAs(sent, now))
 		case t.isTags(path) && s.ObservedProperties != nil:
@@ -72,6 +72,14 @@ func (s Subject) Compare(live map[string]any) []Difference {
 		}
 	}
 	return found
+}
+
+// asSent reports whether a property is exactly what the template says. That is never drift: the baseline may have been read too early,
+// or in part.
+func (s Subject) asSent(name string, live any) bool {
+	t, path := s.shape(), []string{name}
+	sent := t.plain(path, s.Properties[name])
+	return sent != nil && text(sent) == text(t.plain(path, live))
 }
 
 func orEmpty(v any) any {

@@ -42,6 +42,8 @@ func TestWhatCountsAsDrift(t *testing.T) {
 		"not another notation":        {"SQS::Queue", `"DelaySeconds":"1","RedrivePolicy":"{\"a\": 1}"`, "=", `"DelaySeconds":1.0,"RedrivePolicy":{"a":1}`, ""},
 		"not what was never read":     {"KMS::Key", ``, `"Enabled":true`, `"Enabled":true,"KeyPolicy":{"a":1}`, ""},
 		"not cdkd's placeholders":     {"SQS::Queue", ``, `"KmsMasterKeyId":"","RedrivePolicy":{},"Tags":[]`, ``, ""},
+		"not the service's members":   {"DynamoDB::Table", ``, `"StreamSpecification":{"StreamEnabled":true,"StreamViewType":"KEYS_ONLY"}`, `"StreamSpecification":{"StreamViewType":"KEYS_ONLY"}`, ""},
+		"not what the template says":  {"SQS::QueuePolicy", `"Queues":["a","b"]`, `"Queues":["a"]`, `"Queues":["a","b"]`, ""},
 		"not managed members":         {"SQS::Queue", ``, `"Arn":"a","LastModified":1`, `"Arn":"b","LastModified":2`, ""},
 		"nor in a type of one's own":  {"Own::Thing", ``, `"RevisionId":1,"Size":1`, `"RevisionId":2,"Size":2`, "Size"},
 		"not what can't be read":      {"RDS::DBInstance", `"MasterUserPassword":"***"`, "=", ``, ""},

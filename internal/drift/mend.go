@@ -33,7 +33,7 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 	t, u := s.shape(), Update{Desired: map[string]any{}}
 	for name, sent := range s.Properties {
 		u.Desired[name] = sent
-		if !slices.Contains(t.CreateOnly, name) {
+		if !slices.Contains(t.CreateOnly, name) && !s.asSent(name, live[name]) {
 			put(u.Desired, name, s.baseline(name))
 		}
 		if s.scaled(name) && live[name] != nil {
@@ -61,7 +61,7 @@ func (s Subject) baseline(name string) any {
 	observed, _ = s.attached(name, observed)
 	unread := text(without(path, sent, t.IsWriteOnly)) != text(sent)
 	masked := strings.Contains(text(observed), secret.Mask) && text(observed) == text(secret.Masked(observed))
-	if !was || unread || masked && sent != nil || text(t.plain(path, sent)) == text(t.plain(path, observed)) {
+	if !was || unread || masked && sent != nil || s.asSent(name, observed) {
 		return sent
 	}
 	return t.settable(path, observed)

@@ -37,6 +37,13 @@ func (s shape) ignored(path []string) bool {
 	if len(path) == 1 && s.Properties[path[0]] == nil {
 		return len(s.Properties) > 0 || managed.MatchString(path[0])
 	}
+	if len(path) > 1 && s.At(path) == nil && !s.isTags(path[:1]) {
+		// Another tool's baseline may have members of the service's own model.
+		if around := s.At(path[:len(path)-1]); around != nil && around.Kind == schema.KindObject && path[len(path)-1] != "*" {
+			of := s.Definitions[around.Ref]
+			return of != nil && !of.Open && len(of.Properties) > 0
+		}
+	}
 	return s.IsReadOnly(path) || s.IsWriteOnly(path)
 }
 

@@ -101,8 +101,6 @@ func (w *world) scheduledLook(stack string) {
 	}
 	for _, id := range answer.Started {
 		h := w.wait(id)
-		report, _ := run.TaskReport(w.Context(), w.plane.Engine, id)
-		w.Logf("%s: %s", h.Result, report.Body)
 		if slices.ContainsFunc(w.runs(id), func(h runlog.Header) bool { return h.Stack.Name == stack }) {
 			invoke("planner", fmt.Sprintf(`{"action":"close","runId":%q,"execution":%q}`, id, h.Execution))
 		}

@@ -126,6 +126,9 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 		}
 	}
 	stop, err := turn.CancellationOf(ctx, s.Planner.Objects, s.header)
+	for i := 0; i < len(s.file.Stories) && stop == nil && err == nil; i++ { // who names a stack cancels the run of that
+		stop, err = turn.CancellationOf(ctx, s.Planner.Objects, runlog.Header{RunID: s.headerOf(s.file.Stories[i].Stack).RunID})
+	}
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -157,6 +158,11 @@ func (st *Stack) Read(ctx context.Context, id string, r *state.Resource) (provid
 	p, req, err := st.Call(id, r)
 	if err != nil {
 		return provider.Snapshot{}, err
+	}
+	if len(r.Properties) == 0 {
+		// A provider reads all there is of a resource that it is told nothing of. Its deploy has known the generated name.
+		req.Previous = maps.Clone(r.ObservedProperties)
+		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
 	}
 	found, err := p.Read(st.Context(ctx), req)
 	veil := st.Veil(ctx, r)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -112,6 +113,10 @@ func (s *Session) closeStories(ctx context.Context) error {
 			continue
 		}
 		h.Status, h.Result, h.Counts, h.FinishedAt = runlog.StatusClosed, s.file.Result, of.Counts, s.Clock.Now().UTC()
+		h.Diagnostics = slices.DeleteFunc(slices.Clone(s.file.Diagnostics), func(d diag.Diagnostic) bool { return d.Stack != "" && d.Stack != h.Stack.Name })
+		if h.Result == runlog.ResultPartial && len(h.Diagnostics)+of.Counts.Skipped == 0 {
+			h.Result = runlog.ResultSucceeded // what was left is in another stack
+		}
 		if err := s.Planner.Runs.Append(ctx, events.End(h)); err != nil {
 			return fmt.Errorf("telling the end of run %s: %w", h.RunID, err)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -30,9 +31,10 @@ type world struct {
 	// before sees every call of a store, and makes it.
 	before func(c intercept.Call, do func() error) error
 
-	mu      sync.Mutex
-	delays  map[string]any
-	updates map[string]bool // by token
+	mu        sync.Mutex
+	readTakes time.Duration
+	delays    map[string]any
+	updates   map[string]bool // by token
 }
 
 var family = []string{"Web", "Web~Kid"}
@@ -79,6 +81,7 @@ func (*world) Running(context.Context, string) (bool, error) { return false, nil
 func (*world) HolderAlive(context.Context, string) bool      { return false }
 
 func (w *world) Read(_ context.Context, req provider.Request) (provider.Snapshot, error) {
+	w.engine.Clock.(*clock.Fake).Advance(w.readTakes)
 	return provider.Snapshot{Properties: map[string]any{"DelaySeconds": w.delays[req.PhysicalID]}}, nil
 }
 
@@ -288,5 +291,22 @@ func TestATaskDoesOnlyWhatWasAdmittedAndShown(t *testing.T) {
 			t.Errorf("want %q: %+v", says, h)
 		}
 		w.tidy(says)
+	}
+}
+
+func TestALongTaskGoesOnInAnotherTurnUnlessItIsCancelled(t *testing.T) {
+	for cancelled, want := range map[bool]int{false: 2, true: 1} {
+		w := newWorld(t)
+		w.readTakes = 3 * time.Minute
+		id := w.submit(tasks.DriftAccept, request.Task{}, 0)
+		_, err := w.engine.Open(t.Context(), run.PlannerInput{RunID: id})
+		if w.must(err); cancelled {
+			w.must(w.engine.Cancel(t.Context(), names.ChildRun(id, "Web", runlog.StackRef{Account: "1", Region: region}), "ann"))
+		}
+		w.must(w.carry(id))
+		if h := w.header(id); w.count(accepted) != want || h.Counts.Updated != want || (h.Result == runlog.ResultFailed) != cancelled {
+			t.Errorf("cancelled %t: %+v", cancelled, h)
+		}
+		w.tidy("at the end")
 	}
 }
