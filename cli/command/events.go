@@ -23,6 +23,9 @@ type eventsFlags struct {
 	JSON bool
 }
 
+// maxOtherRuns is how many other runs of a stack are named.
+const maxOtherRuns = 5
+
 func newEvents(env *environment, global *globalFlags) *cobra.Command {
 	f := &eventsFlags{}
 	cmd := &cobra.Command{
@@ -90,9 +93,6 @@ STACK is the stack's name. With --direct or --cdkd the runs of cdkd on the same 
 	cmd.AddCommand(newEventsPrune(env, global))
 	return cmd
 }
-
-// maxOtherRuns is how many other runs of a stack are named.
-const maxOtherRuns = 5
 
 // findRun returns the run that is asked for, and the next other ones of the stack, newest first.
 func findRun(ctx context.Context, log runlog.Store, stack, region, runID string) (runlog.Header, []runlog.Header, error) {

@@ -30,15 +30,6 @@ type EditReport struct {
 	Edits []Edit `json:"edits"`
 }
 
-// The actions of edits.
-const (
-	Added     = "add"
-	Changed   = "change"
-	Moved     = "move"
-	Forgotten = "forget"
-	Scrubbed  = "scrub"
-)
-
 // Edit is a change of the record of a resource or, without a logical ID, of the stack's. It quotes no value.
 type Edit struct {
 	Action     string `json:"action"`
@@ -51,6 +42,15 @@ type Edit struct {
 	// Members are those that change.
 	Members []string `json:"members,omitempty"`
 }
+
+// The actions of edits.
+const (
+	Added     = "add"
+	Changed   = "change"
+	Moved     = "move"
+	Forgotten = "forget"
+	Scrubbed  = "scrub"
+)
 
 // Detail is what there is to say besides the action.
 func (e Edit) Detail() string {

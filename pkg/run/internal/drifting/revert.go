@@ -94,7 +94,9 @@ func (c *check) step(ctx context.Context, st *task.Stack, r *revert, f *tasks.Fi
 			maps.Copy(updated.Attributes, subject.Attributes)
 			maps.Copy(updated.Attributes, progress.Attributes)
 		}
-		subject.Resource, st.Ledger.Record.Resources[f.LogicalID], st.Ledger.Changed = &updated, &updated, true
+		if !reflect.DeepEqual(&updated, subject.Resource) { // else a saved plan still holds
+			subject.Resource, st.Ledger.Record.Resources[f.LogicalID], st.Ledger.Changed = &updated, &updated, true
+		}
 	}
 	now := c.look(ctx, st, f.LogicalID, subject)
 	switch r.Looks++; {

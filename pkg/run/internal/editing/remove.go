@@ -12,6 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
+type removal struct {
+	*task.Session
+	edits []tasks.Edit
+}
+
 // Remove takes resources out of a record, or removes it altogether. Nested stacks go with what they are in.
 func Remove(ctx context.Context, s *task.Session) error {
 	var in tasks.RemoveInput
@@ -32,11 +37,6 @@ func Remove(ctx context.Context, s *task.Session) error {
 		s.Report = tasks.EditReport{Edits: r.edits}
 	}
 	return err
-}
-
-type removal struct {
-	*task.Session
-	edits []tasks.Edit
 }
 
 func (r *removal) stack(ctx context.Context, st *task.Stack) error {

@@ -121,7 +121,7 @@ func (s *Session) closeStories(ctx context.Context) error {
 			return fmt.Errorf("telling the end of run %s: %w", h.RunID, err)
 		}
 		s.runner.Events.Write(ctx, s.ofStack(h, runlog.StackFinished))
-		if of.Changed {
+		if of.Changed || of.Counts.Updated > 0 {
 			s.runner.Events.Export(ctx, h, events.End(h))
 		}
 		if _, err := s.Planner.Runs.UpdateHeader(ctx, h); err != nil {
