@@ -82,8 +82,8 @@ bench-peer: build ## measure deploys beside those of cdkd on an emulator, 0 and 
 	pkg/emulators/python.sh
 	$(GO) run ./pkg/emulators/peer -slipway $(BIN) -cdkd '$(CDKD)' -rounds $(ROUNDS)
 
-bench-waves: ## measure deploys against the ideal schedule of what AWS takes, 4 minutes a round; ROUNDS=N
-	$(GO) run ./pkg/local/bench/waves -rounds $(ROUNDS)
+bench-waves: ## measure deploys against the ideal schedule of what AWS takes, 4 minutes a round; ROUNDS=N; TYPICAL=1 against their rehearsals
+	$(GO) run ./pkg/local/bench/waves -rounds $(ROUNDS) $(if $(TYPICAL),-typical)
 
 lambdas: ## build the functions' arm64 zips under dist/
 	$(GO) run ./functions/pack -arch $(LAMBDA_ARCH) -out dist $(FUNCTIONS)

@@ -67,7 +67,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 		journal(kept, keepJournal), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"), s.describeRuns(), wake(), s.readResponses(), forgetRuns(kept),
 		// Who settles a dead run goes on with what its provisioners have begun. The planner does so when it meets a
 		// dead run's lock, the janitor when it is told.
-		cloudControl(), s.executionRolesMay(),
+		cloudControl(), s.executionRolesMay(), s.notify(),
 	}
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
 	return functions{
@@ -132,6 +132,7 @@ func newFunction(s settings, kept stores, found archives, of size, under []condi
 		Role: role.AttrArn(), MemorySize: jsii.Number(of.memory), Timeout: jsii.Number(of.timeout),
 		Environment: &awslambda.CfnFunction_EnvironmentProperty{Variables: map[string]any{
 			controlplane.PlaneNameVariable:         s.prefix,
+			controlplane.EventBusVariable:          s.eventBus,
 			controlplane.StateBucketVariable:       s.stateBucket,
 			controlplane.StateBucketRegionVariable: s.stateBucketRegion,
 			controlplane.UploadsBucketVariable:     kept.uploads.Ref(),

@@ -18,7 +18,7 @@ var installed = strings.NewReplacer(
 	"[StateBucketName]", "state-bucket", "[ExecutionRoleNames]", "slipway-execution-*", "[Uploads]", "uploads-bucket",
 	"[Uploads.Arn]", "arn:aws:s3:::uploads-bucket", "[RunLog]", "run-log", "[RunLog.Arn]", "arn:aws:dynamodb:us-east-1:210987654321:table/run-log",
 	"[Vault.Arn]", "arn:aws:kms:us-east-1:210987654321:key/vault", "[RunMachine.Arn]", "arn:aws:states:us-east-1:210987654321:stateMachine:slipway-run",
-	"[RolloutMachine.Arn]", "arn:aws:states:us-east-1:210987654321:stateMachine:slipway-rollout",
+	"[EventBusName]", "default", "[RolloutMachine.Arn]", "arn:aws:states:us-east-1:210987654321:stateMachine:slipway-rollout",
 	"[Undelivered.Arn]", "arn:aws:sqs:us-east-1:210987654321:undelivered", "[UploadsKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/uploads",
 	"[StateBucketKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/state", "[TableKeyArn]", "arn:aws:kms:us-east-1:210987654321:key/table",
 )

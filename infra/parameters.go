@@ -28,6 +28,8 @@ type parameters struct {
 	alarmTopic                     *string
 	hasAlarmTopic, tableProtection awscdk.CfnCondition
 
+	// eventBus is the name of the bus that is told of runs, or empty.
+	eventBus *string
 	// executionRoles is the pattern of the names of roles that the functions may assume, paths included.
 	executionRoles *string
 	// Keys of the team's own, where there are some.
@@ -65,6 +67,7 @@ func newParameters(scope constructs.Construct) parameters {
 		"^(arn:[a-z-]+:iam::[0-9a-z]+:policy/.+)?$", "")
 	p.executionRoles = text("ExecutionRoleNames", "The names of the roles that stacks may be deployed under, in any account: a pattern, with the path if there is one.",
 		`^[\w+=,.@/*?-]{4,512}$`, "slipway-execution-*")
+	p.eventBus = text("EventBusName", "The bus of EventBridge that is told when runs begin and end; empty for none.", `^[\w./-]{0,256}$`, "default")
 	const key = "^(arn:[a-z-]+:kms:[a-z0-9-]+:[0-9]{12}:key/.+)?$"
 	p.stateKey = text("StateBucketKeyArn", "The KMS key that the state bucket is encrypted with, if it is one of yours.", key, "")
 	p.tableKey = text("TableKeyArn", "A KMS key of yours to encrypt the run log with.", key, "")

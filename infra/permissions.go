@@ -153,6 +153,11 @@ func wake() statement {
 	return statement{Sid: "Wake", Action: []string{"states:SendTaskSuccess"}, Resource: []any{"*"}}
 }
 
+// notify lets a function tell the chosen bus of runs.
+func (s settings) notify() statement {
+	return statement{Sid: "Notify", Action: []string{"events:PutEvents"}, Resource: []any{arn("events", "event-bus/"+*s.eventBus)}}
+}
+
 // cloudControl lets a function call Cloud Control. The resources are all because none of these actions supports
 // anything narrower (https://docs.aws.amazon.com/service-authorization/latest/reference/list_awscloudformation.html:
 // their "Resource types" are empty). Alone it changes nothing: Cloud Control works with its caller's permissions, and

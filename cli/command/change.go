@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,8 @@ type changeFlags struct {
 	JSON              bool
 	JSONInto          string
 	habits            habitFlags
+	policies          policyFiles
+	instead           lookAhead
 }
 
 func (f *changeFlags) register(cmd *cobra.Command, verb string) {
@@ -62,6 +65,8 @@ type change struct {
 	options    run.Options
 	parameters map[string]map[string]string // by Stack.ID
 	role       []finding.Check              // of a bootstrap: what was found out about the execution role
+	// holds, when set, refuses another plan than the one that was approved before.
+	holds func([]plan.StackView) error
 }
 
 // words are how a command is spoken of.
@@ -98,6 +103,18 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 	if err := env.chooseFormat(&c); err != nil {
 		return err
 	}
+	policies, err := f.policies.appendTo(ctx, c.options.Policies)
+	if err != nil {
+		return err
+	}
+	if c.options.Policies = policies; f.instead != nil {
+		return f.instead(ctx, plane, desired{asm, stacks, c.parameters}, c)
+	}
+	return env.carryOut(ctx, plane, asm, stacks, f, c)
+}
+
+// carryOut is change once the flags are checked.
+func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
 	events, err := openEvents(f.JSONInto)
 	if err != nil {
 		return err
@@ -105,6 +122,9 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 	defer events.close() //nolint:errcheck // follow closes it and tells; a command that ends before has written nothing
 
 	p, err := env.plan(ctx, plane, asm, stacks, c)
+	if err == nil && c.holds != nil {
+		err = c.holds(p.views)
+	}
 	if err != nil {
 		return err
 	}
@@ -126,7 +146,7 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 		}
 	}
 	sub := run.Submission{Command: c.command, Options: c.options, Parameters: c.parameters, PlanRun: p.runID, Detach: f.Detach, Caller: caller(env.getenv)}
-	if f.Yes && f.WaitForLock > 0 {
+	if f.Yes && f.WaitForLock > 0 && c.holds == nil {
 		// The run that it waits for will change the record, and nobody has approved this very plan.
 		sub.PlanRun = ""
 	}
@@ -146,7 +166,11 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 		}
 		return env.detached(runID, c, f, names)
 	}
-	return env.follow(ctx, plane, stacks, runID, p, f, c, events)
+	if err := env.follow(ctx, plane, stacks, runID, p, f, c, events); err != nil {
+		return err
+	}
+	env.compareRehearsal(ctx, plane, runID, p.views)
+	return nil
 }
 
 // approve asks. Where nobody can answer it says what would have needed approval.
@@ -193,7 +217,7 @@ func (env *environment) chooseFormat(c *change) error {
 		return nil
 	}
 	version, err := state.ParseFormat(env.getenv(state.FormatVariable))
-	c.options.StateFormat = version
+	c.options.StateFormat = cmp.Or(c.options.StateFormat, version)
 	return err //nolint:wrapcheck // it is a diagnostic that says it all
 }
 

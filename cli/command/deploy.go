@@ -19,6 +19,8 @@ type deployFlags struct {
 	change    changeFlags
 	values    parameterFlags
 
+	Plan                    string
+	NoCloudFormation        bool
 	NoRollback              bool
 	Replace                 bool
 	RelaxVPCRoutes          bool
@@ -63,6 +65,11 @@ func (f *deployFlags) wait() (provider.WaitMode, error) {
 }
 
 func newDeploy(env *environment, global *globalFlags) *cobra.Command {
+	cmd, _ := deployCommand(env, global)
+	return cmd
+}
+
+func deployCommand(env *environment, global *globalFlags) (*cobra.Command, *deployFlags) {
 	f := &deployFlags{}
 	cmd := &cobra.Command{
 		Use:     "deploy [STACK…]",
@@ -94,6 +101,9 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("plan") {
+				return env.deploySaved(cmd, args, global, *f)
+			}
 			ctx := cmd.Context()
 			if f.Stacks < 1 {
 				return usage("--stack-concurrency must be at least 1", "")
@@ -115,7 +125,8 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 					if err != nil {
 						return err
 					}
-					if err := f.change.habits.tag(d.stacks); err != nil {
+					tags, err := f.change.habits.tags()
+					if err != nil {
 						return err
 					}
 					if err := f.OnDrift.beforeDeploy(ctx, env, plane, d.stacks, f.change); err != nil {
@@ -124,8 +135,8 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 					return env.change(ctx, plane, d.asm, d.stacks, f.change, change{
 						command: runlog.CommandDeploy, parameters: d.parameters,
 						options: run.Options{
-							SkipFinalSnapshot: f.change.SkipFinalSnapshot,
-							Concurrency:       f.change.Concurrency, NoRollback: f.NoRollback, ForceStatefulRecreation: f.ForceStatefulRecreation,
+							SkipFinalSnapshot: f.change.SkipFinalSnapshot, Tags: tags, NoCloudFormation: f.NoCloudFormation,
+							Concurrency: f.change.Concurrency, NoRollback: f.NoRollback, ForceStatefulRecreation: f.ForceStatefulRecreation,
 							Replace: f.Replace, RelaxVPCRoutes: f.RelaxVPCRoutes, Wait: wait, RecreateVia: via,
 							DisableValidation: f.DisableValidation, BuildImages: f.BuildImages, SkipAssets: f.SkipAssets, Stacks: f.Stacks,
 						},
@@ -155,10 +166,13 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 		buildFlag(fs, &f.BuildImages)
 		fs.BoolVar(&f.SkipAssets, "skip-assets", false, "publish no assets: slipway publish-assets has")
 		fs.IntVar(&f.Stacks, "stack-concurrency", request.StacksAtOnce, "work on at most `N` stacks at once")
+		fs.StringVar(&f.Plan, "plan", "", "deploy what slipway plan has kept in `FILE`, unless something has changed since")
+		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)
 		fs.BoolVar(&f.ForceStatefulRecreation, "force-stateful-recreation", false, "allow the replacement of resources that hold data")
 	})
 	f.values.register(cmd.Flags())
+	f.change.policies.register(cmd.Flags())
 	f.app.register(cmd.Flags())
-	return cmd
+	return cmd, f
 }

@@ -66,6 +66,7 @@ keeps it there as well.`,
 	}
 	f.selection.register(cmd.Flags(), "what depends on them")
 	f.change.register(cmd, "destroy")
+	f.change.policies.register(cmd.Flags())
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVarP(&f.change.Yes, "force", "f", false, "--yes") })
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.DeleteRetained, "delete-retained", true, "with --local: delete what the templates say to retain, too")

@@ -22,6 +22,7 @@ type diffFlags struct {
 	SecurityOnly      bool
 	Recursive         bool
 	DisableValidation bool
+	NoCloudFormation  bool
 	JSON              bool
 }
 
@@ -47,7 +48,7 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 					return err
 				}
 				p, err := env.plan(ctx, plane, d.asm, d.stacks, change{command: runlog.CommandDeploy, parameters: d.parameters, options: run.Options{
-					Lenient: true, Recursive: f.Recursive, DisableValidation: f.DisableValidation,
+					Lenient: true, Recursive: f.Recursive, DisableValidation: f.DisableValidation, NoCloudFormation: f.NoCloudFormation,
 				}})
 				if err != nil {
 					return err
@@ -83,6 +84,7 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when there are differences")
 		fs.BoolVar(&f.SecurityOnly, "security-only", false, "show only what is allowed anew: permissions and network access")
+		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)
 		fs.BoolVar(&f.Recursive, "recursive", false, "not needed any more")
 	})

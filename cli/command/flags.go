@@ -151,6 +151,11 @@ func validationFlag(fs *pflag.FlagSet, into *bool) {
 	fs.BoolVar(into, "disable-validation", false, "only warn of values that AWS does not allow as far as is known")
 }
 
+// fallbackFlag adds --no-cfn-fallback to a command that plans a deploy.
+func fallbackFlag(fs *pflag.FlagSet, into *bool) {
+	fs.BoolVar(into, "no-cfn-fallback", false, "don't look in CloudFormation for exports and outputs that no record has")
+}
+
 // jsonFlag adds --json to a command.
 func jsonFlag(cmd *cobra.Command, into *bool, text string) {
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {

@@ -2,10 +2,7 @@ package command
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -96,21 +93,19 @@ func (h *habitFlags) check(streams *views.Streams) error {
 	return nil
 }
 
-// tag adds the tags of the command line to those that the app gives its stacks. The command line wins.
-func (h *habitFlags) tag(stacks []*assembly.Stack) error {
+// tags are those of the command line, nil without any.
+func (h *habitFlags) tags() (tags map[string]string, err error) {
 	for _, given := range h.Tags {
 		key, value, ok := strings.Cut(given, "=")
 		if !ok || key == "" {
-			return usage(fmt.Sprintf("--tags takes KEY=VALUE, not %q", given), "")
+			return nil, usage(fmt.Sprintf("--tags takes KEY=VALUE, not %q", given), "")
 		}
-		for _, s := range stacks {
-			if s.Tags == nil {
-				s.Tags = map[string]string{}
-			}
-			s.Tags[key] = value
+		if tags == nil {
+			tags = map[string]string{}
 		}
+		tags[key] = value
 	}
-	return nil
+	return tags, nil
 }
 
 // approved reports whether a plan needs nobody's word.
@@ -133,14 +128,7 @@ func (env *environment) writeOutputs(ctx context.Context, plane Plane, stacks []
 			all[o.Header.Stack.Name] = o.Outputs
 		}
 	}
-	body, err := json.MarshalIndent(all, "", "  ")
-	if err == nil {
-		err = os.MkdirAll(filepath.Dir(path), 0o755)
-	}
-	if err == nil {
-		err = os.WriteFile(path, append(body, '\n'), 0o644)
-	}
-	if err != nil {
+	if err := saveJSON(path, all); err != nil {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: "the outputs could not be written", Detail: err.Error(), Next: "The stacks are deployed: `slipway state show STACK` has their outputs."}}
 	}
 	return nil

@@ -18,6 +18,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/planfile"
+	"github.com/slipway-cdk/slipway/internal/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/rollouts/story"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -154,6 +156,8 @@ var documents = map[string]struct {
 	"failure":   {views.FailureDocument{}, nil},
 	"event":     {runlog.Event{}, nil}, // a line of --json-into
 	"diff":      {views.DiffDocument{}, []string{"diff"}},
+	"plan":      {planfile.File{}, []string{"plan"}},
+	"rehearsal": {rehearsal.Rehearsal{}, []string{"rehearse"}},
 	"stacks":    {[]views.StackEntry{}, []string{"list"}},
 	"synth":     {synthDocument{}, []string{"synth"}},
 	"events":    {[]views.EventEntry{}, []string{"events"}},

@@ -60,7 +60,7 @@ waves of what can make progress now, and shows every step.`,
 			root.AddCommand(c)
 		}
 	}
-	add(commandsDeploy, newDeploy(env, global), newDiff(env, global), newDestroy(env, global), newRollback(env, global), newRollout(env, global), newPublishAssets(env, global), newCancel(env, global, "cancel"))
+	add(commandsDeploy, newDeploy(env, global), newDiff(env, global), newPlan(env, global), newRehearse(env, global), newDestroy(env, global), newRollback(env, global), newRollout(env, global), newPublishAssets(env, global), newCancel(env, global, "cancel"))
 	add(commandsInspect, newSynth(env, global), newList(env, global), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
 	add(commandsInspect, newDrift(env, global), newScrub(env, global))
 	add(commandsLocal, newSandbox(env, global))

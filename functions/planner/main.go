@@ -2,6 +2,19 @@
 // environment that of package controlplane.
 package main
 
-import "github.com/slipway-cdk/slipway/pkg/controlplane"
+import (
+	"log/slog"
 
-func main() { controlplane.Serve((*controlplane.Plane).Planner) }
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/slipway-cdk/slipway/internal/planpolicy"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+)
+
+func main() {
+	controlplane.ServeOn(func(cfg aws.Config, env controlplane.Environment, logger *slog.Logger) (*controlplane.Plane, error) {
+		p := controlplane.New(cfg, env, logger)
+		p.Engine.Judge = planpolicy.Judge
+		return p, nil
+	}, (*controlplane.Plane).Planner)
+}

@@ -340,6 +340,7 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	if denied.HasErrors() {
 		return run.Request{}, denied
 	}
+	sub.Options.Policies = slices.Concat(a.policy.Plans, sub.Options.Policies)
 	req, err := desk.Prepare(ctx, asm, stacks, sub)
 	if err != nil {
 		return req, err

@@ -28,6 +28,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -42,6 +43,8 @@ const policyVersion = 1
 type Policy struct {
 	Version int    `json:"version"`
 	Rules   []Rule `json:"rules"`
+	// Plans judge every deploy and destroy, whichever rule has allowed it.
+	Plans []plan.Policy `json:"plans,omitempty"`
 }
 
 // Rule allows. In its lists "*" stands for any characters, "?" for one.

@@ -32,6 +32,8 @@ const (
 	VaultKeyVariable = "VAULT_KEY_ID"
 	// UploadsBucketVariable names the bucket of uploads and inboxes.
 	UploadsBucketVariable = "UPLOADS_BUCKET"
+	// EventBusVariable names the bus of EventBridge that is told of runs; without it none is.
+	EventBusVariable = "EVENT_BUS"
 	// PlaneNameVariable is the control plane's name: a dimension of its metrics.
 	PlaneNameVariable = "PLANE_NAME"
 	// ResponsesRoleVariable is the ARN of the role whose sessions sign the URLs for the responses of custom resources.
@@ -49,6 +51,7 @@ type Environment struct {
 	TableName         string
 	VaultKey          string // "" is no vault
 	UploadsBucket     string // "" is none: nothing is admitted
+	EventBus          string // "" is none
 	RunStateMachine   arn.ARN
 	// RolloutStateMachine is "" for all but the function of rollouts.
 	RolloutStateMachine string
@@ -69,6 +72,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 		StateBucket: get(StateBucketVariable), StateBucketRegion: get(StateBucketRegionVariable), TableName: get(TableNameVariable),
 		VaultKey: get(VaultKeyVariable), UploadsBucket: get(UploadsBucketVariable), ResponsesRole: get(ResponsesRoleVariable),
 		JournalRetention: journalDays * 24 * time.Hour, RolloutStateMachine: get(RolloutStateMachineVariable),
+		EventBus:     get(EventBusVariable),
 		FunctionName: get("AWS_LAMBDA_FUNCTION_NAME"), LogStream: get("AWS_LAMBDA_LOG_STREAM_NAME"),
 	}
 	var errs []error

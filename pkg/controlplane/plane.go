@@ -50,6 +50,7 @@ func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	e.Facts, e.Roles, e.Secrets = aws.Facts(), aws, aws.Secrets()
 	e.Macros = aws.Macros(macro.Bucket{Client: p.bucket, Name: env.StateBucket}, p.clock, ownRoleMacros)
 	p.admitUploads(cfg, aws)
+	p.notifyOfRuns(cfg)
 	return p
 }
 

@@ -144,6 +144,16 @@ func collision(t *schema.Type, old, desired map[string]any) string {
 	return key[0]
 }
 
+// FixedName returns the property that names a resource, and a text that is equal for two of a type which AWS takes for one. That is ""
+// where AWS chooses the name, or it is not known yet.
+func FixedName(t *schema.Type, properties map[string]any) (property, name string) {
+	key := identity(t)
+	if name = fixedName(key, properties); name == "" {
+		return "", ""
+	}
+	return key[0], name
+}
+
 // fixedName is what properties identify a resource by, as text that is equal only for equal names; "" when AWS chooses
 // the name, or it is not known yet.
 func fixedName(key []string, properties map[string]any) string {

@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/planpolicy"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -86,7 +87,7 @@ func (p *Plane) Start() error {
 	if err != nil {
 		return err
 	}
-	p.Engine.Executions, p.Engine.Holder = p, p.Holder.Name()
+	p.Engine.Executions, p.Engine.Holder, p.Engine.Judge = p, p.Holder.Name(), planpolicy.Judge
 	p.executor = &asl.Executor{
 		Machines: machines, Functions: functions{plane: p}, Store: p.Executions,
 		Clock: p.Clock, Holder: p.Holder.Name(), Ended: p.ended,

@@ -38,6 +38,8 @@ type Options struct {
 	Region  string
 	// Speed is the sandbox's: 0 is instant, N is N times real time.
 	Speed float64
+	// Typical has every operation take its median.
+	Typical bool
 	// Eventual makes the sandbox eventually consistent, in a way that depends on Seed; 0 draws one.
 	Eventual bool
 	Seed     uint64
@@ -105,7 +107,7 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 	if p.process, err = inprocess.OpenProcess(filepath.Join(opts.Dir, localdir.Processes), ""); err != nil {
 		return err
 	}
-	simulated := sandbox.Options{Speed: opts.Speed, Clock: p.time, Eventual: opts.Eventual, Seed: opts.Seed}
+	simulated := sandbox.Options{Speed: opts.Speed, Typical: opts.Typical, Clock: p.time, Eventual: opts.Eventual, Seed: opts.Seed}
 	if p.sandbox, err = sandbox.Open(ctx, opts.Dir, simulated); err != nil {
 		return err
 	}

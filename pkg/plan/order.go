@@ -1,5 +1,7 @@
 package plan
 
+import "slices"
+
 // Order is a plan with all that its dependencies say, however far it has come: worked out once, and asked for a wave as often as one is
 // needed. It is not safe for concurrent use.
 type Order struct {
@@ -58,4 +60,11 @@ func (o *Order) ranks() []int {
 		}
 	}
 	return o.rank
+}
+
+// ByRank returns the operations in the order in which Next begins those that are ready.
+func (o *Order) ByRank() []Operation {
+	rank, ops := o.ranks(), slices.Clone(o.plan.Operations)
+	slices.SortStableFunc(ops, func(a, b Operation) int { return rank[o.index[b.ID]] - rank[o.index[a.ID]] })
+	return ops
 }

@@ -119,6 +119,8 @@ type StackView struct {
 	Replay []Entry `json:"replay,omitempty"`
 	// Nested is set for a nested stack, which stands behind its parent.
 	Nested *NestedView `json:"nested,omitempty"`
+	// Outline is there where it was asked for.
+	Outline *Outline `json:"outline,omitempty"`
 }
 
 // NestedView says where a nested stack belongs. Its StackView.Stack is "{parent}~{logicalId}"

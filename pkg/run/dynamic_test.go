@@ -184,7 +184,7 @@ func TestWhatCannotBeReadForATemplateIsRefused(t *testing.T) {
 	w.unreadable()
 	for refusal, from := range map[string]object{
 		"damaged": {"StackName": "Broken", "OutputName": "O"}, "stack Absent in": {"StackName": "Absent", "OutputName": "O"},
-		"an AWS account": {"StackName": "App", "OutputName": "O", "RoleArn": "arn:aws:iam::1:role/r"},
+		"not the ARN of a role": {"StackName": "App", "OutputName": "O", "RoleArn": "arn:aws:iam::1:role/r"},
 	} {
 		from["Region"] = region
 		w.failed(w.deployStack("Reader", one("R", topic(object{"DisplayName": object{"Fn::GetStackOutput": from}}))), says(refusal))

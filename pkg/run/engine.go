@@ -39,6 +39,8 @@ type Engine struct {
 	Roles acting.Roles
 	// Macros runs template macros; nil where there is no AWS to run them.
 	Macros Macros
+	// Judge asks policies; without it a run that has some is refused.
+	Judge plan.Judge
 	// Admission makes runs of uploads, Uploads publishes assets out of them, and Reports tell those who have uploaded
 	// them how it went; nil where nothing is uploaded.
 	Admission Admission

@@ -89,7 +89,7 @@ func (e *Engine) planner() planning.Planner {
 		Facts:      facts.Gatherer{Objects: e.Objects, States: e.States, Account: e.Facts, Sealing: e.sealing()},
 		Identities: identity.Finder{States: e.States, StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Orphans:    orphans.Finder{Live: e.live()}, Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
-		Sealing: e.sealing(), SettledFirst: e.queue().settledFirst, Closed: e.Closed,
+		Sealing: e.sealing(), SettledFirst: e.queue().settledFirst, Closed: e.Closed, Judge: e.Judge,
 	}
 }
 

@@ -62,13 +62,17 @@ func parseLatencies(table string) (latencies, error) {
 
 func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
+func (l latencies) of(typeName, op string, r route) span {
+	if s, ok := l[latencyKey(typeName, op, r)]; ok {
+		return s
+	}
+	return l[latencyKey("*", op, r)]
+}
+
 // sample draws one latency between p50 and p90. The draw depends on the seed and the key alone, so one seed plays
 // the same times again whatever the order of the requests.
 func (l latencies) sample(typeName, op string, r route, seed uint64, key string) time.Duration {
-	s, ok := l[latencyKey(typeName, op, r)]
-	if !ok {
-		s = l[latencyKey("*", op, r)]
-	}
+	s := l.of(typeName, op, r)
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d\x00%s\x00%s\x00%s", seed, typeName, op, key)
 	// FNV's high bits vary little between similar keys: fold them over the low ones.

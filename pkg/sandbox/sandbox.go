@@ -22,6 +22,8 @@ type Options struct {
 	// Speed says how many times faster than AWS operations are: 60 makes a minute a second. 0 is instant: an
 	// operation is over when its status is first asked for.
 	Speed float64
+	// Typical has every operation take its median, in place of a time that is drawn.
+	Typical bool
 	// Clock tells the time; nil is real time. Operations end by comparing times; only the handlers of custom
 	// resources sleep. It must not be scaled itself: Speed does that.
 	Clock clock.Clock
@@ -96,6 +98,9 @@ func Open(ctx context.Context, dir string, opts Options) (*Sandbox, error) {
 	}
 	if s.latencies, err = parseLatencies(latencyTable); err != nil {
 		return nil, err
+	}
+	if opts.Typical {
+		s.latencies.typical()
 	}
 	if s.db, err = openDatabase(ctx, dir); err != nil {
 		return nil, err

@@ -4,7 +4,8 @@
 //
 // Every call that leaves the engine is a gate: the goroutine parks there, and one scheduler decides who goes on, what
 // goes wrong with the call, and when time passes. Only one parked goroutine is released at a time, and everything
-// that the scheduler decides comes from the seed, so one seed is one history, whatever the Go scheduler does. The
+// that the scheduler decides comes from the seed, so one seed is one history, whatever the Go scheduler does; only
+// steps of one --direct process that are released together race for its memory, in about one history of forty. The
 // history is told in full when an invariant does not hold, together with the fewest faults that still break it.
 //
 // The files: scheduler.go and gate.go hold the play together; faults.go says what can go wrong; objects.go, log.go,

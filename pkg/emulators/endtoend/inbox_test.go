@@ -39,9 +39,9 @@ func zipped(t *testing.T, asm *assembly.Assembly) []byte {
 	return b.Bytes()
 }
 
-// notices has a queue of the test's own receive what EventBridge tells of the uploads bucket, and returns how to
+// notices has a queue of the test's own receive the events that match a pattern, and returns how to
 // take one.
-func (w *world) notices() (take func() []byte) {
+func (w *world) notices(pattern string) (take func() []byte) {
 	w.Helper()
 	ctx := w.Context()
 	name := "notices-" + randomHex(4)
@@ -49,7 +49,7 @@ func (w *world) notices() (take func() []byte) {
 	made, err := queues.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: &name})
 	if err == nil {
 		_, err = rules.PutRule(ctx, &eventbridge.PutRuleInput{
-			Name: &name, EventPattern: aws.String(`{"source":["aws.s3"],"detail":{"bucket":{"name":["` + w.descriptor.UploadsBucket + `"]}}}`),
+			Name: &name, EventPattern: &pattern,
 		})
 	}
 	if err == nil {
@@ -69,7 +69,7 @@ func (w *world) notices() (take func() []byte) {
 	return func() []byte {
 		w.Helper()
 		var body []byte
-		w.until("EventBridge has told of the upload", func(ctx context.Context) (bool, error) {
+		w.until("EventBridge has told of it", func(ctx context.Context) (bool, error) {
 			out, err := queues.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{QueueUrl: made.QueueUrl, MaxNumberOfMessages: 1})
 			if err != nil || len(out.Messages) == 0 {
 				return false, err
@@ -84,7 +84,7 @@ func (w *world) notices() (take func() []byte) {
 func TestAnAssemblyInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) {
 	w := newWorld(t)
 	before := w.inventory()
-	take := w.notices()
+	take := w.notices(`{"source":["aws.s3"],"detail":{"bucket":{"name":["` + w.descriptor.UploadsBucket + `"]}}}`)
 	stack := "Inbox" + randomHex(3)
 	asm := chains(t, stack, 2, 2)
 	uploads := s3.NewClient(w.cfg, "")

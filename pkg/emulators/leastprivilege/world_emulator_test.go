@@ -228,6 +228,7 @@ func (w *world) connect() {
 	variables := map[string]string{
 		controlplane.StateBucketVariable: stateBucket, controlplane.TableNameVariable: table, controlplane.UploadsBucketVariable: uploads,
 		controlplane.RunStateMachineVariable: runMachine, controlplane.VaultKeyVariable: w.vaultKey, controlplane.PlaneNameVariable: "slipway",
+		controlplane.EventBusVariable:      "default",
 		controlplane.ResponsesRoleVariable: responses, controlplane.RolloutStateMachineVariable: rolloutMachine,
 	}
 	get := func(name string) string { return variables[name] }

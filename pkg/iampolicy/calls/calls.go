@@ -130,6 +130,11 @@ func (q request) target() ([]iampolicy.Call, error) {
 		if operation == "GetSecretValue" {
 			return call("secretsmanager:GetSecretValue", named("secretsmanager", "secret:", text("SecretId"))), nil
 		}
+	case "AWSEvents":
+		if entries, _ := in["Entries"].([]any); operation == "PutEvents" && len(entries) == 1 {
+			entry, _ := entries[0].(map[string]any)
+			return call("events:PutEvents", named("events", "event-bus/", fmt.Sprint(entry["EventBusName"]))), nil
+		}
 	case "CloudApiService":
 		// None of its actions is on a resource.
 		return call("cloudformation:"+operation, "*"), nil

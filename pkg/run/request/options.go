@@ -2,6 +2,7 @@ package request
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -55,6 +56,15 @@ type Options struct {
 	// SkipAssets deploys without publishing anything; AssetsOnly publishes what the stacks need and deploys nothing.
 	SkipAssets bool `json:"skipAssets,omitempty"`
 	AssetsOnly bool `json:"assetsOnly,omitempty"`
+	// Tags are more tags of all stacks; they win over the app's.
+	Tags map[string]string `json:"tags,omitempty"`
+	// NoCloudFormation refuses an export or output that no record has, without asking CloudFormation for it.
+	NoCloudFormation bool `json:"noCfnFallback,omitempty"`
+	// Policies judge the plan of every stack.
+	Policies []plan.Policy `json:"policies,omitempty"`
+	// Outline has a plan tell its operations and what it was made from. Rehearse has it look for what is in their way, too.
+	Outline  bool `json:"outline,omitempty"`
+	Rehearse bool `json:"rehearse,omitempty"`
 	// Stacks caps the stacks that are worked on at once. 0 means StacksAtOnce.
 	Stacks int `json:"stacks,omitempty"`
 	// StateFormat is the version that the record of a new stack gets. 0 leaves it to the engine.

@@ -87,6 +87,11 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 			DisplayName: s.DisplayName, DependsOn: s.DependsOn, Tags: s.Tags, Constructs: s.Constructs,
 			TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs, Role: d.Role,
 		}
+		if len(sub.Options.Tags) > 0 {
+			r.Tags = map[string]string{}
+			maps.Copy(r.Tags, s.Tags)
+			maps.Copy(r.Tags, sub.Options.Tags)
+		}
 		if sub.Deploys() {
 			var err error
 			if r.Parameters, r.NoEcho, err = d.Engine.SealParameters(ctx, req.RunID, s.Template, Values(s, sub)); err != nil {

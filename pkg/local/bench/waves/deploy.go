@@ -27,6 +27,8 @@ type measured struct {
 	makespan, ideal time.Duration
 	lost            lost
 	used            used
+	// rehearsed are the seconds that were predicted, 0 where latencies are drawn.
+	rehearsed float64
 }
 
 // lost is the time that passed for nothing on the way to the resource that ended last.
@@ -44,7 +46,7 @@ type used struct {
 }
 
 // deploy deploys the one stack of an assembly with the engine and the state machines of the product, against the sandbox.
-func deploy(ctx context.Context, dir string, options run.Submission, speed float64) (m measured, err error) {
+func deploy(ctx context.Context, dir string, options run.Submission, speed float64, typical bool) (m measured, err error) {
 	state, err := os.MkdirTemp("", "slipway-waves-")
 	if err != nil {
 		return m, err
@@ -54,11 +56,16 @@ func deploy(ctx context.Context, dir string, options run.Submission, speed float
 	if err != nil {
 		return m, err
 	}
-	p, err := local.Open(ctx, local.Options{Dir: state, Speed: speed})
+	p, err := local.Open(ctx, local.Options{Dir: state, Speed: speed, Typical: typical})
 	if err != nil {
 		return m, err
 	}
 	defer func() { err = errors.Join(err, p.Close()) }()
+	if typical {
+		if m.rehearsed, err = rehearsed(ctx, p, asm, options); err != nil {
+			return m, err
+		}
+	}
 	p.Executions = asltest.Remember(p.Executions)
 	if err := p.Start(); err != nil {
 		return m, err

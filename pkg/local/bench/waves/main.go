@@ -3,7 +3,7 @@
 // and sets the time from the first start to the last end beside that of an ideal schedule of the same latencies. Beside it stand what
 // was lost on the way to the last resource, and what a control plane would have paid.
 //
-//	go run ./pkg/local/bench/waves [-rounds 5] [-only 'serverless|ecs'] [-speed 10]
+//	go run ./pkg/local/bench/waves [-rounds 5] [-only 'serverless|ecs'] [-speed 10] [-typical]
 //
 // The deploys of a round begin two seconds apart and run side by side. It exits with 1 when a ratio or a number of transitions is above its bound; times alone have none.
 package main
@@ -15,6 +15,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -46,9 +47,10 @@ func main() {
 	rounds := flag.Int("rounds", 1, "how often each is deployed; medians are printed")
 	only := flag.String("only", "", "a regular expression for the names of the scenarios to deploy")
 	speed := flag.Float64("speed", 1, "play the latencies of AWS so many times faster; what the machine itself takes then counts as much more")
+	typical := flag.Bool("typical", false, "let every resource take its median, and hold a rehearsal against the deploy")
 	asJSON := flag.Bool("json", false, "print JSON")
 	flag.Parse()
-	rows, err := measure(context.Background(), *rounds, *only, *speed)
+	rows, err := measure(context.Background(), *rounds, *only, *speed, *typical)
 	if err == nil {
 		err = show(rows, *asJSON)
 	}
@@ -114,6 +116,7 @@ type row struct {
 	Waves       int     `json:"waves"`
 	Ideal       float64 `json:"idealS"`
 	Makespan    float64 `json:"makespanS"`
+	Rehearsed   float64 `json:"rehearsedS,omitempty"`
 	Ratio       float64 `json:"ratio"`
 	Bound       float64 `json:"bound,omitempty"`
 	Calls       float64 `json:"lostInCallsS"`
@@ -124,7 +127,7 @@ type row struct {
 	Dollars     float64 `json:"dollars"`
 }
 
-func measure(ctx context.Context, rounds int, only string, speed float64) ([]row, error) {
+func measure(ctx context.Context, rounds int, only string, speed float64, typical bool) ([]row, error) {
 	if rounds < 1 || speed <= 0 {
 		return nil, errors.New("there must be a round, at a speed above 0")
 	}
@@ -143,7 +146,7 @@ func measure(ctx context.Context, rounds int, only string, speed float64) ([]row
 		for i, s := range all {
 			group.Go(func() error {
 				time.Sleep(time.Duration(i) * apart)
-				m, err := deploy(ctx, s.Dir, run.Submission{Command: runlog.CommandDeploy, Caller: "bench", Options: request.Options{Wait: s.wait}}, speed*max(s.faster, 1))
+				m, err := deploy(ctx, s.Dir, run.Submission{Command: runlog.CommandDeploy, Caller: "bench", Options: request.Options{Wait: s.wait}}, speed*max(s.faster, 1), typical)
 				if err != nil {
 					return fmt.Errorf("%s: %w", s.Name, err)
 				}
@@ -168,7 +171,7 @@ func (m measured) ratio() float64 { return m.makespan.Seconds() / m.ideal.Second
 func (m measured) row(s scenario) row {
 	return row{
 		Scenario: s.Name, Bound: s.bound, Resources: m.resources, Waves: m.waves, Ideal: m.ideal.Seconds(), Makespan: m.makespan.Seconds(), Ratio: m.ratio(),
-		Calls: m.lost.calls.Seconds(), Unnoticed: m.lost.unnoticed.Seconds(), Held: m.lost.held.Seconds(),
+		Calls: m.lost.calls.Seconds(), Unnoticed: m.lost.unnoticed.Seconds(), Held: m.lost.held.Seconds(), Rehearsed: m.rehearsed,
 		Transitions: m.used.transitions, Invocations: m.used.invocations, Dollars: m.used.dollars(),
 	}
 }
@@ -215,6 +218,12 @@ func show(rows []row, asJSON bool) error {
 	for _, r := range rows {
 		if r.Bound > 0 && r.Ratio > r.Bound {
 			above = append(above, fmt.Errorf("%s takes %.3f times as long as it could, more than %.2f", r.Scenario, r.Ratio, r.Bound))
+		}
+		if off := r.Rehearsed/r.Makespan - 1; r.Rehearsed > 0 && r.Bound > 0 {
+			fmt.Fprintf(os.Stderr, "%s: rehearsed %.2f s, took %.2f s, %+.1f %%\n", r.Scenario, r.Rehearsed, r.Makespan, 100*off)
+			if math.Abs(off) > mostOff {
+				above = append(above, fmt.Errorf("the rehearsal of %s is more than %.0f %% off", r.Scenario, 100*mostOff))
+			}
 		}
 		if most := r.mostTransitions(); r.Transitions > most {
 			above = append(above, fmt.Errorf("%s takes %d transitions, more than %d", r.Scenario, r.Transitions, most))

@@ -76,6 +76,8 @@ type Set struct {
 	Undecided string
 	// reads are the earlier stacks of the deployment that values come from.
 	Reads []string
+	// outside are the values, none of them a secret, that come from other stacks and SSM parameters as they are now.
+	outside []any
 
 	// pendingImports and pendingOutputs are known after another stack of the same deployment has run. They
 	// only exist while a plan is shown.
@@ -152,6 +154,9 @@ func (f Set) ParameterDigest(t *template.Template) (string, error) {
 	return names.Digest(string(body)), nil
 }
 
+// OutsideDigest tells whether something has changed that the stack reads and its deployment does not write.
+func (f Set) OutsideDigest() string { return names.Digest(fmt.Sprintf("%q %q", f.outside, f.Zones)) }
+
 // Generation is what the sidecar will say of the parameters of the records that the run saves.
 func (f Set) Generation(given map[string]string) state.Generation {
 	gen := state.Generation{Account: f.Pseudo.AccountID, Parameters: given, NoEcho: f.NoEcho.Recorded}
@@ -206,11 +211,7 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 		}
 		f.Zones[region] = zones
 	}
-	if more, err = g.fetchImports(ctx, req, s, needs.Imports, earlier, &f); err != nil {
-		return f, nil, nil, err
-	}
-	diags = append(diags, more...)
-	if more, err = g.fetchOutputs(ctx, s, needs.StackOutputs, earlier, &f); err != nil {
+	if more, err = g.fetchReferences(ctx, req, s, needs, earlier, &f); err != nil {
 		return f, nil, nil, err
 	}
 	diags = append(diags, more...)

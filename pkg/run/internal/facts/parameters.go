@@ -136,16 +136,27 @@ func (p *parameters) needed() []string { return template.SSMParameters(p.bindabl
 
 // await notes that an SSM parameter has its value after the deploy of another stack, and with it every parameter that names it.
 func (p *parameters) await(ssmName, stack string) {
-	for _, name := range names.Sorted(p.t.Parameters) {
+	for _, name := range p.naming(ssmName) {
+		p.wait(name, "stack "+stack)
+	}
+}
+
+// hides reports whether the value of an SSM parameter is that of a NoEcho parameter.
+func (p *parameters) hides(ssmName string) bool {
+	return slices.ContainsFunc(p.naming(ssmName), func(name string) bool { return p.t.Parameters[name].NoEcho })
+}
+
+// naming are the parameters that take the value of an SSM parameter.
+func (p *parameters) naming(ssmName string) []string {
+	return slices.DeleteFunc(names.Sorted(p.t.Parameters), func(name string) bool {
 		declared := p.t.Parameters[name]
 		text, given := p.texts[name]
 		if !given {
 			text, _ = ScalarText(declared.Default)
 		}
-		if _, ssm := declared.SSMType(); ssm && text == ssmName {
-			p.wait(name, "stack "+stack)
-		}
-	}
+		_, ssm := declared.SSMType()
+		return !ssm || text != ssmName
+	})
 }
 
 func (p *parameters) wait(name, forWhom string) {

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/obstacles"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -72,6 +73,10 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	if !diags.HasErrors() {
 		diags = append(diags, supply(plans, earlier)...)
 		diags = append(diags, proposed(plans)...)
+		survey := &obstacles.Survey{Providers: planner.Providers, Account: planner.Facts.Account}
+		for i, s := range req.Stacks {
+			diags = append(diags, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], survey)...)
+		}
 	}
 	return plans, append(diags, unmatched(req.Options.RecreateVia, plans)...), nil
 }

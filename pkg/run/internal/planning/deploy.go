@@ -176,7 +176,8 @@ func (c *comparison) write(context.Context) error {
 	file.Plan = finishing(file.Plan, l.Stands)
 	file.hold(c.stack.Passed, l.Stands)
 	c.plan.View.Changes, c.plan.View.Unchanged = c.result.Changes, c.result.Unchanged
-	c.plan.View.Broadened = diff.Broadened(c.result.Changes, l.Stands, c.masked())
+	c.plan.stands, c.plan.wanted = l.Stands, c.masked()
+	c.plan.View.Broadened = diff.Broadened(c.result.Changes, l.Stands, c.plan.wanted)
 	return nil
 }
 

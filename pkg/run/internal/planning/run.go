@@ -59,6 +59,9 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 			}}, nil
 		}
 	}
+	if s.Passed == nil || h.Command == runlog.CommandDeploy { // a nested stack is also destroyed to undo its making
+		diags = append(diags, planner.judge(ctx, req, p)...)
+	}
 	if !diags.HasErrors() && p != nil {
 		if err := p.file.Facts.Seal(ctx, planner.Sealing.Vault, req.VaultRun()); err != nil {
 			return File{}, nil, err

@@ -42,6 +42,7 @@ type Planner struct {
 	Macros     macros.Runner
 	Exports    exports.Guard
 	Sealing    sealing.Vault
+	Judge      plan.Judge
 	// SettledFirst ends what a dead run has left of a stack, before its journal is replayed.
 	SettledFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
 	// Closed is diff.Input.Closed.
@@ -61,6 +62,9 @@ type Stack struct {
 	// nested in them: both for the plan of a deployment alone.
 	nested   []nestedStack
 	Children []*Stack
+	// stands is the record, and wanted are the properties that the resources are to have, as people may see them.
+	stands *state.Record
+	wanted map[string]map[string]any
 	// come and gone are the resources that the stack gets and loses.
 	come, gone []resident
 	// undecided says why the template can't be read before the deploy; nothing else is known then. reads are the earlier
@@ -199,7 +203,7 @@ func (planner Planner) ledger(ctx context.Context, ref runlog.StackRef, lenient 
 // stays, unless it is to be deleted as well.
 func (p *Stack) destroy(l *ledger.Ledger, deleteRetained bool) diag.Diagnostics {
 	fates, orphans, diags := orphans.OfDestroy(l, deleteRetained)
-	p.file.Orphans = fates
+	p.file.Orphans, p.stands = fates, l.Stands
 	for _, o := range orphans {
 		p.View.Changes = append(p.View.Changes, diff.Change{LogicalID: o.LogicalID, Type: o.Type, Action: diff.ActionDelete, DeletionPolicy: o.Policy})
 	}

@@ -1,0 +1,97 @@
+package command
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/internal/planfile"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// deploySaved deploys what slipway plan has kept in a file. That was approved, so nobody is asked.
+func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *globalFlags, f deployFlags) error {
+	if decided := decidedByPlan(cmd, args); decided != "" {
+		return usage("--plan and "+decided+" exclude each other", "The plan says what is deployed, and how: give it to `slipway plan`.")
+	}
+	if f.OnDrift == driftReverts {
+		return usage("--plan and --on-drift=revert exclude each other", "Run `slipway drift --revert` before `slipway plan`, and deploy with --on-drift=fail.")
+	}
+	ctx := cmd.Context()
+	file, err := planfile.Read(ctx, f.Plan)
+	if err != nil {
+		return err
+	}
+	return env.withPlane(ctx, global, func(plane Plane) error {
+		account, region, err := plane.Identity(ctx)
+		if err != nil {
+			return err
+		}
+		if err := file.For(account, region, plane.Capabilities().Simulation != nil); err != nil {
+			return err
+		}
+		d, err := env.savedDesire(ctx, plane, *global, file, f)
+		if err != nil {
+			return err
+		}
+		if err := f.OnDrift.beforeDeploy(ctx, env, plane, d.stacks, f.change); err != nil {
+			return err
+		}
+		c := change{command: runlog.CommandDeploy, options: file.Options, parameters: d.parameters, holds: file.Holds}
+		c.options.Outline, f.change.Yes = true, true
+		return env.change(ctx, plane, d.asm, d.stacks, f.change, c)
+	})
+}
+
+// decidedByPlan names something on the command line of a deploy that a plan has decided, "" for nothing.
+func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
+	if len(args) > 0 {
+		return "a STACK"
+	}
+	if cmd.CalledAs() == "watch" {
+		return "watch"
+	}
+	cmd.LocalNonPersistentFlags().VisitAll(func(flag *pflag.Flag) {
+		open := ofTheRun(flag) || flag.Hidden || slices.Contains(flag.Annotations[flagGroup], groupApp) ||
+			slices.Contains([]string{"plan", "policy", "parameters", "parameters-file"}, flag.Name)
+		if flag.Changed && !open {
+			name = "--" + flag.Name
+		}
+	})
+	return name
+}
+
+// savedDesire finds the stacks of a plan. The app is run only where --app says so: nothing in a file is a command.
+func (env *environment) savedDesire(ctx context.Context, plane Plane, global globalFlags, file planfile.File, f deployFlags) (d desired, err error) {
+	if f.app.App != "" {
+		d.asm, err = env.synthesize(ctx, plane, f.app, global)
+	} else if d.asm, err = assembly.Read(file.Assembly); err != nil {
+		err = diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the cloud assembly of the plan can't be read", Detail: err.Error(),
+			Next: "Bring " + file.Assembly + " along with the plan, or name it with --app.",
+		}}
+	}
+	if err != nil {
+		return d, err
+	}
+	if err = env.ready(ctx, plane); err != nil {
+		return d, err
+	}
+	d.stacks = slices.DeleteFunc(slices.Clone(d.asm.Stacks), func(s *assembly.Stack) bool { return !slices.Contains(file.Stacks, s.ID) })
+	if len(d.stacks) == 0 {
+		return d, file.Holds(nil)
+	}
+	given, err := f.values.resolve(ctx, d.stacks)
+	d.parameters = map[string]map[string]string{}
+	for _, s := range d.stacks {
+		d.parameters[s.ID] = map[string]string{}
+		maps.Copy(d.parameters[s.ID], file.Parameters[s.ID])
+		maps.Copy(d.parameters[s.ID], given[s.ID])
+	}
+	return d, err
+}

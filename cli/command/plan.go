@@ -1,0 +1,145 @@
+package command
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/planfile"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// lookAhead is what a command does with a deploy in place of carrying it out.
+type lookAhead func(ctx context.Context, plane Plane, d desired, c change) error
+
+// beforeDeploy gives a command the arguments of deploy, and those of its flags that decide what is deployed.
+func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead lookAhead) {
+	deploy, f := deployCommand(env, global)
+	f.change.instead, f.change.DryRun = instead, true
+	deploy.Flags().VisitAll(func(flag *pflag.Flag) {
+		if flag.Hidden || ofTheRun(flag) || flag.Name == "watch" || flag.Name == "plan" {
+			return
+		}
+		if cmd.Flags().ShorthandLookup(flag.Shorthand) != nil {
+			flag.Shorthand = ""
+		}
+		cmd.Flags().AddFlag(flag)
+	})
+	cmd.RunE, cmd.ValidArgsFunction = deploy.RunE, deploy.ValidArgsFunction
+}
+
+// ofTheRun reports whether a flag of deploy is about how its run is begun and followed.
+func ofTheRun(flag *pflag.Flag) bool {
+	return slices.Contains(flag.Annotations[flagGroup], groupOutput) ||
+		slices.Contains([]string{"yes", "dry-run", "wait-for-lock", "detach", "require-approval", "on-drift"}, flag.Name)
+}
+
+func newPlan(env *environment, global *globalFlags) *cobra.Command {
+	var out string
+	var fail, asJSON bool
+	cmd := &cobra.Command{
+		Use:   "plan [STACK…]",
+		Short: "Keep what a deploy would do in a file, to deploy just that",
+		Long: `Plan shows what a deploy with these flags would change, and keeps it in a file: JSON without secrets.
+"slipway deploy --plan FILE" deploys it from the same cloud assembly without asking. It refuses when a
+record, a template, a parameter or a value of another stack has changed since.
+
+A policy is an expression in CEL, asked for every stack. It sees command, stack {name, account, region},
+outputs, broadened, and changes: {logicalId, type, action, stateful, retain, deletionPolicy, properties,
+changes}. It answers true or false, or lists what offends: changes, reasons, or {logicalId, reason}.
+
+  changes.filter(c, c.stateful && !c.retain && c.action in ["delete", "replace"])`,
+		Example: `  # Plan in one job, deploy after the review in another
+  slipway plan --all -o plan.json --policy keep-data.cel --local
+  slipway deploy --plan plan.json --local`,
+	}
+	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
+		fs.StringVarP(&out, "out", "o", "", "keep the plan in `FILE`")
+	})
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&fail, "fail", false, "exit with 1 when there are differences")
+	})
+	jsonFlag(cmd, &asJSON, "print the plan as one JSON document, as the file has it")
+	beforeDeploy(env, global, cmd, func(ctx context.Context, plane Plane, d desired, c change) error {
+		file, err := env.planFile(ctx, plane, d, c)
+		if err != nil {
+			return err
+		}
+		if err := savePlan(out, file); err != nil {
+			return err
+		}
+		if asJSON {
+			err = views.WriteJSON(env.streams.Out, file)
+		} else {
+			env.streams.Plan(env.streams.Out, file.Plan, views.Detail)
+		}
+		if out != "" {
+			env.streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", out, file.Assembly)
+		}
+		if err == nil && fail && views.CountPlan(file.Plan).Any() {
+			return exitError{exitFailed}
+		}
+		return err
+	})
+	return cmd
+}
+
+// planFile plans a deploy that is carried out later.
+func (env *environment) planFile(ctx context.Context, plane Plane, d desired, c change) (file planfile.File, err error) {
+	file = planfile.File{
+		Version: planfile.Version, CreatedAt: env.clock.Now().UTC(), Simulated: plane.Capabilities().Simulation != nil,
+		Assembly: d.asm.Dir, Options: c.options, Parameters: map[string]map[string]string{},
+	}
+	// Another job of a pipeline may have the project in another place.
+	if here, err := os.Getwd(); err == nil {
+		if below, err := filepath.Rel(here, d.asm.Dir); err == nil && filepath.IsLocal(below) {
+			file.Assembly = filepath.ToSlash(below)
+		}
+	}
+	if file.Account, file.Region, err = plane.Identity(ctx); err != nil {
+		return file, err
+	}
+	for _, s := range d.stacks {
+		file.Stacks = append(file.Stacks, s.ID)
+		plain, _, err := run.DivideParameters(s.Template, c.parameters[s.ID])
+		if err != nil {
+			return file, diag.From(err).InStack(s.Name)
+		}
+		if len(plain) > 0 {
+			file.Parameters[s.ID] = plain
+		}
+	}
+	c.options.Outline = true
+	p, err := env.plan(ctx, plane, d.asm, d.stacks, c)
+	file.Plan = p.views
+	return file, err
+}
+
+func savePlan(path string, file planfile.File) error {
+	if path == "" {
+		return nil
+	}
+	if err := saveJSON(path, file); err != nil {
+		return diag.Diagnostics{{Severity: diag.Error, Summary: "the plan could not be written", Detail: err.Error(), Next: "Give --out a path that can be written."}}
+	}
+	return nil
+}
+
+// saveJSON writes a document, and the directories that it is in.
+func saveJSON(path string, document any) error {
+	body, err := json.MarshalIndent(document, "", "  ")
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(path, append(body, '\n'), 0o644)
+}

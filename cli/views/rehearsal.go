@@ -1,0 +1,103 @@
+package views
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/rehearsal"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// namedAtMost is how many resources of a list are named before the rest is counted.
+const namedAtMost = 4
+
+// Rehearsal prints how a deploy would go.
+func (s *Streams) Rehearsal(r rehearsal.Rehearsal) {
+	for _, stack := range r.Stacks {
+		if len(stack.Steps)+len(stack.NotBegun) > 0 || stack.Outcome == rehearsal.NotCompared {
+			s.rehearsedStack(stack)
+		}
+	}
+	if len(r.SlowestPath) == 0 {
+		s.Text("No resource would change.")
+		return
+	}
+	s.Text("The slowest path:")
+	s.steps(r.SlowestPath, len(r.Stacks) > 1)
+	s.Text("")
+	s.Text("About %s; %s where AWS is slow throughout.", predicted(r.Seconds), predicted(r.SlowSeconds))
+}
+
+var rehearsedOutcomes = map[string]string{
+	rehearsal.Deployed:    "would be deployed",
+	rehearsal.NotBegun:    "would not be begun",
+	rehearsal.NotCompared: "can't be played before the stacks that it reads are deployed",
+	rehearsal.LeftBehind:  "would be deployed, and leave behind what fails to be deleted",
+	rehearsal.Failed:      "would fail, and keep what it has done",
+	rehearsal.RolledBack:  "would be rolled back",
+}
+
+func (s *Streams) rehearsedStack(stack rehearsal.Stack) {
+	s.Text("%s (%s) %s", stack.Stack, stack.Region, rehearsedOutcomes[stack.Outcome])
+	var rows [][]string
+	for rest := stack.Steps; len(rest) > 0; {
+		first, end, ids := rest[0], 0.0, []string{}
+		for ; len(rest) > 0 && rest[0].Wave == first.Wave; rest = rest[1:] {
+			end, ids = max(end, rest[0].Start+rest[0].Seconds), append(ids, rest[0].LogicalID)
+		}
+		rows = append(rows, []string{strconv.Itoa(first.Wave), predicted(first.Start), predicted(end), someOf(ids)})
+	}
+	if len(rows) > 0 {
+		s.table([]string{"wave", "from", "until", "resources"}, rows)
+	}
+	for _, step := range stack.Steps {
+		if step.Fails {
+			s.Text("%s fails at %s.", step.LogicalID, predicted(step.Start+step.Seconds))
+		}
+	}
+	if len(stack.NotBegun) > 0 {
+		s.Text("Not begun: %s", someOf(stack.NotBegun))
+	}
+	if len(stack.Rollback) > 0 {
+		s.Text("The rollback:")
+		s.steps(stack.Rollback, false)
+	}
+	for _, lost := range stack.Irreversible {
+		s.Text("%s does not come back as it was: %s.", lost.LogicalID, lost.Reason)
+	}
+	s.Text("")
+}
+
+func (s *Streams) steps(list []rehearsal.Step, withStack bool) {
+	var rows [][]string
+	for _, step := range list {
+		name, action := step.LogicalID, string(step.Action)
+		if withStack {
+			name = step.Stack + "/" + name
+		}
+		if step.Action == plan.ActionForget {
+			action = "retain"
+		}
+		rows = append(rows, []string{predicted(step.Start), predicted(step.Seconds), action, name, step.Type})
+	}
+	s.table([]string{"at", "takes", "action", "resource", "type"}, rows)
+}
+
+// Rehearsed says how close a deploy has come to its rehearsal.
+func (s *Streams) Rehearsed(c rehearsal.Comparison) {
+	s.Notice("The rehearsal said %s, and it took %s (%+.0f %%). Furthest off: %s, with %s for %s.",
+		predicted(c.Predicted), predicted(c.Took), 100*(c.Took/c.Predicted-1), c.Furthest.LogicalID, predicted(c.FurthestTook), predicted(c.Furthest.Seconds))
+}
+
+func predicted(seconds float64) string {
+	return Elapsed(time.Duration(seconds * float64(time.Second)).Round(time.Millisecond))
+}
+
+func someOf(ids []string) string {
+	if len(ids) <= namedAtMost+1 {
+		return strings.Join(ids, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(ids[:namedAtMost], ", "), len(ids)-namedAtMost)
+}

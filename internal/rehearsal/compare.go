@@ -1,0 +1,61 @@
+package rehearsal
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Key is the same for two plans that do the same to the same resources.
+func Key(list []plan.StackView) string {
+	sum := sha256.New()
+	for _, v := range list {
+		fmt.Fprintln(sum, v.Command, v.Account, v.Region, v.Stack)
+		for _, c := range v.Changes {
+			fmt.Fprintln(sum, c.LogicalID, c.Type, c.Action)
+		}
+	}
+	return fmt.Sprintf("%x", sum.Sum(nil)[:16])
+}
+
+// Comparison is a deploy beside its rehearsal, in seconds.
+type Comparison struct {
+	Predicted, Took float64
+	// Furthest is the step whose time was furthest from the prediction, and FurthestTook that time.
+	Furthest     Step
+	FurthestTook float64
+}
+
+// Compare sets the events of the runs of the stacks beside what was predicted. ok is false where they tell of none of its steps.
+func (r Rehearsal) Compare(events []runlog.Event) (c Comparison, ok bool) {
+	steps := map[[4]string]Step{}
+	for _, s := range r.Stacks {
+		for _, step := range s.Steps {
+			steps[[4]string{s.Stack, s.Region, step.LogicalID, string(step.Action)}] = step
+		}
+	}
+	var first, last time.Time
+	for _, e := range events {
+		step, predicted := steps[[4]string{e.Stack, e.Region, e.LogicalID, e.Action}]
+		if !predicted || e.Type != runlog.OpDone || e.ChildRun != "" {
+			continue
+		}
+		took := time.Duration(e.DurationMs) * time.Millisecond
+		if began := e.Time.Add(-took); !ok || began.Before(first) {
+			first = began
+		}
+		if e.Time.After(last) {
+			last = e.Time
+		}
+		if !ok || math.Abs(took.Seconds()-step.Seconds) > math.Abs(c.FurthestTook-c.Furthest.Seconds) {
+			c.Furthest, c.FurthestTook = step, took.Seconds()
+		}
+		ok = true
+	}
+	c.Predicted, c.Took = r.Seconds, last.Sub(first).Seconds()
+	return c, ok
+}

@@ -1,0 +1,192 @@
+package rehearsal
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// player plays the stacks of a deployment once.
+type player struct {
+	Input
+	failing resource
+	slow    bool
+	stacks  map[string]*played
+}
+
+// played is a stack on its way.
+type played struct {
+	plan.StackView
+	outcome      string
+	done, undone []*timed
+	irreversible []plan.Irreversible
+	// start is when its deploy begins, and back when its rollback does.
+	start, back time.Duration
+}
+
+func newPlayer(in Input, failing resource, slow bool) *player {
+	p := &player{Input: in, failing: failing, slow: slow, stacks: map[string]*played{}}
+	for _, v := range in.Plan {
+		p.stacks[keyOf(v.Stack, v.Region)] = &played{StackView: v, outcome: NotBegun}
+	}
+	return p
+}
+
+// deployment plays the stacks that are not nested.
+func (p *player) deployment() []*timed {
+	var ops []plan.Operation
+	before := map[string][]string{}
+	for _, v := range p.Plan {
+		if v.Nested != nil {
+			continue
+		}
+		op := plan.Operation{ID: keyOf(v.Stack, v.Region), Phase: plan.PhaseForward}
+		for _, name := range v.Outline.After {
+			op.DependsOn = append(op.DependsOn, before[name]...)
+		}
+		ops, before[v.Stack] = append(ops, op), append(before[v.Stack], op.ID)
+	}
+	return schedule(ops, min(cmp.Or(p.Options.Stacks, request.StacksAtOnce), p.width()), func(op plan.Operation) (time.Duration, bool) {
+		return p.deploy(p.stacks[op.ID])
+	})
+}
+
+func (p *player) width() int { return min(cmp.Or(p.Options.Concurrency, plan.MapWidth), plan.MapWidth) }
+
+// inner is the nested stack that an operation works on, nil for another resource.
+func (p *player) inner(s *played, op plan.Operation) *played {
+	if op.ID != op.LogicalID && op.Undoes != op.LogicalID {
+		return nil
+	}
+	return p.stacks[keyOf(state.NestedStackName(s.Stack, op.LogicalID), s.Region)]
+}
+
+// deploy plays one stack, and its rollback.
+func (p *player) deploy(s *played) (took time.Duration, failed bool) {
+	s.done = schedule(s.Outline.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
+		if p.failing == (resource{keyOf(s.Stack, s.Region), op.LogicalID}) {
+			return p.takes(s, op), true
+		}
+		if inner := p.inner(s, op); inner != nil {
+			return p.deploy(inner)
+		}
+		return p.takes(s, op), false
+	})
+	switch at := slices.IndexFunc(s.done, func(t *timed) bool { return t.failed }); {
+	case s.Undecided != "" || s.Nested != nil && s.Nested.Undecided != "":
+		s.outcome = NotCompared
+	case at < 0:
+		s.outcome = Deployed
+	case s.done[at].Phase == plan.PhaseCleanup || s.Nested != nil && s.Nested.Gone:
+		s.outcome = LeftBehind
+	case p.Options.NoRollback:
+		s.outcome = Failed
+		return length(s.done), true
+	default:
+		return length(s.done) + p.undo(s), true
+	}
+	return length(s.done), false
+}
+
+// undo plays the rollback of a stack. A nested one has left its cleanup for the end of the stack around it, so that was not begun.
+func (p *player) undo(s *played) time.Duration {
+	s.done = slices.DeleteFunc(s.done, func(t *timed) bool { return t.Phase == plan.PhaseCleanup })
+	stateful, outcomes := map[string]bool{}, map[string]plan.Outcome{}
+	for _, c := range s.Changes {
+		stateful[c.LogicalID] = c.Stateful
+	}
+	for _, t := range s.done {
+		own := t.failed && p.inner(s, t.Operation) == nil // a nested stack that fails has undone itself
+		outcomes[t.ID] = plan.Outcome{Succeeded: !t.failed, Touched: own, Gone: own && t.DeleteFirst, Stateful: stateful[t.LogicalID]}
+	}
+	back := plan.BuildRollback(plan.Plan{Operations: s.Outline.Operations}, outcomes)
+	s.outcome, s.irreversible = RolledBack, back.Irreversible
+	s.undone = schedule(back.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
+		if inner := p.inner(s, op); inner != nil && op.Action != plan.ActionForget {
+			return p.undo(inner), false
+		}
+		return p.takes(s, op), false
+	})
+	return length(s.undone)
+}
+
+// calls are what an action asks of AWS.
+var calls = map[plan.Action]string{plan.ActionCreate: "CREATE", plan.ActionReplace: "CREATE", plan.ActionUpdate: "UPDATE", plan.ActionDelete: "DELETE"}
+
+func (p *player) takes(s *played, op plan.Operation) time.Duration {
+	one := func(action plan.Action) time.Duration {
+		typical, slow := p.Latency(op.Type, calls[action], cmp.Or(s.Outline.Routes[op.ID], s.Outline.Routes[op.LogicalID]), p.Options.Wait)
+		if p.slow {
+			return slow
+		}
+		return typical
+	}
+	switch {
+	case calls[op.Action] == "", op.Action == plan.ActionDelete && op.Speculative, op.Type == "AWS::CloudFormation::Stack":
+		return 0
+	case op.Action == plan.ActionReplace && op.DeleteFirst:
+		return one(plan.ActionDelete) + one(op.Action)
+	}
+	return one(op.Action)
+}
+
+// place tells a stack and those nested in it when they begin.
+func (p *player) place(s *played, start time.Duration) {
+	s.start = start
+	for _, t := range s.done {
+		if inner := p.inner(s, t.Operation); inner != nil {
+			p.place(inner, start+t.start)
+		}
+	}
+	p.placeRollback(s, start+length(s.done))
+}
+
+func (p *player) placeRollback(s *played, back time.Duration) {
+	s.back = back
+	for _, t := range s.undone {
+		if inner := p.inner(s, t.Operation); inner != nil {
+			p.placeRollback(inner, back+t.start)
+		}
+	}
+}
+
+// path is the slowest one of a stack's deploy, through its nested stacks.
+func (p *player) path(s *played) (steps []Step) {
+	for _, t := range slowest(s.done) {
+		if inner := p.inner(s, t.Operation); inner != nil {
+			steps = append(steps, p.path(inner)...)
+		} else {
+			steps = append(steps, s.steps([]*timed{t}, s.start)...)
+		}
+	}
+	return steps
+}
+
+func (s *played) steps(list []*timed, from time.Duration) (steps []Step) {
+	for _, t := range list {
+		steps = append(steps, Step{
+			Stack: s.Stack, LogicalID: t.LogicalID, Type: t.Type, Action: t.Action, Wave: t.wave,
+			Start: (from + t.start).Seconds(), Seconds: (t.end - t.start).Seconds(), Fails: t.failed,
+		})
+	}
+	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Or(a.Wave-b.Wave, cmp.Compare(a.Start, b.Start)) })
+	return steps
+}
+
+func (s *played) told() Stack {
+	out := Stack{Stack: s.Stack, Region: s.Region, Outcome: s.outcome, Steps: s.steps(s.done, s.start), Rollback: s.steps(s.undone, s.back), Irreversible: s.irreversible}
+	seen := map[string]bool{}
+	for _, t := range s.done {
+		seen[t.LogicalID] = true
+	}
+	for _, op := range s.Outline.Operations {
+		if !seen[op.LogicalID] {
+			out.NotBegun, seen[op.LogicalID] = append(out.NotBegun, op.LogicalID), true
+		}
+	}
+	return out
+}

@@ -1,0 +1,88 @@
+package controlplane
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
+)
+
+const (
+	// noticeSource is the source of the events that tell of runs.
+	noticeSource = "slipway"
+	// noticeTime is how long a run waits for EventBridge, and noticeTries how often an entry is put that it has not taken.
+	noticeTime  = 5 * time.Second
+	noticeTries = 3
+)
+
+var noticeTypes = map[runlog.EventType]string{runlog.RunStarted: "Run Started", runlog.RunFinished: "Run Finished"}
+
+// notifying is a run log that tells a bus when runs begin and end. The last event of a run is appended until the run is closed, so no
+// crash loses its notice, and one may repeat it.
+type notifying struct {
+	*dynamo.Store
+	bus bus
+}
+
+// Append implements runlog.Store.
+func (n notifying) Append(ctx context.Context, events ...runlog.Event) error {
+	if err := n.Store.Append(ctx, events...); err != nil {
+		return err
+	}
+	n.bus.notify(ctx, events)
+	return nil
+}
+
+// bus is one of EventBridge.
+type bus struct {
+	put func(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error)
+	// machine is the ARN by which rules tell control planes apart.
+	name, machine string
+	logger        *slog.Logger
+}
+
+// notifyOfRuns has the plane tell its bus, where it has one.
+func (p *Plane) notifyOfRuns(cfg aws.Config) {
+	if p.env.EventBus != "" {
+		p.Engine.Log = notifying{p.log, bus{eventbridge.NewFromConfig(cfg).PutEvents, p.env.EventBus, p.env.RunStateMachine.String(), p.Engine.Logger}}
+	}
+}
+
+// notify passes on the first and last events of runs that may change something. A bus that is away keeps no lock from being freed.
+func (b bus) notify(ctx context.Context, events []runlog.Event) {
+	for _, e := range events {
+		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan {
+			continue
+		}
+		if err := b.send(ctx, e); err != nil && b.logger != nil {
+			b.logger.WarnContext(ctx, "EventBridge was not told of a run", "runId", e.RunID, "error", clip(err.Error()))
+		}
+	}
+}
+
+func (b bus) send(ctx context.Context, e runlog.Event) error {
+	ctx, cancel := context.WithTimeout(ctx, noticeTime)
+	defer cancel()
+	detail, err := format.Marshal(e)
+	if err != nil {
+		return err
+	}
+	for range noticeTries {
+		out, err := b.put(ctx, &eventbridge.PutEventsInput{Entries: []types.PutEventsRequestEntry{{
+			EventBusName: &b.name, Source: aws.String(noticeSource), DetailType: aws.String(noticeTypes[e.Type]), Detail: aws.String(string(detail)),
+			Resources: []string{b.machine}, Time: &e.Time,
+		}}})
+		if err != nil || out.FailedEntryCount == 0 {
+			return err
+		}
+	}
+	return errors.New("it has not taken the event")
+}

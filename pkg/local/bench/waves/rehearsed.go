@@ -1,0 +1,33 @@
+package main
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/internal/rehearsal"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+)
+
+// mostOff is by what part of a deploy at typical latencies its rehearsal may miss it.
+const mostOff = 0.05
+
+// rehearsed is how many seconds `slipway rehearse` says that a deploy takes.
+func rehearsed(ctx context.Context, p *local.Plane, asm *assembly.Assembly, sub run.Submission) (float64, error) {
+	sub.Command, sub.Of, sub.Options.Rehearse = runlog.CommandPlan, sub.Command, true
+	id, err := p.Submit(ctx, asm, asm.Stacks, sub)
+	if err != nil {
+		return 0, err
+	}
+	if _, err := p.Wait(ctx, id); err != nil {
+		return 0, err
+	}
+	views, err := p.PlanViews(ctx, id)
+	if err != nil {
+		return 0, err
+	}
+	r, err := rehearsal.Play(rehearsal.Input{Plan: views, Options: sub.Options, Latency: sandbox.Latency})
+	return r.Seconds, err
+}

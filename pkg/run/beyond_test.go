@@ -1,0 +1,109 @@
+package run_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const readerRole = "arn:aws:iam::444455556666:role/reader"
+
+// abroad has the stack Old in CloudFormation, and the state bucket of another account, which is denied where it is nil.
+type abroad struct {
+	run.Facts
+	bucket objectstore.Store
+}
+
+var _ facts.Beyond = abroad{}
+
+func (abroad) CloudFormationExports(context.Context, string, string) (map[string]any, error) {
+	return object{"the-id": "exported"}, nil
+}
+
+func (abroad) CloudFormationOutputs(_ context.Context, _, role, _, stack string) (map[string]any, error) {
+	return map[string]object{"Old": {"Id": "read as " + role}}[stack], nil
+}
+
+func (a abroad) StateBucketOf(context.Context, string, string, string, string) (objectstore.Store, error) {
+	if a.bucket == nil {
+		return nil, errors.New("the bucket is denied")
+	}
+	return a.bucket, nil
+}
+
+func outputOf(stack string, more ...string) object {
+	arg := object{"StackName": stack, "OutputName": "Id"}
+	if len(more) > 0 {
+		arg[more[0]] = more[1]
+	}
+	return object{"Fn::GetStackOutput": arg}
+}
+
+func passingOn(value any) object {
+	return object{"Resources": object{"T": topic(object{})}, "Outputs": object{"Id": object{"Value": value}}}
+}
+
+func TestValuesOfOtherAccountsAndOfCloudFormation(t *testing.T) {
+	theirs := newWorld(t)
+	theirs.deployStack("Shared", passingOn("theirs"))
+	theirs.deployStack("Vault", passingOn("{{resolve:secretsmanager:db}}"))
+	for name, c := range map[string]struct {
+		value          any
+		denied, strict bool
+		want, refusal  string
+	}{
+		"an export":                 {value: importOf("the-id"), want: "exported"},
+		"an output":                 {value: outputOf("Old"), want: "read as "},
+		"no fallback":               {value: importOf("the-id"), strict: true, refusal: "no stack exports the-id"},
+		"nor for an output":         {value: outputOf("Old"), strict: true, refusal: "has no output Id"},
+		"their stack of the name":   {value: outputOf("Shared", "RoleArn", readerRole), strict: true, want: "theirs"},
+		"an account of this bucket": {value: outputOf("Shared", "RoleArn", "arn:aws:iam::"+account+":role/r"), want: "ours"},
+		"a role for CloudFormation": {value: outputOf("Old", "RoleArn", readerRole), denied: true, want: "read as " + readerRole},
+		"a role for nothing":        {value: outputOf("Shared", "RoleArn", readerRole), denied: true, refusal: "the bucket is denied"},
+		"no role":                   {value: outputOf("Shared", "RoleArn", "reader"), refusal: "not the ARN of a role"},
+		"their secret":              {value: outputOf("Vault", "RoleArn", readerRole), refusal: "made from a secret"},
+	} {
+		w := newWorld(t, name)
+		w.engine.Facts = abroad{Facts: w, bucket: theirs.objects}
+		if c.denied {
+			w.engine.Facts = abroad{Facts: w}
+		}
+		w.deployStack("Shared", passingOn("ours"))
+		h := w.deploy(passingOn(c.value), func(o *run.Options) { o.NoCloudFormation = c.strict })
+		if c.refusal != "" {
+			w.failed(h, says(c.refusal))
+			continue
+		}
+		w.succeeded(h)
+		if rec := w.record("App"); rec.Outputs["Id"] != c.want || len(rec.Imports)+len(rec.OutputReads) > 0 {
+			w.Errorf("%v, %v, %v", rec.Outputs, rec.Imports, rec.OutputReads)
+		}
+	}
+}
+
+func TestARoleReadsWhatTheSameDeploymentPublishes(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{
+		{name: "One", template: passingOn(ref("T"))}, {name: "Two", template: passingOn(outputOf("One", "RoleArn", "arn:aws:iam::"+account+":role/r"))},
+	}})))
+	if one, two := w.record("One").Outputs["Id"], w.record("Two").Outputs["Id"]; one != two {
+		t.Errorf("%v is read as %v", one, two)
+	}
+}
+
+func TestAReferenceOfAnotherRegionIsResolvedThere(t *testing.T) {
+	w := newWorld(t)
+	record := `{"version": 8, "stackName": "Far", "region": "us-east-1", "resources": {}, "lastModified": 1,
+		"outputs": {"Id": "{{resolve:secretsmanager:db:SecretString:db}} {{resolve:ssm:/a/b:2}}"}}`
+	must(w.objects.Put(t.Context(), "cdkd/Far/us-east-1/state.json", []byte(record), objectstore.Condition{}))(w)
+	w.succeeded(w.deploy(passingOn(outputOf("Far", "Region", "us-east-1"))))
+	want := "{{resolve:secretsmanager:arn:aws:secretsmanager:us-east-1:" + account + ":secret:db:SecretString:db}} {{resolve:ssm:arn:aws:ssm:us-east-1:" + account + ":parameter/a/b:2}}"
+	if got := w.record("App").Outputs["Id"]; got != want {
+		t.Errorf("%v, want %s", got, want)
+	}
+}

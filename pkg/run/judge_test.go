@@ -1,0 +1,27 @@
+package run_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func TestAPolicyIsAskedAgainWhenValuesAreKnown(t *testing.T) {
+	w := newWorld(t)
+	a := chain()
+	a.options = run.Options{Policies: []plan.Policy{{Name: "p"}}}
+	w.failed(w.finish(w.submitApp(a)), says("policies can't be asked here"), calls())
+	w.engine.Judge = func(_ context.Context, _ []plan.Policy, _ plan.StackView, properties map[string]map[string]any) diag.Diagnostics {
+		if _, known := properties["B"]["KmsMasterKeyId"].(string); known {
+			return diag.Diagnostics{{Summary: "not this key"}}
+		}
+		return nil
+	}
+	if h := w.finish(w.submitApp(a)); h.Result != runlog.ResultFailed || w.record("One") == nil || w.record("Two") != nil {
+		t.Error(w.story(h.RunID))
+	}
+}
