@@ -242,3 +242,15 @@ func TestTheAnswerOfACustomResourceIsAskedForAgainAndStaysSecret(t *testing.T) {
 	w.does("deploy App --yes", export+" --recreate-custom-resources")
 	w.expect(w.named()["Token"], "token")
 }
+
+func TestStacksThatShareAnExportMoveOneAfterTheOther(t *testing.T) {
+	w := newWorld(t)
+	w.write("exports", 1, 1, nil)
+	for _, stack := range []string{"Base", "App"} {
+		w.create(stack, must(os.ReadFile(w.file(stack+".json"))))
+	}
+	w.does(migrate, "import Base --migrate-from-cloudformation --yes", "diff --fail", "deploy --all --yes")
+	w.refuses(export, "Export stack Base first")
+	w.does("export Base --yes", "diff App --exclusively --fail", export)
+	w.expect(must(w.cfn.Importers(t.Context(), "jobs")), "App")
+}

@@ -1,0 +1,34 @@
+package planning
+
+import (
+	"context"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// plainParameters is an account whose parameters all have one value.
+type plainParameters struct{ facts.Account }
+
+func (plainParameters) SSMParameter(context.Context, string, string, string) (string, error) {
+	return "jobs", nil
+}
+
+func TestAReferenceThatCdkdHasResolvedIsNoChangeWhileItsValueStays(t *testing.T) {
+	wanted, err := template.Parse([]byte(`{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "{{resolve:ssm:/name}}-1"}}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	planner := Planner{Facts: facts.Gatherer{Account: plainParameters{}}}
+	for name, changes := range map[string]int{"jobs-1": 0, "{{resolve:ssm:/name}}-1": 0, "work-1": 1, "jobs-2": 1} {
+		rec := &state.Record{Resources: map[string]*state.Resource{"Q": {PhysicalID: "q", ResourceType: "AWS::SQS::Queue", Properties: map[string]any{"QueueName": name}}}}
+		result, _ := planner.Compute(t.Context(), runlog.StackRef{}, diff.Input{Record: rec, Template: wanted})
+		if len(result.Changes) != changes || rec.Resources["Q"].Properties["QueueName"] != name {
+			t.Errorf("recorded as %s: %+v", name, result.Changes)
+		}
+	}
+}
