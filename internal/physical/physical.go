@@ -39,6 +39,11 @@ var derived = map[string][]string{
 	"AWS::EC2::VPCGatewayAttachment": {"InternetGatewayId/VpnGatewayId", "VpcId"},
 	"AWS::EC2::Route":                {"RouteTableId", "DestinationCidrBlock/DestinationIpv6CidrBlock/DestinationPrefixListId"},
 	"AWS::EC2::SecurityGroupIngress": {"GroupId", "IpProtocol", "FromPort/=-1", "ToPort/=-1", "CidrIp/CidrIpv6/SourcePrefixListId/SourceSecurityGroupId"},
+	"AWS::AppSync::GraphQLSchema":    {"ApiId"},
+	"AWS::AppSync::DataSource":       {"ApiId", "Name"},
+	"AWS::AppSync::Resolver":         {"ApiId", "TypeName", "FieldName"},
+
+	"AWS::Cognito::IdentityPoolRoleAttachment": {"IdentityPoolId"},
 }
 
 // Derived is the recorded ID of a type whose properties decide it, "" for others.
@@ -80,6 +85,8 @@ func (d Described) Guesses(called string, route provider.Route) []string {
 		return nil // only a list tells
 	case called == d.Derived() && route != provider.RouteCloudControl:
 		return guesses
+	case d.ownID(called) != "" && route != provider.RouteCloudControl:
+		return []string{d.ownID(called)}
 	case isARN(called) && !d.knownByARN() && d.knownByName():
 		whole := strings.TrimSuffix(strings.SplitN(called, ":", 6)[5], ":*")
 		rest := whole[strings.IndexAny(whole, ":/")+1:]
@@ -98,6 +105,22 @@ func (d Described) Guesses(called string, route provider.Route) []string {
 		}
 	}
 	return slices.Compact(slices.DeleteFunc(guesses, func(id string) bool { return id == "" }))
+}
+
+// ownID is the recorded ID for what Ref gives, of the types where no rule leads from one to the other; "" for others.
+func (d Described) ownID(ref string) string {
+	switch parts := strings.Split(ref, "|"); {
+	case d.Type.Name == "AWS::ApiGateway::Account":
+		return "ApiGatewayAccount"
+	case d.Type.Name == "AWS::AppSync::GraphQLApi":
+		return Last(ref)
+	case d.Type.Name == "AWS::Glue::Table" && len(parts) == 1:
+		return Text(d.Properties["DatabaseName"]) + "|" + ref
+	case d.Type.Name == "AWS::WAFv2::WebACL" && len(parts) == 3:
+		scope := strings.NewReplacer("CLOUDFRONT", "global", "REGIONAL", "regional").Replace(parts[2])
+		return "arn:" + intrinsic.PartitionOf(d.Region) + ":wafv2:" + d.Region + ":" + d.Account + ":" + scope + "/webacl/" + parts[0] + "/" + parts[1]
+	}
+	return ""
 }
 
 func isARN(id string) bool { return strings.HasPrefix(id, "arn:") && strings.Count(id, ":") >= 5 }
@@ -139,7 +162,7 @@ func Fits(called string, attributes map[string]any) bool {
 
 // Proper is the ID that a deploy records of a resource which its service has shown under a name or an alias as well.
 func (d Described) Proper(id string, attributes map[string]any) string {
-	if key := d.Type.PrimaryIdentifier; d.knownByARN() && !isARN(id) || d.Type.Name == "AWS::KMS::Key" {
+	if key := d.Type.PrimaryIdentifier; d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.Type.Name == "AWS::KMS::Key" {
 		return cmp.Or(Text(attributes[key[0]]), id)
 	}
 	return id

@@ -58,6 +58,9 @@ func Keys(region string, r *state.Resource) []string {
 	if slices.Contains([]string{"IAM", "S3", "Route53", "CloudFront", "Organizations"}, service) {
 		region = ""
 	}
+	if r.ResourceType == "AWS::ApiGateway::Account" {
+		return nil // a setting of the region, which the CDK gives to every stack with an API
+	}
 	prefix := r.ResourceType + " " + state.Region(region) + " "
 	var keys []string
 	if r.ResourceType == "AWS::IAM::Policy" {
