@@ -151,7 +151,8 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 		w.want(w.byCaller(runlog.CommandDeploy, "", first, secret), runlog.ResultSucceeded, "the deploy")
 		w.want(w.byCaller(runlog.CommandDeploy, "", second, secret), runlog.ResultSucceeded, "the update")
 		broken := files(90)
-		broken["web.template.json"] = strings.Replace(broken["web.template.json"], `"Board":{`, `"Bad":{"Type":"AWS::SQS::Queue","DependsOn":"Jobs","Properties":{"VisibilityTimeout":-1}},"Board":{`, 1)
+		broken["web.template.json"] = strings.Replace(broken["web.template.json"], `"Board":{`, `"First":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"taken"}},
+			"Bad":{"Type":"AWS::SQS::Queue","DependsOn":["Jobs","First"],"Properties":{"QueueName":{"Fn::GetAtt":["First","QueueName"]}}},"Board":{`, 1)
 		w.want(w.byCaller(runlog.CommandDeploy, "", w.synthesized(broken), secret), runlog.ResultFailed, "the broken deploy")
 		w.deadRuns(i)
 		w.put(stateBucket, "_cdkd-registry/"+region+"/web.json", []byte(`{"prefix":"cdkd"}`)) // as cdkd leaves it
