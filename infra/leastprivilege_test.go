@@ -221,7 +221,7 @@ func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.
 }
 
 // everything are the actions, or all of a service, that are allowed on "*", by the page of AWS's which says that there is nothing
-// narrower. docs/control-plane.md has each of them.
+// narrower. infra/README.md has each of them.
 var everything = map[string][]string{
 	"https://docs.aws.amazon.com/service-authorization/latest/reference/": {
 		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",
@@ -246,7 +246,7 @@ func sourceFor(action string) string {
 
 func TestWhatIsForEverythingHasNothingNarrower(t *testing.T) {
 	f := readTemplate(t)
-	docs, err := os.ReadFile("../docs/control-plane.md")
+	docs, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -260,10 +260,10 @@ func TestWhatIsForEverythingHasNothingNarrower(t *testing.T) {
 					}
 					action := a.(string)
 					if source := sourceFor(action); source == "" || !strings.Contains(string(docs), source) {
-						t.Errorf("%s: %s is allowed on everything, and docs/control-plane.md does not say why", id, action)
+						t.Errorf("%s: %s is allowed on everything, and infra/README.md does not say why", id, action)
 					}
 					if !strings.Contains(string(docs), "`"+action+"`") {
-						t.Errorf("docs/control-plane.md does not name %s", action)
+						t.Errorf("infra/README.md does not name %s", action)
 					}
 					seen[action] = true
 				}
