@@ -10,9 +10,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// advise ends the report of a run that was cut short with what can be done now.
+// advise ends the report of a run that has failed or was cancelled with what can be done now.
 func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 	if !root.Cancelled() {
+		if root.Result != runlog.ResultSucceeded {
+			env.streams.Notice("The cause, and what to do: `slipway diagnose %s%s`", root.RunID, env.place)
+		}
 		return
 	}
 	var stacks []runlog.Header

@@ -54,7 +54,7 @@ func TestWhatIsSkippedSaysWhy(t *testing.T) {
 	p := newProject(t)
 	p.write("line.template.json", failingLine)
 	_, errs := p.piped(exitFailed, "deploy --yes --concurrency 1 --app app")
-	errs.has("line/Behind (AWS::SQS::Queue): it depends on Twin, which failed", "line/Apart (AWS::SQS::Queue): the run had stopped: Twin failed")
+	errs.has("`slipway diagnose 2", "line/Behind (AWS::SQS::Queue): it depends on Twin, which failed", "line/Apart (AWS::SQS::Queue): the run had stopped: Twin failed")
 }
 
 func TestAdviceStaysWhereTheCommandWas(t *testing.T) {

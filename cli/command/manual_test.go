@@ -52,12 +52,12 @@ type manualFlag struct {
 	commands []string
 }
 
-// explained: the page has the meaning of deploy's flags and of those that commands share. The help has that of the others.
+// explained: the page has the meaning of the flags that deploy has. The help has that of the others.
 func (f *manualFlag) explained() bool {
-	return len(f.commands) > 1 || f.commands[0] == "deploy" || f.commands[0] == "all"
+	return slices.Contains(f.commands, "deploy") || f.commands[0] == "all"
 }
 
-// manualTables renders the commands with their own flags, then the other flags below the commands that have them.
+// manualTables renders the commands with their own flags, the flags that some share, then deploy's below all who have them.
 func manualTables(root *cobra.Command) string {
 	var flags []*manualFlag
 	nameOf := func(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
@@ -78,10 +78,15 @@ func manualTables(root *cobra.Command) string {
 	visitCommands(root, func(cmd *cobra.Command) {
 		fmt.Fprintf(&b, "|`%s`|%s|", inCell(strings.TrimSuffix(strings.TrimPrefix(cmd.UseLine(), "slipway "), " [flags]")), cmd.Short)
 		if names := own[nameOf(cmd)]; names != nil {
+			delete(own, nameOf(cmd))
 			fmt.Fprintf(&b, "`%s`", strings.Join(names, " "))
 		}
 		b.WriteString("|\n")
 	})
+	b.WriteString("\n|flags|of|\n|-|-|\n")
+	for _, of := range slices.Sorted(maps.Keys(own)) {
+		fmt.Fprintf(&b, "|`%s`|%s|\n", strings.Join(own[of], " "), of)
+	}
 	b.WriteString("\n|flag|meaning|\n|-|-|\n")
 	for _, of := range slices.Sorted(maps.Keys(rows)) {
 		fmt.Fprintf(&b, "||**%s**|\n%s", of, rows[of])

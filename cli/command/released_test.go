@@ -146,7 +146,7 @@ func exitLines() []string {
 }
 
 // documents are what commands print with --json. What has failed prints a failure, or a result where that is the
-// command's document.
+// command's document. A line here gives a document its JSON Schema, by `make json-schemas`.
 var documents = map[string]struct {
 	shape    any
 	commands []string
@@ -181,6 +181,8 @@ var documents = map[string]struct {
 	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},
 	"rollouts":  {[]story.Summary{}, []string{"rollout list"}},
 	"rollout":   {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel"}},
+	"schemas":   {[]views.SchemaEntry{}, []string{"schema"}},
+	"outputs":   {map[string]map[string]any{}, nil}, // --outputs-file
 	"version":   {version{}, []string{"version"}},
 }
 

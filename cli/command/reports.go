@@ -104,7 +104,7 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 }
 
 // quoting are the commands that quote templates and services for people on standard output. Others may print a file there.
-var quoting = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "events", "runs show", "state show", "rollout show"})
+var quoting = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
 
 // prepare refuses, before anything is touched, a report that could not be written. It empties the files: none is left from before.
 func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error) {

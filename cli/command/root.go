@@ -65,7 +65,7 @@ waves of what can make progress now, and shows every step.`,
 	add(commandsInspect, newDrift(env, global), newScrub(env, global))
 	add(commandsLocal, newSandbox(env, global))
 	add(commandsInspect, newDiagnose(env, global), newConsole(env, global))
-	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newCompletion(env))
+	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newSchema(env), newCompletion(env))
 	add(commandsDeploy, newImport(env, global), newOrphan(env, global), newRefactor(env, global), newExport(env, global))
 	takeHabits(root, env.streams)
 	takeReports(root, env)

@@ -17,7 +17,8 @@ type PublishedDocument struct {
 
 // PublishedAsset is what has become of an asset: published, present, skipped or failed.
 type PublishedAsset struct {
-	Asset  string `json:"asset"`
+	Asset string `json:"asset"`
+	// Status is published, present, skipped or failed.
 	Status string `json:"status"`
 	Reason string `json:"reason,omitempty"`
 }

@@ -1,0 +1,63 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/cli/schemas"
+	"github.com/slipway-cdk/slipway/cli/views"
+)
+
+func newSchema(env *environment) *cobra.Command {
+	names, _ := fs.Glob(schemas.Files, "*.json") // the pattern is one
+	for i := range names {
+		names[i] = strings.TrimSuffix(names[i], ".json")
+	}
+	cmd := &cobra.Command{
+		Use:   "schema [NAME]",
+		Short: "Print the JSON Schema of a document or a file",
+		Long: `Schema prints the JSON Schema of what a command prints with --json, or of a file that you write. Without a NAME it
+lists them. A command that fails prints "failure" or "result" instead of its own document.`,
+		Example: `  slipway schema
+  slipway schema result
+
+  # For your editor
+  slipway schema policy-file > policy.schema.json`,
+		ValidArgs: names,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return env.listSchemas(names)
+			}
+			name := strings.Join(args, " ")
+			body, err := schemas.Files.ReadFile(name + ".json")
+			if err != nil {
+				return usage(fmt.Sprintf("there is no schema %q", name), "`slipway schema` lists them with their commands.")
+			}
+			return views.WriteStored(env.streams.Out, body)
+		},
+	}
+	jsonFlag(cmd, new(bool), "print the list as one JSON document")
+	return cmd
+}
+
+func (env *environment) listSchemas(names []string) error {
+	list := make([]views.SchemaEntry, len(names))
+	for i, name := range names {
+		body, err := schemas.Files.ReadFile(name + ".json")
+		if list[i].Name = name; err == nil {
+			err = json.Unmarshal(body, &list[i])
+		}
+		if err != nil {
+			return fmt.Errorf("reading the schema %s: %w", name, err)
+		}
+	}
+	if env.json {
+		return views.WriteJSON(env.streams.Out, list)
+	}
+	env.streams.SchemaTable(list)
+	return nil
+}

@@ -1,0 +1,95 @@
+package shapes
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"testing"
+
+	validator "github.com/santhosh-tekuri/jsonschema/v6"
+)
+
+func pathOf(name string) string { return inCheckout("cli/schemas/" + name + ".json") }
+
+// Keep fails a test unless the schema of this name is s. With UPDATE_SCHEMAS set it writes it instead.
+func Keep(t testing.TB, name, title string, s *Schema) {
+	t.Helper()
+	s.Schema, s.Title = "https://json-schema.org/draft/2020-12/schema", title
+	want, err := json.MarshalIndent(s, "", "\t")
+	if want = append(want, '\n'); err == nil && os.Getenv("UPDATE_SCHEMAS") != "" {
+		err = os.WriteFile(pathOf(name), want, 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if have, _ := os.ReadFile(pathOf(name)); !bytes.Equal(have, want) {
+		t.Errorf("the schema %s is not that of today's code: `make json-schemas` writes it", name)
+	}
+}
+
+// Read reads a schema by its path from the root of the repository.
+func Read(t testing.TB, path string) (s *Schema) {
+	t.Helper()
+	body, err := os.ReadFile(inCheckout(path))
+	if err == nil {
+		err = json.Unmarshal(body, &s)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// Check holds a document against the schema of this name, with another library than has made that.
+func Check(name string, document []byte) error { return check(name, document, func(any) {}) }
+
+// CheckPrinted is Check for what slipway itself writes: that has no member which the schema does not name.
+func CheckPrinted(name string, document []byte) error { return check(name, document, closeObjects) }
+
+func check(name string, document []byte, prepare func(schema any)) error {
+	body, err := os.ReadFile(pathOf(name))
+	if err != nil {
+		return err
+	}
+	var schema, value any
+	if err := errors.Join(json.Unmarshal(body, &schema), json.Unmarshal(document, &value)); err != nil {
+		return err
+	}
+	prepare(schema)
+	c := validator.NewCompiler()
+	c.AssertFormat()
+	if err := c.AddResource(name, schema); err != nil {
+		return err
+	}
+	compiled, err := c.Compile(name)
+	if err != nil {
+		return err
+	}
+	return compiled.Validate(value)
+}
+
+func closeObjects(schema any) {
+	s, ok := schema.(map[string]any)
+	if !ok {
+		return
+	}
+	closeObjects(s["items"])
+	closeObjects(s["additionalProperties"])
+	if members, named := s["properties"].(map[string]any); named {
+		s["additionalProperties"] = false
+		for _, member := range members {
+			closeObjects(member)
+		}
+	}
+}
+
+// Agree fails a test unless both a schema and the program's own reader take the good documents and refuse the others.
+func Agree(t testing.TB, name string, read func([]byte) error, documents map[string]bool) {
+	t.Helper()
+	for document, good := range documents {
+		if schema, reader := Check(name, []byte(document)), read([]byte(document)); (schema == nil) != good || (reader == nil) != good {
+			t.Errorf("%s: %s\n  the schema: %v\n  the program: %v", name, document, schema, reader)
+		}
+	}
+}

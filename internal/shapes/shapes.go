@@ -1,0 +1,114 @@
+// Package shapes is for tests: it makes the JSON Schemas of cli/schemas from Go types and their comments, and holds documents
+// against them. The test that keeps a schema is called TestJSONSchemas, and stands in a package that sees the type.
+package shapes
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/jsonschema-go/jsonschema"
+)
+
+// Schema is a JSON Schema.
+type Schema = jsonschema.Schema
+
+// Options say what a type does not.
+type Options struct {
+	// Written: people write it, and may leave out any member. Closed: a member that is not known is refused.
+	Written, Closed bool
+	// Own are the schemas of types that encode or decode themselves.
+	Own map[reflect.Type]*Schema
+}
+
+// Of is the schema of a value's type. The constants of a string type are its examples and no enum, since more may come.
+func Of(t testing.TB, value any, o Options) *Schema {
+	t.Helper()
+	own := map[reflect.Type]*Schema{
+		reflect.TypeFor[time.Time]():       {Type: "string", Format: "date-time"},
+		reflect.TypeFor[json.RawMessage](): {},
+		reflect.TypeFor[json.Number]():     {Type: "number"},
+		reflect.TypeFor[[]byte]():          {Type: "string", ContentEncoding: "base64"},
+	}
+	maps.Copy(own, o.Own)
+	o.Own = own
+	s, err := jsonschema.ForType(reflect.TypeOf(value), &jsonschema.ForOptions{TypeSchemas: own})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.describe(t, s, reflect.TypeOf(value))
+	neverNull(s)
+	return s
+}
+
+// OneOrList is a text, or a list of texts.
+func OneOrList() *Schema {
+	return &Schema{Types: []string{"string", "array"}, Items: &Schema{Type: "string"}}
+}
+
+// MapOf is an object whose members are all alike.
+func MapOf(member *Schema) *Schema { return &Schema{Type: "object", AdditionalProperties: member} }
+
+// describe adds what the source says of a type to its schema.
+func (o Options) describe(t testing.TB, s *Schema, of reflect.Type) {
+	for of.Kind() == reflect.Pointer {
+		of = of.Elem()
+	}
+	if o.Own[of] != nil {
+		return
+	}
+	if p := reflect.PointerTo(of); p.Implements(reflect.TypeFor[json.Marshaler]()) || o.Written && p.Implements(reflect.TypeFor[json.Unmarshaler]()) {
+		t.Fatalf("%s has JSON of its own: give its schema in Options.Own", of)
+	}
+	switch of.Kind() {
+	case reflect.String:
+		s.Examples = sourceOf(t, of).constants
+	case reflect.Slice, reflect.Array:
+		o.describe(t, s.Items, of.Elem())
+	case reflect.Map:
+		s.Type, s.Types = "", []string{"null", "object"}
+		o.describe(t, s.AdditionalProperties, of.Elem())
+	case reflect.Struct:
+		o.describeMembers(t, s, of)
+	}
+}
+
+func (o Options) describeMembers(t testing.TB, s *Schema, of reflect.Type) {
+	if !o.Closed {
+		s.AdditionalProperties = nil
+	}
+	if o.Written {
+		s.Required = nil
+	}
+	fields, names := reflect.VisibleFields(of), map[string]string{}
+	for _, f := range fields {
+		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); !f.Anonymous && f.IsExported() && name != "-" {
+			names[f.Name] = cmp.Or(name, f.Name)
+		}
+	}
+	for _, f := range fields {
+		member, owner := s.Properties[names[f.Name]], of
+		if member == nil {
+			continue
+		}
+		if len(f.Index) > 1 {
+			owner = of.FieldByIndex(f.Index[:len(f.Index)-1]).Type
+		}
+		o.describe(t, member, f.Type)
+		member.Description = inJSONWords(sourceOf(t, owner).comments[f.Name], names)
+		if !slices.Contains(s.Required, names[f.Name]) {
+			neverNull(member) // it is left out instead
+		}
+	}
+}
+
+func neverNull(s *Schema) {
+	if len(s.Types) == 2 && s.Types[0] == "null" {
+		s.Type, s.Types = s.Types[1], nil
+	}
+}
