@@ -25,8 +25,10 @@ func newDiagnose(env *environment, global *globalFlags) *cobra.Command {
 has answered, and the next command. It changes nothing, and exits with 0 whatever it finds.
 
 RUN is the id of a run, its beginning or end, the name of a stack, or the name or ARN of an execution of Step
-Functions. Without it the latest run is meant. Older versions of the CDK, and apps in other languages than
-TypeScript and JavaScript, may need CDK_DEBUG=true to record source lines.`,
+Functions. Without it the latest deploy, destroy, rollback or failed run is meant.
+
+Source lines are those that the CDK records: always for TypeScript and JavaScript (older versions with
+CDK_DEBUG=true), for Python with JSII_HOST_STACK_TRACES=1, for Go not at all.`,
 		Example: `  slipway diagnose --local
   slipway diagnose guestbook-web --json --local`,
 		Args:              optionalRun,
@@ -83,6 +85,9 @@ func diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
 // executionOfRun is the end of an execution's name: see execution.Name.
 var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 
+// deploying are the commands that are in question however they have ended. Others are what people run to look into a failure.
+var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
+
 // runInQuestion finds the run that somebody asks about. Unlike resolveRun it knows those that were refused before their stacks had runs.
 func runInQuestion(ctx context.Context, log runlog.Store, args []string) (string, error) {
 	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: 100})
@@ -92,7 +97,7 @@ func runInQuestion(ctx context.Context, log runlog.Store, args []string) (string
 	newestFirst(latest)
 	if len(args) == 0 {
 		for _, h := range latest {
-			if !changesNothing(h) || h.Command == runlog.CommandPlan && h.Result == runlog.ResultFailed {
+			if slices.Contains(deploying, h.Command) || h.Command != runlog.CommandCancel && h.Result == runlog.ResultFailed {
 				return h.Root, nil
 			}
 		}

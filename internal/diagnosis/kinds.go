@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/chronicle"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -16,33 +17,20 @@ type finding struct {
 	commands          []string
 }
 
-var byKind = map[provider.Kind]finding{
-	provider.KindAlreadyExists: {kind: "name-taken", why: "its name is taken",
-		advice: "Give it another name, or none so that one is generated. If the other one is meant to be this resource, import it."},
-	provider.KindRecentlyDeleted: {kind: "name-not-free", why: "its name belongs to something that was just deleted",
-		advice: "Wait until the service has let go of the name, or take another."},
-	provider.KindInvalid: {kind: "bad-value", why: "a value is not accepted",
-		advice: "Correct the value that the message names, where the construct is made."},
-	provider.KindImmutable: {kind: "immutable", why: "a property can't be changed in place",
-		advice: "Take the change back, or give the construct another id: that makes a new resource, without the data of this one."},
-	provider.KindNotFound: {kind: "missing", why: "it, or something that it refers to, does not exist",
-		advice: "Check the names and ARNs that it is given, and whether somebody has deleted something by hand."},
-	provider.KindDependencyViolation: {kind: "in-use", why: "it is still in use, or not empty",
-		advice: "Remove what uses it or is in it."},
-	provider.KindProtected: {kind: "protected", why: "its deletion protection is on",
-		advice: "Turn the protection off first, or retain the resource."},
-	provider.KindConflict: {kind: "busy", why: "something else is changing it",
-		advice: "Wait until the other change has ended."},
-	provider.KindThrottled: {kind: "throttled", why: "the service keeps throttling",
-		advice: "Try again when less is going on in the account."},
-	provider.KindUnavailable: {kind: "unavailable", why: "the service fails or can't be reached",
-		advice: "Look at https://health.aws.amazon.com/health/status and at the network, then try again."},
-	provider.KindPropagation: {kind: "role-unusable", why: "the service can't use a role, policy or key that it is given",
-		advice: "Check that the role trusts the service and allows what the message names, and that the resource depends on its policy."},
-	provider.KindUnsupported: {kind: "unsupported", why: "this can't be done for its type here",
-		advice: "Check that the type and this feature exist in the region."},
-	provider.KindTimeout: {kind: "timeout", why: "it did not become ready in time",
-		advice: "Look in its service for what it waits for: a health check, a validation record, capacity. --no-rollback keeps what is around it."},
+var byKind = map[provider.Kind]struct{ kind, why, advice string }{
+	provider.KindAlreadyExists:       {"name-taken", "its name is taken", "Give it another name, or none so that one is generated. If the other one is meant to be this resource, import it."},
+	provider.KindRecentlyDeleted:     {"name-not-free", "its name belongs to something that was just deleted", "Wait until the service has let go of the name, or take another."},
+	provider.KindInvalid:             {"bad-value", "a value is not accepted", "Correct the value that the message names, where the construct is made."},
+	provider.KindImmutable:           {"immutable", "a property can't be changed in place", "Take the change back, or give the construct another id: that makes a new resource, without the data of this one."},
+	provider.KindNotFound:            {"missing", "it, or something that it refers to, does not exist", "Check the names and ARNs that it is given, and whether somebody has deleted something by hand."},
+	provider.KindDependencyViolation: {"in-use", "it is still in use, or not empty", "Remove what uses it or is in it."},
+	provider.KindProtected:           {"protected", "its deletion protection is on", "Turn the protection off first, or retain the resource."},
+	provider.KindConflict:            {"busy", "something else is changing it", "Wait until the other change has ended."},
+	provider.KindThrottled:           {"throttled", "the service keeps throttling", "Try again when less is going on in the account."},
+	provider.KindUnavailable:         {"unavailable", "the service fails or can't be reached", "Look at https://health.aws.amazon.com/health/status and at the network, then try again."},
+	provider.KindPropagation:         {"role-unusable", "the service can't use a role, policy or key that it is given", "Check that the role trusts the service and allows what the message names, and that the resource depends on its policy."},
+	provider.KindUnsupported:         {"unsupported", "this can't be done for its type here", "Check that the type and this feature exist in the region."},
+	provider.KindTimeout:             {"timeout", "it did not become ready in time", "Look in its service for what it waits for: a health check, a validation record, capacity. --no-rollback keeps what is around it."},
 }
 
 var (
@@ -55,7 +43,8 @@ var (
 
 func (to Reader) explain(r *chronicle.Run, op *chronicle.Op) finding {
 	e, region := op.Error, r.Stack.Region
-	f, known := byKind[e.Kind]
+	usual, known := byKind[e.Kind]
+	f := finding{kind: usual.kind, why: usual.why, advice: usual.advice}
 	switch {
 	case expired.MatchString(e.Code):
 		return finding{"credentials", "the credentials have expired or are not valid", "Sign in again.", to.aws(region, "sts", "get-caller-identity")}
@@ -70,6 +59,8 @@ func (to Reader) explain(r *chronicle.Run, op *chronicle.Op) finding {
 		return permission(e.Message)
 	case e.Kind != provider.KindThrottled && (quota.MatchString(e.Code) || quota.MatchString(e.Message)), quotaOfThrottled(e.Message):
 		return finding{"quota", "a quota of the account is used up", "Remove what is not needed, or ask for more in Service Quotas.", to.quotas(region, op.Type)}
+	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
+		f.commands = []string{to.slipway("drift", outermost(r.Stack.Name))}
 	case !known:
 		return finding{kind: "failed", why: "the call has failed", advice: "Go by the message; AWS Support can look up a request's id."}
 	}
