@@ -4,4 +4,4 @@ package main
 
 import "github.com/slipway-cdk/slipway/pkg/controlplane"
 
-func main() { controlplane.Serve((*controlplane.Plane).Publisher) }
+func main() { controlplane.ServeOn(controlplane.ForAssets, (*controlplane.Plane).Publisher) }

@@ -43,15 +43,26 @@ type Plane struct {
 // New connects the engine. It calls nothing: clients connect when they are first used. cfg must have the
 // function's own region and credentials.
 func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
+	p, accounts := withoutProviders(cfg, env, logger)
+	p.Engine.Providers = accounts.Providers(p.clock, responses(cfg, env, p.bucket))
+	return p
+}
+
+// ForAssets is New for ServeOn and a function that works on no resource, and so links no provider.
+func ForAssets(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, error) {
+	p, _ := withoutProviders(cfg, env, logger)
+	return p, nil
+}
+
+func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, *Accounts) {
 	p := Stores(cfg, env, logger)
 	e, aws := p.Engine, &Accounts{Base: cfg, Own: env.Account(), Clock: p.clock}
-	e.Providers = aws.Providers(p.clock, responses(cfg, env, p.bucket))
 	e.Assets = &asset.Publisher{Bucket: aws.AssetBuckets()}
 	e.Facts, e.Roles, e.Secrets = aws.Facts(), aws, aws.Secrets()
 	e.Macros = aws.Macros(macro.Bucket{Client: p.bucket, Name: env.StateBucket}, p.clock, ownRoleMacros)
 	p.admitUploads(cfg, aws)
 	p.notifyOfRuns(cfg)
-	return p
+	return p, aws
 }
 
 // Stores is New for an engine that asks for runs and carries none out: a program that needs no more links no provider.

@@ -16,6 +16,12 @@ func SharesID(typeName string) bool {
 }
 
 var sharedIDs = map[string][]string{
+	"ApiGateway":             {"RestApi"},
+	"Cognito":                {"IdentityPool", "UserPool", "UserPoolDomain"},
+	"DynamoDB":               {"GlobalTable"},
+	"Glue":                   {"Database"},
+	"Kinesis":                {"Stream"},
+	"KinesisFirehose":        {"DeliveryStream"},
 	"AutoScaling":            {"AutoScalingGroup"},
 	"CertificateManager":     {"Certificate"},
 	"CloudFront":             {"Function"},

@@ -1,4 +1,4 @@
-"""Starts moto with the integration of Step Functions with Step Functions put right.
+"""Starts moto with the integration of Step Functions with Step Functions put right, and with the tags of new streams.
 
 moto's executor of state machines hands a task's parameters to boto3 as the definition has them, "StateMachineArn", where
 boto3 knows "stateMachineArn": states:startExecution fails. And it expects of the answer what only AWS's own spelling
@@ -41,7 +41,22 @@ def spelled(members, spell):
         members[spell(name[0]) + name[1:]] = members.pop(name)
 
 
+def keep_tags_of_new_streams() -> None:
+    """CreateStream of Kinesis takes tags, by which a create without an answer is found. Both emulators drop them."""
+    responses = importlib.import_module("moto.kinesis.responses").KinesisResponse
+    create, add_tags = responses.create_stream, responses.add_tags_to_stream
+
+    def create_with_tags(self):
+        answer = create(self)
+        if self._get_param("Tags"):
+            add_tags(self)
+        return answer
+
+    responses.create_stream = create_with_tags
+
+
 def main():
+    keep_tags_of_new_streams()
     integration = service()
     parameters_before = integration._normalise_parameters
 

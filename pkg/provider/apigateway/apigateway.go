@@ -31,6 +31,7 @@ var refusals = []mapped.Refusal{
 	{Code: "BadRequestException", Of: "Create", Saying: "already exists", Is: provider.KindAlreadyExists},
 	{Code: "BadRequestException", Of: "Delete", Saying: "Active stages", Is: provider.KindDependencyViolation},
 	{Code: "BadRequestException", Saying: "role ARN does not have required permissions", Is: provider.KindPropagation},
+	{Code: "BadRequestException", Of: "GetRequestValidator", Saying: "Invalid Request Validator", Is: provider.KindNotFound},
 	{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, though its status is that of throttling
 	{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 }

@@ -5,7 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
@@ -42,6 +44,16 @@ func method() mapped.Kind {
 		}
 		return mapped.Absent(r.Do(ctx, c, "DeleteIntegration", nil))
 	}))
+	// The responses may be half put when a create is made again: they do not tell whose the method is.
+	find := k.Find
+	k.Find = func(ctx context.Context, c *call) (direct.Found, error) {
+		found, err := find(ctx, c)
+		delete(found.Properties, "MethodResponses")
+		if integration, ok := found.Properties["Integration"].(doc); ok {
+			integration["IntegrationResponses"] = jsonapi.At(c.Properties, "Integration/IntegrationResponses")
+		}
+		return found, err
+	}
 	return k
 }
 
@@ -56,8 +68,16 @@ func methodFields(p doc) (fs fields) {
 // responses replaces those at a path of the properties. One that is there when it is put is this operation's own.
 func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
 	return func(ctx context.Context, c *call) error {
-		for _, response := range mapped.List(c.Previous, path) {
-			if err := mapped.Absent(r.Do(ctx, c, remove, doc{"statusCode": mapped.Text(response, "StatusCode")})); err != nil {
+		var standing []string
+		if !c.Creating() {
+			live, err := r.Read(ctx, c)
+			if err != nil {
+				return err
+			}
+			standing = direct.Texts(direct.Dig(live.Properties, path+"/*/StatusCode"))
+		}
+		for _, status := range standing {
+			if err := mapped.Absent(r.Do(ctx, c, remove, doc{"statusCode": status})); err != nil {
 				return err
 			}
 		}

@@ -50,11 +50,13 @@ func authorizer() mapped.Kind {
 		Attributes: mapped.Templates{"AuthorizerId": "{.id}"},
 	}
 	const texts = "AuthType AuthorizerCredentials AuthorizerUri IdentitySource IdentityValidationExpression Name Type"
-	return r.Kind(patched(r, "UpdateAuthorizer", texts+" AuthorizerResultTtlInSeconds ProviderARNs", func(p doc) (fs fields) {
+	k := r.Kind(patched(r, "UpdateAuthorizer", texts+" AuthorizerResultTtlInSeconds ProviderARNs", func(p doc) (fs fields) {
 		fs.scalars("", p, texts+" AuthorizerResultTtlInSeconds=300")
 		fs.members("/providerARNs", p["ProviderARNs"])
 		return fs
 	}))
+	k.LookFirst = true // a name that is taken has no code of its own
+	return k
 }
 
 func requestValidator() mapped.Kind {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // client is updated whole: what is not sent goes back to its default.
@@ -17,15 +18,28 @@ func client() mapped.Kind {
 		List: "ListUserPoolClients", Items: "UserPoolClients",
 		ID: "{UserPoolId}|{.ClientId}", Key: mapped.Templates{"UserPoolId": "{0,UserPoolId}", "ClientId": "{1}", "MaxResults": page},
 		Attributes: mapped.Templates{"ClientId": "{1}", "Name": "{.ClientName}", "ClientSecret": "{.ClientSecret}"},
-		Reading: func(_ context.Context, _ *call, described doc) error {
+		Sending: func(_ context.Context, c *call, in doc) error {
+			if c.Removed("RefreshTokenValidity") { // the service keeps it; its default is 30 days
+				perDay := map[string]int{"hours": 24, "minutes": 24 * 60, "seconds": 24 * 3600}[mapped.Text(in, "TokenValidityUnits/RefreshToken")]
+				in["RefreshTokenValidity"] = 30 * max(perDay, 1)
+			}
+			return nil
+		},
+		Reading: func(_ context.Context, c *call, described doc) error {
 			described["GenerateSecret"] = mapped.Text(described, "ClientSecret") != ""
+			// Only the result of a create or an update is concealed before it is recorded.
+			if described["GenerateSecret"] == true && len(c.Properties) == 0 {
+				described["ClientSecret"] = secret.Mask
+			}
 			return nil
 		},
 	}
 	k := r.Kind(r.Update("UpdateUserPoolClient", "AccessTokenValidity AllowedOAuthFlows AllowedOAuthFlowsUserPoolClient AllowedOAuthScopes "+
 		"AnalyticsConfiguration AuthSessionValidity CallbackURLs ClientName DefaultRedirectURI EnablePropagateAdditionalUserContextData "+
 		"EnableTokenRevocation ExplicitAuthFlows IdTokenValidity LogoutURLs PreventUserExistenceErrors ReadAttributes RefreshTokenRotation "+
-		"RefreshTokenValidity SupportedIdentityProviders TokenValidityUnits WriteAttributes", doc{"EnableTokenRevocation": true, "RefreshTokenValidity": 0}))
+		"RefreshTokenValidity SupportedIdentityProviders TokenValidityUnits WriteAttributes", doc{
+		"EnableTokenRevocation": true, "CallbackURLs": []any{}, "LogoutURLs": []any{}, "ReadAttributes": []any{}, "WriteAttributes": []any{},
+	}))
 	k.Find = func(ctx context.Context, c *call) (direct.Found, error) { return findClient(ctx, r, *c) }
 	return k
 }

@@ -23,7 +23,9 @@ func Service() direct.Set {
 
 var refusals = []mapped.Refusal{
 	{Code: "InvalidParameterException", Saying: "No such domain", Is: provider.KindNotFound},
-	{Code: "InvalidParameterException", Of: "Create", Saying: "Domain already", Is: provider.KindAlreadyExists},
+	{Code: "InvalidParameterException", Of: "CreateUserPoolDomain", Saying: "already exists", Is: provider.KindAlreadyExists},
+	{Code: "InvalidParameterException", Of: "CreateUserPoolDomain", Saying: "already associated", Is: provider.KindAlreadyExists},
+	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "already", Is: provider.KindConflict}, // a late call has added it
 	{Code: "InvalidParameterException", Of: "Delete", Saying: "has a domain configured", Is: provider.KindDependencyViolation},
 	{Code: "InternalErrorException", Is: provider.KindUnavailable},
 	{Code: "NotAuthorizedException", Is: provider.KindAccessDenied},

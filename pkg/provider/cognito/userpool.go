@@ -77,6 +77,9 @@ func enabled(p doc) []string {
 func (r pool) putFactors(ctx context.Context, c *call) error {
 	p := c.Properties
 	in := doc{"MfaConfiguration": cmp.Or(c.Text("MfaConfiguration"), "OFF")}
+	if len(enabled(p)) > 0 && slices.Contains(enabled(c.Previous), "SOFTWARE_TOKEN_MFA") {
+		in["SoftwareTokenMfaConfiguration"] = doc{"Enabled": false}
+	}
 	for _, factor := range enabled(p) {
 		switch factor {
 		case "SMS_MFA":

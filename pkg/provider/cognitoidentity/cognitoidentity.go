@@ -42,7 +42,10 @@ func identityPool() mapped.Kind {
 		return err
 	}
 	return r.Kind(r.Update("UpdateIdentityPool", "AllowClassicFlow AllowUnauthenticatedIdentities CognitoIdentityProviders DeveloperProviderName "+
-		"IdentityPoolName OpenIdConnectProviderARNs SamlProviderARNs SupportedLoginProviders", mapped.Doc{"AllowClassicFlow": false}))
+		"IdentityPoolName OpenIdConnectProviderARNs SamlProviderARNs SupportedLoginProviders", mapped.Doc{
+		"AllowClassicFlow": false, "CognitoIdentityProviders": []any{}, "OpenIdConnectProviderARNs": []any{}, "SamlProviderARNs": []any{},
+		"SupportedLoginProviders": mapped.Doc{},
+	}))
 }
 
 // roleAttachment is the roles of a pool, which has one set of them. The service keys a mapping by its provider; a template may name that

@@ -33,6 +33,12 @@ type Case struct {
 	Shared bool `json:"shared"`
 	// Heals: an update of what is gone makes it again, as that can't be told from an update that was half made.
 	Heals bool `json:"heals"`
+	// Stays: it can still be read after its deletion, as it is a setting of something else.
+	Stays bool `json:"stays"`
+	// Once is the pattern of the id of a type whose create can't be repeated, as only its answer has the secret.
+	Once string `json:"once"`
+	// Replace holds other values for properties that replace the resource.
+	Replace map[string]any `json:"replace"`
 	// Change holds another value for every mutable property. Each is changed alone and back, then all together and back.
 	Change map[string]any `json:"change"`
 	// Together lists properties that are only changed with all others: alone the service refuses them.
@@ -46,6 +52,8 @@ type Case struct {
 	Unread []string `json:"unread"`
 	// Attributes are those that must have a value after the create, dotted.
 	Attributes []string `json:"attributes"`
+	// Unlike says, by attribute or for "id", why no emulator answers it in the shape that AWS and the sandbox give it. It has to differ.
+	Unlike map[string]string `json:"unlike"`
 	// Creates is the call that makes a new resource each time; "" where made twice it makes one.
 	Creates string `json:"creates"`
 	// Calls is how many calls each step may make.

@@ -43,7 +43,6 @@ func mappedTypes() map[string]counting {
 		"AWS::ApiGateway::Model":                   documents("apigateway", "GetModels", "item/*/name", rest),
 		"AWS::ApiGateway::Authorizer":              documents("apigateway", "GetAuthorizers", ids, rest),
 		"AWS::ApiGateway::RequestValidator":        documents("apigateway", "GetRequestValidators", ids, rest),
-		"AWS::ApiGateway::Account":                 documents("apigateway", "GetAccount", "cloudwatchRoleArn"),
 		"AWS::ApiGateway::ApiKey":                  documents("apigateway", "GetApiKeys", ids, "limit=500"),
 		"AWS::ApiGateway::UsagePlan":               documents("apigateway", "GetUsagePlans", ids, "limit=500"),
 		"AWS::ApiGateway::UsagePlanKey":            documents("apigateway", "GetUsagePlanKeys", ids, "usagePlanId=UsagePlanId"),

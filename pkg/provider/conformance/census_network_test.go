@@ -25,6 +25,7 @@ func network() map[string]counting {
 	}
 	return map[string]counting{
 		"AWS::EC2::VPC":             listed("DescribeVpcs", ec2.NewFromConfig, (*ec2.Client).DescribeVpcs, "Vpcs/*/VpcId"),
+		"AWS::EC2::FlowLog":         listed("DescribeFlowLogs", ec2.NewFromConfig, (*ec2.Client).DescribeFlowLogs, "FlowLogs/*/FlowLogId"),
 		"AWS::EC2::Subnet":          listed("DescribeSubnets", ec2.NewFromConfig, (*ec2.Client).DescribeSubnets, "Subnets/*/SubnetId"),
 		"AWS::EC2::InternetGateway": listed("DescribeInternetGateways", ec2.NewFromConfig, (*ec2.Client).DescribeInternetGateways, "InternetGateways/*/InternetGatewayId"),
 		"AWS::EC2::VPCGatewayAttachment": chosen("DescribeInternetGateways", ec2.NewFromConfig, (*ec2.Client).DescribeInternetGateways,

@@ -147,6 +147,7 @@ func textsAt(answer any, path string) []string {
 // census tells for every type what counts its resources.
 func census() map[string]counting {
 	all := network()
+	maps.Copy(all, mappedTypes())
 	maps.Copy(all, others())
 	return all
 }
@@ -173,6 +174,11 @@ func others() map[string]counting {
 		role: listed("ListRoles", iam.NewFromConfig, (*iam.Client).ListRoles, "Roles/*/Arn"),
 		"AWS::IAM::ManagedPolicy": listed("ListPolicies", iam.NewFromConfig, (*iam.Client).ListPolicies, "Policies/*/Arn",
 			func(_ *life, in *iam.ListPoliciesInput) { in.Scope = iamtypes.PolicyScopeTypeLocal }),
+		"AWS::IAM::User":             listed("ListUsers", iam.NewFromConfig, (*iam.Client).ListUsers, "Users/*/UserName"),
+		"AWS::IAM::Group":            listed("ListGroups", iam.NewFromConfig, (*iam.Client).ListGroups, "Groups/*/GroupName"),
+		"AWS::DynamoDB::GlobalTable": listed("ListTables", dynamodb.NewFromConfig, (*dynamodb.Client).ListTables, "TableNames/*"),
+		"AWS::Logs::LogStream": within("DescribeLogStreams", "AWS::Logs::LogGroup", cloudwatchlogs.NewFromConfig, (*cloudwatchlogs.Client).DescribeLogStreams,
+			"LogGroupName", "LogStreams/*/LogStreamName"),
 		"AWS::IAM::InstanceProfile":  listed("ListInstanceProfiles", iam.NewFromConfig, (*iam.Client).ListInstanceProfiles, "InstanceProfiles/*/Arn"),
 		"AWS::IAM::Policy":           within("ListRolePolicies of the role", role, iam.NewFromConfig, (*iam.Client).ListRolePolicies, "RoleName", "PolicyNames/*"),
 		"AWS::Logs::LogGroup":        listed("DescribeLogGroups", cloudwatchlogs.NewFromConfig, (*cloudwatchlogs.Client).DescribeLogGroups, "LogGroups/*/LogGroupName"),

@@ -40,7 +40,7 @@ var checks = []check{
 	{"calls", (*life).checkCalls},
 }
 
-// checkCreate: what is created reads as desired and has its attributes.
+// checkCreate: what is created reads as desired and has its attributes, is left alone by an update without a change, and can be replaced.
 func (l *life) checkCreate() error {
 	r, err := l.make(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -54,11 +54,17 @@ func (l *life) checkCreate() error {
 			return fmt.Errorf("there is no attribute %s", name)
 		}
 	}
-	return l.remove(r)
+	if err := l.checkUnchanged(r); err != nil {
+		return err
+	}
+	return l.replace(r)
 }
 
 // checkAgain: the same create again is the same resource, in this process's doubt and in another's.
 func (l *life) checkAgain() error {
+	if l.c.Once != "" {
+		return l.checkOnce()
+	}
 	req := l.request(l.c.Type, "Resource", l.c.Properties)
 	r, err := l.make(req)
 	if err != nil {
@@ -252,8 +258,8 @@ func throttled() (error, bool) {
 func (l *life) eachCall(f fault) error {
 	for n := 1; n <= 30; n++ {
 		hit := false
-		l.wire.Lose = func(i int, _ string) (error, bool) {
-			if i != n || hit {
+		l.wire.Lose = func(i int, operation string) (error, bool) {
+			if _, sent := f(); i != n || hit || sent && l.c.Once != "" && operation == l.c.Creates {
 				return nil, true
 			}
 			hit = true
@@ -339,6 +345,9 @@ func (l *life) onlyOne() error {
 // checkCrash loses the process after the nth call of a create has been answered, for every n; another process makes the same
 // create again.
 func (l *life) checkCrash() error {
+	if l.c.Once != "" {
+		return l.checkOnce()
+	}
 	for n := 1; n <= 30; n++ {
 		ctx, crash := context.WithCancel(context.Background())
 		hit := false

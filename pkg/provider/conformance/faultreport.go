@@ -71,6 +71,9 @@ func (r faultResults) agrees(with faultResults) bool {
 func faultCases(cases []Case) []Case {
 	of := map[string]Case{}
 	for _, c := range cases {
+		if c.Stays || c.Once != "" {
+			continue // there is nothing to count, or a lost answer ends the create
+		}
 		if have, ok := of[c.Type]; !ok || len(c.Name) < len(have.Name) {
 			of[c.Type] = c
 		}

@@ -167,7 +167,7 @@ func (l *life) remove(r made) error {
 func (l *life) expectGone(r made) error {
 	req := l.removal(l.c.Type, r)
 	snap, err := l.look(req)
-	if provider.IsNotFound(err) {
+	if provider.IsNotFound(err) || l.c.Stays && err == nil {
 		return nil
 	}
 	if err != nil {
@@ -250,7 +250,7 @@ func (l *life) prepare() error {
 		}
 		l.needs[n.ID], l.order = r, append(l.order, n)
 	}
-	for _, part := range []*map[string]any{&l.c.Properties, &l.c.Change, &l.c.Removed} {
+	for _, part := range []*map[string]any{&l.c.Properties, &l.c.Change, &l.c.Removed, &l.c.Replace} {
 		v, err := resolve(*part, l.ref)
 		if err != nil {
 			return err

@@ -29,7 +29,7 @@ measured: ✓ it ran and passed; a number refers to the notes below; – it has 
 
 | check | what is done |
 |---|---|
-| create | what is created reads as desired and has its attributes |
+| create | what is created reads as desired and has its attributes; an update without a change only reads; where the case has a replacement, the new half outlasts the old |
 | create again | the same create is made again, by another process and by the next attempt: it is the same resource |
 | another | another operation creates the same: another resource, or the name is taken and nothing was touched |
 | change | every mutable property is changed, alone and with all others, and back; every update is made twice |

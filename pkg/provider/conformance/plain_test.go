@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -20,25 +19,7 @@ import (
 func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string, func() error, error) {
 	cfg = cfg.Copy()
 	cfg.APIOptions = nil // these calls are not the provider's
-	client := iam.NewFromConfig(cfg)
-	made := map[string]func(map[string]any) (string, func() error, error){
-		"AWS::IAM::User": func(properties map[string]any) (string, func() error, error) {
-			name := direct.Text(properties["UserName"])
-			_, err := client.CreateUser(t.Context(), &iam.CreateUserInput{UserName: &name})
-			return name, func() error {
-				_, err := client.DeleteUser(t.Context(), &iam.DeleteUserInput{UserName: &name})
-				return present(err)
-			}, err
-		},
-		"AWS::IAM::Group": func(properties map[string]any) (string, func() error, error) {
-			name := direct.Text(properties["GroupName"])
-			_, err := client.CreateGroup(t.Context(), &iam.CreateGroupInput{GroupName: &name})
-			return name, func() error {
-				_, err := client.DeleteGroup(t.Context(), &iam.DeleteGroupInput{GroupName: &name})
-				return present(err)
-			}, err
-		},
-	}
+	made := map[string]func(map[string]any) (string, func() error, error){}
 	// An object in a bucket of its own, of which the id is the name: "code.zip" with one file.
 	made["Archive"] = func(properties map[string]any) (string, func() error, error) {
 		client, bucket := pathStyle(cfg), direct.Text(properties["BucketName"])

@@ -128,6 +128,10 @@ var madeUp = []struct {
 	placeholder string
 }{
 	{regexp.MustCompile(`^[a-z0-9]{6,10}$`), "{random}"}, // of an API and its parts
+	{regexp.MustCompile(`\b(AKIA|da2-)[A-Za-z0-9-]{8,}|^[A-Za-z0-9+/_-]{40,}$`), "{key}"},
+	{regexp.MustCompile(`\b_[A-Za-z0-9]{9,}\b`), "_{random}"}, // of a user pool
+	{regexp.MustCompile(`\|[a-z0-9]{6,}$`), "|{random}"},      // of a part, in Cloud Control's manner
+	{regexp.MustCompile(`\w+\.cloudfront\.net$`), "{random}.cloudfront.net"},
 	{regexp.MustCompile(`localhost:\d+`), "localhost"},
 	{regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}`), "{uuid}"},
 	{regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[0-9.Z:+-]*`), "{time}"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -117,7 +118,17 @@ func TestTheSandboxAnswersAsTheDirectProviders(t *testing.T) {
 			if err := one.clear(); err != nil {
 				t.Error(err)
 			}
-			for _, d := range s.differences(recorded[c.Name]) {
+			found := s.differences(recorded[c.Name])
+			for name, because := range c.Unlike {
+				before := len(found)
+				found = slices.DeleteFunc(found, func(d string) bool {
+					return strings.HasPrefix(d, "the attribute "+name+" is") || strings.HasPrefix(d, "the physical "+name+" is")
+				})
+				if len(found) == before {
+					t.Errorf("%s is as recorded, and the case says: %s", name, because)
+				}
+			}
+			for _, d := range found {
 				t.Error(d)
 			}
 		})

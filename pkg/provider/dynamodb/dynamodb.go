@@ -14,7 +14,7 @@ type call = direct.Call[*dynamodb.Client]
 
 // Service returns the types.
 func Service() direct.Set {
-	return direct.NewService("dynamodb", dynamodb.NewFromConfig, errorKinds, table())
+	return direct.NewService("dynamodb", dynamodb.NewFromConfig, errorKinds, table(), globalTable())
 }
 
 // errorKinds are the service's own codes. A table that is being changed is "in use", and so is, in a create, the name of one that exists

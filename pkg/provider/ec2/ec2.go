@@ -18,7 +18,7 @@ type call = direct.Call[*ec2.Client]
 // Service returns the types.
 func Service() direct.Set {
 	return direct.NewService("ec2", ec2.NewFromConfig, errorKinds,
-		vpc(), subnet(), internetGateway(), gatewayAttachment(), routeTable(), routeTableAssociation(), route(),
+		vpc(), subnet(), internetGateway(), gatewayAttachment(), routeTable(), routeTableAssociation(), route(), flowLog(),
 		elasticIP(), natGateway(), securityGroup(), securityGroupIngress(), securityGroupEgress(),
 	)
 }
@@ -27,7 +27,7 @@ func Service() direct.Set {
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	// InvalidSubnet.Conflict: the range is taken
-	provider.KindAlreadyExists: "InvalidSubnet.Conflict Resource.AlreadyAssociated RouteAlreadyExists InvalidGroup.Duplicate " +
+	provider.KindAlreadyExists: "InvalidSubnet.Conflict FlowLogAlreadyExists Resource.AlreadyAssociated RouteAlreadyExists InvalidGroup.Duplicate " +
 		"InvalidPermission.Duplicate",
 	provider.KindConflict:            "IncorrectState InvalidState InvalidVPCNetworkStateFault ConcurrentTagAccess",
 	provider.KindInvalid:             "InvalidSubnet.Range InvalidVpc.Range InvalidParameter OperationNotPermitted InvalidPermission.Malformed",

@@ -36,6 +36,7 @@ func stream() mapped.Kind {
 		ID:         "{Name}",
 		Key:        mapped.Templates{"StreamName": "{id}", "StreamARN": "{arn:kinesis}:stream/{id}", "EnforceConsumerDeletion": "true", "Limit": "50"},
 		Attributes: mapped.Templates{"Arn": "{.StreamARN}"},
+		Values:     map[string]string{"WarmThroughputObject": "WarmThroughput"},
 		Tags:       mapped.Tagging{Get: "ListTagsForStream", At: "Tags", Add: "AddTagsToStream", Remove: "RemoveTagsFromStream"},
 		Unhandled:  mapped.Unhandled("MaxRecordSizeInKiB RecordDistributionStrategy WarmThroughputMiBps", "rare"),
 		Sending: func(_ context.Context, _ *mapped.Call, in doc) error {

@@ -12,7 +12,7 @@ type call = direct.Call[*cloudwatchlogs.Client]
 
 // Service returns the types.
 func Service() direct.Set {
-	return direct.NewService("logs", cloudwatchlogs.NewFromConfig, errorKinds, logGroup())
+	return direct.NewService("logs", cloudwatchlogs.NewFromConfig, errorKinds, logGroup(), logStream())
 }
 
 // errorKinds are the service's own codes.

@@ -6,13 +6,22 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/apigateway"
 	"github.com/slipway-cdk/slipway/pkg/provider/apigatewayv2"
+	"github.com/slipway-cdk/slipway/pkg/provider/appsync"
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudwatch"
+	"github.com/slipway-cdk/slipway/pkg/provider/codebuild"
+	"github.com/slipway-cdk/slipway/pkg/provider/cognito"
+	"github.com/slipway-cdk/slipway/pkg/provider/cognitoidentity"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/dynamodb"
 	"github.com/slipway-cdk/slipway/pkg/provider/ec2"
+	"github.com/slipway-cdk/slipway/pkg/provider/ecr"
 	"github.com/slipway-cdk/slipway/pkg/provider/events"
+	"github.com/slipway-cdk/slipway/pkg/provider/firehose"
+	"github.com/slipway-cdk/slipway/pkg/provider/glue"
 	"github.com/slipway-cdk/slipway/pkg/provider/iam"
+	"github.com/slipway-cdk/slipway/pkg/provider/kinesis"
 	"github.com/slipway-cdk/slipway/pkg/provider/kms"
 	"github.com/slipway-cdk/slipway/pkg/provider/lambda"
 	"github.com/slipway-cdk/slipway/pkg/provider/logs"
@@ -23,11 +32,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/sqs"
 	"github.com/slipway-cdk/slipway/pkg/provider/ssm"
 	"github.com/slipway-cdk/slipway/pkg/provider/stepfunctions"
+	"github.com/slipway-cdk/slipway/pkg/provider/wafv2"
 )
 
 // All returns every service.
 func All() []direct.Set {
 	return []direct.Set{
+		apigateway.Service(),
+		appsync.Service(),
+		codebuild.Service(),
+		cognito.Service(),
+		cognitoidentity.Service(),
+		ecr.Service(),
+		firehose.Service(),
+		glue.Service(),
+		kinesis.Service(),
+		wafv2.Service(),
 		cloudwatch.Service(),
 		apigatewayv2.Service(),
 		dynamodb.Service(),

@@ -4,7 +4,6 @@ package wafv2
 import (
 	"context"
 	"encoding/base64"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -38,10 +37,11 @@ func webACL() mapped.Kind {
 		Type: "AWS::WAFv2::WebACL", Name: "Name", Fixed: "Name Scope",
 		Create: "CreateWebACL", Get: "GetWebACL", At: "WebACL", List: "ListWebACLs", Items: "WebACLs", Alike: "Name",
 		ID: "{.Summary/ARN,.ARN}", Key: mapped.Templates{"Scope": "{Scope}", "ResourceARN": "{id}", "Limit": "100"}, KeyOf: keyOf,
-		Attributes: mapped.Templates{"Arn": "{id}", "Id": "{.Id}", "Capacity": "{.Capacity}", "LabelNamespace": "{.LabelNamespace}"},
+		Attributes: mapped.Templates{"Arn": "{id}", "Id": "{.Id}", "LabelNamespace": "{.LabelNamespace}"},
+		Values:     map[string]string{"Capacity": "Capacity"},
 		Tags:       mapped.Tagging{Get: "ListTagsForResource", At: "TagInfoForResource/TagList", Add: "TagResource", Remove: "UntagResource"},
-		Unhandled:  mapped.Unhandled("ApplicationConfig MonetizationConfig", "rare"),
 		Reading:    reading,
+		Verbatim:   "DefaultAction Rules",
 	}
 	// A change and a deletion name the version that they have seen.
 	lock := func(ctx context.Context, c *call, in doc) error {
@@ -65,14 +65,7 @@ func webACL() mapped.Kind {
 		return lock(ctx, c, in)
 	}
 	k := r.Kind(r.Update("UpdateWebACL", "AssociationConfig CaptchaConfig ChallengeConfig CustomResponseBodies DataProtectionConfig DefaultAction "+
-		"Description OnSourceDDoSProtectionConfig Rules TokenDomains VisibilityConfig", doc{"Rules": []any{}}))
-	k.Read = func(ctx context.Context, c *call) (direct.Live, error) {
-		live, err := r.Read(ctx, c)
-		if units, ok := live.Attributes["Capacity"].(string); ok {
-			live.Attributes["Capacity"] = json.Number(units)
-		}
-		return live, err
-	}
+		"ApplicationConfig Description MonetizationConfig OnSourceDDoSProtectionConfig Rules TokenDomains VisibilityConfig", doc{"Rules": []any{}}))
 	k.Delete = func(ctx context.Context, c *call) error {
 		in := doc{}
 		if err := lock(ctx, c, in); err != nil {
@@ -95,23 +88,31 @@ func keyOf(arn string) doc {
 // A template gives the bytes that a rule looks for in one of two ways.
 const plain, encoded = "SearchString", "SearchStringBase64"
 
-// byteMatches are the statements that look for bytes, however deep they lie.
-func byteMatches(v any) (found []doc) {
+func byteMatches(v any) []doc { return statements(v, "ByteMatchStatement") }
+
+// statements are those of a kind, however deep they lie.
+func statements(v any, kind string) (found []doc) {
 	switch v := v.(type) {
 	case []any:
 		for _, e := range v {
-			found = append(found, byteMatches(e)...)
+			found = append(found, statements(e, kind)...)
 		}
 	case doc:
-		if match, ok := v["ByteMatchStatement"].(doc); ok {
+		if match, ok := v[kind].(doc); ok {
 			return []doc{match}
 		}
-		return byteMatches(slices.Collect(maps.Values(v)))
+		return statements(slices.Collect(maps.Values(v)), kind)
 	}
 	return found
 }
 
 func reading(_ context.Context, c *call, acl doc) error {
+	// The schema has "Arn" where the service has "ARN".
+	for _, kind := range []string{"IPSet", "RegexPatternSet", "RuleGroup"} {
+		for _, reference := range statements(acl["Rules"], kind+"ReferenceStatement") {
+			mapped.Move(reference, "ARN", "Arn")
+		}
+	}
 	givenEncoded := map[string]bool{}
 	for _, match := range byteMatches(c.Known("Rules")) {
 		givenEncoded[mapped.Text(match, encoded)] = true

@@ -1,12 +1,24 @@
 package permissions
 
+import "maps"
+
 // direct are the actions behind the calls of the direct providers, by type: under "" those that every resource takes in its life, under
 // the path of a property those that it takes besides, under seldom those that only a lost answer or a leftover takes. "~" stands before an action
 // that is not on the resource's own ARN. A test reads the providers' source and holds this against it.
 //
 // Actions are those of the service authorization reference:
 // https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html
-var direct = map[string]map[string]string{
+var direct = joined(basics, applications)
+
+func joined(parts ...map[string]map[string]string) map[string]map[string]string {
+	all := map[string]map[string]string{}
+	for _, part := range parts {
+		maps.Copy(all, part)
+	}
+	return all
+}
+
+var basics = map[string]map[string]string{
 	"AWS::ApiGatewayV2::Api": {
 		"":     "apigateway:POST apigateway:TagResource apigateway:GET apigateway:PATCH apigateway:DELETE",
 		"Tags": "apigateway:UntagResource",

@@ -1,6 +1,7 @@
 package permissions
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"path/filepath"
@@ -9,12 +10,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
 // services are the packages of direct providers with the prefix of their services' actions.
 var services = map[string]string{
+	"apigateway": "apigateway", "appsync": "appsync", "codebuild": "codebuild", "cognito": "cognito-idp", "cognitoidentity": "cognito-identity", "ecr": "ecr",
+	"firehose": "firehose", "glue": "glue", "kinesis": "kinesis", "wafv2": "wafv2",
 	"apigatewayv2": "apigateway", "cloudwatch": "cloudwatch", "dynamodb": "dynamodb", "ec2": "ec2", "events": "events", "iam": "iam", "kms": "kms",
 	"lambda": "lambda", "logs": "logs", "s3bucket": "s3", "scheduler": "scheduler", "secretsmanager": "secretsmanager", "sns": "sns", "sqs": "sqs",
 	"ssm": "ssm", "stepfunctions": "states",
@@ -23,6 +27,7 @@ var services = map[string]string{
 // renamed are the operations whose action has another name
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-with-s3-policy-actions.html).
 var renamed = map[string]string{
+	"apigateway TagResource": "apigateway:PUT", "apigateway UntagResource": "apigateway:DELETE",
 	"s3:HeadBucket": "s3:ListBucket", "s3:ListObjectVersions": "s3:ListBucketVersions", "s3:DeleteObjects": "s3:DeleteObject", "s3:DeleteBucketTagging": "s3:PutBucketTagging",
 	"s3:GetBucketEncryption": "s3:GetEncryptionConfiguration", "s3:PutBucketEncryption": "s3:PutEncryptionConfiguration", "s3:DeleteBucketEncryption": "s3:PutEncryptionConfiguration",
 	"s3:GetBucketLifecycleConfiguration": "s3:GetLifecycleConfiguration", "s3:PutBucketLifecycleConfiguration": "s3:PutLifecycleConfiguration", "s3:DeleteBucketLifecycle": "s3:PutLifecycleConfiguration",
@@ -38,6 +43,13 @@ var renamed = map[string]string{
 
 // besides are the actions that services want of calls with another name.
 var besides = map[string]string{
+	"apigateway:UpdateRestApiPolicy": "an API with a policy",
+	"cloudfront:UpdateDistribution":  "a user pool's custom domain",
+	"dynamodb:CreateTableReplica":    "UpdateTable with a replica",
+	"dynamodb:DeleteTableReplica":    "UpdateTable without it",
+	"logs:CreateLogDelivery":         "CreateFlowLogs with a destination",
+	"logs:DeleteLogDelivery":         "DeleteFlowLogs of those",
+
 	"iam:PassRole":           "a call that names a role",
 	"s3:GetObject":           "a call that names code in S3",
 	"s3:TagResource":         "CreateBucket with tags",
@@ -49,8 +61,23 @@ var besides = map[string]string{
 var (
 	called = regexp.MustCompile(`\bc\.Client\.(?:objects\.)?([A-Z]\w+)[(,]|\.New([A-Z]\w+)Paginator\(|(?:\(\*(?:\w+\.C|c)lient\)|\bclients)\.([A-Z]\w+)`)
 	typed  = regexp.MustCompile(`"(AWS::\w+::\w+)"`)
-	verbs  = regexp.MustCompile(`^apigateway:(Create|Get|Update|Delete)\w+$`)
+	verbs  = regexp.MustCompile(`^apigateway:(Create|Get|Update|Delete|Put)\w+$`)
 )
+
+// operationsIn are those that a source calls on a client, or names for package mapped.
+func operationsIn(source, prefix string) (names []string) {
+	for _, m := range called.FindAllStringSubmatch(source, -1) {
+		if m[1] != "Options" {
+			names = append(names, m[1]+m[2]+m[3])
+		}
+	}
+	for _, name := range jsonapi.Operations(strings.Replace(prefix, "elasticfilesystem", "efs", 1)) {
+		if strings.Contains(source, "mapped.") && strings.Contains(source, `"`+name+`"`) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
 
 // TestWhatDirectProvidersCallIsWhatTheyNeed reads the calls from the providers' source, and holds them against the table, service by
 // service.
@@ -70,13 +97,13 @@ func TestWhatDirectProvidersCallIsWhatTheyNeed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, m := range called.FindAllStringSubmatch(string(source), -1) {
-				action := prefix + ":" + m[1] + m[2] + m[3]
-				if name := renamed[action]; name != "" {
+			for _, operation := range operationsIn(string(source), prefix) {
+				action := prefix + ":" + operation
+				if name := cmp.Or(renamed[dir+" "+operation], renamed[action]); name != "" {
 					action = name
 				}
 				if m := verbs.FindStringSubmatch(action); m != nil {
-					action = "apigateway:" + map[string]string{"Create": "POST", "Get": "GET", "Update": "PATCH", "Delete": "DELETE"}[m[1]]
+					action = "apigateway:" + map[string]string{"Create": "POST", "Put": "PUT", "Get": "GET", "Update": "PATCH", "Delete": "DELETE"}[m[1]]
 				}
 				calls[action] = true
 			}
@@ -165,7 +192,7 @@ func TestTheManualNamesEveryTaggingAction(t *testing.T) {
 	_, section, _ := strings.Cut(string(manual), "### Tags in an execution policy")
 	section, _, _ = strings.Cut(section, "\n## ")
 	want := map[string]bool{}
-	tags := regexp.MustCompile(`^[a-z0-9]+:(Tag\w+|CreateTags|AddTagsToResource|PutBucketTagging)$`)
+	tags := regexp.MustCompile(`^[a-z0-9-]+:(Tag\w+|AddTagsToStream|CreateTags|AddTagsToResource|PutBucketTagging)$`)
 	for _, name := range DirectTypes() {
 		needs, _ := Direct(name, map[string]any{"Tags": true})
 		for _, n := range needs {
@@ -175,7 +202,7 @@ func TestTheManualNamesEveryTaggingAction(t *testing.T) {
 		}
 	}
 	got := map[string]bool{}
-	for _, m := range regexp.MustCompile("`([a-z0-9]+:[A-Z]\\w+)`").FindAllStringSubmatch(section, -1) {
+	for _, m := range regexp.MustCompile("`([a-z0-9-]+:[A-Z]\\w+)`").FindAllStringSubmatch(section, -1) {
 		if tags.MatchString(m[1]) {
 			got[m[1]] = true
 		}

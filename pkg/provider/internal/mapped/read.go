@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -60,6 +61,11 @@ func (r *Resource) Read(ctx context.Context, c *Call) (direct.Live, error) {
 	for name, v := range direct.From(r.Type, r.key(c), r.Renames) {
 		Default(properties, name, v)
 	}
+	for name := range strings.FieldsSeq(r.Verbatim) {
+		if v := jsonapi.At(described, name); len(List(v, ""))+len(Object(v, "")) > 0 {
+			properties[name] = v
+		}
+	}
 	if tags != nil {
 		properties[r.Tags.property()] = r.tagModel(c, tags)
 	}
@@ -68,7 +74,13 @@ func (r *Resource) Read(ctx context.Context, c *Call) (direct.Live, error) {
 			delete(properties, r.Marked)
 		}
 	}
-	return direct.Live{Properties: properties, Attributes: r.Attributes.fill(c, described)}, nil
+	attributes := r.Attributes.fill(c, described)
+	for name, path := range r.Values {
+		if v := jsonapi.At(described, path); v != nil {
+			attributes[name] = v
+		}
+	}
+	return direct.Live{Properties: properties, Attributes: attributes}, nil
 }
 
 // Wanted reports whether what takes a call of its own is to be read: the template or the record speaks of it, or there is neither.
@@ -102,6 +114,11 @@ func (r *Resource) find(ctx context.Context, c *Call) (direct.Found, error) {
 			return found, err
 		}
 	}
+	// Where ids are made up, a service may take a name twice: a call that is still under way has to arrive first.
+	if err == nil && r.Identity == direct.ByName && c.Doubt && c.Since("doubt") < 30*time.Second {
+		return direct.Found{}, direct.ErrWait
+	}
+	c.Note("doubt", "")
 	return direct.Found{}, err
 }
 

@@ -30,11 +30,15 @@ type Resource struct {
 	// KeyOf adds to Key what no template can say.
 	KeyOf      func(id string) Doc
 	Attributes Templates
+	// Values are the attributes that are no texts, with their paths in the description.
+	Values map[string]string
 
 	// Fixed are the properties that Create sets and nothing changes.
 	Fixed     string
 	Renames   direct.Renames
 	Unhandled map[string]string
+	// Verbatim are the properties that are read as the service writes them, because an empty object in them means something.
+	Verbatim string
 	// Name is the property that gets a name of the operation's own where the template gives none, and provider.Named neither.
 	Name string
 	// Marked is the text that carries the mark of a type without tags.

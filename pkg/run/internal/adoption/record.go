@@ -98,6 +98,9 @@ func (q *search) masked(r *state.Resource, f *found) (observed, attributes map[s
 			}
 		}
 	}
+	if name, _ := provider.SecretAttribute(r.ResourceType); attributes[name] != nil {
+		attributes[name] = secret.Mask
+	}
 	return observed, attributes
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -190,7 +191,8 @@ func (l *Ledger) addRemnant(id string, r *state.Resource) {
 
 // Same reports whether two records are of one resource in AWS.
 func Same(a, b *state.Resource) bool {
-	return a != nil && b != nil && a.PhysicalID == b.PhysicalID && a.ResourceType == b.ResourceType
+	return a != nil && b != nil && a.PhysicalID == b.PhysicalID && a.ResourceType == b.ResourceType &&
+		!provider.Namesakes(a.ResourceType, a.Properties, b.Properties)
 }
 
 // AddOld notes a resource that is to be removed.

@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -214,9 +216,16 @@ func (l *Ledger) describe(gen state.Generation) error {
 	return nil
 }
 
-// Mask puts down the digests of a resource's places, by path, in place of those that it had.
+// Mask puts down the digests of a resource's places, by path, in place of those that it had. That of a credential stays while the record
+// has it masked: an update may not tell it again.
 func (l *Ledger) Mask(id string, digests map[string]string) {
-	maps.DeleteFunc(l.Masked, func(key, _ string) bool { return strings.HasPrefix(key, id+".") })
+	kept := ""
+	if r := Recorded(l.Record, id); r != nil {
+		if name, once := provider.SecretAttribute(r.ResourceType); once && r.Attributes[name] == secret.Mask {
+			kept = id + ".@" + name
+		}
+	}
+	maps.DeleteFunc(l.Masked, func(key, _ string) bool { return key != kept && strings.HasPrefix(key, id+".") })
 	for path, digest := range digests {
 		l.Masked[id+"."+path] = digest
 	}

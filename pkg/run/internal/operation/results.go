@@ -21,6 +21,8 @@ func (w Worker) succeed(ctx context.Context, op runlog.Op, input wave.Operation,
 	conceal := w.Sealing.ConcealAttributes
 	if input.Nested() && relay.Masked(p.Attributes) {
 		conceal = w.secretOutputs
+	} else if name := credential(op.Type, route, before, p); name != "" {
+		conceal = w.concealOnly(name)
 	} else if !p.NoEcho || p.Skipped != "" {
 		return w.succeeded(ctx, op, input, route, before, p)
 	}
@@ -46,7 +48,7 @@ func (w Worker) succeeded(ctx context.Context, op runlog.Op, input wave.Operatio
 		return op, nil
 	}
 	if input.Operation.Action == plan.ActionReplace && op.Stage == "" && before != nil && before.ResourceType == op.Type &&
-		before.PhysicalID == op.PhysicalID && !provider.IsCustom(op.Type) {
+		before.PhysicalID == op.PhysicalID && !provider.IsCustom(op.Type) && !provider.Namesakes(op.Type, before.Properties, input.Recordable()) {
 		// Nothing of it may be removed: it is the old half.
 		op.PhysicalID = ""
 		return Failed(op, &provider.Error{
@@ -88,6 +90,9 @@ func (w Worker) succeeded(ctx context.Context, op runlog.Op, input wave.Operatio
 	after.SetConstructPath(input.Origin.ConstructPath)
 	if state.MarksNoEcho(input.Format) {
 		after.MarkNoEcho(input.Secrets != nil, p.NoEcho)
+		if name, _ := provider.SecretAttribute(op.Type); name != "" && after.Attributes[name] == secret.Mask {
+			after.NoEchoAttributeNames = []string{name}
+		}
 	}
 	after.SetResolved(w.Sealing.Plain(ctx, input.Root, input.Role, secret.Where{Account: input.Account, Region: input.Region}, after.Properties))
 	raw, err := format.Marshal(after)

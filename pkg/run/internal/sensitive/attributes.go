@@ -17,13 +17,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Answering are the custom resources whose handler a plan asks, and the nested stacks that it runs.
+// Answering are the custom resources whose handler a plan asks, the nested stacks that it runs, and the resources that will tell their credential.
 func Answering(changes []diff.Change) map[string]bool {
 	asked := map[string]bool{}
 	for _, c := range changes {
 		switch c.Action {
 		case diff.ActionCreate, diff.ActionUpdate, diff.ActionReplace:
-			asked[c.LogicalID] = !c.Speculative && (provider.IsCustom(c.Type) || c.Type == wave.NestedStack)
+			credential, once := provider.SecretAttribute(c.Type)
+			tells := credential != "" && (!once || c.Action != diff.ActionUpdate)
+			asked[c.LogicalID] = !c.Speculative && (tells || provider.IsCustom(c.Type) || c.Type == wave.NestedStack)
 		}
 	}
 	return asked

@@ -142,11 +142,18 @@ func (v *Places) needed(name, why string) diag.Diagnostic {
 	}
 	if v.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
-		return diag.Diagnostic{
+		d := diag.Diagnostic{
 			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
 			Detail: "the handler of " + id + " calls what it answers secret, so it was not kept, and " + why,
 			Next:   "Change a property of " + id + " too, so that its handler is asked again.",
 		}
+		if r := v.Template.Resources[id]; r != nil && !provider.IsCustom(r.Type) {
+			d.Detail, d.Next = "it is a credential, so it was not kept, and "+why, "Change a property of "+id+" too, so that it is read again."
+			if _, once := provider.SecretAttribute(r.Type); once {
+				d.Next = "Raise the Serial of " + id + ": AWS tells the secret of a new key only."
+			}
+		}
+		return d
 	}
 	return diag.Diagnostic{
 		Severity: diag.Error, Summary: "parameter " + name + " is needed and was not given",

@@ -1,0 +1,69 @@
+package conformance
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// checkUnchanged: an update that changes nothing only reads.
+func (l *life) checkUnchanged(r made) error {
+	before := len(l.wire.Calls())
+	if _, err := l.settle(l.provider().Update, l.change(r, r.properties)); err != nil {
+		return fmt.Errorf("changing nothing: %w", err)
+	}
+	for _, name := range operations(l.wire.Calls()[before:]) {
+		if !reading.MatchString(name) {
+			return fmt.Errorf("changing nothing calls %s", name)
+		}
+	}
+	return nil
+}
+
+var reading = regexp.MustCompile(`^(Get|BatchGet|Describe|List|Head)`)
+
+// replace deletes a resource as the old half of a replacement, where the case has one: the new half is made before, and outlasts it.
+func (l *life) replace(old made) error {
+	if len(l.c.Replace) == 0 {
+		return l.remove(old)
+	}
+	to := maps.Clone(old.properties)
+	maps.Copy(to, l.c.Replace)
+	if _, err := l.settle(l.provider().Update, l.change(old, to)); !(direct.Errors{}).IsKind(err, provider.KindImmutable) {
+		return fmt.Errorf("changing in place what replaces: %w", orFine(err))
+	}
+	req := l.request(l.c.Type, "Resource", to)
+	req.NameSuffix = "new"
+	next, err := l.make(req)
+	if err == nil {
+		err = cmp.Or(l.remove(old), l.expect(next.id, to), l.remove(next))
+	}
+	if err != nil {
+		return fmt.Errorf("replacing: %w", err)
+	}
+	return nil
+}
+
+// checkOnce stands in for the repetitions of a create whose answer holds a secret. When that answer is lost, neither this process nor
+// the next makes another resource, and both name the one that is there.
+func (l *life) checkOnce() error {
+	l.wire.Reset()
+	l.wire.Lose = func(_ int, operation string) (error, bool) {
+		if operation == l.c.Creates {
+			return answerLost()
+		}
+		return nil, true
+	}
+	req, left := l.request(l.c.Type, "Resource", l.c.Properties), made{properties: l.c.Properties}
+	for _, req.Repeat = range []bool{false, true} {
+		_, err := l.make(req)
+		if left.id = regexp.MustCompile(l.c.Once).FindString(orFine(err).Error()); left.id == "" {
+			return fmt.Errorf("a create without an answer does not name what it has left: %w", orFine(err))
+		}
+	}
+	return cmp.Or(l.onlyOne(), l.expect(left.id, l.c.Properties), l.remove(left))
+}

@@ -1,0 +1,177 @@
+package dynamodb
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// A global table is a table in each of its regions, and is made of a table's steps: that in the stack's region first, then the replicas.
+
+var (
+	// everywhere are the properties that a table has alike.
+	everywhere = strings.Fields("AttributeDefinitions BillingMode GlobalSecondaryIndexes SSESpecification StreamSpecification TimeToLiveSpecification WarmThroughput")
+	// regional are the members of a replica that are properties of the table in its region.
+	regional = strings.Fields("ContributorInsightsSpecification DeletionProtectionEnabled KinesisStreamSpecification PointInTimeRecoverySpecification " +
+		"ResourcePolicy TableClass Tags")
+)
+
+const reads, writes = "ReadOnDemandThroughputSettings", "WriteOnDemandThroughputSettings"
+
+func globalTable() direct.Kind[*dynamodb.Client] {
+	one, mutable := table(), slices.Concat(everywhere, []string{"Replicas", writes})
+	k := direct.Kind[*dynamodb.Client]{
+		Type: "AWS::DynamoDB::GlobalTable", Identity: direct.ByName, CreateOnly: one.CreateOnly, Deadline: 12 * time.Hour,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			if err := checkReplicas(c); err != nil {
+				return "", err
+			}
+			return createTable(ctx, tableIn(c, c.Region))
+		},
+		Find: findTable, Stable: stableTable, Read: readGlobal, Prepare: dropReplicas, Delete: one.Delete, Gone: one.Gone,
+		Facets: []direct.Facet[*dynamodb.Client]{{Properties: mutable, Created: true, Put: func(_ context.Context, c *call) error { return checkReplicas(c) }}},
+		Unhandled: direct.Because(map[string]string{
+			"provisioned capacity is scaled by another service": "ReadProvisionedThroughputSettings WriteProvisionedThroughputSettings",
+			"replicas in other accounts":                        "GlobalTableSourceArn " + reads,
+			"rare":                                              "GlobalTableWitnesses MultiRegionConsistency TableType VectorIndexes",
+		}),
+	}
+	// Replicas that go, go first: they need the stream, which may go with them.
+	k.Facets = append(k.Facets, direct.Facet[*dynamodb.Client]{Properties: []string{"Replicas"}, Created: true, Put: dropReplicas})
+	for _, f := range one.Facets {
+		k.Facets = append(k.Facets, direct.Facet[*dynamodb.Client]{
+			Properties: mutable, Created: f.Created, Settle: f.Settle,
+			Put: func(ctx context.Context, c *call) error { return putChanged(ctx, tableIn(c, c.Region), f) },
+		})
+	}
+	k.Facets = append(k.Facets, direct.Facet[*dynamodb.Client]{Properties: []string{"Replicas"}, Put: putReplicas})
+	return k
+}
+
+// putChanged puts a table's facet if there is something to put.
+func putChanged(ctx context.Context, t *call, f direct.Facet[*dynamodb.Client]) error {
+	if !slices.ContainsFunc(f.Properties, t.Changed) {
+		return nil
+	}
+	for name, v := range f.Defaults {
+		if t.Removed(name) {
+			t.Properties[name] = v
+		}
+	}
+	return f.Put(ctx, t)
+}
+
+func checkReplicas(c *call) error {
+	if replicaIn(c.Properties, c.Region) == nil {
+		return direct.Invalid("Replicas has none in the stack's region")
+	}
+	for _, r := range objects(c.Properties["Replicas"]) {
+		rest := without(without(r, regional...), "Region", "GlobalSecondaryIndexes", "ReplicaStreamSpecification", "SSESpecification", reads)
+		if len(rest) == 0 {
+			continue
+		}
+		what := strings.Join(slices.Sorted(maps.Keys(rest)), ", ") + " of a replica can be set through Cloud Control only"
+		if c.Creating() {
+			return direct.Invalid(what + ": state the table's MultiRegionConsistency, and it is made that way")
+		}
+		return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: what}
+	}
+	return nil
+}
+
+// itemWith is the object of a list that has a value in a member, nil when there is none.
+func itemWith(list any, member string, value any) map[string]any {
+	for _, item := range objects(list) {
+		if direct.Text(item[member]) == direct.Text(value) {
+			return item
+		}
+	}
+	return nil
+}
+
+func replicaIn(global map[string]any, region string) map[string]any {
+	return itemWith(global["Replicas"], "Region", region)
+}
+
+// tableIn is the call on the table in one region.
+func tableIn(c *call, region string) *call {
+	t := *c
+	t.Type, t.Region, t.Properties, t.Previous = "AWS::DynamoDB::Table", region, asTable(c.Properties, region), asTable(c.Previous, region)
+	if region != c.Region {
+		t.Client = dynamodb.New(c.Client.Options(), func(o *dynamodb.Options) { o.Region = region })
+	}
+	return &t
+}
+
+// merged has the members of two objects, nil when there is none.
+func merged(a, b any) any {
+	if both := direct.Filled(a, object(b)); len(both) > 0 {
+		return both
+	}
+	return nil
+}
+
+// asTable are the properties of the table in a region, nil where there is none.
+func asTable(global map[string]any, region string) map[string]any {
+	replica := replicaIn(global, region)
+	if replica == nil {
+		return nil
+	}
+	t := without(global, "Replicas", writes)
+	for _, name := range regional {
+		t[name] = replica[name]
+	}
+	t["OnDemandThroughput"] = merged(global[writes], replica[reads])
+	t["SSESpecification"] = merged(global["SSESpecification"], replica["SSESpecification"])
+	t["StreamSpecification"] = merged(global["StreamSpecification"], replica["ReplicaStreamSpecification"])
+	return direct.Rewrite(t, "GlobalSecondaryIndexes/*", func(v any) any {
+		index := direct.Filled(v, itemWith(replica["GlobalSecondaryIndexes"], "IndexName", object(v)["IndexName"]))
+		index["OnDemandThroughput"] = merged(index[writes], index[reads])
+		return without(index, reads, writes)
+	})
+}
+
+// readGlobal reads the table in each region. The schema sorts out what belongs to the whole and what to a replica.
+func readGlobal(ctx context.Context, c *call) (direct.Live, error) {
+	t, err := describe(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	regions := []string{c.Region}
+	for _, r := range t.Replicas {
+		regions = append(regions, aws.ToString(r.RegionName))
+	}
+	slices.Sort(regions)
+	var whole direct.Live
+	var replicas []any
+	for _, region := range slices.Compact(regions) {
+		live, err := readTable(ctx, tableIn(c, region))
+		if region != c.Region && errorKinds.IsKind(err, provider.KindNotFound) {
+			continue
+		}
+		if err != nil {
+			return direct.Live{}, err
+		}
+		p, tags := live.Properties, direct.TagsOf(live.Properties["Tags"])
+		maps.DeleteFunc(tags, func(k, _ string) bool { return k == direct.MarkKey || strings.HasPrefix(k, "aws:") })
+		p["Region"], p["Tags"] = region, direct.TagModel(tags)
+		for _, part := range append(objects(p["GlobalSecondaryIndexes"]), p) {
+			limits := object(part["OnDemandThroughput"])
+			maps.DeleteFunc(limits, func(_ string, v any) bool { return direct.Text(v) == "-1" })
+			part[reads], part[writes] = limits, limits
+		}
+		if replicas = append(replicas, maps.Clone(p)); region == c.Region {
+			whole = live
+		}
+	}
+	whole.Properties["Replicas"] = replicas
+	return direct.Live{Properties: direct.From(c.Type, without(whole.Properties, reads), nil), Attributes: without(whole.Attributes, "TableName")}, nil
+}

@@ -1,0 +1,148 @@
+package dynamodb
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// Replicas come and go one at a time, and are waited for in every mode: their settings can be put only when they are there.
+// https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/V2globaltables.tutorial.html
+
+// abroad are the regions of the replicas, but for the stack's.
+func abroad(c *call, global map[string]any) []string {
+	return direct.Without(direct.Texts(direct.Dig(global, "Replicas/*/Region")), []string{c.Region})
+}
+
+// atRest returns the table and the states of its replicas by region, ErrWait while any of it is being changed.
+func atRest(ctx context.Context, c *call) (*types.TableDescription, map[string]types.ReplicaStatus, error) {
+	t, err := describe(ctx, c)
+	if err != nil {
+		return nil, nil, err
+	}
+	states, busy := map[string]types.ReplicaStatus{}, t.TableStatus == types.TableStatusUpdating
+	for _, r := range t.Replicas {
+		states[aws.ToString(r.RegionName)] = cmp.Or(r.ReplicaStatus, types.ReplicaStatusActive)
+		busy = busy || strings.HasSuffix(string(r.ReplicaStatus), "ING")
+	}
+	if busy {
+		err = direct.ErrWait
+	}
+	return t, states, err
+}
+
+// changeReplica makes a change once in an attempt, and has the step wait for it: a description may lag behind.
+func changeReplica(ctx context.Context, c *call, note string, change types.ReplicationGroupUpdate) error {
+	if c.Noted(note) == "" {
+		if _, err := c.Client.UpdateTable(ctx, &dynamodb.UpdateTableInput{TableName: &c.PhysicalID, ReplicaUpdates: []types.ReplicationGroupUpdate{change}}); err != nil {
+			return err
+		}
+		c.Note(note, "sent")
+	}
+	return direct.ErrWait
+}
+
+// dropReplicas removes those that the template gave and no longer gives: all in a deletion, unless that is going to be refused.
+func dropReplicas(ctx context.Context, c *call) error {
+	gone := direct.Without(abroad(c, c.Previous), abroad(c, c.Properties))
+	if len(gone) == 0 {
+		return nil
+	}
+	t, states, err := atRest(ctx, c)
+	if err != nil || !c.Has("Replicas") && aws.ToBool(t.DeletionProtectionEnabled) {
+		return err
+	}
+	for _, region := range gone {
+		if states[region] != "" {
+			return changeReplica(ctx, c, "delete "+region, types.ReplicationGroupUpdate{Delete: &types.DeleteReplicationGroupMemberAction{RegionName: &region}})
+		}
+	}
+	return nil
+}
+
+func putReplicas(ctx context.Context, c *call) error {
+	for _, region := range abroad(c, c.Properties) {
+		if c.Noted(region) != "" {
+			continue
+		}
+		if err := putReplica(ctx, c, region); err != nil {
+			return err
+		}
+		c.Note(region, "done")
+	}
+	return nil
+}
+
+func putReplica(ctx context.Context, c *call, region string) error {
+	_, states, err := atRest(ctx, c)
+	if err != nil {
+		return err
+	}
+	before, now := replicaIn(c.Previous, region), replicaIn(c.Properties, region)
+	if states[region] == "" {
+		before = nil
+	}
+	action, differing := types.CreateReplicationGroupMemberAction{RegionName: &region}, overrides(before, now)
+	switch err := direct.Into(differing, &action, nil); {
+	case err != nil:
+		return err
+	case states[region] == "" && c.Noted("create "+region) != "" && c.Since("missing "+region) > 2*time.Minute:
+		return direct.Broken("the replica in " + region + " was not made")
+	case states[region] == "":
+		return changeReplica(ctx, c, "create "+region, types.ReplicationGroupUpdate{Create: &action})
+	case states[region] != types.ReplicaStatusActive:
+		return direct.Broken("the replica in " + region + " is " + string(states[region]))
+	case before != nil && len(differing) > 0 && c.Noted("update "+region) == "":
+		return changeReplica(ctx, c, "update "+region, types.ReplicationGroupUpdate{Update: (*types.UpdateReplicationGroupMemberAction)(&action)})
+	}
+	// The rest is set in the replica's region. What all regions share has reached it by itself.
+	for _, f := range table().Facets {
+		t := tableIn(c, region)
+		shared := []string{"TimeToLiveSpecification"}
+		if slices.Equal(f.Properties, atOnce) {
+			shared = direct.Without(atOnce, []string{"DeletionProtectionEnabled", "TableClass"})
+		}
+		t.Properties, t.Previous = without(t.Properties, shared...), without(t.Previous, shared...)
+		if err := putChanged(ctx, t, f); errors.Is(err, direct.ErrAgain) {
+			return direct.ErrWait
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// overrides are what has changed of the settings that a replica gets through the table in the stack's region.
+func overrides(before, now map[string]any) map[string]any {
+	limit := func(before, now map[string]any) any {
+		if direct.Text(before[reads]) == direct.Text(now[reads]) {
+			return nil
+		}
+		return direct.Filled(now[reads], map[string]any{"MaxReadRequestUnits": unlimited})
+	}
+	out := map[string]any{}
+	if to := limit(before, now); to != nil {
+		out["OnDemandThroughputOverride"] = to
+	}
+	const key, list = "SSESpecification/KMSMasterKeyId", "GlobalSecondaryIndexes"
+	if to := direct.Text(direct.Dig(now, key)); to != "" && to != direct.Text(direct.Dig(before, key)) {
+		out["KMSMasterKeyId"] = to
+	}
+	var changed []any
+	for _, index := range objects(now[list]) {
+		if to := limit(itemWith(before[list], "IndexName", index["IndexName"]), index); to != nil {
+			changed = append(changed, map[string]any{"IndexName": index["IndexName"], "OnDemandThroughputOverride": to})
+			out[list] = changed
+		}
+	}
+	return out
+}

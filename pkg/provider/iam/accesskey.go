@@ -1,0 +1,101 @@
+package iam
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/iam/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// accessKey tells its secret once, in the answer to the create. No handle may hold that, so it stays in this process until the create has ended.
+func accessKey() direct.Kind[*iam.Client] {
+	var secrets sync.Map
+	return direct.Kind[*iam.Client]{
+		Type: "AWS::IAM::AccessKey", Identity: direct.ByMark, Window: 10 * time.Second, CreateOnly: []string{"Serial", "UserName"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			out, err := c.Client.CreateAccessKey(ctx, &iam.CreateAccessKeyInput{UserName: keyOwner(c)})
+			if err != nil {
+				return "", err
+			}
+			id := aws.ToString(out.AccessKey.AccessKeyId)
+			secrets.Store(id, aws.ToString(out.AccessKey.SecretAccessKey))
+			return id, nil
+		},
+		Find: suspectKeys,
+		Facets: []direct.Facet[*iam.Client]{{Properties: []string{"Status"}, Put: func(ctx context.Context, c *call) error {
+			if c.Creating() && keyStatus(c) == types.StatusTypeActive {
+				return nil
+			}
+			return direct.Err(c.Client.UpdateAccessKey(ctx, &iam.UpdateAccessKeyInput{UserName: keyOwner(c), AccessKeyId: &c.PhysicalID, Status: keyStatus(c)}))
+		}}},
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			if !c.Creating() {
+				return readKey(ctx, c)
+			}
+			told, ok := secrets.LoadAndDelete(c.PhysicalID)
+			if !ok {
+				return direct.Live{}, secretLost("the creation was interrupted, and the secret of the key is lost: repeat the command")
+			}
+			return liveKey(c, keyStatus(c), told), nil
+		},
+		Delete: func(ctx context.Context, c *call) error {
+			secrets.Delete(c.PhysicalID)
+			return direct.Err(c.Client.DeleteAccessKey(ctx, &iam.DeleteAccessKeyInput{UserName: keyOwner(c), AccessKeyId: &c.PhysicalID}))
+		},
+	}
+}
+
+// keyOwner is never nil: without a name the calls are about the caller's own keys.
+func keyOwner(c *call) *string { return new(direct.Text(c.Known("UserName"))) }
+
+func keyStatus(c *call) types.StatusType {
+	return cmp.Or(types.StatusType(c.Text("Status")), types.StatusTypeActive)
+}
+
+func secretLost(message string) error {
+	return &provider.Error{Kind: provider.KindFailed, Code: "SecretLost", Message: message}
+}
+
+// suspectKeys lets a create be made again only for a user without keys. Nothing on a key tells who has made it: a second one would leave the
+// first behind unnoticed, and a deletion might lock somebody out.
+func suspectKeys(ctx context.Context, c *call) (direct.Found, error) {
+	out, err := c.Client.ListAccessKeys(ctx, &iam.ListAccessKeysInput{UserName: keyOwner(c)})
+	if err != nil || len(out.AccessKeyMetadata) == 0 {
+		return direct.Found{}, err
+	}
+	var keys []string
+	for _, k := range out.AccessKeyMetadata {
+		keys = append(keys, aws.ToString(k.AccessKeyId)+" of "+aws.ToTime(k.CreateDate).UTC().Format(time.RFC3339))
+	}
+	return direct.Found{}, secretLost("a call that got no answer may have made a key whose secret nobody has; the user has " + strings.Join(keys, " and ") +
+		": if one is of this deploy's time, remove it with `aws iam delete-access-key`, then repeat the command")
+}
+
+func readKey(ctx context.Context, c *call) (direct.Live, error) {
+	out, err := c.Client.ListAccessKeys(ctx, &iam.ListAccessKeysInput{UserName: keyOwner(c)})
+	if err != nil {
+		return direct.Live{}, err
+	}
+	for _, k := range out.AccessKeyMetadata {
+		if aws.ToString(k.AccessKeyId) == c.PhysicalID {
+			return liveKey(c, k.Status, cmp.Or(direct.Text(c.Attributes["SecretAccessKey"]), secret.Mask)), nil
+		}
+	}
+	return direct.Live{}, direct.NotFound("access key", c.PhysicalID)
+}
+
+func liveKey(c *call, status types.StatusType, told any) direct.Live {
+	return direct.Live{
+		Properties: map[string]any{"UserName": *keyOwner(c), "Status": string(status)},
+		Attributes: map[string]any{"Id": c.PhysicalID, "SecretAccessKey": told},
+	}
+}

@@ -1,0 +1,120 @@
+package iam
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// holder is how policies are put on a user or a group.
+type holder struct {
+	attach, detach, put, remove, get, attached ask
+}
+
+// ask makes a call on the resource, and returns the answer as JSON values.
+type ask func(ctx context.Context, c *call, given map[string]any) (map[string]any, error)
+
+// asking is the ask of an operation whose field takes the physical id.
+func asking[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Options], field string) ask {
+	return func(ctx context.Context, c *call, given map[string]any) (map[string]any, error) {
+		in := new(In)
+		if err := direct.Into(direct.Filled(given, map[string]any{field: c.PhysicalID}), in, nil); err != nil {
+			return nil, err
+		}
+		out, err := operation(c.Client, ctx, in)
+		if err != nil {
+			return nil, err
+		}
+		return direct.Tree(out), nil
+	}
+}
+
+// texts returns those at a path of all pages, sorted.
+func (a ask) texts(ctx context.Context, c *call, path string) (all []string, err error) {
+	for page := (map[string]any{"IsTruncated": true}); page["IsTruncated"] == true; {
+		page, err = a(ctx, c, map[string]any{"Marker": page["Marker"]})
+		all = append(all, direct.Texts(direct.Dig(page, path))...)
+	}
+	slices.Sort(all)
+	return all, err
+}
+
+// membership is the facet of a list whose items are added and taken out by a call each.
+func membership(property, field string, add, drop ask) direct.Facet[*iam.Client] {
+	with := func(a ask) func(context.Context, *call, string) error {
+		return func(ctx context.Context, c *call, item string) error {
+			return direct.Err(a(ctx, c, map[string]any{field: item}))
+		}
+	}
+	return direct.Facet[*iam.Client]{Properties: []string{property}, Put: func(ctx context.Context, c *call) error {
+		return move(ctx, c, []principals{{property, with(add), with(drop)}}, false)
+	}}
+}
+
+func (h holder) facets() []direct.Facet[*iam.Client] {
+	return []direct.Facet[*iam.Client]{membership("ManagedPolicyArns", "PolicyArn", h.attach, h.detach), {Properties: []string{"Policies"}, Put: h.putInline}}
+}
+
+func (h holder) putInline(ctx context.Context, c *call) error {
+	now := inline(c.Properties["Policies"])
+	names := slices.Sorted(maps.Keys(now))
+	for _, name := range direct.Without(slices.Sorted(maps.Keys(inline(c.Previous["Policies"]))), names) {
+		if _, err := h.remove(ctx, c, map[string]any{"PolicyName": name}); gone(err) != nil {
+			return err
+		}
+	}
+	for _, name := range names {
+		if _, err := h.put(ctx, c, map[string]any{"PolicyName": name, "PolicyDocument": now[name]}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// read adds the policies to a model: of the inline ones those that the record names, as other resources put some, too.
+func (h holder) read(ctx context.Context, c *call, model map[string]any) error {
+	var policies []any
+	for _, name := range direct.Texts(direct.Dig(c.Known("Policies"), "*/PolicyName")) {
+		out, err := h.get(ctx, c, map[string]any{"PolicyName": name})
+		if gone(err) != nil {
+			return err
+		}
+		if err == nil {
+			policies = append(policies, map[string]any{"PolicyName": name, "PolicyDocument": direct.ParseDocument(new(direct.Text(out["PolicyDocument"])))})
+			model["Policies"] = policies
+		}
+	}
+	return h.attached.into(ctx, c, model, "ManagedPolicyArns", "AttachedPolicies/*/PolicyArn")
+}
+
+// into reads a list into a model, if it is asked for.
+func (a ask) into(ctx context.Context, c *call, model map[string]any, property, path string) error {
+	if !c.Asks(property) {
+		return nil
+	}
+	list, err := a.texts(ctx, c, path)
+	if len(list) > 0 {
+		model[property] = direct.Models(list)
+	}
+	return err
+}
+
+// stripped is the Prepare that takes away what facets have put. What others have added stays, and stands in the deletion's way.
+func stripped(facets []direct.Facet[*iam.Client]) func(context.Context, *call) error {
+	return func(ctx context.Context, c *call) error {
+		c.Properties = nil
+		for _, f := range facets {
+			if !slices.ContainsFunc(f.Properties, c.Removed) {
+				continue
+			}
+			if err := f.Put(ctx, c); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}

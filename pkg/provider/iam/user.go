@@ -1,0 +1,110 @@
+package iam
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+func pathFacet[In, Out any](update direct.Operation[*iam.Client, In, Out, iam.Options], field string) direct.Facet[*iam.Client] {
+	return direct.Facet[*iam.Client]{
+		Properties: []string{"Path"}, Created: true, Defaults: map[string]any{"Path": "/"}, Put: direct.PutByID(update, field, direct.Renames{"Path": "NewPath"}, "Path"),
+	}
+}
+
+func user() direct.Kind[*iam.Client] {
+	const name, boundary = "UserName", "PermissionsBoundary"
+	policies := holder{
+		attach: asking((*iam.Client).AttachUserPolicy, name), detach: asking((*iam.Client).DetachUserPolicy, name),
+		put: asking((*iam.Client).PutUserPolicy, name), remove: asking((*iam.Client).DeleteUserPolicy, name),
+		get: asking((*iam.Client).GetUserPolicy, name), attached: asking((*iam.Client).ListAttachedUserPolicies, name),
+	}
+	belongings := append(policies.facets(),
+		membership("Groups", "GroupName", asking((*iam.Client).AddUserToGroup, name), asking((*iam.Client).RemoveUserFromGroup, name)),
+		direct.Facet[*iam.Client]{Properties: []string{"LoginProfile"}, Put: putLogin},
+	)
+	read := func(ctx context.Context, c *call) (direct.Live, error) {
+		out, err := c.Client.GetUser(ctx, &iam.GetUserInput{UserName: &c.PhysicalID})
+		if err != nil {
+			return direct.Live{}, err
+		}
+		model := direct.From(c.Type, out.User, nil)
+		if b := out.User.PermissionsBoundary; b != nil {
+			model[boundary] = aws.ToString(b.PermissionsBoundaryArn)
+		}
+		err = cmp.Or(policies.read(ctx, c, model), asking((*iam.Client).ListGroupsForUser, name).into(ctx, c, model, "Groups", "Groups/*/GroupName"))
+		return direct.Live{Properties: model, Attributes: map[string]any{"Arn": aws.ToString(out.User.Arn)}}, err
+	}
+	return direct.Kind[*iam.Client]{
+		Type: "AWS::IAM::User", Identity: direct.ByName, CreateOnly: []string{name},
+		Create: direct.CreateNamed((*iam.Client).CreateUser, name, "Path", boundary),
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			return direct.FoundAt(ctx, c, c.Text(name), read)
+		},
+		Facets: append([]direct.Facet[*iam.Client]{
+			pathFacet((*iam.Client).UpdateUser, name),
+			{Properties: []string{boundary}, Created: true, Put: direct.PutOrRemove(boundary,
+				direct.PutByID((*iam.Client).PutUserPermissionsBoundary, name, nil, boundary),
+				func(ctx context.Context, c *call) error {
+					return gone(direct.Err(c.Client.DeleteUserPermissionsBoundary(ctx, &iam.DeleteUserPermissionsBoundaryInput{UserName: &c.PhysicalID})))
+				})},
+			direct.TagsBy((*iam.Client).TagUser, (*iam.Client).UntagUser, name, direct.ID),
+		}, belongings...),
+		Read: read, Prepare: stripped(belongings), Delete: direct.CallByID((*iam.Client).DeleteUser, name),
+	}
+}
+
+// putLogin sends a password again only when the template has another one: the user may have chosen their own since.
+func putLogin(ctx context.Context, c *call) error {
+	if !c.Has("LoginProfile") {
+		return gone(direct.Err(c.Client.DeleteLoginProfile(ctx, &iam.DeleteLoginProfileInput{UserName: &c.PhysicalID})))
+	}
+	login := direct.Filled(c.Properties["LoginProfile"], map[string]any{"UserName": c.PhysicalID, "PasswordResetRequired": false})
+	_, err := direct.Submit(ctx, c.Client.CreateLoginProfile, new(iam.CreateLoginProfileInput), login, nil)
+	if !errorKinds.IsKind(err, provider.KindAlreadyExists) {
+		return err
+	}
+	if c.Creating() || direct.Text(direct.Dig(c.Previous, "LoginProfile/Password")) == direct.Text(login["Password"]) {
+		delete(login, "Password")
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.UpdateLoginProfile, new(iam.UpdateLoginProfileInput), login, nil))
+}
+
+func group() direct.Kind[*iam.Client] {
+	const name = "GroupName"
+	policies := holder{
+		attach: asking((*iam.Client).AttachGroupPolicy, name), detach: asking((*iam.Client).DetachGroupPolicy, name),
+		put: asking((*iam.Client).PutGroupPolicy, name), remove: asking((*iam.Client).DeleteGroupPolicy, name),
+		get: asking((*iam.Client).GetGroupPolicy, name), attached: asking((*iam.Client).ListAttachedGroupPolicies, name),
+	}
+	bare := func(ctx context.Context, c *call) (direct.Live, error) {
+		out, err := c.Client.GetGroup(ctx, &iam.GetGroupInput{GroupName: &c.PhysicalID})
+		if err != nil {
+			return direct.Live{}, err
+		}
+		return direct.Live{Properties: direct.From(c.Type, out.Group, nil), Attributes: map[string]any{"Arn": aws.ToString(out.Group.Arn)}}, nil
+	}
+	return direct.Kind[*iam.Client]{
+		Type: "AWS::IAM::Group", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{name},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			return c.Text(name), direct.Err(direct.Submit(ctx, c.Client.CreateGroup, new(iam.CreateGroupInput), c.Given(name, "Path"), nil))
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			return direct.LikeAt(ctx, c, c.Text(name), bare)
+		},
+		Facets: append(policies.facets(), pathFacet((*iam.Client).UpdateGroup, name)),
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			live, err := bare(ctx, c)
+			if err == nil {
+				err = policies.read(ctx, c, live.Properties)
+			}
+			return live, err
+		},
+		Prepare: stripped(policies.facets()), Delete: direct.CallByID((*iam.Client).DeleteGroup, name),
+	}
+}

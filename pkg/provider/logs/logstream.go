@@ -1,0 +1,44 @@
+package logs
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// logStream has its group in its id: streams of many groups have one name.
+func logStream() direct.Kind[*cloudwatchlogs.Client] {
+	idOf := func(c *call) string {
+		return c.Text("LogGroupName") + "|" + cmp.Or(c.Text("LogStreamName"), c.LogicalID+"-"+c.Mark()[:12])
+	}
+	return direct.Kind[*cloudwatchlogs.Client]{
+		Type: "AWS::Logs::LogStream", Identity: direct.ByName, CreateOnly: []string{"LogGroupName", "LogStreamName"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			group, name, _ := strings.Cut(idOf(c), "|")
+			return idOf(c), direct.Err(c.Client.CreateLogStream(ctx, &cloudwatchlogs.CreateLogStreamInput{LogGroupName: &group, LogStreamName: &name}))
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			return direct.LikeAt(ctx, c, idOf(c), readStream)
+		},
+		Read: readStream,
+		Delete: func(ctx context.Context, c *call) error {
+			group, name, _ := strings.Cut(c.PhysicalID, "|")
+			return direct.Err(c.Client.DeleteLogStream(ctx, &cloudwatchlogs.DeleteLogStreamInput{LogGroupName: &group, LogStreamName: &name}))
+		},
+	}
+}
+
+// readStream: of the streams that begin with a name, the one that has it is listed first.
+func readStream(ctx context.Context, c *call) (direct.Live, error) {
+	group, name, _ := strings.Cut(c.PhysicalID, "|")
+	out, err := c.Client.DescribeLogStreams(ctx, &cloudwatchlogs.DescribeLogStreamsInput{LogGroupName: &group, LogStreamNamePrefix: &name})
+	if err == nil && (len(out.LogStreams) == 0 || aws.ToString(out.LogStreams[0].LogStreamName) != name) {
+		err = direct.NotFound("log stream", c.PhysicalID)
+	}
+	return direct.Live{Properties: map[string]any{"LogGroupName": group, "LogStreamName": name}}, err
+}

@@ -1,0 +1,33 @@
+package operation
+
+import (
+	"context"
+	"maps"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// credential is the name of the secret attribute that a direct provider has answered with, "" when there is none to conceal. One that the
+// record of the same resource has in clear stays so: what reads it has been recorded with its value.
+func credential(typeName string, route provider.Route, before *state.Resource, p provider.Progress) string {
+	name, _ := provider.SecretAttribute(typeName)
+	told, _ := p.Attributes[name].(string)
+	if name == "" || route != provider.RouteSDK || told == "" || told == secret.Mask || before != nil && before.Attributes[name] == told {
+		return ""
+	}
+	return name
+}
+
+// concealOnly is Sealing.ConcealAttributes for one attribute: the others stay of use to later deploys.
+func (w Worker) concealOnly(name string) func(context.Context, wave.Operation, *provider.Progress) (string, map[string]string, error) {
+	return func(ctx context.Context, input wave.Operation, p *provider.Progress) (string, map[string]string, error) {
+		part := provider.Progress{Attributes: map[string]any{name: p.Attributes[name]}}
+		handle, digests, err := w.Sealing.ConcealAttributes(ctx, input, &part)
+		p.Attributes = maps.Clone(p.Attributes)
+		p.Attributes[name] = secret.Mask
+		return handle, digests, err
+	}
+}
