@@ -46,7 +46,7 @@ func refRuleOf(typ string) refRule {
 		return refWebACLARN
 	case "AWS::S3Tables::Table":
 		return refTable
-	case "AWS::AppSync::ApiKey", "AWS::AppSync::DataSource", "AWS::AppSync::GraphQLApi", "AWS::AppSync::Resolver",
+	case "AWS::AppSync::ApiKey", "AWS::AppSync::DataSource", "AWS::AppSync::GraphQLApi", "AWS::AppSync::GraphQLSchema", "AWS::AppSync::Resolver",
 		"AWS::Backup::BackupSelection", "AWS::CodeCommit::Repository":
 		return refAttribute
 	}

@@ -35,7 +35,7 @@ func method() mapped.Kind {
 			}
 			return r.Do(ctx, c, "PutIntegration", mapped.Object(c.Properties, "Integration", "IntegrationResponses"))
 		}),
-		mapped.After("Integration MethodResponses", responses(r, "Integration/IntegrationResponses", "PutIntegrationResponse", "DeleteIntegrationResponse")),
+		mapped.After("Integration MethodResponses", func(ctx context.Context, c *call) error { return integrationResponses(ctx, r, c) }),
 	)
 	// A parameter can't go while the integration maps it.
 	k.Facets = slices.Insert(k.Facets, 0, mapped.After("Integration", func(ctx context.Context, c *call) error {
@@ -88,6 +88,20 @@ func responses(r *mapped.Resource, path, put, remove string) mapped.Step {
 		}
 		return nil
 	}
+}
+
+// integrationResponses looks at what it has put: a PutIntegration that arrives late takes the responses away.
+func integrationResponses(ctx context.Context, r *mapped.Resource, c *call) error {
+	const path = "Integration/IntegrationResponses"
+	wanted := direct.Texts(direct.Dig(c.Properties, path+"/*/StatusCode"))
+	if err := responses(r, path, "PutIntegrationResponse", "DeleteIntegrationResponse")(ctx, c); err != nil || len(wanted) == 0 {
+		return err
+	}
+	live, err := r.Read(ctx, c)
+	if err == nil && len(direct.Without(wanted, direct.Texts(direct.Dig(live.Properties, path+"/*/StatusCode")))) > 0 {
+		return direct.ErrWait
+	}
+	return err
 }
 
 // inOrder lists an object's values by their keys.

@@ -23,7 +23,7 @@ func flowLog() direct.Kind[*ec2.Client] {
 		func(out *ec2.DescribeFlowLogsOutput) []types.FlowLog { return out.FlowLogs },
 		func(e types.FlowLog) (string, []types.Tag) { return aws.ToString(e.FlowLogId), e.Tags })
 	return direct.Kind[*ec2.Client]{
-		Type: "AWS::EC2::FlowLog", Identity: direct.ByToken, CreateOnly: append([]string{"ResourceId"}, sent...),
+		Type: "AWS::EC2::FlowLog", Identity: direct.ByMark, CreateOnly: append([]string{"ResourceId"}, sent...),
 		Create: func(ctx context.Context, c *call) (string, error) {
 			out, err := direct.Submit(ctx, c.Client.CreateFlowLogs, &ec2.CreateFlowLogsInput{
 				ResourceIds: []string{c.Text("ResourceId")}, ClientToken: c.AttemptToken(), TagSpecifications: tagged(c, types.ResourceTypeVpcFlowLog),

@@ -123,7 +123,7 @@ func (a Atoms) Add(logicalID string, r Resource, given string) {
 			list = []any{r.Attributes[name]}
 		}
 		for _, v := range list {
-			if s, ok := v.(string); ok && madeUp.MatchString(last(s)) {
+			if s, ok := v.(string); ok && (madeUp.MatchString(last(s)) || name == "RootResourceId") {
 				put(last(s), logicalID+"."+name)
 			}
 		}

@@ -137,8 +137,32 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 // addressed is the id by which a provider reads what the emulator's CloudFormation calls otherwise than AWS's: the difference
 // itself is compared.
 func addressed(typeName, id string, properties map[string]any) string {
+	of := func(names ...string) (parts string) {
+		for _, name := range names {
+			parts += "|" + direct.Text(properties[name])
+		}
+		return parts[1:]
+	}
 	switch typeName {
-	case "AWS::IAM::InstanceProfile":
+	case "AWS::ApiGateway::Method":
+		return of("RestApiId", "ResourceId", "HttpMethod")
+	case "AWS::ApiGateway::Model":
+		return of("RestApiId") + "|" + last(id)
+	case "AWS::AppSync::ApiKey", "AWS::AppSync::DataSource":
+		return of("ApiId") + "|" + last(id)
+	case "AWS::AppSync::GraphQLSchema":
+		return of("ApiId")
+	case "AWS::AppSync::Resolver":
+		return of("ApiId", "TypeName", "FieldName")
+	case "AWS::Cognito::UserPoolClient", "AWS::Cognito::UserPoolDomain":
+		return of("UserPoolId") + "|" + last(id)
+	case "AWS::Glue::Table":
+		return of("DatabaseName") + "|" + last(id)
+	case "AWS::Logs::LogStream":
+		return of("LogGroupName", "LogStreamName")
+	case "AWS::WAFv2::WebACL":
+		return "arn:aws:wafv2:" + region + ":" + account + ":regional/webacl/" + of("Name") + "/" + last(strings.TrimSuffix(id, "|REGIONAL"))
+	case "AWS::IAM::InstanceProfile", "AWS::AppSync::GraphQLApi":
 		return last(id)
 	case "AWS::EC2::VPCGatewayAttachment":
 		return direct.Text(properties["InternetGatewayId"]) + direct.Text(properties["VpnGatewayId"]) + "|" + last(id)

@@ -76,7 +76,10 @@ func (t Trial) Types() []string {
 
 // elsewhere are the types with a direct provider that MiniStack's CloudFormation does not have ("Unrecognized resource types"), so that
 // no trial can have one. The conformance matrix and the fault runs have them.
-var elsewhere = []string{"AWS::EC2::EIP", "AWS::EC2::NatGateway", "AWS::EC2::SecurityGroupEgress", "AWS::EC2::SecurityGroupIngress"}
+var elsewhere = []string{
+	"AWS::EC2::EIP", "AWS::EC2::NatGateway", "AWS::EC2::SecurityGroupEgress", "AWS::EC2::SecurityGroupIngress",
+	"AWS::EC2::FlowLog", "AWS::IAM::AccessKey", "AWS::IAM::Group", "AWS::WAFv2::WebACLAssociation",
+}
 
 // Explanation is a difference that stays.
 type Explanation struct {
