@@ -39,9 +39,9 @@ func newProject(t *testing.T) project {
 		"environment": "aws://unknown-account/unknown-region", "displayName": "Line",
 		"properties": {"templateFile": "line.template.json", "stackName": "line"}}}}`)
 	p.write("line.template.json", `{"Resources": {
-		"A": {"Type": "AWS::ApiGateway::ApiKey"},
-		"B": {"Type": "AWS::ApiGateway::ApiKey", "DependsOn": "A"},
-		"C": {"Type": "AWS::ApiGateway::ApiKey", "DependsOn": "B"}}}`)
+		"A": {"Type": "AWS::ApiGateway::ClientCertificate"},
+		"B": {"Type": "AWS::ApiGateway::ClientCertificate", "DependsOn": "A"},
+		"C": {"Type": "AWS::ApiGateway::ClientCertificate", "DependsOn": "B"}}}`)
 	return p
 }
 
@@ -390,7 +390,7 @@ func TestAStackIsDeployedAgainWhenItsAppChanges(t *testing.T) {
 	p.write("line.template.json", `{"Resources": `)
 	watching.until("line.template.json has changed")
 	watching.until("Error: cannot read")
-	p.write("line.template.json", `{"Resources": {"A": {"Type": "AWS::ApiGateway::ApiKey"}, "D": {"Type": "AWS::ApiGateway::ApiKey"}}}`)
+	p.write("line.template.json", `{"Resources": {"A": {"Type": "AWS::ApiGateway::ClientCertificate"}, "D": {"Type": "AWS::ApiGateway::ClientCertificate"}}}`)
 	watching.until("created line/D")
 	watching.interrupt()
 	watching.end(exitInterrupted)
