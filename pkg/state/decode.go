@@ -153,6 +153,7 @@ func (d *decoder) record(data []byte) (*Record, error) {
 	rec.Orphans = d.orphans(m)
 	d.members(m, rec)
 	rec.Extra = d.extra(m, recordJSON{}, "", "")
+	rec.Outputs = resolvedAs(rec.Outputs, rec.Extra, false)
 	return rec, nil
 }
 
@@ -279,7 +280,7 @@ func (d *decoder) resource(v any, there bool, logicalID, path string) *Resource 
 		Extra:               d.extra(m, resourceJSON{}, logicalID, path),
 	}
 	d.resourceMembers(m, res, logicalID, at)
-	res.Properties = res.resolvedAs(false)
+	res.Properties = resolvedAs(res.Properties, res.Extra, false)
 	if m["resourceType"] == "" {
 		d.report(logicalID, at("resourceType"), "it must name the resource's type, and is an empty string")
 	}

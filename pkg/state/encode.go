@@ -89,7 +89,7 @@ func (r *Record) plain() recordJSON {
 	}
 	return recordJSON{
 		Version: r.Version, Region: r.Region, StackName: r.StackName,
-		Resources: resources, Outputs: orEmpty(r.Outputs),
+		Resources: resources, Outputs: orEmpty(resolvedAs(r.Outputs, r.Extra, true)),
 		Imports: r.Imports, OutputReads: r.OutputReads, Orphans: r.Orphans, LastModified: r.LastModified,
 		ParentStack: r.ParentStack, ParentLogicalID: r.ParentLogicalID, ParentRegion: r.ParentRegion,
 		ExportNames: r.ExportNames, StackInstanceID: r.StackInstanceID, StackIDFromInstance: r.StackIDFromInstance,
@@ -107,7 +107,7 @@ func (r *Resource) MarshalJSON() ([]byte, error) {
 func (r *Resource) plain() resourceJSON {
 	return resourceJSON{
 		PhysicalID: r.PhysicalID, ResourceType: r.ResourceType,
-		Properties: orEmpty(r.resolvedAs(true)), Attributes: orEmpty(r.Attributes),
+		Properties: orEmpty(resolvedAs(r.Properties, r.Extra, true)), Attributes: orEmpty(r.Attributes),
 		Dependencies: r.Dependencies, Metadata: r.Metadata,
 		DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
 		ProvisionedBy: r.ProvisionedBy, ObservedProperties: r.ObservedProperties,

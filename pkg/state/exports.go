@@ -108,7 +108,7 @@ func (s *Store) LoadExports(ctx context.Context, region string) (*ExportsIndex, 
 		if r.ref.Region != x.Region || r.rec == nil {
 			continue
 		}
-		for name, value := range r.rec.Exports() {
+		for name, value := range r.rec.ResolvedExports() {
 			x.Exports[name] = Export{Value: value, ProducerStack: r.ref.Stack, ProducerRegion: r.ref.Region}
 		}
 	}
@@ -211,7 +211,9 @@ func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self
 		}
 		e := Export{Value: value, ProducerStack: r.ref.Stack, ProducerRegion: r.ref.Region}
 		// Best effort: the answer does not depend on it.
-		_ = s.changeExports(ctx, indexRegion, func(x *ExportsIndex) { x.Exports[name] = e })
+		indexed := e
+		indexed.Value = r.rec.ResolvedExports()[name]
+		_ = s.changeExports(ctx, indexRegion, func(x *ExportsIndex) { x.Exports[name] = indexed })
 		return e, nil
 	}
 	if unread != nil {

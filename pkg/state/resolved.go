@@ -3,13 +3,15 @@ package state
 import (
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Resolved is a text among a resource's properties with references to plain SSM parameters, and what they came to when it was sent.
+// Resolved is a text among a resource's properties, or a record's outputs, with references to plain SSM parameters, and what they
+// came to when it was written.
 //
 // cdkd compares what such a reference comes to; Slipway compares the reference, as CloudFormation does. So the file has the value
 // among the properties and the text beside them, and Resource.Properties has the text wherever the value still stands.
@@ -26,6 +28,16 @@ func (r *Resource) SetResolved(list []Resolved) {
 	r.Extra = withMember(r.Extra, resolvedMember, list, len(list) > 0)
 }
 
+// SetResolved notes what the outputs come to, and reports whether that is news.
+func (r *Record) SetResolved(list []Resolved) (changed bool) {
+	was := resolvedAs(r.Outputs, r.Extra, true)
+	r.Extra = withMember(r.Extra, resolvedMember, list, len(list) > 0)
+	return !reflect.DeepEqual(was, resolvedAs(r.Outputs, r.Extra, true))
+}
+
+// ResolvedExports are Exports as the file has them, and as cdkd expects them in the index.
+func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
+
 // withMember is a copy of the members with one more, or without it.
 func withMember(members map[string]json.RawMessage, name string, v any, there bool) map[string]json.RawMessage {
 	if !there {
@@ -40,21 +52,21 @@ func withMember(members map[string]json.RawMessage, name string, v any, there bo
 	return with
 }
 
-// resolvedAs returns the properties with values, for the file, or with texts.
-func (r *Resource) resolvedAs(values bool) map[string]any {
+// resolvedAs returns properties or outputs with values, for the file, or with texts.
+func resolvedAs(members map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
 	var list []Resolved
-	if raw := r.Extra[resolvedMember]; raw == nil || unmarshal(raw, &list) != nil {
-		return r.Properties
+	if raw := extra[resolvedMember]; raw == nil || unmarshal(raw, &list) != nil {
+		return members
 	}
-	var properties any = r.Properties
+	var all any = members
 	for _, at := range list {
 		from, to := at.Value, at.Text
 		if values {
 			from, to = to, from
 		}
-		properties = swapped(properties, at.Path, from, to)
+		all = swapped(all, at.Path, from, to)
 	}
-	return properties.(map[string]any)
+	return all.(map[string]any)
 }
 
 // swapped is a value with one text for another at a path, if that stands there.

@@ -27,3 +27,21 @@ func TestTheFileHasTheValueOfAPlainReferenceAndTheRecordItsText(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFileHasTheValueOfAPlainReferenceInAnOutput(t *testing.T) {
+	const text = "{{resolve:ssm:/a}}"
+	rec := &state.Record{Version: 8, StackName: "App", Outputs: map[string]any{"Name": text}}
+	released, _ := rec.MarshalJSON()
+	list := []state.Resolved{{Path: []string{"Name"}, Text: text, Value: "one"}}
+	news, again := rec.SetResolved(list), rec.SetResolved(list)
+	file, _ := rec.MarshalJSON()
+	if !news || again || !strings.Contains(string(file), `"Name":"one"`) || rec.ResolvedExports()["Name"] != "one" {
+		t.Fatalf("%t, %t, %s", news, again, file)
+	}
+	byCdkd := strings.Replace(string(file), `"Name":"one"`, `"Name":"two"`, 1)
+	for body, want := range map[string]string{string(released): text, string(file): text, byCdkd: "two"} {
+		if read, err := state.Decode([]byte(body)); err != nil || read.Outputs["Name"] != want {
+			t.Errorf("%s is read as %+v, %v", body, read, err)
+		}
+	}
+}

@@ -98,6 +98,18 @@ func TestWhatOneToolHasDoneIsNoChangeToTheOther(t *testing.T) {
 	}
 }
 
+func TestAnExportedReferenceIsNoChangeToEitherTool(t *testing.T) {
+	for _, pair := range [][2]string{{"slipway", "cdkd"}, {"cdkd", "slipway"}} {
+		w := besideCdkd(t)
+		w.write("published", 1, 1, nil)
+		for i, name := range pair {
+			w.run(0, tools[name].command(w, "deploy --all --yes"))
+			w.expect(tools[pair[1-i]].diff(w))
+			w.does("diff App --exclusively --fail")
+		}
+	}
+}
+
 func (w *world) life(app string, actor, other tool) {
 	step := func(line string, want ...string) {
 		w.Helper()

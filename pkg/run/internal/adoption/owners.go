@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -22,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Adopter adopts resources for one turn of a task.
+// Adopter adopts resources for one turn of a task, which has called LockOwners.
 type Adopter struct {
 	session *task.Session
 	secrets *secret.Resolver
@@ -78,6 +79,8 @@ func (a *Adopter) Apply(ctx context.Context, d *drafting.Draft) error {
 	taken, err := s.Planner.Exports.GuardOwners(d.Context(ctx), s.Request, d.Asked, d.Ledger.Stands, d.Outputs, nil)
 	if err = cmp.Or(err, taken.InStack(d.Name).Err()); err == nil {
 		d.Apply(true)
+		rec := d.Ledger.Record
+		rec.SetResolved(sealing.Plain(d.Context(ctx), a.secrets, secret.Where{Account: d.Account, Region: d.Region}, rec.Outputs))
 	}
 	return err
 }

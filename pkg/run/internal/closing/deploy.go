@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -51,11 +52,14 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		l.Record.Imports, l.Record.OutputReads = file.Facts.ImportedFrom, file.Facts.OutputsFrom
 		l.Changed = true
 	}
+	if l.Record.SetResolved(c.Sealing.Plain(ctx, h.Root, req.Stacks[0].Role, secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}, outputs)) {
+		l.Changed = true
+	}
 	if err := c.Recorder.Save(ctx, l, *h, l.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
 		return err
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
-	c.indexExports(ctx, h, req, l.Record.Exports())
+	c.indexExports(ctx, h, req, l.Record.ResolvedExports())
 	if req.Stacks[0].Passed != nil {
 		return nil // the stack around it has not succeeded yet, and removes the journals of both when it has
 	}

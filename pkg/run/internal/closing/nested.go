@@ -80,6 +80,6 @@ func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req requ
 		return err
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
-	c.indexExports(ctx, h, req, l.Record.Exports())
+	c.indexExports(ctx, h, req, l.Record.ResolvedExports())
 	return nil
 }

@@ -207,7 +207,7 @@ func (c *comparison) publish(ctx context.Context) error {
 		c.add(more)
 	}
 	c.in.Scope = c.result.Scope
-	p.Outputs = diff.EvaluateOutputs(c.in)
+	p.Outputs = c.evaluateOutputs(ctx, c.stack.StackRef, c.in)
 	if err := c.secretOutputs(ctx); err != nil {
 		return err
 	}

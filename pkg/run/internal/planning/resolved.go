@@ -23,29 +23,52 @@ func (planner Planner) Compute(ctx context.Context, stack runlog.StackRef, in di
 		if was == nil {
 			continue
 		}
-		current := func(at secret.Path, ref intrinsic.DynamicReference) (string, bool) {
-			old, _ := secret.At(was.Properties, at)
-			if text, ok := old.(string); !ok || strings.Contains(text, ref.Text) {
-				return "", false
-			}
-			// What can't be read, or is a SecureString, stays a change.
-			value, err := planner.Facts.Account.SSMParameter(ctx, stack.Account, stack.Region, strings.TrimSuffix(ref.Name+":"+ref.Version, ":"))
-			return value, err == nil
+		properties, found := planner.unresolved(ctx, stack, was.Properties, result.Desired[change.LogicalID])
+		if !found {
+			continue
+		}
+		if in.Record == recorded {
+			in.Record = ledger.Copy(recorded, stack)
 		}
 		same := *was
-		for _, at := range sealing.PlainBy(result.Desired[change.LogicalID], current) {
-			if old, _ := secret.At(was.Properties, at.Path); old != at.Value {
-				continue
-			}
-			if in.Record == recorded {
-				in.Record = ledger.Copy(recorded, stack)
-			}
-			same.Properties = secret.ReplaceIn(same.Properties, at.Path, at.Text)
-			in.Record.Resources[change.LogicalID] = &same
-		}
+		same.Properties, in.Record.Resources[change.LogicalID] = properties, &same
 	}
 	if in.Record == recorded {
 		return result, diags
 	}
 	return diff.Compute(in)
+}
+
+// evaluateOutputs is diff.EvaluateOutputs for such a record.
+func (planner Planner) evaluateOutputs(ctx context.Context, stack runlog.StackRef, in diff.Input) diff.OutputSet {
+	set := diff.EvaluateOutputs(in)
+	if in.Record == nil {
+		return set
+	}
+	outputs, found := planner.unresolved(ctx, stack, in.Record.Outputs, set.Values)
+	if !found {
+		return set
+	}
+	in.Record = ledger.Copy(in.Record, stack)
+	in.Record.Outputs = outputs
+	return diff.EvaluateOutputs(in)
+}
+
+// unresolved is what is recorded, with the wanted references wherever it has what they come to now.
+func (planner Planner) unresolved(ctx context.Context, stack runlog.StackRef, recorded, wanted map[string]any) (_ map[string]any, found bool) {
+	current := func(at secret.Path, ref intrinsic.DynamicReference) (string, bool) {
+		old, _ := secret.At(recorded, at)
+		if text, ok := old.(string); !ok || strings.Contains(text, ref.Text) {
+			return "", false
+		}
+		// What can't be read, or is a SecureString, stays a change.
+		value, err := planner.Facts.Account.SSMParameter(ctx, stack.Account, stack.Region, strings.TrimSuffix(ref.Name+":"+ref.Version, ":"))
+		return value, err == nil
+	}
+	for _, at := range sealing.PlainBy(wanted, current) {
+		if old, _ := secret.At(recorded, at.Path); old == at.Value {
+			recorded, found = secret.ReplaceIn(recorded, at.Path, at.Text), true
+		}
+	}
+	return recorded, found
 }

@@ -19,7 +19,8 @@ func (plainParameters) SSMParameter(context.Context, string, string, string) (st
 }
 
 func TestAReferenceThatCdkdHasResolvedIsNoChangeWhileItsValueStays(t *testing.T) {
-	wanted, err := template.Parse([]byte(`{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "{{resolve:ssm:/name}}-1"}}}}`))
+	wanted, err := template.Parse([]byte(`{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "{{resolve:ssm:/name}}-1"}}},
+		"Outputs": {"Name": {"Value": "{{resolve:ssm:/name}}-1", "Export": {"Name": "name"}}}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,6 +30,11 @@ func TestAReferenceThatCdkdHasResolvedIsNoChangeWhileItsValueStays(t *testing.T)
 		result, _ := planner.Compute(t.Context(), runlog.StackRef{}, diff.Input{Record: rec, Template: wanted})
 		if len(result.Changes) != changes || rec.Resources["Q"].Properties["QueueName"] != name {
 			t.Errorf("recorded as %s: %+v", name, result.Changes)
+		}
+		rec.Outputs = map[string]any{"Name": name, "name": name}
+		set := planner.evaluateOutputs(t.Context(), runlog.StackRef{}, diff.Input{Record: rec, Template: wanted})
+		if len(set.Changes) != 2*changes || rec.Outputs["Name"] != name {
+			t.Errorf("outputs recorded as %s: %+v", name, set.Changes)
 		}
 	}
 }

@@ -159,7 +159,7 @@ func (s *Session) write(ctx context.Context, c change, l *ledger.Ledger) error {
 	var err error
 	if c.Record == nil {
 		err = remove(ctx, states, c.Stack, l)
-	} else if exports = c.Record.Exports(); l.StateETag == c.From {
+	} else if exports = c.Record.ResolvedExports(); l.StateETag == c.From {
 		c.Record.StackName, c.Record.Region, c.Record.LegacyETag = name, region, l.Record.LegacyETag
 		l.Record, l.Masked, l.Cleanup, l.Sidecar.Retained, l.Changed = c.Record, c.Generation.Masked, c.Cleanup, c.Retained, true
 		_, err = l.Save(ctx, states, s.Clock.Now(), s.header.RunID, c.Generation)
