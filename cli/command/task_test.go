@@ -154,3 +154,9 @@ func TestBadInputChangesNoRecord(t *testing.T) {
 	}
 	k.does("state pull App", exitDone, before)
 }
+
+func TestTheLockOfAllStacksCanBeForced(t *testing.T) {
+	k := newKept(t, keptApp)
+	k.store("cdkd/_owners/global/lock.json", `{"owner":"another plane","timestamp":1,"expiresAt":2}`)
+	k.does("force-unlock _owners", exitDone, "another plane")
+}

@@ -25,6 +25,9 @@ func Import(ctx context.Context, s *task.Session) error {
 	if err := st.Settled(ctx); err != nil {
 		return err
 	}
+	if err := s.LockOwners(ctx); err != nil {
+		return err
+	}
 	root, err := (&drafting.Walk{Session: s, Claim: im.claim}).Stack(ctx, st)
 	if err != nil {
 		return err

@@ -43,6 +43,9 @@ func Push(ctx context.Context, s *task.Session) error {
 	if err := cmp.Or(wrong.InStack(st.Name).Err(), err); err != nil {
 		return err
 	}
+	if err := s.LockOwners(ctx); err != nil {
+		return err
+	}
 	exports := rec.Exports()
 	gone := slices.DeleteFunc(names.Sorted(l.Record.Exports()), func(name string) bool { return exports[name] != nil })
 	if err := cmp.Or(unowned(ctx, s, st, rec), unimported(ctx, s, st, gone, nil)); err != nil {

@@ -38,6 +38,9 @@ func (h *handover) record(ctx context.Context) (family []*task.Stack, err error)
 		return nil, h.root.Refusal("", "CloudFormation protects its stack "+old.Name+" against termination",
 			"Turn that off: aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name "+old.Name)
 	}
+	if err := h.LockOwners(ctx); err != nil {
+		return nil, err
+	}
 	from, adopter := deployed{h, map[string]*cfn.Stack{h.root.Name: old}, map[string]map[string]string{}}, adoption.New(h.Session)
 	walk := drafting.Walk{Session: h.Session, Deployed: from.read, Claim: func(ctx context.Context, d *drafting.Draft, want *drafting.Wanted) (*state.Resource, error) {
 		return adopter.FromCloudFormation(ctx, d, want, from.ids[d.Name][want.LogicalID])

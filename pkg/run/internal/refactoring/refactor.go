@@ -64,6 +64,9 @@ func Refactor(ctx context.Context, s *task.Session) (err error) {
 			return err
 		}
 	}
+	if err := s.LockOwners(ctx); err != nil {
+		return err
+	}
 	return r.apply(ctx)
 }
 

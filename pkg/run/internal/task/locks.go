@@ -60,6 +60,9 @@ func (s *Session) take(ctx context.Context, ref runlog.StackRef) error {
 	h.Stack = ref
 	answer, err := s.runner.Desk.Take(ctx, lock.Of(h))
 	limit := s.patience()
+	if ref == owners {
+		limit += ownersPatience
+	}
 	switch {
 	case err != nil:
 		return err

@@ -77,6 +77,9 @@ func (r Runner) Turn(ctx context.Context, h runlog.Header, kind Kind) (step.Step
 		}
 	}
 	if s.file.Result == "" {
+		if err := s.unlockOwners(ctx); err != nil {
+			return step.Step{}, err
+		}
 		wait := min(max(s.again, s.age()/waitShare, time.Second), longestWait)
 		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int((wait + time.Second - 1) / time.Second)}, nil
 	}

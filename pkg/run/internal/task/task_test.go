@@ -30,6 +30,8 @@ type world struct {
 	engine  *run.Engine
 	// before sees every call of a store, and makes it.
 	before func(c intercept.Call, do func() error) error
+	// alive: the executions of all runs go on.
+	alive bool
 
 	mu        sync.Mutex
 	readTakes time.Duration
@@ -77,8 +79,8 @@ func (w *world) must(err error) {
 	}
 }
 
-func (*world) Running(context.Context, string) (bool, error) { return false, nil }
-func (*world) HolderAlive(context.Context, string) bool      { return false }
+func (w *world) Running(context.Context, string) (bool, error) { return w.alive, nil }
+func (*world) HolderAlive(context.Context, string) bool        { return false }
 
 func (w *world) Read(_ context.Context, req provider.Request) (provider.Snapshot, error) {
 	w.engine.Clock.(*clock.Fake).Advance(w.readTakes)
@@ -96,10 +98,14 @@ func (w *world) Poll(_ context.Context, req provider.Request, _ provider.Handle)
 }
 
 func (w *world) submit(command runlog.Command, asked request.Task, patience int) string {
+	return w.submitFor("Web", "", command, asked, patience)
+}
+
+func (w *world) submitFor(stack, templateKey string, command runlog.Command, asked request.Task, patience int) string {
 	now := w.engine.Clock.Now()
 	h, err := w.engine.Submit(w.Context(), run.Request{
 		RunID: run.NewRunID(now), Version: run.RequestVersion, Command: command, Region: region, CreatedAt: now, Options: run.Options{Task: &asked, WaitForLock: patience},
-		Stacks: []run.StackRequest{{StackRef: runlog.StackRef{Account: "1", Region: region, Name: "Web"}}},
+		Stacks: []run.StackRequest{{StackRef: runlog.StackRef{Account: "1", Region: region, Name: stack}, TemplateKey: templateKey}},
 	})
 	w.must(err)
 	return h.RunID
