@@ -121,8 +121,7 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 		if round > 0 {
 			w.does("deploy App --yes" + word) // the nested template has the address that the export gave it
 		}
-		// The plan of a nested stack is not given the secrets of its parent, and shows what they go into.
-		w.expect(w.slipwayDiff(), "App~Kid Value update")
+		w.expect(w.slipwayDiff())
 		w.refuses(export, "NoEcho parameter Word is needed")
 		finish(export)
 		w.oneOwner(first, "the export")

@@ -131,6 +131,8 @@ type Passed struct {
 	// Unknown are, while a plan is made, the parameters whose value is not known before the deploy of the parent, or is a secret of
 	// the parent.
 	Unknown []string `json:"-"`
+	// Same are those of them that the parent passes as it did before.
+	Same []string `json:"-"`
 }
 
 // Upload is the archive that the sources of a request's assets are in, as it was admitted.

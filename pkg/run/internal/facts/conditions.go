@@ -16,13 +16,7 @@ import (
 // conditions evaluates the conditions, in memory with the values in clear. One that depends on a value which is
 // kept comes out as it did when the value was given.
 func (p *parameters) conditions(ctx context.Context, f *Set) (map[string]bool, diag.Diagnostics, error) {
-	t := p.t
-	recorded := map[string]recordedCondition{}
-	if p.gen != nil {
-		if raw, ok := p.gen.Extra[conditionsMember]; ok && json.Unmarshal(raw, &recorded) != nil {
-			recorded = nil
-		}
-	}
+	t, recorded, kept := p.t, p.recordedConditions(), slices.Concat(p.kept, p.same)
 	secrets := map[string]string{} // condition → digest of its basis
 	var diags diag.Diagnostics
 	for _, name := range names.Sorted(t.Conditions) {
@@ -35,7 +29,7 @@ func (p *parameters) conditions(ctx context.Context, f *Set) (map[string]bool, d
 			return nil, nil, err
 		}
 		secrets[name] = basis
-		i := slices.IndexFunc(used, func(parameter string) bool { return slices.Contains(p.kept, parameter) })
+		i := slices.IndexFunc(used, func(parameter string) bool { return slices.Contains(kept, parameter) })
 		if i < 0 {
 			continue
 		}
@@ -71,6 +65,36 @@ func (p *parameters) conditions(ctx context.Context, f *Set) (map[string]bool, d
 		f.NoEcho.Conditions[name] = recordedCondition{Value: values[name], Basis: basis}
 	}
 	return values, diags, nil
+}
+
+func (p *parameters) recordedConditions() (recorded map[string]recordedCondition) {
+	if p.gen == nil || json.Unmarshal(p.gen.Extra[conditionsMember], &recorded) != nil {
+		return nil
+	}
+	return recorded
+}
+
+// standingConditions are those of a nested stack that come out as recorded: its parent passes the same secrets, and nothing else has
+// changed that they depend on.
+func (p *parameters) standingConditions(ctx context.Context, f *Set) (standing []string, err error) {
+	if len(p.same) == 0 {
+		return nil, nil
+	}
+	open := func(name string) bool {
+		return !slices.Contains(p.same, name) && (p.isNoEcho(name) || slices.Contains(p.unknown, name))
+	}
+	recorded := p.recordedConditions()
+	for _, name := range names.Sorted(recorded) {
+		used := p.usedBy(name, map[string]bool{})
+		basis, err := p.basis(ctx, name, used, f)
+		if err != nil {
+			return nil, err
+		}
+		if basis == recorded[name].Basis && !slices.ContainsFunc(used, open) {
+			standing = append(standing, name)
+		}
+	}
+	return standing, nil
 }
 
 // usedBy lists, sorted, the parameters that a condition depends on, through other conditions too.
@@ -132,22 +156,22 @@ func (p *parameters) basis(ctx context.Context, name string, used []string, f *S
 
 // undecided says why a template can't be read without a parameter that is not known: its value decides which
 // resources there are, what becomes of them, or which other stack a value comes from. Everywhere else what is made
-// from it is merely not known, and this is "".
-func (p *parameters) undecided() string {
+// from it is merely not known, and this is "". The standing conditions need no value.
+func (p *parameters) undecided(standing ...string) string {
 	if len(p.unknown) == 0 {
 		return ""
 	}
-	what, parameter := p.firstUnknown()
+	what, parameter := p.firstUnknown(standing)
 	if parameter == "" {
 		return ""
 	}
 	return what + " needs the parameter " + parameter + ", which is known after the deploy of " + p.awaited[parameter]
 }
 
-func (p *parameters) firstUnknown() (what, parameter string) {
+func (p *parameters) firstUnknown(standing []string) (what, parameter string) {
 	for _, condition := range names.Sorted(p.t.Conditions) {
 		for _, name := range p.usedBy(condition, map[string]bool{}) {
-			if slices.Contains(p.unknown, name) {
+			if slices.Contains(p.unknown, name) && !slices.Contains(standing, condition) {
 				return "the condition " + condition, name
 			}
 		}

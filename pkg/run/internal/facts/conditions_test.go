@@ -24,7 +24,7 @@ func TestWhatNeedsAnUnknownParameterIsNamed(t *testing.T) {
 				t.Fatal(err)
 			}
 			p := &parameters{t: parsed, unknown: []string{"P"}}
-			if what, parameter := p.firstUnknown(); what != c.what || parameter != c.parameter {
+			if what, parameter := p.firstUnknown(nil); what != c.what || parameter != c.parameter {
 				t.Errorf("%q needs %q, want %q needs %q", what, parameter, c.what, c.parameter)
 			}
 		})
@@ -33,7 +33,7 @@ func TestWhatNeedsAnUnknownParameterIsNamed(t *testing.T) {
 
 func TestALoopWithoutAListNeedsNothing(t *testing.T) {
 	p := &parameters{t: &template.Template{Document: object{"Resources": object{"Fn::ForEach::L": []any{"X"}}}}, unknown: []string{"P"}}
-	if what, parameter := p.firstUnknown(); what != "" || parameter != "" {
+	if what, parameter := p.firstUnknown(nil); what != "" || parameter != "" {
 		t.Errorf("%q needs %q", what, parameter)
 	}
 }

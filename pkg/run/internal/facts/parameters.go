@@ -41,6 +41,9 @@ type parameters struct {
 	// them that have no text either: a nested stack's.
 	unknown, unpassed []string
 	awaited           map[string]string
+	// same are the unpassed secrets that have the value of the last deploy. They are compared as kept ones are, but are never missing:
+	// the parent has to supply them.
+	same []string
 }
 
 // parameters finds where the value of every parameter comes from.
@@ -101,6 +104,10 @@ func (p *parameters) take(from *request.Passed) {
 		}
 		p.wait(name, "its parent")
 		p.unpassed = append(p.unpassed, name)
+		// What an SSM parameter holds may change under one name.
+		if _, ssm := p.t.Parameters[name].SSMType(); !ssm && p.gen != nil && p.gen.NoEcho[name] != "" && slices.Contains(from.Same, name) {
+			p.same = append(p.same, name)
+		}
 	}
 }
 
@@ -191,7 +198,11 @@ func (p *parameters) bind(ctx context.Context, f *Set, ssm map[string]any) (diag
 	if err := p.digests(ctx, f); err != nil {
 		return nil, err
 	}
-	if f.Undecided = p.undecided(); f.Undecided != "" {
+	standing, err := p.standingConditions(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	if f.Undecided = p.undecided(standing...); f.Undecided != "" {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: f.Undecided}}, nil
 	}
 	expanded, more := intrinsic.Expand(p.t, f.values(), f.Pseudo)
@@ -222,7 +233,7 @@ func (p *parameters) bind(ctx context.Context, f *Set, ssm map[string]any) (diag
 
 // digests makes the keyed digests of the NoEcho values.
 func (p *parameters) digests(ctx context.Context, f *Set) error {
-	if len(f.clear)+len(p.kept) == 0 {
+	if len(f.clear)+len(p.kept)+len(p.same) == 0 {
 		return nil
 	}
 	if p.e.Sealing.Vault == nil {
@@ -239,7 +250,7 @@ func (p *parameters) digests(ctx context.Context, f *Set) error {
 			f.NoEcho.Recorded[name] = digest
 		}
 	}
-	for _, name := range p.kept {
+	for _, name := range slices.Concat(p.kept, p.same) {
 		f.NoEcho.Digests[name], f.NoEcho.Recorded[name] = p.gen.NoEcho[name], p.gen.NoEcho[name]
 	}
 	return nil
@@ -247,7 +258,7 @@ func (p *parameters) digests(ctx context.Context, f *Set) error {
 
 func (p *parameters) isNoEcho(name string) bool {
 	declared := p.t.Parameters[name]
-	return declared != nil && declared.NoEcho
+	return declared != nil && declared.NoEcho || slices.Contains(p.same, name)
 }
 
 // DivideParameters divides the values that a stack is given into those that may be stored and those that may not: of

@@ -29,7 +29,7 @@ type nestedStack struct {
 	// gone: it is in the record of the parent only. retained: and its resources stay in AWS.
 	gone, retained bool
 	parameters     map[string]string
-	unknown        []string
+	unknown, same  []string
 	tags           map[string]string
 	topics         []string
 	topicsPending  bool
@@ -52,6 +52,7 @@ func nestedIn(v *sensitive.Places, rec *state.Record, result diff.Result) ([]nes
 		n := nestedStack{logicalID: id}
 		diags = append(diags, n.notifies(result.Desired[id], result.SecretPaths(id), v.Stack.NotificationARNs)...)
 		diags = append(diags, n.take(result.Desired[id], result.SecretPaths(id))...)
+		n.same = passedAsBefore(id, n.unknown, result.Changes)
 		found = append(found, n)
 	}
 	if rec == nil {
@@ -102,6 +103,25 @@ func (n *nestedStack) take(properties map[string]any, secrets []secret.Path) dia
 	return diags
 }
 
+// passedAsBefore are those of some parameters of a nested stack that no change of its parent touches.
+func passedAsBefore(id string, parameters []string, changes []diff.Change) []string {
+	same := slices.Clone(parameters)
+	for _, c := range changes {
+		if c.LogicalID != id {
+			continue
+		}
+		if c.Action == diff.ActionCreate || c.Action == diff.ActionReplace {
+			return nil
+		}
+		for _, pc := range c.Changes {
+			same = slices.DeleteFunc(same, func(name string) bool {
+				return pc.Path == "Parameters" || strings.HasPrefix(pc.Path+".", "Parameters."+name+".")
+			})
+		}
+	}
+	return same
+}
+
 // notifies reads the NotificationARNs of a nested stack. They stand in its request, where no secret may.
 func (n *nestedStack) notifies(properties map[string]any, secrets []secret.Path, around []string) diag.Diagnostics {
 	if slices.ContainsFunc(secrets, func(p secret.Path) bool { return p[0] == "NotificationARNs" }) {
@@ -132,7 +152,7 @@ func nestedRequest(s request.Stack, n nestedStack) request.Stack {
 	return request.Stack{
 		StackRef: ref, DisplayName: s.DisplayName + "/" + n.logicalID,
 		TemplateKey: inner.TemplateKey, Defaults: inner.Defaults, Nested: inner.Nested, Parameters: n.parameters, Tags: n.tags,
-		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown}, Constructs: s.Constructs.In(n.logicalID),
+		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown, Same: n.same}, Constructs: s.Constructs.In(n.logicalID),
 	}
 }
 
