@@ -385,17 +385,3 @@ func (env *environment) askPolicies(ctx context.Context) ([]string, error) {
 	}
 	return policies, bootstrap.CheckPolicies(policies)
 }
-
-// admit makes the control plane work under the execution role.
-func (env *environment) admit(ctx context.Context, plane Plane, in *installation) error {
-	rec, _, err := plane.States().Load(ctx, bootstrap.RoleStackName(in.name), in.region)
-	if err != nil {
-		return err
-	}
-	role, _ := rec.Outputs["RoleArn"].(string)
-	stands, err := bootstrap.WritePolicy(ctx, plane.States().Objects, role)
-	if err == nil && !stands {
-		env.streams.Notice("The policy slipway/policy.json is yours and was left as it is; the execution role is %s.", role)
-	}
-	return err
-}

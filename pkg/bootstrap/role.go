@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
@@ -98,4 +99,17 @@ func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string)
 		return false, fmt.Errorf("writing the control plane's policy: %w", err)
 	}
 	return true, nil
+}
+
+// UnnamedCommands are those that the first policy allows and no rule of another one does. That of an earlier release lacks the commands
+// that have come since, and is not widened behind the back of its owner.
+func UnnamedCommands(p admission.Policy) []string {
+	return slices.DeleteFunc(admission.Open().Rules[0].Commands, func(command string) bool {
+		if command == "plan" || command == "cancel" { // they come with every other one
+			return true
+		}
+		return slices.ContainsFunc(p.Rules, func(r admission.Rule) bool {
+			return slices.Contains(r.Commands, command) || len(r.Commands) == 0 && command == "deploy"
+		})
+	})
 }

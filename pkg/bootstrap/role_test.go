@@ -1,0 +1,37 @@
+package bootstrap
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func TestTheFirstPolicyAllowsEveryTaskAndAnOlderOneIsToldWhatItLacks(t *testing.T) {
+	const account, role = "111122223333", "arn:aws:iam::111122223333:role/deploy"
+	bucket := &memory.Objects{}
+	if _, err := WritePolicy(t.Context(), bucket, role); err != nil {
+		t.Fatal(err)
+	}
+	first, err := admission.ReadPolicy(t.Context(), bucket)
+	if err != nil || len(UnnamedCommands(first)) > 0 {
+		t.Fatal(UnnamedCommands(first), err)
+	}
+	later := []string{"approve"}
+	for _, command := range run.TaskCommands() {
+		later = append(later, string(command))
+		under, refused := first.Decide(admission.Ask{
+			Who: admission.Who{Principal: "AIDA"}, Command: command, Stack: runlog.StackRef{Account: account, Name: "App"}, Own: account, Options: run.Options{Force: true},
+		})
+		if refused != nil || under.ARN != role {
+			t.Errorf("%s: %v, %v", command, under, refused)
+		}
+	}
+	released := admission.Policy{Rules: []admission.Rule{{Commands: []string{"deploy", "destroy", "rollback", "plan", "cancel"}}}}
+	if got := UnnamedCommands(released); !slices.Equal(got, later) {
+		t.Errorf("the released policy is said to lack %v", got)
+	}
+}
