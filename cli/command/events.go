@@ -33,7 +33,8 @@ func newEvents(env *environment, global *globalFlags) *cobra.Command {
 		Short: "Show what a run has done to a stack",
 		Long: `Events shows the story of a stack's latest deploy or destroy, or of the run that --run names.
 Of a stack that was never deployed it shows the plan that was refused last.
-STACK is the stack's name. With --direct or --cdkd the runs of cdkd on the same bucket count too.`,
+STACK is the stack's name. With --direct or --cdkd the runs of cdkd on the same bucket count too.
+For --cdkd the policy of a control plane must allow the command "events".`,
 		Example: `  slipway events guestbook-web --local
   slipway events guestbook-web --run 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("the name of a STACK"),
@@ -123,11 +124,15 @@ func findRun(ctx context.Context, log runlog.Store, stack, region, runID string)
 		if h, err := refusedPlan(ctx, log, stack); err != nil || h.RunID != "" {
 			return h, nil, err
 		}
+		next := "`slipway state list` shows the stacks that have been deployed."
+		if stack == "prune" {
+			next = "To delete events, name their stack: `slipway events prune STACK`."
+		}
 		return runlog.Header{}, nil, diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  fmt.Sprintf("no run of stack %q", stack),
 			Detail:   "it has not been deployed here" + inRegion(region),
-			Next:     "`slipway state list` shows the stacks that have been deployed.",
+			Next:     next,
 		}}
 	}
 	if len(regions) > 1 {

@@ -27,7 +27,9 @@ func newEventsPrune(env *environment, global *globalFlags) *cobra.Command {
 		Use:   "prune STACK",
 		Short: "Delete the events of old runs",
 		Long: `Prune deletes the events of a stack's runs, cdkd's too; how each of Slipway's has ended stays. With both --keep and
---older-than a run goes only when both say so. The stack may have been destroyed.`,
+--older-than a run goes only when both say so. The stack may have been destroyed.
+
+Without STACK, "slipway events prune" shows the events of a stack that is called prune.`,
 		Example: `  slipway events prune guestbook-web --keep 5 --local
   slipway events prune guestbook-web --older-than 720h --yes`,
 		Args:              oneArgument("the name of a STACK"),
@@ -67,4 +69,16 @@ func (f *pruneFlags) check(keeps bool) error {
 		f.Keep = 0
 	}
 	return nil
+}
+
+// yieldToStack takes the command prune out of a tree where the command line is a whole one of events: it asks for a stack of that name.
+func yieldToStack(root *cobra.Command, args []string) {
+	prune, rest, err := root.Find(args)
+	if err != nil || prune.CommandPath() != "slipway events prune" {
+		return
+	}
+	// Flags keep what they have parsed, so they are those of another tree.
+	if events, _, err := Tree().Find([]string{"events"}); err == nil && events.ParseFlags(rest) == nil && events.Flags().NArg() == 0 {
+		prune.Parent().RemoveCommand(prune)
+	}
 }

@@ -76,6 +76,7 @@ func exitOf(r runlog.Result) error {
 // execute runs one command line and returns its exit code.
 func execute(ctx context.Context, env *environment, args []string) int {
 	root := newRoot(env)
+	yieldToStack(root, args)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
 	return env.reports.write(ctx, env.streams, env.exitCode(ctx, cmd, err))
