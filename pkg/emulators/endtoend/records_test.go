@@ -32,11 +32,7 @@ func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
 			"Files":{"Type":"AWS::S3::Bucket"}}}`)
 		does := func(command string, want int, says string) []byte {
 			t.Helper()
-			out, told, code := u.run(t, append(strings.Fields(strings.NewReplacer("STACK", stack, "APP", "--app "+asm.Dir).Replace(command)), flags...)...)
-			if all := string(out) + string(told); code != want || !strings.Contains(all, says) || strings.Contains(all, hush) {
-				t.Fatalf("%s: %s has ended with %d, want %d, %q and no secret:\n%s", mode, command, code, want, says, all)
-			}
-			return out
+			return u.says(t, append(strings.Fields(strings.NewReplacer("STACK", stack, "APP", "--app "+asm.Dir).Replace(command)), flags...), want, says, hush)
 		}
 		meddle := func() {
 			in := &sqs.SetQueueAttributesInput{QueueUrl: &w.record(stack).Resources["Jobs"].PhysicalID, Attributes: map[string]string{"DelaySeconds": "7"}}
@@ -70,6 +66,16 @@ func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
 		does("events prune STACK --all --dry-run", 0, "of 1 run go")
 		w.unlocked(stack)
 	}
+}
+
+// says runs a command that has to end with an exit code, say something and keep a secret.
+func (u user) says(t *testing.T, args []string, want int, text, secret string) []byte {
+	t.Helper()
+	out, told, code := u.run(t, args...)
+	if all := string(out) + string(told); code != want || !strings.Contains(all, text) || strings.Contains(all, secret) {
+		t.Fatalf("%v has ended with %d, want %d, %q and no secret:\n%s", args, code, want, text, all)
+	}
+	return out
 }
 
 // allowTasks lets callers do all that works on records, until the next test puts its policy.
