@@ -17,7 +17,7 @@ Doc = dict[str, Any]
 
 HERE = Path(__file__).resolve().parent
 PROVIDERS = HERE.parents[1] / "pkg" / "provider"
-CENSUS = PROVIDERS / "conformance" / "census_mapped_test.go"
+CENSUS = "".join(file.read_text("utf-8") for file in (PROVIDERS / "conformance").glob("census_*_test.go"))
 NUMBERS = {"integer", "long", "float", "double"}
 
 
@@ -40,18 +40,20 @@ def keep(name: str, shapes: Doc, kept: Doc) -> str:
     return name
 
 
-def endpoints(loader: Loader, service: str) -> Doc:
-    """Resolves the service's rules for a region of each partition."""
+def endpoints(loader: Loader, service: str, context: Doc) -> Doc:
+    """Resolves the service's rules for a region of each partition. context is what its operations add."""
     partitions = loader.load_data("partitions")
     rules = EndpointProvider(loader.load_service_model(service, "endpoint-rule-set-1"), partitions)
     found = {}
     for partition, fips, dual in itertools.product(partitions["partitions"], (False, True), (False, True)):
         region = max(name for name in partition["regions"] if "global" not in name)
         try:
-            url = rules.resolve_endpoint(Region=region, UseFIPS=fips, UseDualStack=dual).url
+            url = rules.resolve_endpoint(Region=region, UseFIPS=fips, UseDualStack=dual, **context).url
         except EndpointResolutionError:
             continue
         found[partition["id"] + " fips" * fips + " dualstack" * dual] = url.replace(region, "{region}")
+    if "aws" not in found:
+        raise SystemExit(f"the rules of {service} give no endpoint")
     return found
 
 
@@ -65,8 +67,9 @@ def cut(loader: Loader, service: str, names: set[str]) -> str:
         for name, of in model["operations"].items()
         if name in names
     }
+    context = {key: of["value"] for name in operations for key, of in model["operations"][name].get("staticContextParams", {}).items()}
     head = {"id": about["serviceId"], "signing": about.get("signingName", about["endpointPrefix"]), "target": about.get("targetPrefix", "")}
-    parts = [json.dumps(head)[1:-1], f'"endpoints": {json.dumps(endpoints(loader, service))}']
+    parts = [json.dumps(head)[1:-1], f'"endpoints": {json.dumps(endpoints(loader, service, context))}']
     for title, table in (("operations", operations), ("shapes", shapes)):
         lines = ",\n".join(f'"{name}":{json.dumps(table[name], separators=(",", ":"))}' for name in sorted(table))
         parts.append(f'"{title}": {{\n{lines}\n}}')
@@ -77,8 +80,8 @@ def main() -> None:
     loader = Loader()
     for package in sorted(PROVIDERS.iterdir()):
         source = "".join(file.read_text("utf-8") for file in package.glob("*.go") if not file.name.endswith("_test.go"))
-        for service in re.findall(r'mapped\.Service\("([\w-]+)"', source):
-            names = re.findall(r'"([A-Z]\w+)"', source) + re.findall(rf'"{service}", "(\w+)"', CENSUS.read_text("utf-8"))
+        for service in re.findall(r'(?:mapped\.Service\(|jsonapi\.New\(cfg, )"([\w-]+)"', source):
+            names = re.findall(r'"([A-Z]\w+)"', source) + re.findall(rf'"{service}", "(\w+)"', CENSUS)
             (HERE / "models" / f"{service}.json").write_text(cut(loader, service, set(names)), "utf-8")
 
 

@@ -48,8 +48,12 @@ var derived = map[string][]string{
 
 // Derived is the recorded ID of a type whose properties decide it, "" for others.
 func (d Described) Derived() string {
+	choices := derived[d.Type.Name]
+	if d.Type.Name == "AWS::Route53::RecordSet" && d.Properties["SetIdentifier"] != nil {
+		choices = d.Type.PrimaryIdentifier // several sets share zone, name and type
+	}
 	var parts []string
-	for _, choice := range derived[d.Type.Name] {
+	for _, choice := range choices {
 		part := ""
 		for name := range strings.SplitSeq(choice, "/") {
 			value := Text(d.Properties[name])

@@ -192,7 +192,7 @@ func (d *differ) policy(id, name string, v any) string {
 }
 
 func (d *differ) comparer(r *template.Resource) *comparer {
-	return &comparer{t: d.in.lookup(r.Type), secrets: d.secrets[r.LogicalID]}
+	return &comparer{t: UnderUpdatePolicy(d.in.lookup(r.Type), r, d.resolver), secrets: d.secrets[r.LogicalID]}
 }
 
 // additions are the properties of a new resource, one change per top-level property.

@@ -52,7 +52,8 @@ start() {
 	moto)
 		# Its Step Functions call Lambda where they believe moto to be: at the bridge, which passes on the rest.
 		# IAM has the policies that AWS manages only when it is told so.
-		MOTO_PORT=$3 MOTO_IAM_LOAD_MANAGED_POLICIES=true "$venv/bin/python" "$here/bridge/launch_moto.py" -H 127.0.0.1 -p "$2" >"$work/$1.log" 2>&1 &
+		# Certificates are issued at once.
+		MOTO_ACM_VALIDATION_WAIT=0 MOTO_PORT=$3 MOTO_IAM_LOAD_MANAGED_POLICIES=true "$venv/bin/python" "$here/bridge/launch_moto.py" -H 127.0.0.1 -p "$2" >"$work/$1.log" 2>&1 &
 		;;
 	*)
 		echo "there is no emulator $1: ministack, moto" >&2

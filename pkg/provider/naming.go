@@ -14,6 +14,8 @@ type NameRule struct {
 	Property string
 	MaxLen   int
 	Lower    bool
+	// Letter: the name must begin with one.
+	Letter bool
 	// Prefix is put before the generated name (log groups live under a path).
 	Prefix string
 	// FifoProperty: when this boolean property is true the name must end in ".fifo".
@@ -28,6 +30,17 @@ type NameRule struct {
 // nameRules are the types whose names Slipway generates itself (docs/state-format.md#names), so that they are
 // deterministic and speak of their stack; every other type gets its name from its service.
 var nameRules = map[string]NameRule{
+	"AWS::AutoScaling::AutoScalingGroup": {Property: "AutoScalingGroupName", MaxLen: 255},
+	"AWS::EC2::LaunchTemplate":           {Property: "LaunchTemplateName", MaxLen: 128},
+	"AWS::ECS::Service":                  {Property: "ServiceName", MaxLen: 255},
+	"AWS::ElastiCache::CacheCluster":     {Property: "ClusterName", MaxLen: 40, Lower: true, Letter: true},
+	"AWS::ElastiCache::ReplicationGroup": {Property: "ReplicationGroupId", MaxLen: 40, Lower: true, Letter: true},
+	"AWS::ElastiCache::SubnetGroup":      {Property: "CacheSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
+	"AWS::RDS::DBCluster":                {Property: "DBClusterIdentifier", MaxLen: 52, Lower: true, Letter: true},
+	"AWS::RDS::DBClusterParameterGroup":  {Property: "DBClusterParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
+	"AWS::RDS::DBInstance":               {Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
+	"AWS::RDS::DBParameterGroup":         {Property: "DBParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
+	"AWS::RDS::DBSubnetGroup":            {Property: "DBSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
 	"AWS::S3::Bucket": {
 		// https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html
 		Property: "BucketName", MaxLen: 63, Lower: true, Unless: "BucketNamePrefix",
@@ -138,6 +151,9 @@ func (rule NameRule) tail(props map[string]any) string {
 
 // free is the name without a reserved beginning or end.
 func (rule NameRule) free(name string) string {
+	if rule.Letter && (name == "" || name[0] <= '9') {
+		name = "x" + name
+	}
 	for _, r := range rule.Reserved {
 		lower := strings.ToLower(name)
 		if begin, ok := strings.CutPrefix(r, "^"); ok && strings.HasPrefix(lower, begin) {

@@ -315,6 +315,13 @@ func (m *maker) function(fn, argument string) string {
 			v = m.value(argument, true)
 		}
 		return strings.ReplaceAll(v, ".", "-")
+	case "record": // its id in Route 53's own API, by the property that tells the sets of a name apart
+		if m.value(argument, false) != "" && !contains(m.filled, argument) {
+			return m.expand("{Name}|{HostedZoneId}|{Type}|{" + argument + "}")
+		}
+		return m.expand("{HostedZoneId}|{Name}|{Type}")
+	case "part0", "part1", "part2": // of an id whose parts are joined by "|"
+		return append(strings.Split(m.value(argument, false), "|"), "", "")[fn[len("part")]-'0']
 	case "nohttps":
 		return strings.TrimPrefix(m.value(argument, true), "https://")
 	case "fifo":

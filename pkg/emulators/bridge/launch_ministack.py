@@ -171,6 +171,8 @@ def find_owners(service: Any, handlers: Any) -> None:
 
 
 def main():
+    # With these it would start a container for every database, cache and task, and connect to it.
+    sys.modules.update(dict.fromkeys(("docker", "psycopg2", "pymysql")))
     check()
     stacks = "ministack.services.cloudformation"
     import_nested_stacks(importlib.import_module(stacks), importlib.import_module(stacks + ".provisioners"))

@@ -36,6 +36,35 @@ def service():
     return found
 
 
+def tell_what_is_missing() -> None:
+    """A call that moto does not have gets the status 501, by which the suites know it, in place of 500."""
+    responses = importlib.import_module("moto.core.responses").BaseResponse
+    call = responses.call_action
+
+    def call_or_tell(self):
+        try:
+            return call(self)
+        except NotImplementedError as missing:
+            return 501, {}, f"<html><p>{missing}</html>"
+
+    responses.call_action = call_or_tell
+
+
+def end_deletions_of_caches() -> None:
+    """Its caches are being deleted for ever."""
+    backend = importlib.import_module("moto.elasticache.models").ElastiCacheBackend
+
+    def ending(delete, table, key):
+        def delete_now(self, **given):
+            delete(self, **given)
+            return getattr(self, table).pop(given[key])
+
+        return delete_now
+
+    backend.delete_cache_cluster = ending(backend.delete_cache_cluster, "cache_clusters", "cache_cluster_id")
+    backend.delete_replication_group = ending(backend.delete_replication_group, "replication_groups", "replication_group_id")
+
+
 def spelled(members, spell):
     for name in list(members):
         members[spell(name[0]) + name[1:]] = members.pop(name)
@@ -69,6 +98,10 @@ def main():
 
     integration._normalise_parameters = parameters_as_boto3
     integration._normalise_response = response_as_aws
+    tell_what_is_missing()
+    end_deletions_of_caches()
+    # It names the snapshot of a new cluster by the minute, so that no name could be taken twice in one.
+    importlib.import_module("moto.rds.models").DBCluster.save_automated_backup = lambda self: None
     from moto.server import main as serve
     return serve(sys.argv[1:])
 

@@ -48,6 +48,8 @@ func speakerOf(d delivery) speaker {
 		}
 	case s.service == "s3":
 		s.protocol, s.operation = s3XML, d.method+" "+path
+	case s.service == "cloudfront" || s.service == "route53": // their errors have the same envelope
+		s.protocol, s.operation = query, d.method+" "+path
 	default:
 		s.operation = d.method + " " + path
 	}

@@ -148,6 +148,7 @@ func textsAt(answer any, path string) []string {
 func census() map[string]counting {
 	all := network()
 	maps.Copy(all, mappedTypes())
+	maps.Copy(all, computeTypes())
 	maps.Copy(all, others())
 	return all
 }

@@ -50,6 +50,9 @@ func TestMatrix(t *testing.T) {
 				})
 			}
 			if *update && len(now) == len(checks) {
+				if known == nil {
+					known = results{}
+				}
 				known[emulator] = now
 				if err := measured.Write("results", c.Name, known); err != nil {
 					t.Fatal(err)

@@ -60,19 +60,8 @@ func plainNetwork(t *testing.T, cfg aws.Config) map[string]maker {
 			}
 			return *out.VpnGateway.VpnGatewayId, left, nil
 		},
-		"AWS::EC2::Instance": func(properties map[string]any) (string, func() error, error) {
-			out, err := client.RunInstances(ctx, &ec2.RunInstancesInput{
-				ImageId: aws.String("ami-12c6146b"), InstanceType: types.InstanceTypeT3Micro, MinCount: aws.Int32(1), MaxCount: aws.Int32(1),
-				SubnetId: text(properties, "SubnetId"),
-			})
-			if err != nil {
-				return "", nil, err
-			}
-			id := *out.Instances[0].InstanceId
-			return id, func() error {
-				_, err := client.TerminateInstances(t.Context(), &ec2.TerminateInstancesInput{InstanceIds: []string{id}})
-				return err
-			}, nil
+		"Signal": func(properties map[string]any) (string, func() error, error) {
+			return "one", left, signal(t, cfg, direct.Text(properties["Handle"]))
 		},
 		"AWS::EC2::NetworkInterface": func(properties map[string]any) (string, func() error, error) {
 			out, err := client.CreateNetworkInterface(ctx, &ec2.CreateNetworkInterfaceInput{SubnetId: text(properties, "SubnetId")})
@@ -116,15 +105,6 @@ func plainNetwork(t *testing.T, cfg aws.Config) map[string]maker {
 				return "", nil, err
 			}
 			return *out.PrefixList.PrefixListId, left, nil
-		},
-		"AWS::EC2::VPCEndpoint": func(properties map[string]any) (string, func() error, error) {
-			out, err := client.CreateVpcEndpoint(ctx, &ec2.CreateVpcEndpointInput{
-				VpcId: text(properties, "VpcId"), ServiceName: text(properties, "ServiceName"), VpcEndpointType: types.VpcEndpointTypeGatewayLoadBalancer,
-			})
-			if err != nil {
-				return "", nil, err
-			}
-			return *out.VpcEndpoint.VpcEndpointId, left, nil
 		},
 	}
 }

@@ -132,11 +132,17 @@ var madeUp = []struct {
 	{regexp.MustCompile(`\b_[A-Za-z0-9]{9,}\b`), "_{random}"}, // of a user pool
 	{regexp.MustCompile(`\|[a-z0-9]{6,}$`), "|{random}"},      // of a part, in Cloud Control's manner
 	{regexp.MustCompile(`\w+\.cloudfront\.net$`), "{random}.cloudfront.net"},
+	{regexp.MustCompile(`(-\d{1,3}){4}\b`), "-{ip}"},                       // in the name of a host
+	{regexp.MustCompile(`-Resource-[a-z0-9]{8}\.`), "-Resource-{random}."}, // of a load balancer
+	{regexp.MustCompile(`\w+\.use1\.cache`), "{random}.use1.cache"},
 	{regexp.MustCompile(`localhost:\d+`), "localhost"},
 	{regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}`), "{uuid}"},
 	{regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[0-9.Z:+-]*`), "{time}"},
 	{regexp.MustCompile(`\b\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}\b`), "{ip}"},
 	{regexp.MustCompile(`\b[0-9a-f]{8,}\b`), "{hex}"},
+	{regexp.MustCompile(`^[A-Z0-9]{13,22}$`), "{random}"},                 // of a distribution, of a zone
+	{regexp.MustCompile(`/[a-z0-9]{16}\b`), "/{random}"},                  // of a load balancer and its parts
+	{regexp.MustCompile(`\b[a-z0-9]{12}\.`), "{random}."},                 // of a database's host
 	{regexp.MustCompile(`\bA(ROA|NPA)[A-Z0-9]{12,}\b`), "{random}"},       // of a role, of a managed policy
 	{regexp.MustCompile(`-[A-Za-z0-9]{6}$`), "-{random}"},                 // of a secret
 	{regexp.MustCompile(`\b[a-z0-9]{20,}\b`), "{random}"},                 // of a URL

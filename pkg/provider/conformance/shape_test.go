@@ -49,6 +49,7 @@ func sandboxLab(t *testing.T) *lab {
 		"Archive": func(properties map[string]any) (string, func() error, error) {
 			return direct.Text(properties["BucketName"]), func() error { return nil }, nil
 		},
+		"Signal": func(map[string]any) (string, func() error, error) { return "one", func() error { return nil }, nil },
 		"Definition": func(properties map[string]any) (string, func() error, error) {
 			return direct.Text(properties["Key"]), func() error { return nil }, nil
 		},

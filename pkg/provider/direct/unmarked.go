@@ -12,7 +12,7 @@ import (
 
 // tagging are the actions with which services allow tags, as their refusals name them.
 // https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html
-var tagging = regexp.MustCompile(`\b[a-z0-9-]+:(?:Tag[A-Z][A-Za-z]*|CreateTags|AddTagsToResource|AddTagsToStream|PutBucketTagging)\b`)
+var tagging = regexp.MustCompile(`\b[a-z0-9-]+:(?:Tag[A-Z][A-Za-z]*|AddTags[A-Za-z]*|CreateTags|CreateOrUpdateTags|PutBucketTagging)\b`)
 
 // taggingAction is the action on tags that a refusal names, "" when it is about something else.
 func taggingAction(failure *provider.Error) string { return tagging.FindString(failure.Message) }

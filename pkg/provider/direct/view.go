@@ -28,6 +28,7 @@ func (v View) Of(typeName string, descriptions ...any) Live {
 	}
 	named := maps.Clone(all)
 	for name, path := range v.Properties {
+		maps.DeleteFunc(named, func(theirs string, _ any) bool { return strings.EqualFold(theirs, name) })
 		named[name] = Dig(all, path)
 	}
 	live := Live{Properties: From(typeName, named, v.Renames), Attributes: map[string]any{}}
@@ -35,6 +36,8 @@ func (v View) Of(typeName string, descriptions ...any) Live {
 	if !ok {
 		return live
 	}
+	// What only the service sets is no property: some of it changes by the minute.
+	maps.DeleteFunc(live.Properties, func(name string, _ any) bool { return t.IsReadOnly([]string{name}) })
 	for name, path := range v.Attributes {
 		value := Dig(all, path)
 		switch p := t.Attributes[name]; {

@@ -18,6 +18,7 @@ type call = direct.Call[*ec2.Client]
 // Service returns the types.
 func Service() direct.Set {
 	return direct.NewService("ec2", ec2.NewFromConfig, errorKinds,
+		instance(), launchTemplate(), vpcEndpoint(), networkACL(), networkACLEntry(), volume(),
 		vpc(), subnet(), internetGateway(), gatewayAttachment(), routeTable(), routeTableAssociation(), route(), flowLog(),
 		elasticIP(), natGateway(), securityGroup(), securityGroupIngress(), securityGroupEgress(),
 	)
@@ -28,12 +29,14 @@ func Service() direct.Set {
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	// InvalidSubnet.Conflict: the range is taken
 	provider.KindAlreadyExists: "InvalidSubnet.Conflict FlowLogAlreadyExists Resource.AlreadyAssociated RouteAlreadyExists InvalidGroup.Duplicate " +
-		"InvalidPermission.Duplicate",
-	provider.KindConflict:            "IncorrectState InvalidState InvalidVPCNetworkStateFault ConcurrentTagAccess",
+		"InvalidPermission.Duplicate InvalidLaunchTemplateName.AlreadyExistsException NetworkAclEntryAlreadyExists",
+	provider.KindConflict:            "IncorrectState InvalidState InvalidVPCNetworkStateFault ConcurrentTagAccess IncorrectInstanceState IncorrectModificationState",
 	provider.KindInvalid:             "InvalidSubnet.Range InvalidVpc.Range InvalidParameter OperationNotPermitted InvalidPermission.Malformed",
+	provider.KindFailed:              "InsufficientInstanceCapacity", // with the status 500
+	provider.KindPropagation:         "InvalidLaunchTemplateId.VersionNotFound",
 	provider.KindThrottled:           "RequestResourceCountExceeded",
-	provider.KindNotFound:            "InvalidNetworkAclEntry.Unknown Gateway.NotAttached NatGatewayNotFound",
-	provider.KindDependencyViolation: "InvalidGroup.InUse InvalidIPAddress.InUse",
+	provider.KindNotFound:            "InvalidNetworkAclEntry.Unknown Gateway.NotAttached NatGatewayNotFound InvalidLaunchTemplateName.NotFoundException InvalidLaunchTemplateId.NotFoundException",
+	provider.KindDependencyViolation: "InvalidGroup.InUse InvalidIPAddress.InUse VolumeInUse",
 })
 
 // canonical is a range of addresses as the service keeps it, anything else as it is.

@@ -50,7 +50,7 @@ func subnet() direct.Kind[*ec2.Client] {
 			tags(),
 		},
 		Read:   readSubnet,
-		Delete: direct.CallByID((*ec2.Client).DeleteSubnet, "SubnetId"),
+		Delete: pastInterfaces("subnet-id", direct.CallByID((*ec2.Client).DeleteSubnet, "SubnetId")),
 	}
 }
 

@@ -36,6 +36,9 @@ func alias() direct.Kind[*client] {
 			{
 				Properties: []string{"Description", "FunctionVersion", "RoutingConfig"}, Created: true, Defaults: map[string]any{"Description": ""},
 				Put: func(ctx context.Context, c *call) error {
+					if err := shiftTraffic(ctx, c); err != nil {
+						return err
+					}
 					function, name := versionOf(c)
 					in := lambda.UpdateAliasInput{FunctionName: &function, Name: &name, RoutingConfig: routing(c)}
 					if err := direct.Into(c.Properties, &in, nil, "FunctionVersion", "Description"); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -19,6 +20,8 @@ type call = direct.Call[*client]
 type client struct {
 	*lambda.Client
 	s3 *s3.Client
+	// deployments calls CodeDeploy, for the UpdatePolicy of an alias.
+	deployments func() *jsonapi.Client
 }
 
 // Service returns the types.
@@ -26,7 +29,10 @@ func Service() direct.Set {
 	return direct.Service[*client]{
 		Name: "lambda",
 		New: func(cfg aws.Config) *client {
-			return &client{Client: lambda.NewFromConfig(cfg), s3: s3.NewFromConfig(cfg, func(o *s3.Options) { o.UsePathStyle = cfg.BaseEndpoint != nil })}
+			return &client{
+				deployments: func() *jsonapi.Client { return jsonapi.New(cfg, "codedeploy") },
+				Client:      lambda.NewFromConfig(cfg), s3: s3.NewFromConfig(cfg, func(o *s3.Options) { o.UsePathStyle = cfg.BaseEndpoint != nil }),
+			}
 		},
 		Errors: errorKinds,
 		Kinds:  []direct.Kind[*client]{function(), layerVersion(), permission(), version(), alias(), eventSourceMapping(), url()},

@@ -79,6 +79,8 @@ func (t Trial) Types() []string {
 var elsewhere = []string{
 	"AWS::EC2::EIP", "AWS::EC2::NatGateway", "AWS::EC2::SecurityGroupEgress", "AWS::EC2::SecurityGroupIngress",
 	"AWS::EC2::FlowLog", "AWS::IAM::AccessKey", "AWS::IAM::Group", "AWS::WAFv2::WebACLAssociation",
+	"AWS::EC2::Instance", "AWS::EC2::NetworkAcl", "AWS::EC2::NetworkAclEntry", "AWS::EC2::Volume",
+	"AWS::ApplicationAutoScaling::ScalableTarget", "AWS::ApplicationAutoScaling::ScalingPolicy",
 }
 
 // Explanation is a difference that stays.

@@ -34,6 +34,9 @@ func TestReport(t *testing.T) {
 	}
 }
 
+// itsOwn are the types that their direct providers have CloudFormation make: there is nothing to compare.
+var itsOwn = []string{"AWS::CloudFormation::WaitCondition", "AWS::CloudFormation::WaitConditionHandle"}
+
 // TestTrialsAreMadeOfDirectTypesAndChange: a trial that changes nothing would compare the same thing twice.
 func TestTrialsAreMadeOfDirectTypesAndChange(t *testing.T) {
 	trials, err := Trials()
@@ -47,7 +50,7 @@ func TestTrialsAreMadeOfDirectTypesAndChange(t *testing.T) {
 	for _, c := range services.Coverage() {
 		direct = append(direct, c.Type)
 	}
-	tried := slices.Clone(elsewhere)
+	tried := slices.Concat(elsewhere, itsOwn)
 	for _, trial := range trials {
 		tried = append(tried, trial.Types()...)
 		for _, typeName := range trial.Types() {

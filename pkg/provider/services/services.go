@@ -6,9 +6,13 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/acm"
 	"github.com/slipway-cdk/slipway/pkg/provider/apigateway"
 	"github.com/slipway-cdk/slipway/pkg/provider/apigatewayv2"
+	"github.com/slipway-cdk/slipway/pkg/provider/appscaling"
 	"github.com/slipway-cdk/slipway/pkg/provider/appsync"
+	"github.com/slipway-cdk/slipway/pkg/provider/autoscaling"
+	"github.com/slipway-cdk/slipway/pkg/provider/cloudfront"
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudwatch"
 	"github.com/slipway-cdk/slipway/pkg/provider/codebuild"
 	"github.com/slipway-cdk/slipway/pkg/provider/cognito"
@@ -17,6 +21,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/dynamodb"
 	"github.com/slipway-cdk/slipway/pkg/provider/ec2"
 	"github.com/slipway-cdk/slipway/pkg/provider/ecr"
+	"github.com/slipway-cdk/slipway/pkg/provider/ecs"
+	"github.com/slipway-cdk/slipway/pkg/provider/efs"
+	"github.com/slipway-cdk/slipway/pkg/provider/elasticache"
+	"github.com/slipway-cdk/slipway/pkg/provider/elbv2"
 	"github.com/slipway-cdk/slipway/pkg/provider/events"
 	"github.com/slipway-cdk/slipway/pkg/provider/firehose"
 	"github.com/slipway-cdk/slipway/pkg/provider/glue"
@@ -25,6 +33,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/kms"
 	"github.com/slipway-cdk/slipway/pkg/provider/lambda"
 	"github.com/slipway-cdk/slipway/pkg/provider/logs"
+	"github.com/slipway-cdk/slipway/pkg/provider/rds"
+	"github.com/slipway-cdk/slipway/pkg/provider/route53"
 	"github.com/slipway-cdk/slipway/pkg/provider/s3bucket"
 	"github.com/slipway-cdk/slipway/pkg/provider/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/provider/secretsmanager"
@@ -33,30 +43,40 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/ssm"
 	"github.com/slipway-cdk/slipway/pkg/provider/stepfunctions"
 	"github.com/slipway-cdk/slipway/pkg/provider/wafv2"
+	"github.com/slipway-cdk/slipway/pkg/provider/waitcondition"
 )
 
 // All returns every service.
 func All() []direct.Set {
 	return []direct.Set{
+		acm.Service(),
 		apigateway.Service(),
+		apigatewayv2.Service(),
+		appscaling.Service(),
 		appsync.Service(),
+		autoscaling.Service(),
+		cloudfront.Service(),
+		cloudwatch.Service(),
 		codebuild.Service(),
 		cognito.Service(),
 		cognitoidentity.Service(),
-		ecr.Service(),
-		firehose.Service(),
-		glue.Service(),
-		kinesis.Service(),
-		wafv2.Service(),
-		cloudwatch.Service(),
-		apigatewayv2.Service(),
 		dynamodb.Service(),
 		ec2.Service(),
+		ecr.Service(),
+		ecs.Service(),
+		efs.Service(),
+		elasticache.Service(),
+		elbv2.Service(),
 		events.Service(),
+		firehose.Service(),
+		glue.Service(),
 		iam.Service(),
+		kinesis.Service(),
 		kms.Service(),
 		lambda.Service(),
 		logs.Service(),
+		rds.Service(),
+		route53.Service(),
 		s3bucket.Service(),
 		scheduler.Service(),
 		secretsmanager.Service(),
@@ -64,6 +84,8 @@ func All() []direct.Set {
 		sqs.Service(),
 		ssm.Service(),
 		stepfunctions.Service(),
+		wafv2.Service(),
+		waitcondition.Service(),
 	}
 }
 

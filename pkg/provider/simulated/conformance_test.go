@@ -57,7 +57,7 @@ func TestDirectConforms(t *testing.T) {
 			Change: p(`{"Status":"Inactive"}`), CreateOnly: p(`{"UserName":"v","Serial":"2"}`), Attributes: []string{"SecretAccessKey"},
 		},
 		{
-			Name: "network ACL entry", Type: "AWS::EC2::NetworkAclEntry",
+			Name: "network ACL entry", Named: true, Type: "AWS::EC2::NetworkAclEntry",
 			Properties: p(`{"NetworkAclId":"acl-outside","RuleNumber":"100","Protocol":"-1","RuleAction":"allow","CidrBlock":"0.0.0.0/0"}`),
 			Change:     p(`{"RuleAction":"deny","PortRange":{"From":"1","To":2}}`), CreateOnly: p(`{"RuleNumber":101}`), Invalid: p(`{"PortRange":"all"}`),
 		},

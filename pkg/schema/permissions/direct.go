@@ -8,7 +8,7 @@ import "maps"
 //
 // Actions are those of the service authorization reference:
 // https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html
-var direct = joined(basics, applications)
+var direct = joined(basics, applications, compute())
 
 func joined(parts ...map[string]map[string]string) map[string]map[string]string {
 	all := map[string]map[string]string{}
@@ -66,6 +66,7 @@ var basics = map[string]map[string]string{
 		"Tags": "ec2:DeleteTags",
 	},
 	"AWS::EC2::SecurityGroup": {
+		seldom:                 "~ec2:DescribeNetworkInterfaces ~ec2:DeleteNetworkInterface",
 		"":                     "ec2:CreateSecurityGroup ec2:CreateTags ec2:DescribeSecurityGroups ec2:DescribeSecurityGroupRules ec2:DeleteSecurityGroup",
 		"SecurityGroupEgress":  "ec2:AuthorizeSecurityGroupEgress ec2:ModifySecurityGroupRules ec2:RevokeSecurityGroupEgress",
 		"SecurityGroupIngress": "ec2:AuthorizeSecurityGroupIngress ec2:ModifySecurityGroupRules ec2:RevokeSecurityGroupIngress",
@@ -80,6 +81,7 @@ var basics = map[string]map[string]string{
 		"Description": "ec2:ModifySecurityGroupRules",
 	},
 	"AWS::EC2::Subnet": {
+		seldom: "~ec2:DescribeNetworkInterfaces ~ec2:DeleteNetworkInterface",
 		"":     "ec2:CreateSubnet ec2:CreateTags ec2:DescribeSubnets ec2:DescribeNetworkAcls ec2:ModifySubnetAttribute ec2:DeleteSubnet",
 		"Tags": "ec2:DeleteTags",
 	},
@@ -139,6 +141,7 @@ var basics = map[string]map[string]string{
 		seldom:              "~kms:ListKeys",
 	},
 	"AWS::Lambda::Alias": {
+		seldom:                         "~codedeploy:ListDeployments ~codedeploy:CreateDeployment ~codedeploy:GetDeployment",
 		"":                             "lambda:CreateAlias lambda:GetAlias lambda:UpdateAlias lambda:DeleteAlias",
 		"ProvisionedConcurrencyConfig": "lambda:PutProvisionedConcurrencyConfig lambda:GetProvisionedConcurrencyConfig lambda:DeleteProvisionedConcurrencyConfig",
 	},

@@ -22,12 +22,16 @@ var services = map[string]string{
 	"apigatewayv2": "apigateway", "cloudwatch": "cloudwatch", "dynamodb": "dynamodb", "ec2": "ec2", "events": "events", "iam": "iam", "kms": "kms",
 	"lambda": "lambda", "logs": "logs", "s3bucket": "s3", "scheduler": "scheduler", "secretsmanager": "secretsmanager", "sns": "sns", "sqs": "sqs",
 	"ssm": "ssm", "stepfunctions": "states",
+	"acm": "acm", "appscaling": "application-autoscaling", "autoscaling": "autoscaling", "cloudfront": "cloudfront", "ecs": "ecs", "efs": "elasticfilesystem",
+	"elasticache": "elasticache", "elbv2": "elasticloadbalancing", "rds": "rds", "route53": "route53", "waitcondition": "cloudformation",
 }
 
 // renamed are the operations whose action has another name
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-with-s3-policy-actions.html).
 var renamed = map[string]string{
-	"apigateway TagResource": "apigateway:PUT", "apigateway UntagResource": "apigateway:DELETE",
+	"cloudfront:CreateDistributionWithTags": "cloudfront:CreateDistribution", "acm:ChangeResourceRecordSets": "route53:ChangeResourceRecordSets",
+	"autoscaling:DescribeTargetHealth": "elasticloadbalancing:DescribeTargetHealth",
+	"apigateway TagResource":           "apigateway:PUT", "apigateway UntagResource": "apigateway:DELETE",
 	"s3:HeadBucket": "s3:ListBucket", "s3:ListObjectVersions": "s3:ListBucketVersions", "s3:DeleteObjects": "s3:DeleteObject", "s3:DeleteBucketTagging": "s3:PutBucketTagging",
 	"s3:GetBucketEncryption": "s3:GetEncryptionConfiguration", "s3:PutBucketEncryption": "s3:PutEncryptionConfiguration", "s3:DeleteBucketEncryption": "s3:PutEncryptionConfiguration",
 	"s3:GetBucketLifecycleConfiguration": "s3:GetLifecycleConfiguration", "s3:PutBucketLifecycleConfiguration": "s3:PutLifecycleConfiguration", "s3:DeleteBucketLifecycle": "s3:PutLifecycleConfiguration",
@@ -43,6 +47,16 @@ var renamed = map[string]string{
 
 // besides are the actions that services want of calls with another name.
 var besides = map[string]string{
+	"codedeploy:CreateDeployment": "an alias with an UpdatePolicy",
+	"codedeploy:GetDeployment":    "the same",
+	"codedeploy:ListDeployments":  "the same",
+	"ec2:CreateTags":              "a group whose launch template has tags",
+	"ec2:DescribeInstanceStatus":  "a group's policies, through package ec2",
+	"ec2:DescribeVpcs":            "a private zone",
+	"ec2:RunInstances":            "a group with a launch template",
+	"rds:CreateDBClusterSnapshot": "DeleteDBCluster with a final snapshot",
+	"rds:CreateDBSnapshot":        "DeleteDBInstance with one",
+
 	"apigateway:UpdateRestApiPolicy": "an API with a policy",
 	"cloudfront:UpdateDistribution":  "a user pool's custom domain",
 	"dynamodb:CreateTableReplica":    "UpdateTable with a replica",
@@ -67,7 +81,7 @@ var (
 // operationsIn are those that a source calls on a client, or names for package mapped.
 func operationsIn(source, prefix string) (names []string) {
 	for _, m := range called.FindAllStringSubmatch(source, -1) {
-		if m[1] != "Options" {
+		if m[1] != "Options" && m[1] != "Client" {
 			names = append(names, m[1]+m[2]+m[3])
 		}
 	}
@@ -172,7 +186,7 @@ func TestWhatAResourceNeedsFollowsItsProperties(t *testing.T) {
 			t.Errorf("a function with the code %v needs %v", c.code, needs)
 		}
 	}
-	if _, ok := Direct("AWS::RDS::DBInstance", nil); ok {
+	if _, ok := Direct("AWS::RDS::DBProxy", nil); ok {
 		t.Error("a type of Cloud Control's is taken for a direct one")
 	}
 	if listed := Handlers("AWS::RDS::DBInstance"); !slices.Contains(listed, "rds:CreateDBInstance") || !slices.IsSorted(listed) {
@@ -192,7 +206,7 @@ func TestTheManualNamesEveryTaggingAction(t *testing.T) {
 	_, section, _ := strings.Cut(string(manual), "### Tags in an execution policy")
 	section, _, _ = strings.Cut(section, "\n## ")
 	want := map[string]bool{}
-	tags := regexp.MustCompile(`^[a-z0-9-]+:(Tag\w+|AddTagsToStream|CreateTags|AddTagsToResource|PutBucketTagging)$`)
+	tags := regexp.MustCompile(`^[a-z0-9-]+:(Tag\w+|AddTags\w*|CreateOrUpdateTags|CreateTags|PutBucketTagging)$`)
 	for _, name := range DirectTypes() {
 		needs, _ := Direct(name, map[string]any{"Tags": true})
 		for _, n := range needs {

@@ -38,6 +38,8 @@ type Refusal struct {
 
 // Client calls a service.
 type Client struct {
+	// Config is for the clients of other services that a type calls.
+	Config   aws.Config
 	api      *jsonapi.Client
 	refusals []Refusal
 	objects  func() *s3.Client
@@ -46,7 +48,7 @@ type Client struct {
 // Service returns the types of a service, which is named as its model is. The first refusal that fits decides.
 func Service(name string, refusals []Refusal, kinds ...Kind) direct.Set {
 	return direct.Service[*Client]{Name: name, Kinds: kinds, New: func(cfg aws.Config) *Client {
-		return &Client{api: jsonapi.New(cfg, name), refusals: refusals, objects: sync.OnceValue(func() *s3.Client { return s3.NewFromConfig(cfg) })}
+		return &Client{Config: cfg, api: jsonapi.New(cfg, name), refusals: refusals, objects: sync.OnceValue(func() *s3.Client { return s3.NewFromConfig(cfg) })}
 	}}
 }
 

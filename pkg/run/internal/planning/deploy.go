@@ -137,6 +137,7 @@ func (c *comparison) refuse(ctx context.Context) error {
 	if c.Providers != nil {
 		c.add(c.routes(changes, c.template, rec, c.req.Options))
 	}
+	c.add(c.resourcePolicies())
 	c.places.Answered = sensitive.Answering(changes)
 	if c.earlier != nil {
 		for _, id := range c.nestedStacks() {

@@ -101,6 +101,9 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 		return in, nil
 	case plan.RoleOf(planned.ID).Undo:
 		err := s.undoInput(ctx, planned, &in)
+		if err == nil {
+			err = s.rollBack(ctx, &in)
+		}
 		return in, err
 	}
 	res := s.tmpl.Resources[planned.LogicalID]
@@ -139,9 +142,12 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 	if in.UpdateReplacePolicy, err = policyOf(resolver, "UpdateReplacePolicy", res.UpdateReplacePolicy); err != nil {
 		return in, intrinsic.InResource(err, planned.LogicalID)
 	}
-	in.WantAttributes, in.Wait = s.File.Attributes[planned.LogicalID], s.Request.Options.Wait
+	in.WantAttributes, in.Wait = s.File.Attributes[planned.LogicalID], s.waitFor(planned)
 	if !in.Nested() || !nested.RunsAgain(s.Request, s.Header.Stack, planned.LogicalID) {
-		in.Operation = turned(t, planned, before, compared)
+		in.Operation = turned(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
+	}
+	if err := follow(resolver, res, &in); err != nil {
+		return in, err
 	}
 	if err := s.places.MissingAtTurn(in.Operation, marks, before, compared).Err(); err != nil {
 		return in, err

@@ -37,6 +37,8 @@ type Turn struct {
 	// What this turn has made once and uses again: the resolver over the record as it stands, and the inputs of
 	// ready operations, which nothing in this turn can change any more.
 	resolves *intrinsic.Resolver
+	// dependedOn are the resources that others depend on, once that is asked.
+	dependedOn map[string]bool
 	// places judges what that resolver marks as secret.
 	places *sensitive.Places
 	inputs map[string]wave.Operation

@@ -1,0 +1,143 @@
+// Package acm provisions certificates through the API of AWS Certificate Manager, and puts the records that validate them into Route 53.
+package acm
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/route53"
+	"github.com/aws/aws-sdk-go-v2/service/route53/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("acm", []mapped.Refusal{{Code: "ConflictException", Is: provider.KindConflict}}, certificate())
+}
+
+const transparency = "CertificateTransparencyLoggingPreference"
+
+type calls struct{ *mapped.Resource }
+
+// certificate is waited for until it is issued: no distribution or listener takes it before.
+func certificate() mapped.Kind {
+	r := calls{&mapped.Resource{
+		Type: "AWS::CertificateManager::Certificate", Identity: direct.ByToken,
+		Fixed:  "CertificateAuthorityArn CertificateExport DomainName DomainValidationOptions KeyAlgorithm SubjectAlternativeNames ValidationMethod",
+		Create: "RequestCertificate", Get: "DescribeCertificate", At: "Certificate", Delete: "DeleteCertificate",
+		ID: "{.CertificateArn}", Key: mapped.Templates{"CertificateArn": "{id}"}, Attributes: mapped.Templates{"CertificateArn": "{id}"},
+		Tags: mapped.Tagging{Get: "ListTagsForCertificate", At: "Tags"}, Unhandled: mapped.Unhandled("Id", "no call takes it"),
+		Sending: request, Reading: reading,
+	}}
+	k := r.Kind(mapped.Facet{Properties: []string{transparency}, Created: true, Defaults: mapped.Doc{transparency: "ENABLED"}, Put: func(ctx context.Context, c *mapped.Call) error {
+		return r.Do(ctx, c, "UpdateCertificateOptions", mapped.Doc{"Options": c.Given(transparency)})
+	}})
+	k.Facets = append(k.Facets, direct.Tags("Tags",
+		func(ctx context.Context, c *mapped.Call, tags map[string]string) error {
+			return r.Do(ctx, c, "AddTagsToCertificate", mapped.Doc{"Tags": direct.TagModel(tags)})
+		},
+		func(ctx context.Context, c *mapped.Call, keys []string) error {
+			return r.Do(ctx, c, "RemoveTagsFromCertificate", direct.Rewrite(mapped.Doc{"Tags": direct.Models(keys)}, "Tags/*", func(key any) any { return mapped.Doc{"Key": key} }))
+		}))
+	k.Find, k.Stable, k.Deadline = r.find, r.level, 12*time.Hour
+	return k
+}
+
+func request(_ context.Context, c *mapped.Call, in mapped.Doc) error {
+	if options := c.Given(transparency, "CertificateExport"); len(options) > 0 {
+		mapped.Move(options, "CertificateExport", "Export")
+		in["Options"] = options
+	}
+	in["IdempotencyToken"], in[transparency], in["CertificateExport"], in["DomainValidationOptions"] = *c.AttemptToken(), nil, nil, nil
+	for _, option := range mapped.List(c.Properties, "DomainValidationOptions") {
+		if mapped.Text(option, "ValidationDomain") != "" {
+			in["DomainValidationOptions"] = append(mapped.List(in, "DomainValidationOptions"), mapped.Object(option, "", "HostedZoneId"))
+		}
+	}
+	return nil
+}
+
+func reading(_ context.Context, c *mapped.Call, d mapped.Doc) error {
+	d[transparency], d["CertificateExport"] = mapped.Text(d, "Options/"+transparency), mapped.Text(d, "Options/Export")
+	d["KeyAlgorithm"] = strings.ReplaceAll(mapped.Text(d, "KeyAlgorithm"), "-", "_")
+	d["ValidationMethod"], d["DomainValidationOptions"] = mapped.Text(d, "DomainValidationOptions/0/ValidationMethod"), nil
+	// The service adds the domain itself.
+	added := direct.Without(direct.Texts(d["DomainName"]), direct.Texts(c.Known("SubjectAlternativeNames")))
+	d["SubjectAlternativeNames"] = direct.Without(direct.Texts(d["SubjectAlternativeNames"]), added)
+	return nil
+}
+
+// find asks for the certificate's kind of key: the list has only the commonest otherwise.
+func (r calls) find(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+	in := mapped.Doc{"Includes": mapped.Doc{"keyTypes": []any{cmp.Or(c.Text("KeyAlgorithm"), "RSA_2048")}}}
+	for {
+		page, err := r.Ask(ctx, c, "ListCertificates", in)
+		for _, item := range mapped.List(page, "CertificateSummaryList") {
+			if !strings.EqualFold(mapped.Text(item, "DomainName"), c.Text("DomainName")) {
+				continue
+			}
+			if found, err := direct.FoundAt(ctx, c, mapped.Text(item, "CertificateArn"), r.Read); mapped.Absent(err) != nil || found.Tags[direct.MarkKey] == c.Mark() {
+				return found, err
+			}
+		}
+		if in["NextToken"] = mapped.Text(page, "NextToken"); in["NextToken"] == "" {
+			return direct.Found{}, err
+		}
+	}
+}
+
+func (r calls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) {
+	if !c.Creating() {
+		return direct.Settled, nil
+	}
+	d, err := r.Describe(ctx, c)
+	if err != nil {
+		return direct.NotYet, err
+	}
+	status := mapped.Text(d, "Status")
+	if status != "ISSUED" && status != "PENDING_VALIDATION" {
+		return direct.NotYet, direct.Broken("the certificate is "+status, new(mapped.Text(d, "FailureReason")))
+	}
+	if err := validate(ctx, c, d); err != nil || status != "ISSUED" {
+		return direct.Usable, err
+	}
+	return direct.Settled, nil
+}
+
+// validate puts the record of each domain for which the template names a zone. They stay when the certificate goes, as with
+// CloudFormation: all certificates of a domain share one.
+func validate(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
+	records := map[string]mapped.Doc{}
+	for _, v := range mapped.List(described, "DomainValidationOptions") {
+		records[strings.ToLower(mapped.Text(v, "DomainName"))] = mapped.Object(v, "ResourceRecord")
+	}
+	for i, option := range mapped.List(c.Properties, "DomainValidationOptions") {
+		zone, put := mapped.Text(option, "HostedZoneId"), "record "+strconv.Itoa(i)
+		record, asked := records[strings.ToLower(mapped.Text(option, "DomainName"))]
+		if zone == "" || c.Text("ValidationMethod") != "DNS" || c.Noted(put) != "" || !asked && len(records) > 0 {
+			continue
+		}
+		if len(record) == 0 {
+			return direct.ErrWait // it is told after some seconds
+		}
+		_, err := (*route53.Client).ChangeResourceRecordSets(route53.NewFromConfig(c.Client.Config), ctx, &route53.ChangeResourceRecordSetsInput{
+			HostedZoneId: &zone,
+			ChangeBatch: &types.ChangeBatch{Changes: []types.Change{{Action: types.ChangeActionUpsert, ResourceRecordSet: &types.ResourceRecordSet{
+				Name: new(mapped.Text(record, "Name")), Type: types.RRTypeCname, TTL: aws.Int64(300),
+				ResourceRecords: []types.ResourceRecord{{Value: new(mapped.Text(record, "Value"))}},
+			}}}},
+		})
+		if err != nil {
+			return err
+		}
+		c.Note(put, "put")
+	}
+	return nil
+}

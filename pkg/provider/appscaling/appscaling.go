@@ -1,0 +1,91 @@
+// Package appscaling provisions scalable targets and their policies through the API of Application Auto Scaling. Its creates overwrite
+// what is there, so both look first. Their ids are Cloud Control's.
+package appscaling
+
+import (
+	"context"
+	"maps"
+	"regexp"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("application-autoscaling", []mapped.Refusal{
+		{Code: "ObjectNotFoundException", Is: provider.KindNotFound},
+		{Code: "ValidationException", Saying: "found for service namespace", Is: provider.KindNotFound},
+		{Code: "ValidationException", Saying: "Unable to assume IAM role", Is: provider.KindPropagation},
+	}, target(), policy())
+}
+
+// targetKey reads resource|dimension|namespace.
+func targetKey(id string) mapped.Doc {
+	parts := append(strings.Split(id, "|"), "", "")
+	return mapped.Doc{"ResourceId": parts[0], "ScalableDimension": parts[1], "ServiceNamespace": parts[2]}
+}
+
+// standing is a facet that does not make again what is gone.
+func standing(r *mapped.Resource, f mapped.Facet) mapped.Facet {
+	put := f.Put
+	f.Put = func(ctx context.Context, c *mapped.Call) error {
+		if _, err := r.Describe(ctx, c); err != nil {
+			return err
+		}
+		return put(ctx, c)
+	}
+	return f
+}
+
+// policyID is ARN|dimension, or the ARN alone, as an import from CloudFormation has it.
+var policyID = regexp.MustCompile(`:resource/([^/]+)/(.+):policyName/(.+?)(?:\|([\w-]+:[\w-]+:\w+))?$`)
+
+func policy() mapped.Kind {
+	aimed := func(c *mapped.Call) mapped.Doc {
+		if id := c.Known("ScalingTargetId"); id != nil {
+			return targetKey(direct.Text(id))
+		}
+		return mapped.Doc{"ResourceId": c.Known("ResourceId"), "ScalableDimension": c.Known("ScalableDimension"), "ServiceNamespace": c.Known("ServiceNamespace")}
+	}
+	r := &mapped.Resource{
+		Type: "AWS::ApplicationAutoScaling::ScalingPolicy", Fixed: "PolicyName ResourceId ScalableDimension ScalingTargetId ServiceNamespace",
+		Create: "PutScalingPolicy", Get: "DescribeScalingPolicies", At: "ScalingPolicies/0", Delete: "DeleteScalingPolicy",
+		ID: "{.PolicyARN}", Attributes: mapped.Templates{"Arn": "{.PolicyARN}"},
+		KeyOf: func(id string) mapped.Doc {
+			m := policyID.FindStringSubmatch(id)
+			if m == nil {
+				return nil
+			}
+			key := mapped.Doc{"ServiceNamespace": m[1], "ResourceId": m[2], "PolicyName": m[3], "PolicyNames": []any{m[3]}}
+			if m[4] != "" {
+				key["ScalableDimension"] = m[4]
+			}
+			return key
+		},
+		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
+			delete(in, "ScalingTargetId")
+			maps.Copy(in, aimed(c))
+			return nil
+		},
+	}
+	k := r.Kind(standing(r, r.Update(r.Create, "PolicyType PredictiveScalingPolicyConfiguration StepScalingPolicyConfiguration TargetTrackingScalingPolicyConfiguration", nil)))
+	create := k.Create
+	k.Create = func(ctx context.Context, c *mapped.Call) (string, error) {
+		arn, err := create(ctx, c)
+		return arn + "|" + mapped.Text(aimed(c), "ScalableDimension"), err
+	}
+	k.Delete = func(ctx context.Context, c *mapped.Call) error { return r.Do(ctx, c, r.Delete, aimed(c)) }
+	k.LookFirst = true
+	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+		out, err := r.Ask(ctx, c, r.Get, direct.Filled(aimed(c), mapped.Doc{"PolicyNames": []any{c.Text("PolicyName")}}))
+		p := mapped.Object(out, r.At)
+		if p["PolicyName"] != c.Text("PolicyName") {
+			return direct.Found{}, err
+		}
+		return direct.Found{ID: mapped.Text(p, "PolicyARN") + "|" + mapped.Text(p, "ScalableDimension"), Properties: direct.From(c.Type, p, nil)}, nil
+	}
+	return k
+}

@@ -1,0 +1,100 @@
+package appscaling
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+type targetCalls struct{ *mapped.Resource }
+
+// target has no mark: its tags go by an ARN that only a read tells.
+func target() mapped.Kind {
+	r := targetCalls{&mapped.Resource{
+		Type: "AWS::ApplicationAutoScaling::ScalableTarget", Fixed: "ResourceId ScalableDimension ServiceNamespace",
+		Create: "RegisterScalableTarget", Get: "DescribeScalableTargets", At: "ScalableTargets/0", Delete: "DeregisterScalableTarget",
+		ID: "{ResourceId}|{ScalableDimension}|{ServiceNamespace}", Attributes: mapped.Templates{"Id": "{id}"},
+		KeyOf: func(id string) mapped.Doc {
+			key := targetKey(id)
+			key["ResourceIds"] = []any{key["ResourceId"]}
+			return key
+		},
+		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
+			if c.Changed("SuspendedState") {
+				in["SuspendedState"] = direct.Filled(in["SuspendedState"], mapped.Doc{
+					"DynamicScalingInSuspended": false, "DynamicScalingOutSuspended": false, "ScheduledScalingSuspended": false,
+				})
+			}
+			if in["Tags"] != nil {
+				in["Tags"] = jsonapi.Tags(direct.TagsOf(in["Tags"]))
+			}
+			return nil
+		},
+	}}
+	r.Reading = r.reading
+	k := r.Kind(
+		standing(r.Resource, r.Update(r.Create, "MaxCapacity MinCapacity RoleARN SuspendedState", nil)),
+		mapped.After("ScheduledActions", r.putActions),
+		direct.Tags("Tags",
+			func(ctx context.Context, c *mapped.Call, tags map[string]string) error {
+				return r.byARN(ctx, c, "TagResource", mapped.Doc{"Tags": jsonapi.Tags(tags)})
+			},
+			func(ctx context.Context, c *mapped.Call, keys []string) error {
+				return r.byARN(ctx, c, "UntagResource", mapped.Doc{"TagKeys": keys})
+			}),
+	)
+	k.LookFirst = true
+	find := k.Find
+	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+		found, err := find(ctx, c)
+		delete(found.Properties, "ScheduledActions") // they may be half put
+		return found, err
+	}
+	return k
+}
+
+func (r targetCalls) byARN(ctx context.Context, c *mapped.Call, operation string, in mapped.Doc) error {
+	described, err := r.Describe(ctx, c)
+	if err != nil {
+		return err
+	}
+	in["ResourceARN"] = described["ScalableTargetARN"]
+	return r.Do(ctx, c, operation, in)
+}
+
+// putActions deletes an action that has changed before it puts it: a put keeps some of what it is not sent.
+func (r targetCalls) putActions(ctx context.Context, c *mapped.Call) error {
+	want := direct.Texts(c.Properties["ScheduledActions"])
+	for _, action := range mapped.List(c.Previous, "ScheduledActions") {
+		if slices.Contains(want, direct.Text(action)) {
+			continue
+		}
+		if err := mapped.Absent(r.Do(ctx, c, "DeleteScheduledAction", mapped.Doc{"ScheduledActionName": mapped.Text(action, "ScheduledActionName")})); err != nil {
+			return err
+		}
+	}
+	for _, action := range mapped.List(c.Properties, "ScheduledActions") {
+		if err := r.Do(ctx, c, "PutScheduledAction", mapped.Object(action, "")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r targetCalls) reading(ctx context.Context, c *mapped.Call, described mapped.Doc) (err error) {
+	delete(described, "RoleARN") // the service puts its own in the place of most
+	if c.Asks("ScheduledActions") {
+		actions := *r.Resource
+		actions.List, actions.Items = "DescribeScheduledActions", "ScheduledActions"
+		described["ScheduledActions"], err = actions.Listed(ctx, c)
+	}
+	if err != nil || !c.Asks("Tags") {
+		return err
+	}
+	out, err := r.Ask(ctx, c, "ListTagsForResource", mapped.Doc{"ResourceARN": described["ScalableTargetARN"]})
+	described["Tags"] = direct.TagModel(direct.TagsOf(out["Tags"]))
+	return err
+}

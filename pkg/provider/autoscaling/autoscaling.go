@@ -1,0 +1,43 @@
+// Package autoscaling provisions Auto Scaling groups through their service's own API, and follows their CreationPolicy and their rolling
+// UpdatePolicy.
+package autoscaling
+
+import (
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/autoscaling"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type (
+	call  = direct.Call[*client]
+	facet = direct.Facet[*client]
+)
+
+// client calls Auto Scaling, and those who know whether an instance is well.
+type client struct {
+	*autoscaling.Client
+	ec2 *ec2.Client
+	elb *elb.Client
+}
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.Service[*client]{
+		Name: "autoscaling", Errors: errorKinds, Kinds: []direct.Kind[*client]{group()},
+		New: func(cfg aws.Config) *client {
+			return &client{autoscaling.NewFromConfig(cfg), ec2.NewFromConfig(cfg), elb.NewFromConfig(cfg)}
+		},
+	}
+}
+
+// errorKinds are the service's own codes. It has none for a group that is not there, so that steps look first.
+// https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_DeleteAutoScalingGroup.html#API_DeleteAutoScalingGroup_Errors
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindAlreadyExists: "AlreadyExists",
+	provider.KindConflict:      "ResourceContention ScalingActivityInProgress InstanceRefreshInProgress",
+	provider.KindPropagation:   "ServiceLinkedRoleFailure",
+})

@@ -1,0 +1,127 @@
+package autoscaling
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/autoscaling"
+	"github.com/aws/aws-sdk-go-v2/service/autoscaling/types"
+	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
+
+	"github.com/slipway-cdk/slipway/internal/resourcepolicy"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	ec2provider "github.com/slipway-cdk/slipway/pkg/provider/ec2"
+)
+
+// launchPatience is how long launches may fail: the service tries again, and a new instance profile works after a while.
+const launchPatience = 5 * time.Minute
+
+// groupLevel: the default waits until the instances are launched, which can fail, and --full-wait until they are in service. A
+// CreationPolicy waits for their health.
+func groupLevel(ctx context.Context, c *call) (direct.Level, error) {
+	g, err := getGroup(ctx, c)
+	if err != nil {
+		return direct.NotYet, err
+	}
+	signals, err := resourcepolicy.SignalsOf(c.CreationPolicy)
+	if err != nil {
+		return direct.NotYet, direct.Invalid(err.Error())
+	}
+	if signals.Count > 0 {
+		well, err := healthy(ctx, c, g, inService(g.Instances))
+		if err != nil || len(well) >= min(signals.Count, desired(g)) {
+			return direct.Settled, err
+		}
+		if c.Prolong(); c.Since("launched") > signals.Patience {
+			return direct.NotYet, direct.Broken(fmt.Sprintf("%d of %d instances are healthy after the time of the CreationPolicy", len(well), signals.Count), launchFailure(ctx, c))
+		}
+		return direct.Usable, nil
+	}
+	grown := c.Changed("MinSize") || c.Changed("DesiredCapacity")
+	switch {
+	case !grown, suspended(g, "Launch"), capacity(inService(g.Instances)) >= desired(g):
+		return direct.Settled, nil
+	case capacity(those(g.Instances, launched)) >= desired(g):
+		return direct.Ready, nil
+	case c.Since("launched") > launchPatience:
+		if reason := launchFailure(ctx, c); reason != nil {
+			return direct.NotYet, direct.Broken("the group can't launch its instances", reason)
+		}
+	}
+	return direct.Usable, nil
+}
+
+func those(instances []types.Instance, keep func(types.Instance) bool) []types.Instance {
+	return slices.DeleteFunc(slices.Clone(instances), func(i types.Instance) bool { return !keep(i) })
+}
+
+func serves(i types.Instance) bool {
+	return i.LifecycleState == types.LifecycleStateInService && strings.EqualFold(aws.ToString(i.HealthStatus), "Healthy")
+}
+
+// launched: it runs, though a lifecycle hook may hold it back.
+func launched(i types.Instance) bool {
+	return serves(i) || strings.HasPrefix(string(i.LifecycleState), "Pending:")
+}
+
+func inService(instances []types.Instance) []types.Instance { return those(instances, serves) }
+
+func ids(instances []types.Instance) (all []string) {
+	for _, i := range instances {
+		all = append(all, *i.InstanceId)
+	}
+	return all
+}
+
+func desired(g *types.AutoScalingGroup) int { return int(aws.ToInt32(g.DesiredCapacity)) }
+
+// capacity is what instances count for in the size of their group.
+func capacity(instances []types.Instance) (sum int) {
+	for _, i := range instances {
+		weight, _ := strconv.Atoi(aws.ToString(i.WeightedCapacity))
+		sum += max(weight, 1)
+	}
+	return sum
+}
+
+func suspended(g *types.AutoScalingGroup, process string) bool {
+	return slices.ContainsFunc(g.SuspendedProcesses, func(p types.SuspendedProcess) bool { return aws.ToString(p.ProcessName) == process })
+}
+
+// healthy are the instances that have passed their status checks and those of the group's target groups.
+func healthy(ctx context.Context, c *call, g *types.AutoScalingGroup, instances []types.Instance) ([]types.Instance, error) {
+	well, err := ec2provider.PassedChecks(ctx, c.Client.ec2, ids(instances))
+	if err != nil {
+		return nil, err
+	}
+	for _, arn := range g.TargetGroupARNs {
+		out, err := (*elb.Client).DescribeTargetHealth(c.Client.elb, ctx, &elb.DescribeTargetHealthInput{TargetGroupArn: &arn})
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range out.TargetHealthDescriptions {
+			// One that no listener leads to yet is "unused".
+			if h := t.TargetHealth; h != nil && (h.State == "initial" || strings.HasPrefix(string(h.State), "unhealthy")) {
+				delete(well, aws.ToString(t.Target.Id))
+			}
+		}
+	}
+	return those(instances, func(i types.Instance) bool { return well[*i.InstanceId] }), nil
+}
+
+// launchFailure is why the group's last activity has failed; nil when it has not, or that can't be told.
+func launchFailure(ctx context.Context, c *call) *string {
+	out, err := c.Client.DescribeScalingActivities(ctx, &autoscaling.DescribeScalingActivitiesInput{AutoScalingGroupName: &c.PhysicalID, MaxRecords: aws.Int32(1)})
+	if err != nil || len(out.Activities) == 0 {
+		return nil
+	}
+	if a := out.Activities[0]; a.StatusCode == types.ScalingActivityStatusCodeFailed || a.StatusCode == types.ScalingActivityStatusCodeCancelled {
+		return a.StatusMessage
+	}
+	return nil
+}

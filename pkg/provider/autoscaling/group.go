@@ -1,0 +1,153 @@
+package autoscaling
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/autoscaling"
+	"github.com/aws/aws-sdk-go-v2/service/autoscaling/types"
+
+	"github.com/slipway-cdk/slipway/internal/resourcepolicy"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+var settings = append(strings.Fields(`AvailabilityZoneDistribution AvailabilityZones CapacityRebalance Cooldown DefaultInstanceWarmup DeletionProtection
+	DesiredCapacity DesiredCapacityType HealthCheckGracePeriod HealthCheckType InstanceMaintenancePolicy MaxInstanceLifetime MaxSize MinSize
+	NewInstancesProtectedFromScaleIn ServiceLinkedRoleARN TerminationPolicies`), resourcepolicy.Launching()...)
+
+// defaults are those of https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_UpdateAutoScalingGroup.html, where -1 takes a value away.
+var defaults = map[string]any{
+	"AvailabilityZoneDistribution": map[string]any{"CapacityDistributionStrategy": "balanced-best-effort"},
+	"InstanceMaintenancePolicy":    map[string]any{"MinHealthyPercentage": -1, "MaxHealthyPercentage": -1},
+
+	"CapacityRebalance": false, "Cooldown": 300, "DefaultInstanceWarmup": -1, "DeletionProtection": "none", "DesiredCapacityType": "units",
+	"HealthCheckGracePeriod": 0, "HealthCheckType": "EC2", "MaxInstanceLifetime": 0, "NewInstancesProtectedFromScaleIn": false, "PlacementGroup": "",
+	"TerminationPolicies": []any{"Default"},
+}
+
+var renames = direct.Renames{"Cooldown": "DefaultCooldown"}
+
+func group() direct.Kind[*client] {
+	return direct.Kind[*client]{
+		Type: "AWS::AutoScaling::AutoScalingGroup", Identity: direct.ByName, CreateOnly: []string{"AutoScalingGroupName"}, Deadline: 3 * time.Hour,
+		Unhandled: direct.Because(map[string]string{
+			"legacy": "InstanceId NotificationConfiguration", "reserved": "Context", "lifecycle hooks": "InstanceLifecyclePolicy LifecycleHookSpecificationList",
+			"zones by id, zonal shift": "AvailabilityZoneIds AvailabilityZoneImpairmentPolicy SkipZonalShiftValidation",
+			"reserved capacity":        "CapacityReservationSpecification", "VPC Lattice": "TrafficSources",
+		}),
+		Create: func(ctx context.Context, c *call) (string, error) {
+			name := c.Text("AutoScalingGroupName")
+			in := autoscaling.CreateAutoScalingGroupInput{AutoScalingGroupName: &name, Tags: tagList(c, name, c.Tags())}
+			values := c.Given(append([]string{"LoadBalancerNames", "TargetGroupARNs"}, settings...)...)
+			return name, direct.Err(direct.Submit(ctx, c.Client.CreateAutoScalingGroup, &in, subnetsJoined(values), renames))
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			return direct.FoundAt(ctx, c, c.Text("AutoScalingGroupName"), readGroup)
+		},
+		Stable: groupLevel,
+		Facets: []facet{
+			// Tags and load balancers come before what launches instances.
+			{Properties: []string{"Tags"}, Created: true, Put: looking(putTags)},
+			{Properties: []string{"LoadBalancerNames", "TargetGroupARNs"}, Created: true, Put: looking(putBalancers)},
+			{Properties: []string{"MetricsCollection"}, Put: looking(putMetrics)},
+			{Properties: []string{"NotificationConfigurations"}, Put: putNotifications},
+			{Properties: settings, Created: true, Defaults: defaults, Put: looking(putSettings)},
+			{Properties: resourcepolicy.Launching(), Created: true, Put: roll},
+		},
+		Read: readGroup, Delete: looking(deleteGroup), Gone: direct.UntilNotFound(getGroup),
+	}
+}
+
+func subnetsJoined(values map[string]any) map[string]any {
+	return direct.Rewrite(values, "VPCZoneIdentifier", func(v any) any { return strings.Join(direct.Texts(v), ",") })
+}
+
+func getGroup(ctx context.Context, c *call) (*types.AutoScalingGroup, error) {
+	out, err := c.Client.DescribeAutoScalingGroups(ctx, &autoscaling.DescribeAutoScalingGroupsInput{AutoScalingGroupNames: []string{c.PhysicalID}})
+	if err != nil {
+		return nil, err
+	}
+	return direct.Sole(out.AutoScalingGroups, "Auto Scaling group", c.PhysicalID)
+}
+
+// looking is a step that goes by the live group.
+func looking(step func(context.Context, *call, *types.AutoScalingGroup) error) func(context.Context, *call) error {
+	return func(ctx context.Context, c *call) error {
+		g, err := getGroup(ctx, c)
+		if err != nil {
+			return err
+		}
+		return step(ctx, c, g)
+	}
+}
+
+// putSettings sends only what has changed: a size that a policy or a schedule has set stays.
+func putSettings(ctx context.Context, c *call, _ *types.AutoScalingGroup) error {
+	values := c.Changes(settings...)
+	if c.Previous["ServiceLinkedRoleARN"] != nil && !c.Has("ServiceLinkedRoleARN") {
+		values["ServiceLinkedRoleARN"] = "arn:" + direct.Partition(c.Region) + ":iam::" + c.Account + ":role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling"
+	}
+	return update(ctx, c, subnetsJoined(values))
+}
+
+func update(ctx context.Context, c *call, values map[string]any) error {
+	return direct.Err(direct.Submit(ctx, c.Client.UpdateAutoScalingGroup, &autoscaling.UpdateAutoScalingGroupInput{AutoScalingGroupName: &c.PhysicalID}, values, renames))
+}
+
+// deleteGroup scales it to nothing first, so that connections drain and lifecycle hooks run. Instances that are protected from that go
+// with the group.
+func deleteGroup(ctx context.Context, c *call, g *types.AutoScalingGroup) error {
+	leaving := slices.ContainsFunc(g.Instances, func(i types.Instance) bool {
+		return !aws.ToBool(i.ProtectedFromScaleIn) && i.LifecycleState != types.LifecycleStateStandby
+	})
+	switch {
+	case strings.HasPrefix(aws.ToString(g.Status), "Delete"):
+		return nil
+	case g.DeletionProtection == types.DeletionProtectionPreventAllDeletion:
+		return &provider.Error{Kind: provider.KindProtected, Code: "DeletionProtection", Message: "the group is protected: turn DeletionProtection off, then repeat the command"}
+	case leaving && aws.ToInt32(g.MaxSize) > 0:
+		return cmp.Or(update(ctx, c, map[string]any{"MinSize": 0, "MaxSize": 0, "DesiredCapacity": 0}), direct.ErrWait)
+	case leaving && !suspended(g, "Terminate"):
+		return direct.ErrWait
+	}
+	force := g.DeletionProtection != types.DeletionProtectionPreventForceDeletion
+	return direct.Err(c.Client.DeleteAutoScalingGroup(ctx, &autoscaling.DeleteAutoScalingGroupInput{AutoScalingGroupName: &c.PhysicalID, ForceDelete: &force}))
+}
+
+func readGroup(ctx context.Context, c *call) (direct.Live, error) {
+	g, err := getGroup(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	more := map[string]any{"VPCZoneIdentifier": strings.Fields(strings.ReplaceAll(aws.ToString(g.VPCZoneIdentifier), ",", " "))}
+	for name, n := range map[string]*int32{"MinSize": g.MinSize, "MaxSize": g.MaxSize, "DesiredCapacity": g.DesiredCapacity, "DefaultCooldown": g.DefaultCooldown} {
+		more[name] = fmt.Sprint(aws.ToInt32(n))
+	}
+	if !c.Asks("DesiredCapacity") {
+		more["DesiredCapacity"] = nil // scaling is no drift
+	}
+	if len(g.EnabledMetrics) > 0 {
+		more["MetricsCollection"] = []any{map[string]any{"Granularity": g.EnabledMetrics[0].Granularity, "Metrics": enabledMetrics(g)}}
+	}
+	if c.Asks("NotificationConfigurations") {
+		topics, err := notified(ctx, c)
+		if err != nil {
+			return direct.Live{}, err
+		}
+		var list []any
+		for _, topic := range slices.Sorted(maps.Keys(topics)) {
+			list = append(list, map[string]any{"TopicARN": topic, "NotificationTypes": topics[topic]})
+		}
+		more["NotificationConfigurations"] = list
+	}
+	return direct.View{
+		Renames: renames, Properties: map[string]string{"TrafficSources": "", "AvailabilityZoneIds": ""}, Attributes: map[string]string{"AutoScalingGroupARN": "AutoScalingGroupARN"},
+	}.Of(c.Type, g, more), nil
+}

@@ -1,0 +1,216 @@
+package autoscaling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/autoscaling"
+	"github.com/aws/aws-sdk-go-v2/service/autoscaling/types"
+
+	"github.com/slipway-cdk/slipway/internal/resourcepolicy"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// The notes of a rolling update. What it is about to do is noted, and stored by a wait, before it is done: a process that takes over
+// ends the same instances, and puts the same sizes back.
+const (
+	noteOld      = "old"      // the instances to replace
+	noteSizes    = "sizes"    // minimum and desired size before the group was given room
+	notePrepared = "prepared" // processes are suspended, and there is room
+	noteBatch    = "batch"    // the instances that are being ended
+	noteWaiting  = "waiting"  // since when the batch is gone
+	notePausing  = "pausing"  // since when its successors are up
+)
+
+// rolling is one look at a group whose instances are being replaced.
+type rolling struct {
+	resourcepolicy.Rolling
+	group *types.AutoScalingGroup
+}
+
+// roll follows an AutoScalingRollingUpdate, in every wait mode: the group ends a batch of instances, launches their successors, and the
+// next batch goes when those are up.
+func roll(ctx context.Context, c *call) error {
+	if c.UpdatePolicy[resourcepolicy.RollingUpdate] == nil {
+		return nil
+	}
+	g, err := getGroup(ctx, c)
+	if err != nil {
+		return err
+	}
+	policy, err := resourcepolicy.RollingOf(c.UpdatePolicy)
+	if err = cmp.Or(err, policy.Fits(int(aws.ToInt32(g.MaxSize)))); err != nil {
+		return direct.Invalid(err.Error())
+	}
+	r := rolling{policy, g}
+	if c.Noted(noteOld) == "" {
+		return r.begin(c)
+	}
+	err = r.advance(ctx, c)
+	passes := func(k provider.Kind) bool { return errorKinds.IsKind(err, k) }
+	if errors.Is(err, direct.ErrWait) || passes(provider.KindThrottled) || passes(provider.KindUnavailable) || passes(provider.KindConflict) {
+		return err
+	}
+	return cmp.Or(r.restore(ctx, c), err)
+}
+
+func (r rolling) begin(c *call) error {
+	old := those(r.group.Instances, func(i types.Instance) bool { return counts(i) && !r.current(c, i) })
+	if len(old) == 0 {
+		return nil
+	}
+	c.Note(noteOld, strings.Join(ids(old), " "))
+	if desired(r.group) <= r.MinInstancesInService {
+		c.Note(noteSizes, fmt.Sprint(aws.ToInt32(r.group.MinSize), desired(r.group)))
+	}
+	return direct.ErrWait
+}
+
+// counts: the instance is part of the group's capacity.
+func counts(i types.Instance) bool {
+	return i.LifecycleState == types.LifecycleStateInService || strings.HasPrefix(string(i.LifecycleState), "Pending")
+}
+
+// current reports whether an instance is known to be what the template asks for, as those are that a failed update has not come to.
+func (r rolling) current(c *call, i types.Instance) bool {
+	const mixed = "MixedInstancesPolicy/LaunchTemplate/LaunchTemplateSpecification"
+	want := direct.Filled(c.Properties["LaunchTemplate"], direct.Filled(direct.Dig(c.Properties, mixed), nil))
+	switch {
+	case c.Changed("VPCZoneIdentifier"), c.Changed("PlacementGroup"):
+		return false
+	case c.Has("LaunchConfigurationName"):
+		return aws.ToString(i.LaunchConfigurationName) == c.Text("LaunchConfigurationName")
+	case direct.Text(direct.Dig(c.Previous, mixed)) == direct.Text(want):
+		return false // the mixture has changed
+	}
+	return direct.Covers(c.Type, "LaunchTemplate", direct.Tree(i.LaunchTemplate), want)
+}
+
+func (r rolling) prepare(ctx context.Context, c *call) error {
+	if len(r.SuspendProcesses) > 0 {
+		if _, err := c.Client.SuspendProcesses(ctx, &autoscaling.SuspendProcessesInput{AutoScalingGroupName: &c.PhysicalID, ScalingProcesses: r.SuspendProcesses}); err != nil {
+			return err
+		}
+	}
+	if c.Noted(noteSizes) != "" {
+		size := min(r.MinInstancesInService+r.MaxBatchSize, int(aws.ToInt32(r.group.MaxSize)))
+		if err := update(ctx, c, map[string]any{"MinSize": size, "DesiredCapacity": size}); err != nil {
+			return err
+		}
+	}
+	c.Note(notePrepared, "yes")
+	return direct.ErrWait
+}
+
+// restore takes prepare back. After a failure the instances that have not come up go first: the group would rather end the old ones.
+func (r rolling) restore(ctx context.Context, c *call) error {
+	var least, size int
+	if _, none := fmt.Sscan(c.Noted(noteSizes), &least, &size); none == nil {
+		if err := update(ctx, c, map[string]any{"MinSize": least}); err != nil {
+			return err
+		}
+		if old, fresh := r.sides(c); len(old) > 0 {
+			slices.SortStableFunc(fresh, r.illFirst(ctx, c, fresh))
+			if err := end(ctx, c, fresh[:max(min(len(fresh), desired(r.group)-size), 0)], true); err != nil {
+				return err
+			}
+		}
+		if err := update(ctx, c, map[string]any{"DesiredCapacity": size}); err != nil {
+			return err
+		}
+	}
+	if len(r.SuspendProcesses) == 0 {
+		return nil
+	}
+	return direct.Err(c.Client.ResumeProcesses(ctx, &autoscaling.ResumeProcessesInput{AutoScalingGroupName: &c.PhysicalID, ScalingProcesses: r.SuspendProcesses}))
+}
+
+// illFirst orders instances; where their health can't be told, they stay as they are.
+func (r rolling) illFirst(ctx context.Context, c *call, instances []types.Instance) func(a, b types.Instance) int {
+	up, _ := r.up(ctx, c, instances)
+	rank := map[string]int{}
+	for _, id := range ids(up) {
+		rank[id] = 1
+	}
+	return func(a, b types.Instance) int { return rank[*a.InstanceId] - rank[*b.InstanceId] }
+}
+
+// split divides instances into those that a list names, and the others.
+func split(instances []types.Instance, list []string) (named, others []types.Instance) {
+	in := map[string]bool{}
+	for _, id := range list {
+		in[id] = true
+	}
+	return those(instances, func(i types.Instance) bool { return in[*i.InstanceId] }), those(instances, func(i types.Instance) bool { return !in[*i.InstanceId] })
+}
+
+func (r rolling) sides(c *call) (old, fresh []types.Instance) {
+	return split(those(r.group.Instances, counts), strings.Fields(c.Noted(noteOld)))
+}
+
+func (r rolling) up(ctx context.Context, c *call, instances []types.Instance) ([]types.Instance, error) {
+	if !r.WaitOnResourceSignals {
+		return inService(instances), nil
+	}
+	return healthy(ctx, c, r.group, inService(instances))
+}
+
+func end(ctx context.Context, c *call, instances []types.Instance, shrink bool) error {
+	for _, i := range instances {
+		in := autoscaling.TerminateInstanceInAutoScalingGroupInput{InstanceId: i.InstanceId, ShouldDecrementDesiredCapacity: &shrink}
+		if _, err := c.Client.TerminateInstanceInAutoScalingGroup(ctx, &in); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// advance does what can be done now; nil when no old instance is left.
+func (r rolling) advance(ctx context.Context, c *call) error {
+	if failure := c.Noted("failure"); failure != "" {
+		return direct.Broken(failure)
+	}
+	if c.Noted(notePrepared) == "" {
+		return r.prepare(ctx, c)
+	}
+	if batch, _ := split(r.group.Instances, strings.Fields(c.Noted(noteBatch))); len(batch) > 0 {
+		return cmp.Or(end(ctx, c, those(batch, counts), false), direct.ErrWait)
+	}
+	old, fresh := r.sides(c)
+	up, err := r.up(ctx, c, slices.Concat(old, fresh))
+	if err != nil {
+		return err
+	}
+	oldUp, freshUp := split(up, ids(old))
+	_, ill := split(old, ids(oldUp))
+	// Old instances that don't serve can go whatever else does.
+	next := append(ill, oldUp[:max(min(len(oldUp), len(up)-r.MinInstancesInService), 0)]...)
+	size, have, stuck := desired(r.group), capacity(old)+capacity(freshUp), len(old) > 0 && len(next) == 0
+	percent := r.MinActiveInstancesPercent
+	if r.WaitOnResourceSignals {
+		percent = r.MinSuccessfulInstancesPercent
+	}
+	switch {
+	case (have < size || stuck) && c.Since(noteWaiting) <= r.Patience():
+		return direct.ErrWait
+	case have < resourcepolicy.Share(size, percent) || stuck:
+		failure := fmt.Sprintf("the rolling update has stopped: %d new instances have come up in time, and %d old ones are left", len(freshUp), len(old))
+		c.Note("failure", failure)
+		return direct.Broken(failure, launchFailure(ctx, c))
+	case !r.WaitOnResourceSignals && len(fresh) > 0 && c.Since(notePausing) < r.PauseTime:
+		return direct.ErrWait
+	case len(old) == 0:
+		return nil
+	}
+	c.Note(noteBatch, strings.Join(ids(next[:min(len(next), r.MaxBatchSize)]), " "))
+	c.Note(noteWaiting, "")
+	c.Note(notePausing, "")
+	c.Prolong()
+	return direct.ErrWait
+}

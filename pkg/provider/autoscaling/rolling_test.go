@@ -1,0 +1,166 @@
+package autoscaling
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/resourcepolicy"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+type machine struct {
+	id, version string
+	age         int
+	ending      bool
+}
+
+// fleet is a group that keeps its size: with every look instances come up or go.
+type fleet struct {
+	least, size, launched int
+	version, broken       string
+	machines              []*machine
+	suspended             bool
+	// What the update has done at its worst.
+	fewestWell, mostEnding, ended int
+}
+
+func newFleet(size int) *fleet {
+	f := &fleet{least: 1, size: size, version: "1"}
+	for range 5 {
+		f.tick()
+	}
+	f.fewestWell = size
+	return f
+}
+
+func (f *fleet) well(m *machine) bool { return !m.ending && m.age > 2 && m.version != f.broken }
+
+func (f *fleet) count(which func(*machine) bool) int {
+	return len(f.machines) - len(slices.DeleteFunc(slices.Clone(f.machines), which))
+}
+
+func (f *fleet) tick() {
+	f.machines = slices.DeleteFunc(f.machines, func(m *machine) bool { m.age++; return m.ending && m.age > 2 })
+	for f.count(func(m *machine) bool { return !m.ending }) > f.size {
+		oldest := f.machines[slices.IndexFunc(f.machines, func(m *machine) bool { return !m.ending })]
+		oldest.ending, oldest.age = true, 0
+	}
+	for ; len(f.machines) < f.size; f.launched++ {
+		f.machines = append(f.machines, &machine{id: fmt.Sprint("i-", f.launched), version: f.version})
+	}
+	f.fewestWell, f.mostEnding = min(f.fewestWell, f.count(f.well)), max(f.mostEnding, f.count(func(m *machine) bool { return m.ending }))
+}
+
+func (f *fleet) versions() (all string) {
+	for _, m := range f.machines {
+		if !m.ending {
+			all += m.version
+		}
+	}
+	return all
+}
+
+func (f *fleet) answer(call, sent string) (int, string) {
+	content := ""
+	switch call {
+	case "UpdateAutoScalingGroup", "CreateAutoScalingGroup":
+		f.version = cmp.Or(directtest.Field(sent, "LaunchTemplate.Version"), f.version)
+		for name, into := range map[string]*int{"MinSize": &f.least, "DesiredCapacity": &f.size} {
+			if n, err := strconv.Atoi(directtest.Field(sent, name)); err == nil {
+				*into = n
+			}
+		}
+	case "SuspendProcesses", "ResumeProcesses":
+		f.suspended = call == "SuspendProcesses"
+	case "TerminateInstanceInAutoScalingGroup":
+		m := f.machines[slices.IndexFunc(f.machines, func(m *machine) bool { return m.id == directtest.Field(sent, "InstanceId") })]
+		m.ending, m.age = true, 0
+		if f.ended++; directtest.Field(sent, "ShouldDecrementDesiredCapacity") == "true" {
+			f.size--
+		}
+	case "DescribeInstanceStatus":
+		for _, m := range f.machines {
+			if f.well(m) {
+				content += "<item><instanceId>" + m.id + "</instanceId><instanceStatus><status>ok</status></instanceStatus><systemStatus><status>ok</status></systemStatus></item>"
+			}
+		}
+		return http.StatusOK, "<R><instanceStatusSet>" + content + "</instanceStatusSet></R>"
+	case "DescribeAutoScalingGroups":
+		f.tick()
+		for _, m := range f.machines {
+			state := map[bool]string{true: "InService", false: "Pending"}[m.age > 2]
+			if m.ending {
+				state = "Terminating"
+			}
+			content += fmt.Sprintf(`<member><InstanceId>%s</InstanceId><LifecycleState>%s</LifecycleState><HealthStatus>Healthy</HealthStatus>
+				<LaunchTemplate><LaunchTemplateId>lt-1</LaunchTemplateId><Version>%s</Version></LaunchTemplate></member>`, m.id, state, m.version)
+		}
+		content = fmt.Sprintf(`<AutoScalingGroups><member><MinSize>%d</MinSize><MaxSize>6</MaxSize><DesiredCapacity>%d</DesiredCapacity>
+			<Instances>%s</Instances></member></AutoScalingGroups>`, f.least, f.size, content)
+	}
+	return directtest.Result(call, content)
+}
+
+func launching(version string) map[string]any {
+	return directtest.Object(`{"AutoScalingGroupName": "g", "MinSize": "1", "MaxSize": "6", "LaunchTemplate": {"LaunchTemplateId": "lt-1", "Version": "` + version + `"}}`)
+}
+
+func (f *fleet) update(t *testing.T, from, to, policy string, crashing bool) error {
+	return direct.Err(directtest.Operation{Types: Service(), Answer: f.answer, Crashing: crashing, Request: provider.Request{
+		Type: resourcepolicy.Group, PhysicalID: "g", Previous: launching(from), Properties: launching(to), Wait: provider.WaitNone,
+		UpdatePolicy: directtest.Object(`{"AutoScalingRollingUpdate": ` + policy + `}`),
+	}}.Follow(t))
+}
+
+func TestARollingUpdateReplacesEveryInstanceOnceWithinItsBounds(t *testing.T) {
+	for _, c := range []struct{ size, batch, inService int }{{1, 1, 0}, {1, 1, 1}, {4, 1, 0}, {5, 2, 2}, {4, 3, 3}, {3, 2, 3}} {
+		for _, crashing := range []bool{false, true} {
+			f := newFleet(c.size)
+			policy := fmt.Sprintf(`{"MaxBatchSize": "%d", "MinInstancesInService": %d, "PauseTime": "PT20S", "SuspendProcesses": ["AZRebalance"]}`, c.batch, c.inService)
+			err := f.update(t, "1", "2", policy, crashing)
+			if err != nil || f.versions() != strings.Repeat("2", c.size) || f.ended != c.size || f.mostEnding > c.batch ||
+				f.fewestWell < max(c.inService, c.size-c.batch) || f.suspended || f.least != 1 {
+				t.Errorf("%+v, crashing %t: %v, versions %s, %+v", c, crashing, err, f.versions(), f)
+			}
+		}
+	}
+}
+
+func TestWithoutAPolicyInstancesStay(t *testing.T) {
+	if f := newFleet(2); f.update(t, "1", "2", "null", false) != nil || f.versions() != "11" || f.version != "2" {
+		t.Errorf("%s, %+v", f.versions(), f)
+	}
+}
+
+func TestInstancesThatDoNotComeUpStopTheUpdateAndOnlyTheyAreRolledBack(t *testing.T) {
+	for _, inService := range []int{2, 3} {
+		f := newFleet(3)
+		f.broken = "2"
+		policy := fmt.Sprintf(`{"MinInstancesInService": %d, "WaitOnResourceSignals": true, "PauseTime": "PT1M", "SuspendProcesses": ["HealthCheck"]}`, inService)
+		if err := f.update(t, "1", "2", policy, false); err == nil || !strings.Contains(err.Error(), "the rolling update has stopped") || f.suspended {
+			t.Fatalf("%v, %+v", err, f)
+		}
+		if err := f.update(t, "2", "1", policy, false); err != nil || f.versions() != "111" || f.fewestWell < inService || f.ended > 2 {
+			t.Errorf("%v, versions %s, %+v", err, f.versions(), f)
+		}
+	}
+}
+
+func TestACreationPolicyFailsAGroupWhoseInstancesAreNotHealthy(t *testing.T) {
+	for broken, want := range map[string]string{"": "<nil>", "1": "0 of 2 instances are healthy"} {
+		f := &fleet{size: 2, broken: broken}
+		_, err := directtest.Operation{Types: Service(), Answer: f.answer, Request: provider.Request{
+			Type: resourcepolicy.Group, Properties: launching("1"), CreationPolicy: directtest.Object(`{"ResourceSignal": {"Count": 2, "Timeout": "PT1M"}}`),
+		}}.Follow(t)
+		if !strings.Contains(fmt.Sprint(err), want) || err == nil && f.count(f.well) < 2 {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+// Package cloudfront provisions the resource types of Amazon CloudFront through its own API. Every change there names the version that
+// it starts from, so each is a read and a write.
+package cloudfront
+
+import (
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("cloudfront", cloudfront.NewFromConfig, errorKinds, distribution(), originAccessControl(), cachePolicy(), function())
+}
+
+type (
+	call  = direct.Call[*cloudfront.Client]
+	kind  = direct.Kind[*cloudfront.Client]
+	facet = direct.Facet[*cloudfront.Client]
+)
+
+// errorKinds are the service's own codes.
+// https://docs.aws.amazon.com/cloudfront/latest/APIReference/API_CreateDistribution.html#API_CreateDistribution_Errors
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindNotFound:            "NoSuchDistribution NoSuchOriginAccessControl NoSuchCachePolicy NoSuchFunctionExists NoSuchResource",
+	provider.KindAlreadyExists:       "OriginAccessControlAlreadyExists CachePolicyAlreadyExists FunctionAlreadyExists CNAMEAlreadyExists",
+	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse",
+	provider.KindConflict:            "PreconditionFailed DistributionNotDisabled",
+	provider.KindInvalid:             "InvalidArgument IllegalUpdate InconsistentQuantities InvalidViewerCertificate",
+	// The caller reference is this attempt's: it is looked for like one whose answer was lost.
+	provider.KindUnavailable: "DistributionAlreadyExists",
+})
+
+func arn(c *call, resource string) string {
+	return "arn:" + direct.Partition(c.Region) + ":cloudfront::" + c.Account + ":" + resource
+}
+
+// tagSet is nil where there are no tags.
+func tagSet(tags map[string]string) *types.Tags {
+	if len(tags) == 0 {
+		return nil
+	}
+	return &types.Tags{Items: direct.TagList(tags, func(k, v *string) types.Tag { return types.Tag{Key: k, Value: v} })}
+}
+
+func tags(arn func(*call) *string) facet {
+	return direct.Tags("Tags",
+		func(ctx context.Context, c *call, tags map[string]string) error {
+			return direct.Err(c.Client.TagResource(ctx, &cloudfront.TagResourceInput{Resource: arn(c), Tags: tagSet(tags)}))
+		},
+		func(ctx context.Context, c *call, keys []string) error {
+			return direct.Err(c.Client.UntagResource(ctx, &cloudfront.UntagResourceInput{Resource: arn(c), TagKeys: &types.TagKeys{Items: keys}}))
+		})
+}
+
+func withTags(ctx context.Context, c *call, arn *string, live direct.Live) (direct.Live, error) {
+	if !c.Asks("Tags") {
+		return live, nil
+	}
+	out, err := c.Client.ListTagsForResource(ctx, &cloudfront.ListTagsForResourceInput{Resource: arn})
+	live.Properties["Tags"] = direct.TagModel(direct.TagsOf(direct.Dig(direct.Tree(out), "Tags/Items")))
+	return live, err
+}

@@ -1,0 +1,85 @@
+package cloudfront
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// submit is direct.Submit for a service that takes every list as Items with their Quantity.
+func submit[In, Out any](ctx context.Context, call func(context.Context, *In, ...func(*cloudfront.Options)) (*Out, error), in *In, values map[string]any) (*Out, error) {
+	values, _ = counted(values, reflect.TypeFor[In]()).(map[string]any)
+	return direct.Submit(ctx, call, in, values, nil)
+}
+
+// counted is a value of a template with its lists as a type of the SDK has them.
+func counted(v any, t reflect.Type) any {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	list, isList := v.([]any)
+	if isList && t.Kind() == reflect.Slice {
+		out := make([]any, len(list))
+		for i, e := range list {
+			out[i] = counted(e, t.Elem())
+		}
+		return out
+	}
+	object, isObject := v.(map[string]any)
+	if t.Kind() != reflect.Struct || !isList && !isObject {
+		return v
+	}
+	if isList {
+		object = map[string]any{"Items": list}
+	}
+	out := map[string]any{}
+	for name, e := range object {
+		if f, ok := t.FieldByNameFunc(func(field string) bool { return strings.EqualFold(field, name) }); ok {
+			e = counted(e, f.Type)
+		}
+		out[name] = e
+	}
+	if _, ok := t.FieldByName("Quantity"); ok {
+		items, _ := out["Items"].([]any)
+		if out["Quantity"] = len(items); len(items) == 0 {
+			delete(out, "Items")
+		}
+		if _, ok := t.FieldByName("Enabled"); ok {
+			out["Enabled"] = len(items) > 0
+		}
+	}
+	return out
+}
+
+// countedInTemplates are the lists that templates write as objects too.
+var countedInTemplates = []string{"OriginGroups", "Members", "StatusCodes", "GeoRestriction"}
+
+// uncounted is an answer with plain lists.
+func uncounted(answer any) map[string]any {
+	tree := direct.Tree(answer)
+	uncount(tree)
+	return tree
+}
+
+func uncount(v any) {
+	switch v := v.(type) {
+	case []any:
+		for _, e := range v {
+			uncount(e)
+		}
+	case map[string]any:
+		for name, e := range v {
+			uncount(e)
+			if list, ok := e.(map[string]any); ok && list["Quantity"] != nil && !slices.Contains(countedInTemplates, name) {
+				if v[name] = list["Items"]; name == "AllowedMethods" {
+					v["CachedMethods"] = list["CachedMethods"]
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package cloudfront
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront/types"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// distribution has its id and its domain name at once. Reaching the edge locations takes minutes and can't fail, so only --full-wait
+// waits for it.
+func distribution() kind {
+	return kind{
+		Type: "AWS::CloudFront::Distribution", Identity: direct.ByToken, Deadline: 90 * time.Minute,
+		Create: createDistribution, Find: findDistribution,
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			if c.Wait != provider.WaitFull {
+				return direct.Ready, nil
+			}
+			if out, err := getDistribution(ctx, c); err != nil || aws.ToString(out.Distribution.Status) != deployed {
+				return direct.Ready, err
+			}
+			return direct.Settled, nil
+		},
+		Facets: []facet{
+			{Properties: []string{"DistributionConfig"}, Created: true, Put: func(ctx context.Context, c *call) error {
+				out, err := getDistribution(ctx, c)
+				if err != nil {
+					return err
+				}
+				config := configOf(c.Properties["DistributionConfig"], aws.ToString(out.Distribution.DistributionConfig.CallerReference))
+				in := cloudfront.UpdateDistributionInput{Id: &c.PhysicalID, IfMatch: out.ETag}
+				return direct.Err(submit(ctx, c.Client.UpdateDistribution, &in, object{"DistributionConfig": config}))
+			}},
+			tags(distributionARN),
+		},
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			out, err := getDistribution(ctx, c)
+			if err != nil {
+				return direct.Live{}, err
+			}
+			return withTags(ctx, c, distributionARN(c), distributionView.Of(c.Type, uncounted(out.Distribution)))
+		},
+		Delete: deleteDistribution,
+	}
+}
+
+const deployed = "Deployed"
+
+var distributionView = direct.View{
+	Attributes: map[string]string{"Id": "Id", "DomainName": "DomainName"},
+	Renames: direct.Renames{
+		"DistributionConfig/IPV6Enabled": "IsIPV6Enabled", "DistributionConfig/Origins/*/OriginCustomHeaders": "CustomHeaders",
+		"DistributionConfig/Restrictions/GeoRestriction/Locations": "Items",
+	},
+}
+
+func distributionARN(c *call) *string { return new(arn(c, "distribution/"+c.PhysicalID)) }
+
+func getDistribution(ctx context.Context, c *call) (*cloudfront.GetDistributionOutput, error) {
+	return c.Client.GetDistribution(ctx, &cloudfront.GetDistributionInput{Id: &c.PhysicalID})
+}
+
+// createDistribution writes the mark into the caller reference, so that it takes no tag.
+func createDistribution(ctx context.Context, c *call) (string, error) {
+	values := object{"DistributionConfig": configOf(c.Properties["DistributionConfig"], c.Mark()+"-"+strconv.Itoa(c.Attempt))}
+	if tags := direct.TagModel(direct.TagsOf(c.Properties["Tags"])); tags != nil {
+		values["Tags"] = tags
+		out, err := submit(ctx, c.Client.CreateDistributionWithTags, &cloudfront.CreateDistributionWithTagsInput{}, object{"DistributionConfigWithTags": values})
+		if err != nil {
+			return "", err
+		}
+		return aws.ToString(out.Distribution.Id), nil
+	}
+	out, err := submit(ctx, c.Client.CreateDistribution, &cloudfront.CreateDistributionInput{}, values)
+	if err != nil {
+		return "", err
+	}
+	return aws.ToString(out.Distribution.Id), nil
+}
+
+// findDistribution reads those with the desired default origin: the list does not tell the caller reference.
+func findDistribution(ctx context.Context, c *call) (direct.Found, error) {
+	all, err := awscall.All(ctx, cloudfront.NewListDistributionsPaginator(c.Client, &cloudfront.ListDistributionsInput{}),
+		func(out *cloudfront.ListDistributionsOutput) []types.DistributionSummary {
+			return out.DistributionList.Items
+		})
+	target := direct.Text(direct.Dig(c.Properties, "DistributionConfig/DefaultCacheBehavior/TargetOriginId"))
+	for _, d := range all {
+		if d.DefaultCacheBehavior != nil && aws.ToString(d.DefaultCacheBehavior.TargetOriginId) != target {
+			continue
+		}
+		switch out, err := c.Client.GetDistribution(ctx, &cloudfront.GetDistributionInput{Id: d.Id}); {
+		case errorKinds.IsKind(err, provider.KindNotFound):
+		case err != nil:
+			return direct.Found{}, err
+		case strings.HasPrefix(aws.ToString(out.Distribution.DistributionConfig.CallerReference), c.Mark()):
+			return direct.Found{ID: *d.Id}, nil
+		}
+	}
+	return direct.Found{}, err
+}
+
+// deleteDistribution disables it, and deletes it when all edge locations know that.
+func deleteDistribution(ctx context.Context, c *call) error {
+	out, err := getDistribution(ctx, c)
+	if err != nil {
+		return err
+	}
+	if config := out.Distribution.DistributionConfig; aws.ToBool(config.Enabled) {
+		config.Enabled = new(false)
+		_, err := c.Client.UpdateDistribution(ctx, &cloudfront.UpdateDistributionInput{Id: &c.PhysicalID, IfMatch: out.ETag, DistributionConfig: config})
+		return cmp.Or(err, direct.ErrWait)
+	}
+	if aws.ToString(out.Distribution.Status) != deployed {
+		return direct.ErrWait
+	}
+	return direct.Err(c.Client.DeleteDistribution(ctx, &cloudfront.DeleteDistributionInput{Id: &c.PhysicalID, IfMatch: out.ETag}))
+}

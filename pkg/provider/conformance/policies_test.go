@@ -1,0 +1,59 @@
+//go:build emulators
+
+package conformance
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+// lifeOf prepares a case for a test of its own.
+func lifeOf(t *testing.T, name string) *life {
+	t.Helper()
+	cases, err := Cases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := &life{lab: newLab(t), c: cases[slices.IndexFunc(cases, func(c Case) bool { return c.Name == name })]}
+	if err := l.prepare(); err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+func TestARollingUpdateEndsEveryInstanceOnce(t *testing.T) {
+	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "moto" {
+		t.Log("only moto's groups launch instances")
+		return
+	}
+	l := lifeOf(t, "autoscaling-group")
+	defer l.leave()
+	r, err := l.make(l.request(l.c.Type, "Resource", with(l.c.Properties, "DesiredCapacity", "2")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Not the launch template: moto says of every instance that it has its group's.
+	req := l.change(r, with(r.properties, "PlacementGroup", "near"))
+	req.UpdatePolicy = directtest.Object(`{"AutoScalingRollingUpdate": {"MinInstancesInService": 1, "WaitOnResourceSignals": true, "SuspendProcesses": ["AZRebalance"]}}`)
+	_, err = l.settle(l.provider().Update, req)
+	if calls := strings.Join(operations(l.wire.Calls()), " "); err != nil || strings.Count(calls, "TerminateInstanceInAutoScalingGroup") != 2 {
+		t.Errorf("%v, after %s", err, calls)
+	}
+}
+
+func TestAWaitConditionWithTooFewSignalsFails(t *testing.T) {
+	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
+		t.Log("only MiniStack has wait conditions")
+		return
+	}
+	l := lifeOf(t, "waitcondition")
+	defer l.leave()
+	if _, err := l.make(l.request(l.c.Type, "Resource", with(l.c.Properties, "Count", "2"))); !strings.Contains(fmt.Sprint(err), "timed out") {
+		t.Errorf("it ends with %v", err)
+	}
+}

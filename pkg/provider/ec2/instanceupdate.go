@@ -1,0 +1,175 @@
+package ec2
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/aws/smithy-go"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// started is the note that this operation has started the instance again.
+const started = "started"
+
+// whileStopped are the properties that only a stopped instance takes.
+var whileStopped = []string{"EbsOptimized", "InstanceType", "UserData"}
+
+// instanceFacets have the defaults of https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-instance.html.
+func instanceFacets() []direct.Facet[*ec2.Client] {
+	attribute := func(name string, standard any, created bool) direct.Facet[*ec2.Client] {
+		return direct.Facet[*ec2.Client]{
+			Properties: []string{name}, Created: created, Defaults: map[string]any{name: standard},
+			Put: func(ctx context.Context, c *call) error { return putInstanceAttribute(ctx, c, name) },
+		}
+	}
+	return []direct.Facet[*ec2.Client]{
+		attribute("DisableApiTermination", false, true), attribute("InstanceInitiatedShutdownBehavior", "stop", true), attribute("SourceDestCheck", true, false),
+		{Properties: []string{"SecurityGroupIds"}, Created: true, Put: putInstanceGroups},
+		{Properties: []string{"IamInstanceProfile"}, Created: true, Put: putProfile},
+		{Properties: []string{"Monitoring"}, Created: true, Put: func(ctx context.Context, c *call) error {
+			if c.Text("Monitoring") == "true" {
+				return direct.Err(c.Client.MonitorInstances(ctx, &ec2.MonitorInstancesInput{InstanceIds: []string{c.PhysicalID}}))
+			}
+			return direct.Err(c.Client.UnmonitorInstances(ctx, &ec2.UnmonitorInstancesInput{InstanceIds: []string{c.PhysicalID}}))
+		}},
+		{Properties: []string{"MetadataOptions"}, Created: true, Put: func(ctx context.Context, c *call) error {
+			// Whether tokens are required has no default but the image's and the account's: it stays.
+			options := direct.Filled(c.Properties["MetadataOptions"], map[string]any{"HttpEndpoint": "enabled", "HttpProtocolIpv6": "disabled", "InstanceMetadataTags": "disabled"})
+			return direct.Err(direct.Submit(ctx, c.Client.ModifyInstanceMetadataOptions, &ec2.ModifyInstanceMetadataOptionsInput{InstanceId: &c.PhysicalID}, options, nil))
+		}},
+		tags(),
+		{Properties: whileStopped, Created: true, Defaults: map[string]any{"EbsOptimized": false, "UserData": ""}, Put: putWhileStopped},
+		{Properties: []string{"CreditSpecification"}, Created: true, Put: putCredits},
+	}
+}
+
+func putInstanceAttribute(ctx context.Context, c *call, name string) error {
+	in := ec2.ModifyInstanceAttributeInput{InstanceId: &c.PhysicalID}
+	if name != "UserData" {
+		return direct.Err(direct.Submit(ctx, c.Client.ModifyInstanceAttribute, &in, map[string]any{name: map[string]any{"Value": c.Properties[name]}}, nil))
+	}
+	data, err := base64.StdEncoding.DecodeString(c.Text(name))
+	if err != nil {
+		return direct.Invalid("UserData is not in Base64")
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyInstanceAttribute, &in, map[string]any{name: map[string]any{"Value": data}}, nil))
+}
+
+// putWhileStopped stops the instance where something differs, changes that and starts it. It goes by what it finds, so that a rollback
+// starts what a failed update has left stopped.
+func putWhileStopped(ctx context.Context, c *call) error {
+	i, err := getInstance(ctx, c)
+	if err != nil {
+		return err
+	}
+	live := direct.Tree(i)
+	if c.Changed("UserData") {
+		if live["UserData"], err = instanceAttribute(ctx, c, "UserData"); err != nil {
+			return err
+		}
+	}
+	differing := slices.DeleteFunc(slices.Clone(whileStopped), func(name string) bool {
+		return !c.Has(name) || !c.Changed(name) || direct.Text(live[name]) == c.Text(name)
+	})
+	ids := []string{c.PhysicalID}
+	switch state := i.State.Name; {
+	case len(differing) == 0 && (state == types.InstanceStateNameRunning || state == types.InstanceStateNamePending):
+		return nil
+	case state == types.InstanceStateNameRunning:
+		return cmp.Or(direct.Err(c.Client.StopInstances(ctx, &ec2.StopInstancesInput{InstanceIds: ids})), direct.ErrWait)
+	case state != types.InstanceStateNameStopped:
+		return direct.ErrWait
+	}
+	for _, name := range differing {
+		if err := putInstanceAttribute(ctx, c, name); err != nil {
+			return err
+		}
+	}
+	c.Note(started, "yes")
+	return direct.Err(c.Client.StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: ids}))
+}
+
+func putInstanceGroups(ctx context.Context, c *call) error {
+	groups := direct.Texts(c.Properties["SecurityGroupIds"])
+	if len(groups) == 0 {
+		i, err := getInstance(ctx, c)
+		if err != nil {
+			return err
+		}
+		if groups, err = defaultGroups(ctx, c, aws.ToString(i.VpcId)); err != nil {
+			return err
+		}
+	}
+	return direct.Err(c.Client.ModifyInstanceAttribute(ctx, &ec2.ModifyInstanceAttributeInput{InstanceId: &c.PhysicalID, Groups: groups}))
+}
+
+// defaultGroups are the security groups of what names none.
+func defaultGroups(ctx context.Context, c *call, vpc string) ([]string, error) {
+	out, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{Filters: []types.Filter{filter("vpc-id", vpc), filter("group-name", "default")}})
+	return direct.Texts(direct.Dig(direct.Tree(out), "SecurityGroups/*/GroupId")), err
+}
+
+func profileOf(c *call) *types.IamInstanceProfileSpecification {
+	switch profile := c.Text("IamInstanceProfile"); {
+	case profile == "":
+		return nil
+	case strings.HasPrefix(profile, "arn:"):
+		return &types.IamInstanceProfileSpecification{Arn: &profile}
+	default:
+		return &types.IamInstanceProfileSpecification{Name: &profile}
+	}
+}
+
+func putProfile(ctx context.Context, c *call) error {
+	out, err := c.Client.DescribeIamInstanceProfileAssociations(ctx, &ec2.DescribeIamInstanceProfileAssociationsInput{Filters: []types.Filter{filter("instance-id", c.PhysicalID)}})
+	if err != nil {
+		return err
+	}
+	want := profileOf(c)
+	for _, a := range out.IamInstanceProfileAssociations {
+		switch {
+		case aws.ToString(a.InstanceId) != c.PhysicalID || strings.HasPrefix(string(a.State), "disassociat"):
+		case want == nil:
+			return direct.Err(c.Client.DisassociateIamInstanceProfile(ctx, &ec2.DisassociateIamInstanceProfileInput{AssociationId: a.AssociationId}))
+		case path.Base(aws.ToString(a.IamInstanceProfile.Arn)) == path.Base(c.Text("IamInstanceProfile")):
+			return nil
+		default:
+			return direct.Err(c.Client.ReplaceIamInstanceProfileAssociation(ctx, &ec2.ReplaceIamInstanceProfileAssociationInput{AssociationId: a.AssociationId, IamInstanceProfile: want}))
+		}
+	}
+	if want == nil {
+		return nil
+	}
+	return direct.Err(c.Client.AssociateIamInstanceProfile(ctx, &ec2.AssociateIamInstanceProfileInput{InstanceId: &c.PhysicalID, IamInstanceProfile: want}))
+}
+
+func putCredits(ctx context.Context, c *call) error {
+	credits := direct.Text(direct.Dig(c.Properties, "CreditSpecification/CPUCredits"))
+	if credits == "" {
+		family, _, _ := strings.Cut(c.Text("InstanceType"), ".")
+		if credits = map[string]string{"t2": "standard", "t3": "unlimited", "t3a": "unlimited", "t4g": "unlimited"}[family]; credits == "" {
+			return nil // the others have none
+		}
+	}
+	out, err := c.Client.ModifyInstanceCreditSpecification(ctx, &ec2.ModifyInstanceCreditSpecificationInput{
+		InstanceCreditSpecifications: []types.InstanceCreditSpecificationRequest{{InstanceId: &c.PhysicalID, CpuCredits: &credits}},
+	})
+	return cmp.Or(err, unsuccessful(out, "UnsuccessfulInstanceCreditSpecifications"))
+}
+
+// unsuccessful is the refusal that a call for many resources has in a list of its answer.
+func unsuccessful(out any, list string) error {
+	refusal, ok := direct.Dig(direct.Tree(out), list+"/0/Error").(map[string]any)
+	if !ok {
+		return nil
+	}
+	return &smithy.GenericAPIError{Code: direct.Text(refusal["Code"]), Message: direct.Text(refusal["Message"])}
+}

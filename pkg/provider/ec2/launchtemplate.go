@@ -1,0 +1,99 @@
+package ec2
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// launchTemplate gets a new version with every change. Its default version stays the first, as with CloudFormation.
+func launchTemplate() direct.Kind[*ec2.Client] {
+	versioned := []string{"LaunchTemplateData", "VersionDescription"}
+	return direct.Kind[*ec2.Client]{
+		Type: "AWS::EC2::LaunchTemplate", Identity: direct.ByName, CreateOnly: []string{"LaunchTemplateName"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			for _, of := range direct.Texts(direct.Dig(c.Properties, "TagSpecifications/*/ResourceType")) {
+				if of != string(types.ResourceTypeLaunchTemplate) {
+					return "", direct.Invalid("TagSpecifications are the launch template's own: those of what it launches belong into LaunchTemplateData")
+				}
+			}
+			in := ec2.CreateLaunchTemplateInput{LaunchTemplateName: new(c.Text("LaunchTemplateName")), TagSpecifications: tagged(specified(c), types.ResourceTypeLaunchTemplate)}
+			out, err := direct.Submit(ctx, c.Client.CreateLaunchTemplate, &in, c.Given(versioned...), nil)
+			if err != nil {
+				return "", err
+			}
+			return *out.LaunchTemplate.LaunchTemplateId, nil
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			t, err := getLaunchTemplate(ctx, c, &ec2.DescribeLaunchTemplatesInput{LaunchTemplateNames: []string{c.Text("LaunchTemplateName")}})
+			if err != nil {
+				return direct.Found{}, err
+			}
+			return direct.Found{ID: *t.LaunchTemplateId, Tags: direct.TagMap(t.Tags, pair)}, nil
+		},
+		Facets: []direct.Facet[*ec2.Client]{
+			{Properties: versioned, Created: true, Put: func(ctx context.Context, c *call) error {
+				in := ec2.CreateLaunchTemplateVersionInput{LaunchTemplateId: &c.PhysicalID, ClientToken: new(c.Mark())}
+				out, err := direct.Submit(ctx, c.Client.CreateLaunchTemplateVersion, &in, c.Given(versioned...), nil)
+				if err == nil {
+					c.Note("version", fmt.Sprint(aws.ToInt64(out.LaunchTemplateVersion.VersionNumber))) // a read may not know of it yet
+				}
+				return err
+			}},
+			{Properties: []string{"TagSpecifications"}, Created: true, Put: func(ctx context.Context, c *call) error { return tags().Put(ctx, specified(c)) }},
+		},
+		Read: readLaunchTemplate, Delete: direct.CallByID((*ec2.Client).DeleteLaunchTemplate, "LaunchTemplateId"),
+	}
+}
+
+// specified is a call with the tags of TagSpecifications as Tags.
+func specified(c *call) *call {
+	flat := func(properties map[string]any) map[string]any {
+		all := map[string]string{}
+		lists, _ := direct.Dig(properties, "TagSpecifications/*/Tags").([]any)
+		for _, list := range lists {
+			maps.Copy(all, direct.TagsOf(list))
+		}
+		return map[string]any{"Tags": direct.TagModel(all)}
+	}
+	with := *c
+	with.Properties, with.Previous = flat(c.Properties), flat(c.Previous)
+	return &with
+}
+
+func getLaunchTemplate(ctx context.Context, c *call, in *ec2.DescribeLaunchTemplatesInput) (*types.LaunchTemplate, error) {
+	out, err := c.Client.DescribeLaunchTemplates(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	return direct.Sole(out.LaunchTemplates, "launch template", c.PhysicalID)
+}
+
+func readLaunchTemplate(ctx context.Context, c *call) (direct.Live, error) {
+	t, err := getLaunchTemplate(ctx, c, &ec2.DescribeLaunchTemplatesInput{LaunchTemplateIds: []string{c.PhysicalID}})
+	if err != nil {
+		return direct.Live{}, err
+	}
+	latest := cmp.Or(c.Noted("version"), fmt.Sprint(aws.ToInt64(t.LatestVersionNumber)))
+	out, err := c.Client.DescribeLaunchTemplateVersions(ctx, &ec2.DescribeLaunchTemplateVersionsInput{LaunchTemplateId: &c.PhysicalID, Versions: []string{latest}})
+	if err != nil {
+		return direct.Live{}, err
+	}
+	more := map[string]any{"Latest": latest}
+	own := slices.DeleteFunc(t.Tags, func(t types.Tag) bool { return *t.Key == direct.MarkKey || strings.HasPrefix(*t.Key, "aws:") })
+	if len(own) > 0 {
+		more["TagSpecifications"] = []any{map[string]any{"ResourceType": types.ResourceTypeLaunchTemplate, "Tags": model(own)}}
+	}
+	return direct.View{Attributes: map[string]string{
+		"LaunchTemplateId": "LaunchTemplateId", "DefaultVersionNumber": "DefaultVersionNumber", "LatestVersionNumber": "Latest",
+	}}.Of(c.Type, direct.Dig(direct.Tree(out), "LaunchTemplateVersions/0"), t, more), nil
+}

@@ -1,0 +1,98 @@
+package ec2
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+func networkACLs() listing[types.NetworkAcl] {
+	return listed("network ACL", (*ec2.Client).DescribeNetworkAcls,
+		func(in *ec2.DescribeNetworkAclsInput, ids []string, filters []types.Filter) {
+			in.NetworkAclIds, in.Filters = ids, filters
+		},
+		func(out *ec2.DescribeNetworkAclsOutput) []types.NetworkAcl { return out.NetworkAcls },
+		func(a types.NetworkAcl) (string, []types.Tag) { return *a.NetworkAclId, a.Tags })
+}
+
+func networkACL() direct.Kind[*ec2.Client] {
+	return direct.Kind[*ec2.Client]{
+		Type: "AWS::EC2::NetworkAcl", Identity: direct.ByToken, NeedsMark: true, CreateOnly: []string{"VpcId"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			out, err := c.Client.CreateNetworkAcl(ctx, &ec2.CreateNetworkAclInput{
+				VpcId: new(c.Text("VpcId")), ClientToken: c.AttemptToken(), TagSpecifications: tagged(c, types.ResourceTypeNetworkAcl),
+			})
+			if err != nil {
+				return "", err
+			}
+			return *out.NetworkAcl.NetworkAclId, nil
+		},
+		Find: networkACLs().find, Facets: []direct.Facet[*ec2.Client]{tags()},
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			_, properties, err := networkACLs().read(ctx, c, c.PhysicalID)
+			return direct.Live{Properties: properties, Attributes: map[string]any{"Id": c.PhysicalID}}, err
+		},
+		Delete: direct.CallByID((*ec2.Client).DeleteNetworkAcl, "NetworkAclId"),
+	}
+}
+
+// networkACLEntry is known as acl|rule|egress.
+func networkACLEntry() direct.Kind[*ec2.Client] {
+	id := func(c *call) string {
+		return c.Text("NetworkAclId") + "|" + c.Text("RuleNumber") + "|" + strings.ToLower(cmp.Or(c.Text("Egress"), "false"))
+	}
+	return direct.Kind[*ec2.Client]{
+		Type: "AWS::EC2::NetworkAclEntry", Identity: direct.ByName, CreateOnly: []string{"Egress", "NetworkAclId", "RuleNumber"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			return id(c), direct.Err(direct.Submit(ctx, c.Client.CreateNetworkAclEntry, &ec2.CreateNetworkAclEntryInput{Egress: new(false)}, c.Properties, entryNames))
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			return direct.LikeAt(ctx, c, id(c), readEntry)
+		},
+		Facets: []direct.Facet[*ec2.Client]{{
+			Properties: strings.Fields("CidrBlock Icmp Ipv6CidrBlock PortRange Protocol RuleAction"), Created: true,
+			Put: func(ctx context.Context, c *call) error {
+				return direct.Err(direct.Submit(ctx, c.Client.ReplaceNetworkAclEntry, &ec2.ReplaceNetworkAclEntryInput{Egress: new(false)}, c.Properties, entryNames))
+			},
+		}},
+		Read: readEntry,
+		Delete: func(ctx context.Context, c *call) error {
+			if _, err := readEntry(ctx, c); err != nil {
+				return err
+			}
+			return direct.Err(direct.Submit(ctx, c.Client.DeleteNetworkAclEntry, &ec2.DeleteNetworkAclEntryInput{}, entryKey(c), nil))
+		},
+	}
+}
+
+var entryNames = direct.Renames{"Icmp": "IcmpTypeCode"}
+
+// entryKey names the entry. CloudFormation's id of one, which an import brings, tells nothing: the properties do.
+func entryKey(c *call) map[string]any {
+	if parts := strings.Split(c.PhysicalID, "|"); len(parts) == 3 {
+		return map[string]any{"NetworkAclId": parts[0], "RuleNumber": parts[1], "Egress": parts[2]}
+	}
+	return map[string]any{"NetworkAclId": c.Known("NetworkAclId"), "RuleNumber": direct.Text(c.Known("RuleNumber")), "Egress": cmp.Or(direct.Text(c.Known("Egress")), "false")}
+}
+
+func readEntry(ctx context.Context, c *call) (direct.Live, error) {
+	key := entryKey(c)
+	acl, err := networkACLs().get(ctx, c, direct.Text(key["NetworkAclId"]))
+	if err != nil {
+		return direct.Live{}, err
+	}
+	for _, e := range acl.Entries {
+		if key["RuleNumber"] == fmt.Sprint(aws.ToInt32(e.RuleNumber)) && key["Egress"] == fmt.Sprint(aws.ToBool(e.Egress)) {
+			key["Id"] = c.PhysicalID
+			return direct.View{Renames: entryNames, Attributes: map[string]string{"Id": "Id"}}.Of(c.Type, key, e), nil
+		}
+	}
+	return direct.Live{}, direct.NotFound("entry", c.PhysicalID)
+}

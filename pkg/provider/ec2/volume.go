@@ -1,0 +1,124 @@
+package ec2
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+var volumeSettings = []string{"Iops", "MultiAttachEnabled", "Size", "Throughput", "VolumeType"}
+
+func volume() direct.Kind[*ec2.Client] {
+	fixed := strings.Fields("AvailabilityZone AvailabilityZoneId Encrypted KmsKeyId OutpostArn SnapshotId VolumeInitializationRate")
+	return direct.Kind[*ec2.Client]{
+		Type: "AWS::EC2::Volume", Identity: direct.ByToken, NeedsMark: true, CreateOnly: fixed, Deadline: 6 * time.Hour,
+		Unhandled: map[string]string{"SourceVolumeId": "a copy", "AutoEnableIO": "an attribute with calls of its own"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			in := ec2.CreateVolumeInput{ClientToken: c.AttemptToken(), TagSpecifications: tagged(c, types.ResourceTypeVolume)}
+			out, err := direct.Submit(ctx, c.Client.CreateVolume, &in, c.Given(slices.Concat(fixed, volumeSettings)...), nil)
+			if err != nil {
+				return "", err
+			}
+			return *out.VolumeId, nil
+		},
+		Find: volumes().find,
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			switch v, err := volumes().get(ctx, c, c.PhysicalID); {
+			case err != nil || v.State == types.VolumeStateCreating:
+				return direct.Usable, err
+			case v.State == types.VolumeStateError:
+				return direct.NotYet, direct.Broken("the volume is in the state error")
+			}
+			return direct.Settled, nil
+		},
+		Facets: []direct.Facet[*ec2.Client]{
+			{Properties: volumeSettings, Created: true, Defaults: map[string]any{"MultiAttachEnabled": false, "VolumeType": "gp2"}, Put: putVolume}, tags(),
+		},
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			_, properties, err := volumes().read(ctx, c, c.PhysicalID)
+			return direct.Live{Properties: properties, Attributes: map[string]any{"VolumeId": c.PhysicalID}}, err
+		},
+		Snapshots: true, Prepare: snapshotVolume, Delete: direct.CallByID((*ec2.Client).DeleteVolume, "VolumeId"),
+	}
+}
+
+func volumes() listing[types.Volume] {
+	return listed("volume", (*ec2.Client).DescribeVolumes,
+		func(in *ec2.DescribeVolumesInput, ids []string, filters []types.Filter) {
+			in.VolumeIds, in.Filters = ids, filters
+		},
+		func(out *ec2.DescribeVolumesOutput) []types.Volume {
+			return slices.DeleteFunc(out.Volumes, func(v types.Volume) bool {
+				return v.State == types.VolumeStateDeleting || v.State == types.VolumeStateDeleted
+			})
+		},
+		func(v types.Volume) (string, []types.Tag) { return *v.VolumeId, v.Tags })
+}
+
+// putVolume looks first, as a volume takes only a few modifications a day. It ends when the volume has the new values; optimizing goes on.
+func putVolume(ctx context.Context, c *call) error {
+	_, live, err := volumes().read(ctx, c, c.PhysicalID)
+	if err != nil {
+		return err
+	}
+	values := c.Changes(volumeSettings...)
+	maps.DeleteFunc(values, func(name string, v any) bool { return direct.Text(live[name]) == direct.Text(v) })
+	if len(values) == 0 {
+		return nil
+	}
+	if c.Noted("modified") == "" {
+		maps.Copy(values, c.Given("Iops", "Throughput"))
+		if _, err := direct.Submit(ctx, c.Client.ModifyVolume, &ec2.ModifyVolumeInput{VolumeId: &c.PhysicalID}, values, nil); err != nil {
+			return err
+		}
+		c.Note("modified", "yes")
+		return direct.ErrWait
+	}
+	out, err := c.Client.DescribeVolumesModifications(ctx, &ec2.DescribeVolumesModificationsInput{VolumeIds: []string{c.PhysicalID}})
+	if err != nil {
+		return err
+	}
+	for _, m := range out.VolumesModifications {
+		switch m.ModificationState {
+		case types.VolumeModificationStateFailed:
+			return direct.Broken("the volume could not be modified", m.StatusMessage)
+		case types.VolumeModificationStateModifying:
+			return direct.ErrWait
+		}
+	}
+	return nil
+}
+
+// snapshotVolume takes the final snapshot, which has its name as a tag, and waits until it is complete.
+func snapshotVolume(ctx context.Context, c *call) error {
+	if c.FinalSnapshot == "" {
+		return nil
+	}
+	out, err := c.Client.DescribeSnapshots(ctx, &ec2.DescribeSnapshotsInput{Filters: []types.Filter{filter("volume-id", c.PhysicalID), filter("tag:Name", c.FinalSnapshot)}})
+	switch {
+	case err != nil:
+		return err
+	case len(out.Snapshots) > 0 && out.Snapshots[0].State == types.SnapshotStateCompleted:
+		return nil
+	case len(out.Snapshots) > 0 && out.Snapshots[0].State == types.SnapshotStateError:
+		return direct.Broken("the final snapshot has failed, so the volume was not deleted", out.Snapshots[0].StateMessage)
+	case len(out.Snapshots) > 0 || c.Noted("snapshot") != "":
+		return direct.ErrWait
+	}
+	taken, err := c.Client.CreateSnapshot(ctx, &ec2.CreateSnapshotInput{VolumeId: &c.PhysicalID, TagSpecifications: []types.TagSpecification{{
+		ResourceType: types.ResourceTypeSnapshot, Tags: direct.TagList(map[string]string{"Name": c.FinalSnapshot}, tag),
+	}}})
+	if err != nil {
+		return err
+	}
+	c.Note("snapshot", aws.ToString(taken.SnapshotId))
+	return direct.ErrWait
+}

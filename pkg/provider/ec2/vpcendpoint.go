@@ -1,0 +1,147 @@
+package ec2
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// vpcEndpoint is waited for until it is available: it can fail, and what runs in the VPC during the deploy needs it.
+func vpcEndpoint() direct.Kind[*ec2.Client] {
+	fixed := strings.Fields("ResourceConfigurationArn ServiceName ServiceNetworkArn ServiceRegion VpcEndpointType VpcId")
+	mutable := slices.Concat(endpointSettings, endpointLists)
+	return direct.Kind[*ec2.Client]{
+		Type: "AWS::EC2::VPCEndpoint", Identity: direct.ByToken, NeedsMark: true, CreateOnly: fixed,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			in := ec2.CreateVpcEndpointInput{ClientToken: c.AttemptToken(), TagSpecifications: tagged(c, types.ResourceTypeVpcEndpoint)}
+			if c.Text("VpcEndpointType") == string(types.VpcEndpointTypeInterface) {
+				in.PrivateDnsEnabled = new(false) // CloudFormation's default, not the service's
+			}
+			out, err := direct.Submit(ctx, c.Client.CreateVpcEndpoint, &in, stated(c.Given(slices.Concat(fixed, mutable)...)), nil)
+			if err != nil {
+				return "", err
+			}
+			return *out.VpcEndpoint.VpcEndpointId, nil
+		},
+		Find: endpoints().find,
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			e, err := getEndpoint(ctx, c)
+			if err != nil {
+				return direct.NotYet, err
+			}
+			switch strings.ToLower(string(e.State)) {
+			case "available", "pendingacceptance":
+				return direct.Settled, nil
+			case "pending":
+				return direct.Usable, nil
+			}
+			return direct.NotYet, direct.Broken("the endpoint is "+string(e.State), e.FailureReason, cmp.Or(e.LastError, &types.LastError{}).Message)
+		},
+		Facets: []direct.Facet[*ec2.Client]{
+			{Properties: mutable, Created: true, Put: putEndpoint, Defaults: map[string]any{
+				"PrivateDnsEnabled": false, "IpAddressType": "ipv4", "DnsOptions": map[string]any{"DnsRecordIpType": "ipv4"},
+			}},
+			tags(),
+		},
+		Read: readEndpoint,
+		Delete: func(ctx context.Context, c *call) error {
+			out, err := c.Client.DeleteVpcEndpoints(ctx, &ec2.DeleteVpcEndpointsInput{VpcEndpointIds: []string{c.PhysicalID}})
+			return cmp.Or(err, unsuccessful(out, "Unsuccessful"))
+		},
+		Gone: direct.UntilNotFound(getEndpoint),
+	}
+}
+
+var (
+	endpointSettings = []string{"DnsOptions", "IpAddressType", "PolicyDocument", "PrivateDnsEnabled"}
+	endpointLists    = []string{"RouteTableIds", "SecurityGroupIds", "SubnetIds"}
+)
+
+// inboundOnly is true or false to the service, and a word in templates.
+const inboundOnly = "DnsOptions/PrivateDnsOnlyForInboundResolverEndpoint"
+
+// stated are properties without the words with which templates leave a choice to the service.
+func stated(values map[string]any) map[string]any {
+	words := map[string]any{"not-specified": nil, "NotSpecified": nil, "OnlyInboundResolver": true, "AllResolvers": false}
+	for _, at := range []string{"IpAddressType", "DnsOptions/DnsRecordIpType", inboundOnly} {
+		values = direct.Rewrite(values, at, func(v any) any {
+			if meant, ok := words[direct.Text(v)]; ok {
+				return meant
+			}
+			return v
+		})
+	}
+	return values
+}
+
+func endpoints() listing[types.VpcEndpoint] {
+	return listed("VPC endpoint", (*ec2.Client).DescribeVpcEndpoints,
+		func(in *ec2.DescribeVpcEndpointsInput, ids []string, filters []types.Filter) {
+			in.VpcEndpointIds, in.Filters = ids, filters
+		},
+		func(out *ec2.DescribeVpcEndpointsOutput) []types.VpcEndpoint {
+			return slices.DeleteFunc(out.VpcEndpoints, func(e types.VpcEndpoint) bool { return strings.EqualFold(string(e.State), "deleted") })
+		},
+		func(e types.VpcEndpoint) (string, []types.Tag) { return *e.VpcEndpointId, e.Tags })
+}
+
+func getEndpoint(ctx context.Context, c *call) (*types.VpcEndpoint, error) {
+	return endpoints().get(ctx, c, c.PhysicalID)
+}
+
+var endpointView = direct.View{
+	Properties: map[string]string{"SecurityGroupIds": "Groups/*/GroupId"},
+	Attributes: map[string]string{"Id": "VpcEndpointId", "CreationTimestamp": "CreationTimestamp", "DnsEntries": "DnsEntries", "NetworkInterfaceIds": "NetworkInterfaceIds"},
+}
+
+func readEndpoint(ctx context.Context, c *call) (direct.Live, error) {
+	e, err := getEndpoint(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	var entries []string
+	for _, entry := range e.DnsEntries {
+		entries = append(entries, aws.ToString(entry.HostedZoneId)+":"+aws.ToString(entry.DnsName))
+	}
+	worded := direct.Rewrite(direct.Tree(e), inboundOnly, func(v any) any { return map[any]string{true: "OnlyInboundResolver", false: "AllResolvers"}[v] })
+	return endpointView.Of(c.Type, worded, map[string]any{"DnsEntries": entries, "Tags": model(e.Tags)}), nil
+}
+
+func putEndpoint(ctx context.Context, c *call) error {
+	e, err := getEndpoint(ctx, c)
+	if err != nil {
+		return err
+	}
+	if strings.EqualFold(string(e.State), "pending") {
+		return direct.ErrWait
+	}
+	if c.Removed("SecurityGroupIds") {
+		groups, err := defaultGroups(ctx, c, aws.ToString(e.VpcId))
+		if err != nil {
+			return err
+		}
+		c.Properties["SecurityGroupIds"] = direct.Models(groups)
+	}
+	live, values := endpointView.Of(c.Type, e).Properties, stated(c.Changes(endpointSettings...))
+	for _, name := range endpointLists {
+		add, drop := c.Members(name, direct.Texts(live[name]))
+		if name == "SecurityGroupIds" && c.Has(name) && c.Previous[name] == nil {
+			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name])) // the VPC's default group
+		}
+		values["Add"+name], values["Remove"+name] = direct.Models(add), direct.Models(drop)
+	}
+	if c.Removed("PolicyDocument") {
+		values["ResetPolicy"] = true
+	}
+	if len(direct.Filled(values, nil)) == 0 {
+		return nil
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyVpcEndpoint, &ec2.ModifyVpcEndpointInput{VpcEndpointId: &c.PhysicalID}, values, nil))
+}

@@ -1,0 +1,53 @@
+package ecs
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+func cluster() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ECS::Cluster", Fixed: "ClusterName", Create: "CreateCluster", Get: "DescribeClusters", At: "clusters/0", Delete: "DeleteCluster",
+		ID: "{ClusterName}", Key: mapped.Templates{"cluster": "{id}", "resourceArn": "{arn:ecs}:cluster/{id}"},
+		KeyOf: func(id string) mapped.Doc {
+			return mapped.Doc{"clusters": []any{id}, "include": []any{"CONFIGURATIONS", "SETTINGS", "TAGS"}}
+		},
+		Attributes: mapped.Templates{"Arn": "{.clusterArn}"}, Renames: direct.Renames{"ClusterSettings": "settings"}, Tags: tagging,
+	}
+	providers := []string{"CapacityProviders", "DefaultCapacityProviderStrategy"}
+	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
+		if !mapped.Wanted(c, strings.Join(providers, " ")) { // they are those of an association
+			described["capacityProviders"], described["defaultCapacityProviderStrategy"] = nil, nil
+		}
+		return alive(ctx, c, described)
+	}
+	k := r.Kind(
+		r.Update("UpdateCluster", "ClusterSettings Configuration ServiceConnectDefaults", mapped.Doc{
+			"ClusterSettings": []any{mapped.Doc{"Name": "containerInsights", "Value": "disabled"}},
+			"Configuration":   mapped.Doc{}, "ServiceConnectDefaults": mapped.Doc{"Namespace": ""},
+		}),
+		mapped.Facet{Properties: providers, Created: true, Put: func(ctx context.Context, c *mapped.Call) error {
+			return r.Do(ctx, c, "PutClusterCapacityProviders", direct.Filled(c.Given(providers...), mapped.Doc{providers[0]: []any{}, providers[1]: []any{}}))
+		}},
+	)
+	k.LookFirst = true
+	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+		return direct.FoundAt(ctx, c, c.Text("ClusterName"), r.Read)
+	}
+	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
+		described, err := r.Describe(ctx, c)
+		switch mapped.Text(described, "status") {
+		case "ACTIVE":
+			return direct.Settled, nil
+		case "FAILED":
+			return direct.NotYet, direct.Broken("what the cluster's capacity providers need could not be made")
+		}
+		return direct.NotYet, cmp.Or(err, alive(ctx, c, described))
+	}
+	k.Gone = direct.UntilNotFound(r.Read)
+	return k
+}

@@ -1,0 +1,43 @@
+// Package ecs provisions clusters, task definitions and services through the API of Amazon Elastic Container Service. What is deleted
+// there is still described for a while, as INACTIVE.
+package ecs
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	const invalid, client = "InvalidParameterException", "ClientException"
+	return mapped.Service("ecs", []mapped.Refusal{
+		{Code: "ClusterNotFoundException", Is: provider.KindNotFound},
+		{Code: "ServiceNotFoundException", Is: provider.KindNotFound},
+		{Code: "ServiceNotActiveException", Is: provider.KindNotFound},
+		{Code: client, Saying: "Unable to describe task definition", Is: provider.KindNotFound},
+		{Code: "ClusterContainsServicesException", Is: provider.KindDependencyViolation},
+		{Code: "ClusterContainsTasksException", Is: provider.KindDependencyViolation},
+		{Code: "ClusterContainsContainerInstancesException", Is: provider.KindDependencyViolation},
+		{Code: "ClusterContainsCapacityProviderException", Is: provider.KindDependencyViolation},
+		{Code: "UpdateInProgressException", Is: provider.KindConflict},
+		{Code: client, Saying: "Too many concurrent attempts", Is: provider.KindConflict},
+		{Code: invalid, Saying: "was not idempotent", Is: provider.KindAlreadyExists},
+		{Code: client, Saying: "was not idempotent", Is: provider.KindAlreadyExists},
+		{Code: invalid, Saying: "is still registered", Is: provider.KindRecentlyDeleted},
+		{Code: invalid, Saying: "still Draining", Is: provider.KindRecentlyDeleted},
+		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindConflict}, // the account's first call makes it
+	}, cluster(), taskDefinition(), service())
+}
+
+var tagging = mapped.Tagging{At: "tags", Add: "TagResource", Remove: "UntagResource"}
+
+// alive is the Reading that does not find what is deleted.
+func alive(_ context.Context, c *mapped.Call, described mapped.Doc) error {
+	if status := mapped.Text(described, "status"); status == "INACTIVE" || status == "DELETE_IN_PROGRESS" {
+		return direct.NotFound(c.Type, c.PhysicalID)
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+package ecs
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+var serviceSettings = strings.Fields(`AvailabilityZoneRebalancing CapacityProviderStrategy DeploymentConfiguration DeploymentController DesiredCount
+	EnableECSManagedTags EnableExecuteCommand HealthCheckGracePeriodSeconds LoadBalancers Monitoring NetworkConfiguration PlacementConstraints
+	PlacementStrategies PlatformVersion PropagateTags ServiceConnectConfiguration ServiceRegistries TaskDefinition VolumeConfigurations VpcLatticeConfigurations`)
+
+// serviceDefaults are those of https://docs.aws.amazon.com/AmazonECS/latest/APIReference/API_UpdateService.html. A DesiredCount that is
+// removed stays: it is then left to scaling.
+var serviceDefaults = mapped.Doc{
+	"CapacityProviderStrategy": []any{}, "DeploymentConfiguration": mapped.Doc{}, "DeploymentController": mapped.Doc{"Type": "ECS"},
+	"EnableECSManagedTags": false, "EnableExecuteCommand": false, "HealthCheckGracePeriodSeconds": 0, "LoadBalancers": []any{}, "Monitoring": mapped.Doc{},
+	"PlacementConstraints": []any{}, "PlacementStrategies": []any{}, "PlatformVersion": "LATEST", "PropagateTags": "NONE",
+	"ServiceConnectConfiguration": mapped.Doc{"Enabled": false}, "ServiceRegistries": []any{}, "VolumeConfigurations": []any{}, "VpcLatticeConfigurations": []any{},
+}
+
+type serviceCalls struct{ *mapped.Resource }
+
+// service is done when the scheduler has it. Nothing in a deploy needs its tasks, and an image that crashes would hold the stack for hours:
+// only --full-wait waits for the deployment.
+func service() mapped.Kind {
+	r := serviceCalls{&mapped.Resource{
+		Type: "AWS::ECS::Service", Fixed: "Cluster Role SchedulingStrategy ServiceName", Create: "CreateService", Get: "DescribeServices", At: "services/0",
+		ID: "{.service/serviceArn}", Key: mapped.Templates{"cluster": "{Cluster}"}, KeyOf: serviceKey,
+		Attributes: mapped.Templates{"Name": "{.serviceName}", "ServiceArn": "{.serviceArn}"}, Tags: tagging,
+		Renames:   direct.Renames{"PlacementStrategies": "placementStrategy"},
+		Unhandled: mapped.Unhandled("GatewayConnectors", "newer than the model of the API"),
+		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
+			delete(in, "ForceNewDeployment")
+			if in["clientToken"] = *c.AttemptToken(); c.Text("SchedulingStrategy") != "DAEMON" {
+				mapped.Default(in, "DesiredCount", 1)
+			}
+			return nil
+		},
+		Reading: func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
+			described["vpcLatticeConfigurations"], described["cluster"] = primary(described)["vpcLatticeConfigurations"], c.Known("Cluster")
+			if !c.Asks("DesiredCount") {
+				delete(described, "desiredCount") // scaling is no drift
+			}
+			return alive(ctx, c, described)
+		},
+	}}
+	k := r.Kind(mapped.Facet{Properties: append([]string{"ForceNewDeployment", "LaunchType"}, serviceSettings...), Created: true, Defaults: serviceDefaults, Put: r.put})
+	k.LookFirst, k.Deadline = true, 3*time.Hour
+	k.Find, k.Stable, k.Gone = r.find, r.level, direct.UntilNotFound(r.Read)
+	k.Delete = func(ctx context.Context, c *mapped.Call) error {
+		return r.Do(ctx, c, "DeleteService", mapped.Doc{"force": true})
+	}
+	return k
+}
+
+// serviceKey reads an ARN, which may name the cluster, or Cloud Control's ARN|cluster, which an import may bring.
+func serviceKey(id string) mapped.Doc {
+	arn, _, _ := strings.Cut(id, "|")
+	key := mapped.Doc{"service": path.Base(arn), "services": []any{path.Base(arn)}, "resourceArn": arn, "include": []any{"TAGS"}}
+	if parts := strings.Split(arn, "/"); len(parts) == 3 {
+		key["cluster"] = parts[1]
+	}
+	return key
+}
+
+func (r serviceCalls) find(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+	named := *c
+	named.PhysicalID = c.Text("ServiceName")
+	described, err := r.Describe(ctx, &named)
+	if err != nil || mapped.Text(described, "status") != "ACTIVE" {
+		return direct.Found{}, err
+	}
+	tags, err := r.TagsOf(ctx, c, described)
+	return direct.Found{ID: mapped.Text(described, "serviceArn"), Tags: tags}, err
+}
+
+// put sends what has changed, in one call, so that there is one deployment and the count that scaling has set stays.
+func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
+	moves := c.Changed("CapacityProviderStrategy")
+	if c.Changed("LaunchType") && !moves {
+		described, err := r.Describe(ctx, c)
+		if err != nil {
+			return err
+		}
+		if c.Has("LaunchType") && c.Text("LaunchType") != mapped.Text(described, "launchType") {
+			return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "LaunchType can't be changed in place: give the service another ServiceName"}
+		}
+	}
+	in := c.Changes(serviceSettings...)
+	if in["DeploymentConfiguration"] != nil {
+		in["DeploymentConfiguration"] = deploymentConfiguration(c)
+	}
+	if moves || c.Changed("ForceNewDeployment") && mapped.True(c.Properties, "ForceNewDeployment/EnableForceNewDeployment") {
+		in["forceNewDeployment"] = true
+	}
+	out, err := r.Ask(ctx, c, "UpdateService", r.Renames.Apply(in))
+	c.Note("deployment", mapped.Text(primary(out["service"]), "id"))
+	return err
+}
+
+// deploymentConfiguration turns off what the template no longer has: the service keeps every member that it is not sent.
+func deploymentConfiguration(c *mapped.Call) mapped.Doc {
+	off := mapped.Doc{
+		"Alarms": mapped.Doc{"AlarmNames": []any{}, "Enable": false, "Rollback": false}, "DeploymentCircuitBreaker": mapped.Doc{"Enable": false, "Rollback": false},
+		"BakeTimeInMinutes": 0, "LifecycleHooks": []any{}, "MaximumPercent": 200, "MinimumHealthyPercent": 100, "Strategy": "ROLLING",
+	}
+	if c.Text("SchedulingStrategy") == "DAEMON" {
+		off["MaximumPercent"], off["MinimumHealthyPercent"] = 100, 0
+	}
+	maps.DeleteFunc(off, func(name string, _ any) bool { return direct.Dig(c.Previous, "DeploymentConfiguration/"+name) == nil })
+	return direct.Filled(c.Properties["DeploymentConfiguration"], off)
+}
+
+func deploymentWith(service any, member, value string) mapped.Doc {
+	for _, d := range mapped.List(service, "deployments") {
+		if mapped.Text(d, member) == value {
+			return mapped.Object(d, "")
+		}
+	}
+	return nil
+}
+
+func primary(service any) mapped.Doc { return deploymentWith(service, "status", "PRIMARY") }
+
+// level follows this operation's own deployment: after a rollback by the circuit breaker the service is steady, too.
+func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) {
+	if c.Wait != provider.WaitFull {
+		return direct.Ready, nil
+	}
+	described, err := r.Describe(ctx, c)
+	if err = cmp.Or(err, alive(ctx, c, described)); err != nil || primary(described) == nil { // another controller deploys it
+		return direct.Settled, err
+	}
+	c.Note("deployment", cmp.Or(c.Noted("deployment"), mapped.Text(primary(described), "id")))
+	own := deploymentWith(described, "id", c.Noted("deployment"))
+	switch state := mapped.Text(own, "rolloutState"); {
+	case state == "FAILED", own == nil && c.Since("unlisted") > time.Minute:
+		return direct.NotYet, direct.Broken("the deployment of the service has failed, or another has taken its place", new(mapped.Text(own, "rolloutStateReason")))
+	case state == "COMPLETED", own != nil && state == "" && len(mapped.List(described, "deployments")) == 1:
+		if mapped.Int(own, "runningCount") >= mapped.Int(own, "desiredCount") {
+			return direct.Settled, nil
+		}
+	}
+	return direct.Ready, nil
+}

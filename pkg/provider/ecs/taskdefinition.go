@@ -1,0 +1,46 @@
+package ecs
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// taskDefinition is one revision: every change but that of tags registers the next.
+func taskDefinition() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::ECS::TaskDefinition", Identity: direct.ByMark, Name: "Family", Create: "RegisterTaskDefinition", Get: "DescribeTaskDefinition",
+		Fixed: `ContainerDefinitions Cpu EnableFaultInjection EphemeralStorage ExecutionRoleArn Family InferenceAccelerators IpcMode Memory NetworkMode
+			PidMode PlacementConstraints ProxyConfiguration RequiresCompatibilities RuntimePlatform TaskRoleArn Volumes`,
+		ID: "{.taskDefinition/taskDefinitionArn}", Key: mapped.Templates{"taskDefinition": "{id}", "resourceArn": "{id}"},
+		KeyOf:      func(string) mapped.Doc { return mapped.Doc{"include": []any{"TAGS"}} },
+		Attributes: mapped.Templates{"TaskDefinitionArn": "{id}"}, Tags: tagging,
+		Renames: direct.Renames{"ProxyConfiguration/ProxyConfigurationProperties": "properties"},
+		Reading: func(ctx context.Context, c *mapped.Call, answer mapped.Doc) error {
+			maps.Copy(answer, mapped.Object(answer, "taskDefinition", "tags"))
+			return alive(ctx, c, answer)
+		},
+	}
+	k := r.Kind()
+	k.Window = 10 * time.Second
+	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+		latest, err := r.Ask(ctx, c, "ListTaskDefinitions", mapped.Doc{"familyPrefix": cmp.Or(c.Text("Family"), mapped.OwnName(c)), "sort": "DESC", "maxResults": 10})
+		for _, arn := range direct.Texts(latest["taskDefinitionArns"]) {
+			if found, err := direct.FoundAt(ctx, c, arn, r.Read); mapped.Absent(err) != nil || found.Tags[direct.MarkKey] == c.Mark() {
+				return found, err
+			}
+		}
+		return direct.Found{}, err
+	}
+	k.Delete = func(ctx context.Context, c *mapped.Call) error {
+		if _, err := r.Read(ctx, c); err != nil {
+			return err
+		}
+		return r.Do(ctx, c, "DeregisterTaskDefinition", nil)
+	}
+	return k
+}

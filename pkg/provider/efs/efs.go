@@ -1,0 +1,102 @@
+// Package efs provisions file systems, their mount targets and access points through the API of Amazon Elastic File System.
+package efs
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return mapped.Service("efs", []mapped.Refusal{
+		{Code: "FileSystemNotFound", Is: provider.KindNotFound},
+		{Code: "MountTargetNotFound", Is: provider.KindNotFound},
+		{Code: "AccessPointNotFound", Is: provider.KindNotFound},
+		{Code: "PolicyNotFound", Is: provider.KindNotFound},
+		{Code: "MountTargetConflict", Is: provider.KindAlreadyExists},
+		{Code: "FileSystemInUse", Is: provider.KindDependencyViolation},
+		{Code: "IncorrectFileSystemLifeCycleState", Is: provider.KindConflict},
+		{Code: "IncorrectMountTargetState", Is: provider.KindConflict},
+		// A token that is used again is refused: what it has made is looked for.
+		{Code: "FileSystemAlreadyExists", Is: provider.KindUnavailable},
+		{Code: "AccessPointAlreadyExists", Is: provider.KindUnavailable},
+	}, fileSystem(), mountTarget(), accessPoint())
+}
+
+// cycling adds the life cycle that all three have. before is the level of one that is not available yet.
+func cycling(r *mapped.Resource, before direct.Level, facets ...mapped.Facet) mapped.Kind {
+	k := r.Kind(facets...)
+	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
+		described, err := r.Describe(ctx, c)
+		switch state := mapped.Text(described, "LifeCycleState"); state {
+		case "available":
+			return direct.Settled, nil
+		case "error", "deleting", "deleted":
+			return direct.NotYet, direct.Broken("its state is " + state)
+		}
+		return before, err
+	}
+	k.Gone = func(ctx context.Context, c *mapped.Call) (bool, error) {
+		described, err := r.Describe(ctx, c)
+		return mapped.Text(described, "LifeCycleState") == "deleted", err
+	}
+	return k
+}
+
+// item is the first of a list that has a value in a member.
+func item(list []any, member, value string) any {
+	if i := slices.IndexFunc(list, func(e any) bool { return mapped.Text(e, member) == value }); i >= 0 {
+		return list[i]
+	}
+	return nil
+}
+
+func tagging(property string) mapped.Tagging {
+	return mapped.Tagging{Property: property, At: "Tags", Add: "TagResource", Remove: "UntagResource"}
+}
+
+// mountTarget has its subnet for a name. Nothing can mount the file system before it is available.
+func mountTarget() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::EFS::MountTarget", Fixed: "FileSystemId IpAddress IpAddressType Ipv6Address SubnetId",
+		Create: "CreateMountTarget", Get: "DescribeMountTargets", At: "MountTargets/0", Delete: "DeleteMountTarget",
+		ID: "{.MountTargetId}", Key: mapped.Templates{"MountTargetId": "{id}"}, Attributes: mapped.Templates{"Id": "{id}", "IpAddress": "{.IpAddress}"},
+	}
+	r.Reading = func(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
+		return r.Also(ctx, c, described, "SecurityGroups", "DescribeMountTargetSecurityGroups", "SecurityGroups")
+	}
+	k := cycling(r, direct.Usable, r.Update("ModifyMountTargetSecurityGroups", "SecurityGroups", nil))
+	k.LookFirst = true
+	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+		out, err := r.Ask(ctx, c, r.Get, c.Given("FileSystemId"))
+		if id := mapped.Text(item(mapped.List(out, "MountTargets"), "SubnetId", c.Text("SubnetId")), "MountTargetId"); id != "" {
+			return direct.LikeAt(ctx, c, id, r.Read)
+		}
+		return direct.Found{}, err
+	}
+	return k
+}
+
+func accessPoint() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::EFS::AccessPoint", Identity: direct.ByToken, Fixed: "ClientToken FileSystemId PosixUser RootDirectory",
+		Create: "CreateAccessPoint", Get: "DescribeAccessPoints", At: "AccessPoints/0", Delete: "DeleteAccessPoint",
+		ID: "{.AccessPointId}", Key: mapped.Templates{"AccessPointId": "{id}", "ResourceId": "{id}"},
+		Attributes: mapped.Templates{"AccessPointId": "{id}", "Arn": "{.AccessPointArn}"}, Tags: tagging("AccessPointTags"),
+		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
+			mapped.Move(in, "AccessPointTags", "Tags")
+			mapped.Default(in, "ClientToken", *c.AttemptToken())
+			return nil
+		},
+	}
+	k := cycling(r, direct.NotYet)
+	// The list takes the file system or the access point, not both.
+	listing := *r
+	listing.List, listing.Items, listing.Key, listing.Tags.Listed = r.Get, "AccessPoints", mapped.Templates{"FileSystemId": "{FileSystemId}"}, true
+	k.Find, k.NeedsMark = listing.Kind().Find, true
+	return k
+}

@@ -1,0 +1,64 @@
+package efs
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
+)
+
+// fileSystem has the mark for its creation token, which is free again when it is deleted.
+func fileSystem() mapped.Kind {
+	r := &mapped.Resource{
+		Type: "AWS::EFS::FileSystem", Identity: direct.ByToken, Fixed: "AvailabilityZoneName Encrypted KmsKeyId PerformanceMode",
+		Create: "CreateFileSystem", Get: "DescribeFileSystems", At: "FileSystems/0", Delete: "DeleteFileSystem",
+		ID: "{.FileSystemId}", Key: mapped.Templates{"FileSystemId": "{id}", "ResourceId": "{id}"},
+		Attributes: mapped.Templates{"FileSystemId": "{id}", "Arn": "{.FileSystemArn}"}, Tags: tagging("FileSystemTags"),
+		Unhandled: mapped.Unhandled("FileSystemProtection ReplicationConfiguration", "replication"),
+		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
+			mapped.Move(in, "FileSystemTags", "Tags")
+			in["CreationToken"] = c.Mark()
+			return nil
+		},
+	}
+	r.Reading = func(ctx context.Context, c *mapped.Call, live mapped.Doc) error {
+		delete(live, "FileSystemProtection")
+		err := cmp.Or(
+			r.Also(ctx, c, live, "BackupPolicy", "DescribeBackupPolicy", "BackupPolicy"),
+			r.Also(ctx, c, live, "FileSystemPolicy", "DescribeFileSystemPolicy", "Policy"),
+			r.Also(ctx, c, live, "LifecyclePolicies", "DescribeLifecycleConfiguration", "LifecyclePolicies"),
+		)
+		live["BackupPolicy"] = mapped.Doc{"Status": strings.Replace(mapped.Text(live, "BackupPolicy/Status"), "ABLING", "ABLED", 1)}
+		return err
+	}
+	throughput := []string{"ProvisionedThroughputInMibps", "ThroughputMode"}
+	k := cycling(r, direct.NotYet,
+		mapped.Facet{Properties: throughput, Created: true, Settle: true, Defaults: mapped.Doc{"ThroughputMode": "bursting"}, Put: func(ctx context.Context, c *mapped.Call) error {
+			// The service refuses an update that changes nothing.
+			live, err := r.Describe(ctx, c)
+			if err != nil || mapped.Int(live, throughput[0]) == mapped.Int(c.Properties, throughput[0]) && live["ThroughputMode"] == c.Text("ThroughputMode") {
+				return err
+			}
+			return r.Do(ctx, c, "UpdateFileSystem", c.Given(throughput...))
+		}},
+		mapped.Facet{Properties: []string{"LifecyclePolicies"}, Defaults: mapped.Doc{"LifecyclePolicies": []any{}}, Put: r.Step("PutLifecycleConfiguration", "LifecyclePolicies")},
+		mapped.Facet{Properties: []string{"BackupPolicy"}, Defaults: mapped.Doc{"BackupPolicy": mapped.Doc{"Status": "DISABLED"}}, Put: r.Step("PutBackupPolicy", "BackupPolicy")},
+		mapped.After("BypassPolicyLockoutSafetyCheck FileSystemPolicy", func(ctx context.Context, c *mapped.Call) error {
+			in := c.Given("BypassPolicyLockoutSafetyCheck")
+			if in["Policy"] = c.Properties["FileSystemPolicy"]; in["Policy"] != nil {
+				return r.Do(ctx, c, "PutFileSystemPolicy", in)
+			}
+			if !c.Removed("FileSystemPolicy") {
+				return nil
+			}
+			return mapped.Absent(r.Do(ctx, c, "DeleteFileSystemPolicy", nil))
+		}),
+	)
+	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+		out, err := r.Ask(ctx, c, r.Get, mapped.Doc{"CreationToken": c.Mark()})
+		return direct.Found{ID: mapped.Text(item(mapped.List(out, "FileSystems"), "CreationToken", c.Mark()), "FileSystemId")}, err
+	}
+	return k
+}

@@ -1,0 +1,68 @@
+// Package elasticache provisions cache clusters, replication groups and their subnet groups through the API of Amazon ElastiCache.
+// Resharding, and what else takes a group through several steps, is Cloud Control's.
+package elasticache
+
+import (
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/elasticache"
+	"github.com/aws/aws-sdk-go-v2/service/elasticache/types"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type (
+	call  = direct.Call[*elasticache.Client]
+	kind  = direct.Kind[*elasticache.Client]
+	facet = direct.Facet[*elasticache.Client]
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("elasticache", elasticache.NewFromConfig, errorKinds, subnetGroup(), cacheCluster(), replicationGroup())
+}
+
+// errorKinds are the service's own codes.
+// https://docs.aws.amazon.com/AmazonElastiCache/latest/APIReference/API_CreateCacheCluster.html#API_CreateCacheCluster_Errors
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindNotFound:            "CacheClusterNotFound ReplicationGroupNotFoundFault CacheSubnetGroupNotFoundFault",
+	provider.KindAlreadyExists:       "CacheClusterAlreadyExists ReplicationGroupAlreadyExists CacheSubnetGroupAlreadyExists",
+	provider.KindConflict:            "InvalidCacheClusterState InvalidReplicationGroupState",
+	provider.KindDependencyViolation: "CacheSubnetGroupInUse",
+	provider.KindPropagation:         "ServiceLinkedRoleNotFoundFault",
+})
+
+func tagList(tags map[string]string) []types.Tag {
+	return direct.TagList(tags, func(k, v *string) types.Tag { return types.Tag{Key: k, Value: v} })
+}
+
+func arn(c *call, resource string) *string {
+	return new(strings.Join([]string{"arn", direct.Partition(c.Region), "elasticache", c.Region, c.Account, resource, c.PhysicalID}, ":"))
+}
+
+func tags(resource string) facet {
+	return direct.Tags("Tags",
+		func(ctx context.Context, c *call, tags map[string]string) error {
+			return direct.Err(c.Client.AddTagsToResource(ctx, &elasticache.AddTagsToResourceInput{ResourceName: arn(c, resource), Tags: tagList(tags)}))
+		},
+		func(ctx context.Context, c *call, keys []string) error {
+			return done(c.Client.RemoveTagsFromResource(ctx, &elasticache.RemoveTagsFromResourceInput{ResourceName: arn(c, resource), TagKeys: keys}))
+		})
+}
+
+func withTags(ctx context.Context, c *call, resource string, live direct.Live) (direct.Live, error) {
+	out, err := c.Client.ListTagsForResource(ctx, &elasticache.ListTagsForResourceInput{ResourceName: arn(c, resource)})
+	live.Properties["Tags"] = direct.TagModel(direct.TagsOf(direct.Tree(out)["TagList"]))
+	return live, err
+}
+
+// done is the error of a change, which the service refuses when it is made twice.
+func done[Out any](_ Out, err error) error {
+	if err != nil && (awscall.Code(err) == "TagNotFound" || strings.Contains(err.Error(), "No modifications were requested")) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,83 @@
+package elasticache
+
+import (
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/elasticache"
+	"github.com/aws/aws-sdk-go-v2/service/elasticache/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+func replicationGroup() kind {
+	return cache{
+		typeName: "AWS::ElastiCache::ReplicationGroup", resource: "replicationgroup", name: "ReplicationGroupId", groups: "SecurityGroupIds",
+		fixed: strings.Fields(`AtRestEncryptionEnabled AuthToken CacheSubnetGroupName ClusterMode DataTieringEnabled Durability Engine IpDiscovery KmsKeyId
+			LogDeliveryConfigurations NetworkType NodeGroupConfiguration NumCacheClusters NumNodeGroups Port PreferredCacheClusterAZs ReplicasPerNodeGroup
+			ReplicationGroupId SnapshotArns SnapshotName TransitEncryptionEnabled TransitEncryptionMode UserGroupIds`),
+		changes: [][]string{
+			append([]string{"ReplicationGroupDescription", "SecurityGroupIds"}, sharedSettings...),
+			{"AutomaticFailoverEnabled", "MultiAZEnabled"}, {"CacheParameterGroupName", "EngineVersion"}, {"CacheNodeType"},
+		},
+		unhandled: direct.Because(map[string]string{
+			"legacy": "CacheSecurityGroupNames", "a global datastore": "GlobalReplicationGroupId", "roles of single clusters": "PrimaryClusterId SnapshottingClusterId",
+		}),
+		create: func(ctx context.Context, c *call, values map[string]any) error {
+			return direct.Err(direct.Submit(ctx, c.Client.CreateReplicationGroup, &elasticache.CreateReplicationGroupInput{Tags: tagList(c.Tags())}, values, nil))
+		},
+		modify: func(ctx context.Context, c *call, values map[string]any) error {
+			in := elasticache.ModifyReplicationGroupInput{ReplicationGroupId: &c.PhysicalID, ApplyImmediately: new(true)}
+			if days := direct.Text(values["SnapshotRetentionLimit"]); days != "" && days != "0" {
+				g, err := getGroup(ctx, c)
+				if err != nil {
+					return err
+				}
+				// A group without shards has to be told of which member its first snapshots are taken.
+				if !aws.ToBool(g.ClusterEnabled) && g.SnapshottingClusterId == nil && len(g.MemberClusters) > 0 {
+					in.SnapshottingClusterId = &g.MemberClusters[len(g.MemberClusters)-1]
+				}
+			}
+			return done(direct.Submit(ctx, c.Client.ModifyReplicationGroup, &in, values, nil))
+		},
+		describe: describeGroup,
+		remove: func(ctx context.Context, c *call, snapshot *string) error {
+			return direct.Err(c.Client.DeleteReplicationGroup(ctx, &elasticache.DeleteReplicationGroupInput{ReplicationGroupId: &c.PhysicalID, FinalSnapshotIdentifier: snapshot}))
+		},
+	}.kind()
+}
+
+func getGroup(ctx context.Context, c *call) (*types.ReplicationGroup, error) {
+	out, err := c.Client.DescribeReplicationGroups(ctx, &elasticache.DescribeReplicationGroupsInput{ReplicationGroupId: &c.PhysicalID})
+	if err != nil {
+		return nil, err
+	}
+	return direct.Sole(out.ReplicationGroups, "replication group", c.PhysicalID)
+}
+
+var groupView = direct.View{
+	Properties: map[string]string{"ReplicationGroupDescription": "Description", "SnapshottingClusterId": ""},
+	Attributes: map[string]string{
+		"ConfigurationEndPoint.Address": "ConfigurationEndpoint/Address", "ConfigurationEndPoint.Port": "ConfigurationEndpoint/Port",
+		"PrimaryEndPoint.Address": "NodeGroups/0/PrimaryEndpoint/Address", "PrimaryEndPoint.Port": "NodeGroups/0/PrimaryEndpoint/Port",
+		"ReaderEndPoint.Address": "NodeGroups/0/ReaderEndpoint/Address", "ReaderEndPoint.Port": "NodeGroups/0/ReaderEndpoint/Port",
+		"ReadEndPoint": "ReadEndPoint", "EffectiveDurability": "EffectiveDurability",
+	},
+}
+
+func describeGroup(ctx context.Context, c *call) (string, direct.Live, error) {
+	g, err := getGroup(ctx, c)
+	if err != nil {
+		return "", direct.Live{}, err
+	}
+	tree, readers := direct.Tree(g), map[string]any{}
+	for name, member := range map[string]string{"Addresses": "Address", "Ports": "Port"} {
+		list := direct.Texts(direct.Dig(tree, "NodeGroups/0/NodeGroupMembers/*/ReadEndpoint/"+member))
+		readers[name], readers[name+"List"] = "["+strings.Join(list, ", ")+"]", append([]string{}, list...)
+	}
+	return aws.ToString(g.Status), groupView.Of(c.Type, tree, map[string]any{
+		"ReadEndPoint": readers, "NumCacheClusters": len(g.MemberClusters), "DataTieringEnabled": g.DataTiering == types.DataTieringStatusEnabled,
+		"AutomaticFailoverEnabled": strings.HasPrefix(string(g.AutomaticFailover), "enabl"), "MultiAZEnabled": g.MultiAZ == types.MultiAZStatusEnabled,
+	}), nil
+}

@@ -1,0 +1,78 @@
+package elbv2
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
+	"github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2/types"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+var listening = strings.Fields("AlpnPolicy Certificates DefaultActions MutualAuthentication Port Protocol SslPolicy")
+
+// listener has its port for a name.
+func listener() kind {
+	return kind{
+		Type: "AWS::ElasticLoadBalancingV2::Listener", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"LoadBalancerArn"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			in := elb.CreateListenerInput{LoadBalancerArn: new(c.Text("LoadBalancerArn")), Tags: tagList(c.Tags())}
+			out, err := direct.Submit(ctx, c.Client.CreateListener, &in, c.Given(listening...), nil)
+			if err != nil {
+				return "", err
+			}
+			return *out.Listeners[0].ListenerArn, nil
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			all, err := awscall.All(ctx, elb.NewDescribeListenersPaginator(c.Client, &elb.DescribeListenersInput{LoadBalancerArn: new(c.Text("LoadBalancerArn"))}),
+				func(out *elb.DescribeListenersOutput) []types.Listener { return out.Listeners })
+			for _, l := range all {
+				if l.Port == nil || fmt.Sprint(*l.Port) == c.Text("Port") { // that of a gateway has none
+					return found(ctx, c, l.ListenerArn)
+				}
+			}
+			return direct.Found{}, err
+		},
+		Facets: []facet{
+			{Properties: listening, Created: true, Put: putListener},
+			attributes("ListenerAttributes", func(ctx context.Context, c *call, values map[string]any) error {
+				return direct.Err(direct.Submit(ctx, c.Client.ModifyListenerAttributes, &elb.ModifyListenerAttributesInput{ListenerArn: &c.PhysicalID}, values, nil))
+			}),
+			tags(),
+		},
+		Read: readListener, Delete: direct.CallByID((*elb.Client).DeleteListener, "ListenerArn"),
+	}
+}
+
+// putListener gives what belongs to TLS its defaults only while there is TLS: another protocol takes it away.
+func putListener(ctx context.Context, c *call) error {
+	values := c.Given(listening...)
+	if protocol := c.Text("Protocol"); protocol == "HTTPS" || protocol == "TLS" {
+		for name, standard := range map[string]any{"AlpnPolicy": []any{"None"}, "MutualAuthentication": map[string]any{"Mode": "off"}, "SslPolicy": "ELBSecurityPolicy-2016-08"} {
+			if c.Removed(name) {
+				values[name] = standard
+			}
+		}
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyListener, &elb.ModifyListenerInput{ListenerArn: &c.PhysicalID}, values, nil))
+}
+
+func readListener(ctx context.Context, c *call) (direct.Live, error) {
+	out, err := c.Client.DescribeListeners(ctx, &elb.DescribeListenersInput{ListenerArns: []string{c.PhysicalID}})
+	if err != nil || len(out.Listeners) == 0 {
+		return direct.Live{}, cmp.Or(err, direct.NotFound("listener", c.PhysicalID))
+	}
+	live := direct.View{Attributes: map[string]string{"ListenerArn": "ListenerArn"}}.Of(c.Type, out.Listeners[0])
+	if c.Known("ListenerAttributes") != nil { // not every protocol has them
+		settings, err := c.Client.DescribeListenerAttributes(ctx, &elb.DescribeListenerAttributesInput{ListenerArn: &c.PhysicalID})
+		if err != nil {
+			return direct.Live{}, err
+		}
+		readAttributes(c, live, "ListenerAttributes", settings)
+	}
+	return withTags(ctx, c, live)
+}

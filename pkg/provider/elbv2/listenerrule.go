@@ -1,0 +1,72 @@
+package elbv2
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
+	"github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2/types"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// listenerRule has its priority for a name.
+func listenerRule() kind {
+	return kind{
+		Type: "AWS::ElasticLoadBalancingV2::ListenerRule", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"ListenerArn"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			values := c.Given("Actions", "Conditions", "ListenerArn", "Priority", "Transforms")
+			out, err := direct.Submit(ctx, c.Client.CreateRule, &elb.CreateRuleInput{Tags: tagList(c.Tags())}, values, nil)
+			if err != nil {
+				return "", err
+			}
+			return *out.Rules[0].RuleArn, nil
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			all, err := awscall.All(ctx, elb.NewDescribeRulesPaginator(c.Client, &elb.DescribeRulesInput{ListenerArn: new(c.Text("ListenerArn"))}),
+				func(out *elb.DescribeRulesOutput) []types.Rule { return out.Rules })
+			if i := slices.IndexFunc(all, func(r types.Rule) bool { return aws.ToString(r.Priority) == c.Text("Priority") }); i >= 0 {
+				return found(ctx, c, all[i].RuleArn)
+			}
+			return direct.Found{}, err
+		},
+		Facets: []facet{
+			{Properties: []string{"Priority"}, Created: true, Put: func(ctx context.Context, c *call) error {
+				if r, err := getRule(ctx, c); err != nil || aws.ToString(r.Priority) == c.Text("Priority") {
+					return err
+				}
+				values := map[string]any{"RulePriorities": []any{map[string]any{"RuleArn": c.PhysicalID, "Priority": c.Properties["Priority"]}}}
+				return direct.Err(direct.Submit(ctx, c.Client.SetRulePriorities, &elb.SetRulePrioritiesInput{}, values, nil))
+			}},
+			{Properties: []string{"Actions", "Conditions", "Transforms"}, Created: true, Put: func(ctx context.Context, c *call) error {
+				values := c.Given("Actions", "Conditions", "Transforms")
+				if c.Changed("Transforms") && direct.Dig(values, "Transforms/0") == nil {
+					values["Transforms"], values["ResetTransforms"] = nil, true
+				}
+				return direct.Err(direct.Submit(ctx, c.Client.ModifyRule, &elb.ModifyRuleInput{RuleArn: &c.PhysicalID}, values, nil))
+			}},
+			tags(),
+		},
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			r, err := getRule(ctx, c)
+			if err != nil {
+				return direct.Live{}, err
+			}
+			of := map[string]any{"ListenerArn": strings.Replace(path.Dir(c.PhysicalID), ":listener-rule/", ":listener/", 1)}
+			return withTags(ctx, c, direct.View{Attributes: map[string]string{"RuleArn": "RuleArn", "IsDefault": "IsDefault"}}.Of(c.Type, r, of))
+		},
+		Delete: direct.CallByID((*elb.Client).DeleteRule, "RuleArn"),
+	}
+}
+
+func getRule(ctx context.Context, c *call) (*types.Rule, error) {
+	out, err := c.Client.DescribeRules(ctx, &elb.DescribeRulesInput{RuleArns: []string{c.PhysicalID}})
+	if err != nil {
+		return nil, err
+	}
+	return direct.Sole(out.Rules, "rule", c.PhysicalID)
+}

@@ -1,0 +1,103 @@
+package elbv2
+
+import (
+	"context"
+	"strings"
+
+	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
+	"github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// loadBalancer takes listeners at once and traffic after minutes. It may fail until then, so that the default waits for it.
+func loadBalancer() kind {
+	const privateLink = "EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic"
+	const id = "LoadBalancerArn"
+	putGroups := direct.PutByID((*elb.Client).SetSecurityGroups, id, nil, "SecurityGroups", privateLink)
+	subnets := []string{"EnablePrefixForIpv6SourceNat", "SubnetMappings", "Subnets"}
+	return kind{
+		Type: "AWS::ElasticLoadBalancingV2::LoadBalancer", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"Name", "Scheme", "Type"},
+		Unhandled: direct.Because(map[string]string{
+			"reserved capacity": "EnableCapacityReservationProvisionStabilize MinimumLoadBalancerCapacity", "a pool of addresses": "Ipv4IpamPoolId",
+		}),
+		Create: func(ctx context.Context, c *call) (string, error) {
+			values := c.Given(append([]string{"Name", "Scheme", "Type", "IpAddressType", "SecurityGroups"}, subnets...)...)
+			out, err := direct.Submit(ctx, c.Client.CreateLoadBalancer, &elb.CreateLoadBalancerInput{Tags: tagList(c.Tags())}, values, nil)
+			if err != nil {
+				return "", err
+			}
+			return *out.LoadBalancers[0].LoadBalancerArn, nil
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			out, err := c.Client.DescribeLoadBalancers(ctx, &elb.DescribeLoadBalancersInput{Names: []string{c.Text("Name")}})
+			if err != nil || len(out.LoadBalancers) == 0 {
+				return direct.Found{}, err
+			}
+			return found(ctx, c, out.LoadBalancers[0].LoadBalancerArn)
+		},
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			switch b, err := getLoadBalancer(ctx, c); {
+			case err != nil || b.State == nil || b.State.Code == types.LoadBalancerStateEnumProvisioning:
+				return direct.Usable, err
+			case b.State.Code == types.LoadBalancerStateEnumFailed:
+				return direct.NotYet, direct.Broken("the load balancer has failed", b.State.Reason)
+			}
+			return direct.Settled, nil
+		},
+		Facets: []facet{
+			{Properties: subnets, Created: true, Defaults: map[string]any{"EnablePrefixForIpv6SourceNat": "off"}, Put: direct.PutByID((*elb.Client).SetSubnets, id, nil, subnets...)},
+			{
+				Properties: []string{"IpAddressType"}, Created: true, Defaults: map[string]any{"IpAddressType": "ipv4"},
+				Put: direct.PutByID((*elb.Client).SetIpAddressType, id, nil, "IpAddressType"),
+			},
+			{Properties: []string{"SecurityGroups"}, Created: true, Defaults: map[string]any{"SecurityGroups": []any{}}, Put: putGroups},
+			{Properties: []string{privateLink}, Defaults: map[string]any{privateLink: "on"}, Put: putGroups},
+			attributes("LoadBalancerAttributes", func(ctx context.Context, c *call, values map[string]any) error {
+				return direct.Err(direct.Submit(ctx, c.Client.ModifyLoadBalancerAttributes, &elb.ModifyLoadBalancerAttributesInput{LoadBalancerArn: &c.PhysicalID}, values, nil))
+			}),
+			tags(),
+		},
+		Read: readLoadBalancer, Delete: direct.CallByID((*elb.Client).DeleteLoadBalancer, id),
+	}
+}
+
+func getLoadBalancer(ctx context.Context, c *call) (*types.LoadBalancer, error) {
+	out, err := c.Client.DescribeLoadBalancers(ctx, &elb.DescribeLoadBalancersInput{LoadBalancerArns: []string{c.PhysicalID}})
+	if err != nil {
+		return nil, err
+	}
+	return direct.Sole(out.LoadBalancers, "load balancer", c.PhysicalID)
+}
+
+var loadBalancerView = direct.View{
+	Properties: map[string]string{"Name": "LoadBalancerName", "Subnets": "AvailabilityZones/*/SubnetId"},
+	Attributes: map[string]string{
+		"CanonicalHostedZoneID": "CanonicalHostedZoneId", "DNSName": "DNSName", "LoadBalancerArn": "LoadBalancerArn",
+		"LoadBalancerFullName": "FullName", "LoadBalancerName": "LoadBalancerName", "SecurityGroups": "SecurityGroups",
+	},
+}
+
+func readLoadBalancer(ctx context.Context, c *call) (direct.Live, error) {
+	b, err := getLoadBalancer(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	var mappings []any
+	for _, zone := range b.AvailabilityZones {
+		mappings = append(mappings, direct.Filled(direct.Dig(direct.Tree(zone), "LoadBalancerAddresses/0"), map[string]any{"SubnetId": zone.SubnetId}))
+	}
+	live := loadBalancerView.Of(c.Type, b, map[string]any{"SubnetMappings": mappings, "FullName": strings.TrimPrefix(resourceOf(c.PhysicalID), "loadbalancer/")})
+	// The service takes one of the two.
+	if c.Known("SubnetMappings") == nil {
+		delete(live.Properties, "SubnetMappings")
+	} else {
+		delete(live.Properties, "Subnets")
+	}
+	out, err := c.Client.DescribeLoadBalancerAttributes(ctx, &elb.DescribeLoadBalancerAttributesInput{LoadBalancerArn: &c.PhysicalID})
+	if err != nil {
+		return direct.Live{}, err
+	}
+	readAttributes(c, live, "LoadBalancerAttributes", out)
+	return withTags(ctx, c, live)
+}

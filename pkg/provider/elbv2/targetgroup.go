@@ -1,0 +1,135 @@
+package elbv2
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
+	"github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2/types"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+var healthCheck = strings.Fields(`HealthCheckEnabled HealthCheckIntervalSeconds HealthCheckPath HealthCheckPort HealthCheckProtocol
+	HealthCheckTimeoutSeconds HealthyThresholdCount Matcher UnhealthyThresholdCount`)
+
+func targetGroup() kind {
+	fixed := strings.Fields("IpAddressType Name Port Protocol ProtocolVersion TargetControlPort TargetType VpcId")
+	return kind{
+		Type: "AWS::ElasticLoadBalancingV2::TargetGroup", Identity: direct.ByName, LookFirst: true, CreateOnly: fixed,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			out, err := direct.Submit(ctx, c.Client.CreateTargetGroup, &elb.CreateTargetGroupInput{Tags: tagList(c.Tags())}, c.Given(slices.Concat(fixed, healthCheck)...), nil)
+			if err != nil {
+				return "", err
+			}
+			return *out.TargetGroups[0].TargetGroupArn, nil
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			out, err := c.Client.DescribeTargetGroups(ctx, &elb.DescribeTargetGroupsInput{Names: []string{c.Text("Name")}})
+			if err != nil || len(out.TargetGroups) == 0 {
+				return direct.Found{}, err
+			}
+			return found(ctx, c, out.TargetGroups[0].TargetGroupArn)
+		},
+		Facets: []facet{
+			{Properties: healthCheck, Created: true, Put: func(ctx context.Context, c *call) error {
+				removed := healthDefaults(c)
+				maps.DeleteFunc(removed, func(name string, _ any) bool { return !c.Removed(name) })
+				values := direct.Filled(c.Given(healthCheck...), removed)
+				return direct.Err(direct.Submit(ctx, c.Client.ModifyTargetGroup, &elb.ModifyTargetGroupInput{TargetGroupArn: &c.PhysicalID}, values, nil))
+			}},
+			attributes("TargetGroupAttributes", func(ctx context.Context, c *call, values map[string]any) error {
+				return direct.Err(direct.Submit(ctx, c.Client.ModifyTargetGroupAttributes, &elb.ModifyTargetGroupAttributesInput{TargetGroupArn: &c.PhysicalID}, values, nil))
+			}),
+			{Properties: []string{"Targets"}, Put: putTargets},
+			tags(),
+		},
+		Read: readTargetGroup, Delete: direct.CallByID((*elb.Client).DeleteTargetGroup, "TargetGroupArn"),
+	}
+}
+
+// healthDefaults depend on what the targets are.
+// https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_CreateTargetGroup.html
+func healthDefaults(c *call) map[string]any {
+	d := map[string]any{
+		"HealthCheckEnabled": true, "HealthCheckIntervalSeconds": 30, "HealthCheckPath": "/", "HealthCheckPort": "traffic-port", "HealthCheckProtocol": "HTTP",
+		"HealthCheckTimeoutSeconds": 5, "HealthyThresholdCount": 5, "UnhealthyThresholdCount": 2, "Matcher": map[string]any{"HttpCode": "200"},
+	}
+	switch protocol := c.Text("Protocol"); {
+	case c.Text("TargetType") == "lambda":
+		d["HealthCheckEnabled"], d["HealthCheckIntervalSeconds"], d["HealthCheckTimeoutSeconds"] = false, 35, 30
+	case c.Text("ProtocolVersion") == "GRPC":
+		d["HealthCheckPath"], d["Matcher"] = "/AWS.ALB/healthcheck", map[string]any{"GrpcCode": "12"}
+	case protocol == "GENEVE":
+		d["HealthCheckProtocol"], d["HealthCheckIntervalSeconds"], d["HealthCheckPort"], d["Matcher"] = "TCP", 10, "80", map[string]any{"HttpCode": "200-399"}
+	case !strings.HasPrefix(protocol, "HTTP"):
+		d["HealthCheckProtocol"], d["HealthCheckTimeoutSeconds"], d["Matcher"] = "TCP", 10, map[string]any{"HttpCode": "200-399"}
+	}
+	if cmp.Or(c.Properties["HealthCheckProtocol"], d["HealthCheckProtocol"]) == "TCP" {
+		d["HealthCheckPath"], d["Matcher"] = nil, nil
+	}
+	return d
+}
+
+// putTargets takes the former ones out first: a group of functions has room for one.
+func putTargets(ctx context.Context, c *call) error {
+	key := func(target any) string {
+		return direct.Text(direct.Dig(target, "Id")) + " " + cmp.Or(direct.Text(direct.Dig(target, "Port")), c.Text("Port"))
+	}
+	want, _ := c.Properties["Targets"].([]any)
+	had, _ := c.Previous["Targets"].([]any)
+	stays := map[string]bool{}
+	for _, target := range want {
+		stays[key(target)] = true
+	}
+	for _, target := range had {
+		if stays[key(target)] {
+			continue
+		}
+		in := elb.DeregisterTargetsInput{TargetGroupArn: &c.PhysicalID}
+		// One that does not exist any more is refused, with all others of the call.
+		if _, err := direct.Submit(ctx, c.Client.DeregisterTargets, &in, map[string]any{"Targets": []any{target}}, nil); err != nil && awscall.Code(err) != "InvalidTarget" {
+			return err
+		}
+	}
+	if len(want) == 0 {
+		return nil
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.RegisterTargets, &elb.RegisterTargetsInput{TargetGroupArn: &c.PhysicalID}, c.Given("Targets"), nil))
+}
+
+var targetGroupView = direct.View{
+	Properties: map[string]string{"Name": "TargetGroupName"},
+	Attributes: map[string]string{"LoadBalancerArns": "LoadBalancerArns", "TargetGroupArn": "TargetGroupArn", "TargetGroupFullName": "FullName", "TargetGroupName": "TargetGroupName"},
+}
+
+func readTargetGroup(ctx context.Context, c *call) (direct.Live, error) {
+	out, err := c.Client.DescribeTargetGroups(ctx, &elb.DescribeTargetGroupsInput{TargetGroupArns: []string{c.PhysicalID}})
+	if err != nil || len(out.TargetGroups) == 0 {
+		return direct.Live{}, cmp.Or(err, direct.NotFound("target group", c.PhysicalID))
+	}
+	var targets []*types.TargetDescription
+	// Where the template names none, they are those of a service or of a group of instances.
+	if c.Known("Targets") != nil {
+		health, err := c.Client.DescribeTargetHealth(ctx, &elb.DescribeTargetHealthInput{TargetGroupArn: &c.PhysicalID})
+		if err != nil {
+			return direct.Live{}, err
+		}
+		for _, h := range health.TargetHealthDescriptions {
+			if h.TargetHealth == nil || h.TargetHealth.State != types.TargetHealthStateEnumDraining {
+				targets = append(targets, h.Target)
+			}
+		}
+	}
+	live := targetGroupView.Of(c.Type, out.TargetGroups[0], map[string]any{"Targets": targets, "FullName": resourceOf(c.PhysicalID)})
+	settings, err := c.Client.DescribeTargetGroupAttributes(ctx, &elb.DescribeTargetGroupAttributesInput{TargetGroupArn: &c.PhysicalID})
+	if err != nil {
+		return direct.Live{}, err
+	}
+	readAttributes(c, live, "TargetGroupAttributes", settings)
+	return withTags(ctx, c, live)
+}

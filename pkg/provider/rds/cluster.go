@@ -1,0 +1,122 @@
+package rds
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
+	"github.com/aws/aws-sdk-go-v2/service/rds/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+var clusterSettings = append(strings.Fields(`BacktrackWindow DBClusterInstanceClass DBClusterParameterGroupName EnableLocalWriteForwarding
+	PerformanceInsightsEnabled PerformanceInsightsKmsKeyId ServerlessV2ScalingConfiguration VpcSecurityGroupIds`), sharedSettings...)
+
+var clusterNames = direct.Renames{"PerformanceInsightsEnabled": "EnablePerformanceInsights"}
+
+func cluster() kind {
+	fixed := strings.Fields(`AvailabilityZones ClusterScalabilityType DBClusterIdentifier DBSubnetGroupName DatabaseName EnableHttpEndpoint Engine
+		EngineLifecycleSupport EngineMode KmsKeyId MasterUsername PubliclyAccessible StorageEncrypted`)
+	return kind{
+		Type: "AWS::RDS::DBCluster", Identity: direct.ByName, CreateOnly: fixed, Deadline: deadline,
+		Unhandled: direct.Because(map[string]string{
+			"a restore or a replica": `ReplicationSourceIdentifier RestoreToTime RestoreType SnapshotIdentifier SourceDBClusterIdentifier
+				SourceDbClusterResourceId SourceRegion UseLatestRestorableTime`,
+			"a global cluster": "EnableGlobalWriteForwarding GlobalClusterIdentifier", "a directory": "Domain DomainIAMRoleName",
+			"of some engines": "AssociatedRoles MasterUserAuthenticationType", "RDS Custom": "DBSystemId", "legacy": "ScalingConfiguration",
+		}),
+		Create: func(ctx context.Context, c *call) (string, error) {
+			_, err := direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{}, keyed(tagged(c, slices.Concat(fixed, clusterSettings)...)), clusterNames)
+			return nameOf(c, "DBClusterIdentifier"), err
+		},
+		Find: findBy("DBClusterIdentifier", readCluster),
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			db, err := getCluster(ctx, c)
+			if err != nil {
+				return direct.NotYet, err
+			}
+			return level(c, db.Status, db.PendingModifiedValues)
+		},
+		Facets: []facet{
+			{
+				Properties: clusterSettings, Created: true, Put: putCluster,
+				Defaults: direct.Filled(sharedDefaults, map[string]any{"BacktrackWindow": 0, "EnableLocalWriteForwarding": false, "PerformanceInsightsEnabled": false}),
+			},
+			steering("DBInstanceParameterGroupName", "DeleteAutomatedBackups"),
+			tags("cluster"),
+		},
+		Read: readCluster, Snapshots: true, Gone: direct.UntilNotFound(getCluster),
+		Delete: func(ctx context.Context, c *call) error {
+			switch db, err := getCluster(ctx, c); {
+			case err != nil || aws.ToString(db.Status) == "deleting":
+				return err
+			case busy(db.Status):
+				return direct.ErrWait
+			}
+			return direct.Err(direct.Submit(ctx, c.Client.DeleteDBCluster, &rds.DeleteDBClusterInput{DBClusterIdentifier: &c.PhysicalID}, deletion(c), nil))
+		},
+	}
+}
+
+func putCluster(ctx context.Context, c *call) error {
+	if err := noGroups(c, "VpcSecurityGroupIds"); err != nil {
+		return err
+	}
+	db, err := getCluster(ctx, c)
+	if err != nil || busy(db.Status) {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	values := modification(c, clusterSettings, db.EnabledCloudwatchLogsExports, db.AllocatedStorage)
+	if c.Removed("DBClusterParameterGroupName") {
+		if values["DBClusterParameterGroupName"], err = defaultGroup(ctx, c, db.Engine, db.EngineVersion); err != nil {
+			return err
+		}
+	}
+	if c.Removed("StorageType") && strings.HasPrefix(c.Text("Engine"), "aurora") {
+		values["StorageType"] = "aurora"
+	}
+	if values["EngineVersion"] == aws.ToString(db.EngineVersion) {
+		delete(values, "EngineVersion")
+	} else if values["EngineVersion"] != nil {
+		values["AllowMajorVersionUpgrade"], values["DBInstanceParameterGroupName"] = true, c.Properties["DBInstanceParameterGroupName"]
+	}
+	if len(values) == 0 {
+		return nil
+	}
+	c.Note(modified, "yes")
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBCluster, &rds.ModifyDBClusterInput{DBClusterIdentifier: &c.PhysicalID, ApplyImmediately: new(true)}, values, clusterNames))
+}
+
+var clusterView = direct.View{
+	Properties: map[string]string{
+		"DBClusterParameterGroupName": "DBClusterParameterGroup", "DBSubnetGroupName": "DBSubnetGroup", "EnableCloudwatchLogsExports": "EnabledCloudwatchLogsExports",
+		"EnableHttpEndpoint": "HttpEndpointEnabled", "EnableIAMDatabaseAuthentication": "IAMDatabaseAuthenticationEnabled", "Tags": "TagList",
+		"VpcSecurityGroupIds": "VpcSecurityGroups/*/VpcSecurityGroupId",
+	},
+	Attributes: map[string]string{
+		"DBClusterArn": "DBClusterArn", "DBClusterResourceId": "DbClusterResourceId", "Endpoint.Address": "Endpoint", "Endpoint.Port": "Port",
+		"MasterUserSecret.SecretArn": "MasterUserSecret/SecretArn", "ReadEndpoint.Address": "ReaderEndpoint",
+		"StorageEncryptionType": "StorageEncryptionType", "StorageThroughput": "StorageThroughput",
+	},
+}
+
+func getCluster(ctx context.Context, c *call) (*types.DBCluster, error) {
+	out, err := c.Client.DescribeDBClusters(ctx, &rds.DescribeDBClustersInput{DBClusterIdentifier: &c.PhysicalID})
+	if err != nil {
+		return nil, err
+	}
+	return direct.Sole(out.DBClusters, "cluster", c.PhysicalID)
+}
+
+func readCluster(ctx context.Context, c *call) (direct.Live, error) {
+	db, err := getCluster(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	forwards := db.LocalWriteForwardingStatus != "" && !strings.HasPrefix(string(db.LocalWriteForwardingStatus), "disabl")
+	return clusterView.Of(c.Type, db, map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil, "EnableLocalWriteForwarding": forwards}), nil
+}

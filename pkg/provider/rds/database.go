@@ -1,0 +1,127 @@
+package rds
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// What instances and clusters have in common.
+
+const deadline = 8 * time.Hour
+
+// modified is the note that this operation has asked for a change.
+const modified = "modified"
+
+// takesUp is how long a database may still be called available after a change was asked for.
+const takesUp = 10 * time.Second
+
+// sharedSettings are taken alike by the calls that create and modify both.
+var sharedSettings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade BackupRetentionPeriod CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection
+	EnableCloudwatchLogsExports EnableIAMDatabaseAuthentication EngineVersion Iops ManageMasterUserPassword MasterUserPassword MasterUserSecret MonitoringInterval
+	MonitoringRoleArn NetworkType PerformanceInsightsRetentionPeriod Port PreferredBackupWindow PreferredMaintenanceWindow StorageType`)
+
+// sharedDefaults are what removed properties become. Those without one, such as versions, sizes and windows, stay as they are.
+// https://docs.aws.amazon.com/AmazonRDS/latest/APIReference/API_CreateDBInstance.html
+var sharedDefaults = map[string]any{
+	"AutoMinorVersionUpgrade": true, "BackupRetentionPeriod": 1, "CopyTagsToSnapshot": false, "DatabaseInsightsMode": "standard", "DeletionProtection": false,
+	"EnableIAMDatabaseAuthentication": false, "ManageMasterUserPassword": false, "MonitoringInterval": 0, "NetworkType": "IPV4",
+}
+
+// together are properties of which the service takes none without the others.
+var together = [][]string{
+	{"AllocatedStorage", "Iops", "StorageThroughput", "StorageType"},
+	{"MonitoringInterval", "MonitoringRoleArn"},
+	{"ManageMasterUserPassword", "MasterUserSecret"},
+	{"DatabaseInsightsMode", "EnablePerformanceInsights", "PerformanceInsightsEnabled", "PerformanceInsightsKMSKeyId", "PerformanceInsightsKmsKeyId", "PerformanceInsightsRetentionPeriod"},
+}
+
+// keyed are values with the key of the managed secret as calls take it.
+func keyed(values map[string]any) map[string]any {
+	values["MasterUserSecretKmsKeyId"], values["MasterUserSecret"] = direct.Dig(values, "MasterUserSecret/KmsKeyId"), nil
+	return values
+}
+
+// modification is what a modify call is sent: what has changed, and what goes with it. logs and storage are the live ones.
+func modification(c *call, settings, logs []string, storage *int32) map[string]any {
+	values := c.Changes(settings...)
+	for _, names := range together {
+		if slices.ContainsFunc(names, c.Changed) {
+			maps.Copy(values, c.Given(names...))
+		}
+	}
+	// Storage grows by itself, and never shrinks.
+	if size, err := strconv.Atoi(direct.Text(values["AllocatedStorage"])); err == nil && size < int(aws.ToInt32(storage)) && c.Has("MaxAllocatedStorage") {
+		values["AllocatedStorage"] = *storage
+	}
+	delete(values, "EnableCloudwatchLogsExports")
+	if add, drop := c.Members("EnableCloudwatchLogsExports", logs); len(add)+len(drop) > 0 {
+		values["CloudwatchLogsExportConfiguration"] = map[string]any{"EnableLogTypes": direct.Models(add), "DisableLogTypes": direct.Models(drop)}
+	}
+	return direct.Filled(keyed(values), nil)
+}
+
+// defaultGroup is the name of the parameter group of a database that names none.
+func defaultGroup(ctx context.Context, c *call, engine, version *string) (string, error) {
+	if c.Changed("EngineVersion") && c.Has("EngineVersion") {
+		version = new(c.Text("EngineVersion"))
+	}
+	out, err := c.Client.DescribeDBEngineVersions(ctx, &rds.DescribeDBEngineVersionsInput{Engine: engine, EngineVersion: version, IncludeAll: new(true)})
+	return "default." + direct.Text(direct.Dig(direct.Tree(out), "DBEngineVersions/0/DBParameterGroupFamily")), err
+}
+
+// noGroups refuses to leave a database in security groups that the template no longer names.
+func noGroups(c *call, property string) error {
+	if !c.Removed(property) {
+		return nil
+	}
+	return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: property + " can't be taken away: name the VPC's default group"}
+}
+
+// https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/accessing-monitoring.html
+func failed(status string) bool {
+	return slices.ContainsFunc([]string{"failed", "incompatible", "inaccessible", "insufficient", "restore-error"}, func(word string) bool { return strings.Contains(status, word) })
+}
+
+// busy reports whether a status passes by itself.
+func busy(status *string) bool {
+	s := aws.ToString(status)
+	return !failed(s) && !slices.Contains([]string{"available", "stopped", "storage-full", "storage-optimization"}, s)
+}
+
+// level: the endpoint is known, and a failure ruled out, only when the database is available.
+func level(c *call, status *string, pending any) (direct.Level, error) {
+	waiting := slices.ContainsFunc(slices.Collect(maps.Values(direct.Tree(pending))), func(v any) bool { return !slices.Contains([]string{"", "[]"}, direct.Text(v)) })
+	switch asked := c.Noted(modified) != ""; {
+	case asked && c.Since("asked") < takesUp, busy(status):
+		return direct.Usable, nil
+	case failed(aws.ToString(status)):
+		return direct.NotYet, direct.Broken("the database is " + *status)
+	case asked && waiting:
+		return direct.Usable, nil
+	}
+	return direct.Settled, nil
+}
+
+// deletion is what a delete call is sent.
+func deletion(c *call) map[string]any {
+	values := map[string]any{"SkipFinalSnapshot": c.FinalSnapshot == "", "DeleteAutomatedBackups": c.Known("DeleteAutomatedBackups")}
+	if c.FinalSnapshot != "" {
+		values["FinalDBSnapshotIdentifier"] = c.FinalSnapshot
+	}
+	return values
+}
+
+// steering is the facet of properties that only say how later calls are made.
+func steering(properties ...string) facet {
+	return facet{Properties: properties, Created: true, Put: func(context.Context, *call) error { return nil }}
+}

@@ -1,0 +1,149 @@
+package rds
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
+	"github.com/aws/aws-sdk-go-v2/service/rds/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+var instanceSettings = append(strings.Fields(`CACertificateIdentifier DBInstanceClass DBParameterGroupName EnablePerformanceInsights LicenseModel
+	MaxAllocatedStorage MultiAZ PerformanceInsightsKMSKeyId PromotionTier PubliclyAccessible StorageThroughput VPCSecurityGroups`), sharedSettings...)
+
+func instance() kind {
+	fixed := strings.Fields(`AvailabilityZone BackupTarget CharacterSetName DBClusterIdentifier DBInstanceIdentifier DBName DBSubnetGroupName Engine
+		EngineLifecycleSupport KmsKeyId MasterUsername NcharCharacterSetName OptionGroupName StorageEncrypted Timezone`)
+	return kind{
+		Type: "AWS::RDS::DBInstance", Identity: direct.ByName, CreateOnly: fixed, Deadline: deadline,
+		Unhandled: direct.Because(map[string]string{
+			"a restore or a replica": `DBClusterSnapshotIdentifier DBSnapshotIdentifier ReplicaMode RestoreTime SourceDBClusterIdentifier
+				SourceDBInstanceAutomatedBackupsArn SourceDBInstanceIdentifier SourceDbiResourceId SourceRegion UseLatestRestorableTime`,
+			"backups in another region": "AutomaticBackupReplicationKmsKeyId AutomaticBackupReplicationRegion AutomaticBackupReplicationRetentionPeriod",
+			"a directory":               "Domain DomainAuthSecretArn DomainDnsIps DomainFqdn DomainIAMRoleName DomainOu",
+			"of some engines":           "AdditionalStorageVolumes AssociatedRoles DedicatedLogVolume MasterUserAuthenticationType ProcessorFeatures UseDefaultProcessorFeatures",
+			"RDS Custom":                "CustomIAMInstanceProfile DBSystemId",
+			"legacy":                    "DBSecurityGroups TdeCredentialArn TdeCredentialPassword",
+		}),
+		Create: func(ctx context.Context, c *call) (string, error) {
+			values := keyed(tagged(c, slices.Concat(fixed, instanceSettings)...))
+			_, err := direct.Submit(ctx, c.Client.CreateDBInstance, &rds.CreateDBInstanceInput{}, values, direct.Renames{"VPCSecurityGroups": "VpcSecurityGroupIds"})
+			return nameOf(c, "DBInstanceIdentifier"), err
+		},
+		Find: findBy("DBInstanceIdentifier", readInstance),
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			db, err := getInstance(ctx, c)
+			if err != nil {
+				return direct.NotYet, err
+			}
+			return level(c, db.DBInstanceStatus, db.PendingModifiedValues)
+		},
+		Facets: []facet{
+			{
+				Properties: instanceSettings, Created: true, Put: putInstance,
+				Defaults: direct.Filled(sharedDefaults, map[string]any{"EnablePerformanceInsights": false, "MultiAZ": false, "PromotionTier": 1, "PubliclyAccessible": false}),
+			},
+			{Properties: []string{"DBParameterGroupName"}, Created: true, Put: rebootForParameters},
+			steering("AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart", "DeleteAutomatedBackups"),
+			tags("db"),
+		},
+		Read: readInstance, Snapshots: true, Delete: deleteInstance, Gone: direct.UntilNotFound(getInstance),
+	}
+}
+
+func getInstance(ctx context.Context, c *call) (*types.DBInstance, error) {
+	out, err := c.Client.DescribeDBInstances(ctx, &rds.DescribeDBInstancesInput{DBInstanceIdentifier: &c.PhysicalID})
+	if err != nil {
+		return nil, err
+	}
+	return direct.Sole(out.DBInstances, "database", c.PhysicalID)
+}
+
+func putInstance(ctx context.Context, c *call) error {
+	if err := noGroups(c, "VPCSecurityGroups"); err != nil {
+		return err
+	}
+	db, err := getInstance(ctx, c)
+	if err != nil || busy(db.DBInstanceStatus) {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	values := modification(c, instanceSettings, db.EnabledCloudwatchLogsExports, db.AllocatedStorage)
+	if c.Removed("MaxAllocatedStorage") {
+		values["MaxAllocatedStorage"] = cmp.Or(values["AllocatedStorage"], any(aws.ToInt32(db.AllocatedStorage))) // which turns growing off
+	}
+	if c.Removed("DBParameterGroupName") {
+		if values["DBParameterGroupName"], err = defaultGroup(ctx, c, db.Engine, db.EngineVersion); err != nil {
+			return err
+		}
+	}
+	if len(values) == 0 {
+		return nil
+	}
+	maps.Copy(values, c.Given("AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart"))
+	in := rds.ModifyDBInstanceInput{DBInstanceIdentifier: &c.PhysicalID, ApplyImmediately: new(true)}
+	_, err = direct.Submit(ctx, c.Client.ModifyDBInstance, &in, values, direct.Renames{"VPCSecurityGroups": "VpcSecurityGroupIds", "Port": "DBPortNumber"})
+	if *in.ApplyImmediately {
+		c.Note(modified, "yes")
+	}
+	return err
+}
+
+// rebootForParameters puts another parameter group into effect, as CloudFormation does unless ApplyImmediately is false.
+func rebootForParameters(ctx context.Context, c *call) error {
+	db, err := getInstance(ctx, c)
+	if err != nil || c.Noted(modified) == "" {
+		return err
+	}
+	status := direct.Dig(direct.Tree(db), "DBParameterGroups/0/ParameterApplyStatus")
+	applying := status == "applying" && !busy(db.DBInstanceStatus) && c.Since("applying") < 5*time.Minute
+	if reached, err := level(c, db.DBInstanceStatus, db.PendingModifiedValues); err != nil || reached < direct.Settled || applying {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	if status != "pending-reboot" {
+		return nil
+	}
+	return direct.Err(c.Client.RebootDBInstance(ctx, &rds.RebootDBInstanceInput{DBInstanceIdentifier: &c.PhysicalID}))
+}
+
+func deleteInstance(ctx context.Context, c *call) error {
+	db, err := getInstance(ctx, c)
+	if err != nil || aws.ToString(db.DBInstanceStatus) == "deleting" {
+		return err
+	}
+	values := deletion(c)
+	if aws.ToString(db.DBClusterIdentifier) != "" {
+		values = map[string]any{"SkipFinalSnapshot": true} // the data are the cluster's
+	} else if c.FinalSnapshot != "" && busy(db.DBInstanceStatus) {
+		return direct.ErrWait
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.DeleteDBInstance, &rds.DeleteDBInstanceInput{DBInstanceIdentifier: &c.PhysicalID}, values, nil))
+}
+
+func readInstance(ctx context.Context, c *call) (direct.Live, error) {
+	db, err := getInstance(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	view := direct.View{
+		Properties: map[string]string{
+			"DBParameterGroupName": "DBParameterGroups/0/DBParameterGroupName", "DBSubnetGroupName": "DBSubnetGroup/DBSubnetGroupName", "DBSecurityGroups": "",
+			"EnableCloudwatchLogsExports": "EnabledCloudwatchLogsExports", "EnableIAMDatabaseAuthentication": "IAMDatabaseAuthenticationEnabled",
+			"EnablePerformanceInsights": "PerformanceInsightsEnabled", "OptionGroupName": "OptionGroupMemberships/0/OptionGroupName", "Port": "Endpoint/Port",
+			"Tags": "TagList", "VPCSecurityGroups": "VpcSecurityGroups/*/VpcSecurityGroupId",
+		},
+		Attributes: map[string]string{},
+	}
+	for name := range c.Schema().Attributes {
+		if !slices.Contains([]string{"CertificateDetails", "Endpoint", "ListenerEndpoint"}, name) { // made of their members
+			view.Attributes[name] = strings.ReplaceAll(name, ".", "/")
+		}
+	}
+	return view.Of(c.Type, db, map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil}), nil
+}

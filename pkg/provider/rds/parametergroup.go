@@ -1,0 +1,146 @@
+package rds
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
+	"github.com/aws/aws-sdk-go-v2/service/rds/types"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// groupCalls are the calls in which the parameter groups of instances and of clusters differ.
+type groupCalls struct {
+	typeName, name, resource string
+	attributes               map[string]string
+
+	create   func(ctx context.Context, c *call, values map[string]any) error
+	describe func(ctx context.Context, c *call) (group any, err error)
+	// list returns the parameters of a source, or all.
+	list          func(ctx context.Context, c *call, source *string) ([]types.Parameter, error)
+	modify, reset func(ctx context.Context, c *call, some []types.Parameter) error
+	remove        func(ctx context.Context, c *call) error
+}
+
+var familyName = direct.Renames{"Family": "DBParameterGroupFamily"}
+
+func parameterGroup() kind {
+	return groupCalls{
+		typeName: "AWS::RDS::DBParameterGroup", name: "DBParameterGroupName", resource: "pg",
+		attributes: map[string]string{"DBParameterGroupArn": "DBParameterGroupArn", "DBParameterGroupName": "DBParameterGroupName"},
+		create: func(ctx context.Context, c *call, values map[string]any) error {
+			return direct.Err(direct.Submit(ctx, c.Client.CreateDBParameterGroup, &rds.CreateDBParameterGroupInput{}, values, familyName))
+		},
+		describe: func(ctx context.Context, c *call) (any, error) {
+			out, err := c.Client.DescribeDBParameterGroups(ctx, &rds.DescribeDBParameterGroupsInput{DBParameterGroupName: &c.PhysicalID})
+			return direct.Dig(direct.Tree(out), "DBParameterGroups/0"), err
+		},
+		list: func(ctx context.Context, c *call, source *string) ([]types.Parameter, error) {
+			return awscall.All(ctx, rds.NewDescribeDBParametersPaginator(c.Client, &rds.DescribeDBParametersInput{DBParameterGroupName: &c.PhysicalID, Source: source}),
+				func(out *rds.DescribeDBParametersOutput) []types.Parameter { return out.Parameters })
+		},
+		modify: func(ctx context.Context, c *call, some []types.Parameter) error {
+			return direct.Err(c.Client.ModifyDBParameterGroup(ctx, &rds.ModifyDBParameterGroupInput{DBParameterGroupName: &c.PhysicalID, Parameters: some}))
+		},
+		reset: func(ctx context.Context, c *call, some []types.Parameter) error {
+			return direct.Err(c.Client.ResetDBParameterGroup(ctx, &rds.ResetDBParameterGroupInput{DBParameterGroupName: &c.PhysicalID, Parameters: some, ResetAllParameters: new(false)}))
+		},
+		remove: direct.CallByID((*rds.Client).DeleteDBParameterGroup, "DBParameterGroupName"),
+	}.kind()
+}
+
+func clusterParameterGroup() kind {
+	return groupCalls{
+		typeName: "AWS::RDS::DBClusterParameterGroup", name: "DBClusterParameterGroupName", resource: "cluster-pg",
+		create: func(ctx context.Context, c *call, values map[string]any) error {
+			return direct.Err(direct.Submit(ctx, c.Client.CreateDBClusterParameterGroup, &rds.CreateDBClusterParameterGroupInput{}, values, familyName))
+		},
+		describe: func(ctx context.Context, c *call) (any, error) {
+			out, err := c.Client.DescribeDBClusterParameterGroups(ctx, &rds.DescribeDBClusterParameterGroupsInput{DBClusterParameterGroupName: &c.PhysicalID})
+			return direct.Dig(direct.Tree(out), "DBClusterParameterGroups/0"), err
+		},
+		list: func(ctx context.Context, c *call, source *string) ([]types.Parameter, error) {
+			in := rds.DescribeDBClusterParametersInput{DBClusterParameterGroupName: &c.PhysicalID, Source: source}
+			return awscall.All(ctx, rds.NewDescribeDBClusterParametersPaginator(c.Client, &in), func(out *rds.DescribeDBClusterParametersOutput) []types.Parameter { return out.Parameters })
+		},
+		modify: func(ctx context.Context, c *call, some []types.Parameter) error {
+			return direct.Err(c.Client.ModifyDBClusterParameterGroup(ctx, &rds.ModifyDBClusterParameterGroupInput{DBClusterParameterGroupName: &c.PhysicalID, Parameters: some}))
+		},
+		reset: func(ctx context.Context, c *call, some []types.Parameter) error {
+			return direct.Err(c.Client.ResetDBClusterParameterGroup(ctx, &rds.ResetDBClusterParameterGroupInput{DBClusterParameterGroupName: &c.PhysicalID, Parameters: some}))
+		},
+		remove: direct.CallByID((*rds.Client).DeleteDBClusterParameterGroup, "DBClusterParameterGroupName"),
+	}.kind()
+}
+
+func (g groupCalls) kind() kind {
+	fixed := []string{g.name, "Description", "Family"}
+	return kind{
+		Type: g.typeName, Identity: direct.ByName, CreateOnly: fixed,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			return nameOf(c, g.name), g.create(ctx, c, tagged(c, fixed...))
+		},
+		Find: findBy(g.name, g.read), Read: g.read, Delete: g.remove,
+		Facets: []facet{{Properties: []string{"Parameters"}, Put: g.put}, tags(g.resource)},
+	}
+}
+
+// put sends what the live group has otherwise, twenty to a call. A static parameter takes effect with the next reboot.
+func (g groupCalls) put(ctx context.Context, c *call) error {
+	all, err := g.list(ctx, c, nil)
+	if err != nil {
+		return err
+	}
+	live := map[string]types.Parameter{}
+	for _, p := range all {
+		live[aws.ToString(p.ParameterName)] = p
+	}
+	want := direct.Filled(direct.Parsed(c.Properties["Parameters"]), nil)
+	var set, gone []types.Parameter
+	for _, name := range slices.Sorted(maps.Keys(direct.Filled(direct.Parsed(c.Previous["Parameters"]), want))) {
+		p, now := types.Parameter{ParameterName: &name, ApplyMethod: types.ApplyMethodImmediate}, live[name]
+		if aws.ToString(now.ApplyType) == "static" {
+			p.ApplyMethod = types.ApplyMethodPendingReboot
+		}
+		switch value := direct.Text(want[name]); {
+		case want[name] == nil && now.ParameterValue != nil && aws.ToString(now.Source) != "engine-default" && aws.ToString(now.Source) != "system":
+			gone = append(gone, p)
+		case want[name] != nil && value != aws.ToString(now.ParameterValue):
+			p.ParameterValue = &value
+			set = append(set, p)
+		}
+	}
+	send := func(list []types.Parameter, by func(context.Context, *call, []types.Parameter) error) {
+		for some := range slices.Chunk(list, 20) {
+			if err == nil {
+				err = by(ctx, c, some)
+			}
+		}
+	}
+	send(set, g.modify)
+	send(gone, g.reset)
+	if awscall.Code(err) == "InvalidDBParameterGroupState" {
+		return direct.ErrWait // the change before is still being applied
+	}
+	return err
+}
+
+func (g groupCalls) read(ctx context.Context, c *call) (direct.Live, error) {
+	group, err := g.describe(ctx, c)
+	if err != nil || group == nil {
+		return direct.Live{}, cmp.Or(err, direct.NotFound("parameter group", c.PhysicalID))
+	}
+	own, err := g.list(ctx, c, new("user"))
+	if err != nil {
+		return direct.Live{}, err
+	}
+	parameters := direct.TagMap(own, func(p types.Parameter) (k, v *string) { return p.ParameterName, p.ParameterValue })
+	arn := direct.Text(direct.Dig(group, strings.TrimSuffix(g.name, "Name")+"Arn"))
+	return withTags(ctx, c, &arn, direct.View{Renames: familyName, Attributes: g.attributes}.Of(c.Type, group, map[string]any{"Parameters": parameters}))
+}

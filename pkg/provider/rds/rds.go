@@ -1,0 +1,60 @@
+// Package rds provisions databases, their clusters, subnet groups and parameter groups through the API of Amazon RDS. Restores and
+// replicas are Cloud Control's.
+package rds
+
+import (
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/rds"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type (
+	call  = direct.Call[*rds.Client]
+	kind  = direct.Kind[*rds.Client]
+	facet = direct.Facet[*rds.Client]
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("rds", rds.NewFromConfig, errorKinds, instance(), cluster(), subnetGroup(), parameterGroup(), clusterParameterGroup())
+}
+
+// errorKinds are the service's own codes.
+// https://docs.aws.amazon.com/AmazonRDS/latest/APIReference/API_DeleteDBInstance.html#API_DeleteDBInstance_Errors and the other calls' pages.
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindNotFound:            "DBInstanceNotFound DBClusterNotFoundFault DBSubnetGroupNotFoundFault DBParameterGroupNotFound DBClusterParameterGroupNotFound",
+	provider.KindAlreadyExists:       "DBInstanceAlreadyExists DBClusterAlreadyExistsFault DBSubnetGroupAlreadyExists DBParameterGroupAlreadyExists",
+	provider.KindConflict:            "InvalidDBInstanceState InvalidDBClusterStateFault",
+	provider.KindDependencyViolation: "InvalidDBSubnetGroupStateFault InvalidDBParameterGroupState",
+})
+
+// nameOf is a name as the service keeps it.
+func nameOf(c *call, property string) string { return strings.ToLower(c.Text(property)) }
+
+func findBy(property string, read func(context.Context, *call) (direct.Live, error)) func(context.Context, *call) (direct.Found, error) {
+	return func(ctx context.Context, c *call) (direct.Found, error) {
+		return direct.FoundAt(ctx, c, nameOf(c, property), read)
+	}
+}
+
+// tagged are the properties named, with the tags to create a resource with.
+func tagged(c *call, properties ...string) map[string]any {
+	return direct.Filled(c.Given(properties...), map[string]any{"Tags": direct.TagModel(c.Tags())})
+}
+
+// tags is the facet for what ARNs call resource.
+func tags(resource string) facet {
+	return direct.TagsBy((*rds.Client).AddTagsToResource, (*rds.Client).RemoveTagsFromResource, "ResourceName", func(c *call) *string {
+		return new(strings.Join([]string{"arn", direct.Partition(c.Region), "rds", c.Region, c.Account, resource, c.PhysicalID}, ":"))
+	})
+}
+
+func withTags(ctx context.Context, c *call, arn *string, live direct.Live) (direct.Live, error) {
+	out, err := c.Client.ListTagsForResource(ctx, &rds.ListTagsForResourceInput{ResourceName: arn})
+	live.Properties["Tags"] = direct.TagModel(direct.TagsOf(direct.Tree(out)["TagList"]))
+	return live, err
+}

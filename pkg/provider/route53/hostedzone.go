@@ -1,0 +1,125 @@
+package route53
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/route53"
+	"github.com/aws/aws-sdk-go-v2/service/route53/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// hostedZone has the mark in its caller reference: the create takes no tags.
+func hostedZone() kind {
+	change := func(ctx context.Context, c *call, add map[string]string, drop []string) error {
+		in := route53.ChangeTagsForResourceInput{ResourceId: &c.PhysicalID, ResourceType: types.TagResourceTypeHostedzone}
+		list := direct.TagList(add, func(k, v *string) types.Tag { return types.Tag{Key: k, Value: v} })
+		for in.AddTags = range slices.Chunk(list, tagsInCall) {
+			if _, err := c.Client.ChangeTagsForResource(ctx, &in); err != nil {
+				return err
+			}
+		}
+		for in.RemoveTagKeys = range slices.Chunk(drop, tagsInCall) {
+			if _, err := c.Client.ChangeTagsForResource(ctx, &in); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	tags := direct.Tags("HostedZoneTags",
+		func(ctx context.Context, c *call, tags map[string]string) error { return change(ctx, c, tags, nil) },
+		func(ctx context.Context, c *call, keys []string) error { return change(ctx, c, nil, keys) })
+	tags.Created = false
+	return kind{
+		Type: "AWS::Route53::HostedZone", Identity: direct.ByToken, CreateOnly: []string{"DelegationSetId", "Name"},
+		Unhandled: map[string]string{"HostedZoneFeatures": "accelerated recovery", "QueryLoggingConfig": "a resource of its own"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			values := c.Given("DelegationSetId", "HostedZoneConfig", "Name")
+			if values["VPC"] = direct.Dig(c.Properties, "VPCs/0"); values["VPC"] != nil {
+				values["HostedZoneConfig"] = direct.Filled(values["HostedZoneConfig"], map[string]any{"PrivateZone": true})
+			}
+			out, err := direct.Submit(ctx, c.Client.CreateHostedZone, &route53.CreateHostedZoneInput{CallerReference: new(c.Mark() + "-" + strconv.Itoa(c.Attempt))}, values, nil)
+			if err != nil {
+				return "", err
+			}
+			follow(c, out.ChangeInfo)
+			return path.Base(*out.HostedZone.Id), nil
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			zones, err := zonesNamed(ctx, c, c.Text("Name"))
+			for _, z := range zones {
+				if strings.HasPrefix(aws.ToString(z.CallerReference), c.Mark()) {
+					return direct.Found{ID: path.Base(*z.Id)}, nil
+				}
+			}
+			return direct.Found{}, err
+		},
+		Stable: inSync,
+		Facets: []facet{
+			{Properties: []string{"HostedZoneConfig"}, Created: true, Put: func(ctx context.Context, c *call) error {
+				comment := direct.Text(direct.Dig(c.Properties, "HostedZoneConfig/Comment"))
+				return direct.Err(c.Client.UpdateHostedZoneComment(ctx, &route53.UpdateHostedZoneCommentInput{Id: &c.PhysicalID, Comment: &comment}))
+			}},
+			{Properties: []string{"VPCs"}, Put: putVPCs},
+			tags,
+		},
+		Read: readZone, Delete: direct.CallByID((*route53.Client).DeleteHostedZone, "Id"),
+	}
+}
+
+const tagsInCall = 10
+
+// putVPCs adds before it takes away: a private zone is never without one.
+func putVPCs(ctx context.Context, c *call) error {
+	var want, had struct{ VPCs []types.VPC }
+	zone, err := c.Client.GetHostedZone(ctx, &route53.GetHostedZoneInput{Id: &c.PhysicalID})
+	if err = cmp.Or(err, direct.Into(c.Properties, &want, nil, "VPCs"), direct.Into(c.Previous, &had, nil, "VPCs")); err != nil {
+		return err
+	}
+	among := func(list []types.VPC, v types.VPC) bool {
+		return slices.ContainsFunc(list, func(e types.VPC) bool { return aws.ToString(e.VPCId) == aws.ToString(v.VPCId) })
+	}
+	for _, v := range want.VPCs {
+		if among(zone.VPCs, v) {
+			continue
+		}
+		out, err := c.Client.AssociateVPCWithHostedZone(ctx, &route53.AssociateVPCWithHostedZoneInput{HostedZoneId: &c.PhysicalID, VPC: &v})
+		if err != nil {
+			return err
+		}
+		follow(c, out.ChangeInfo)
+	}
+	for _, v := range had.VPCs {
+		if among(zone.VPCs, v) && !among(want.VPCs, v) {
+			if _, err := c.Client.DisassociateVPCFromHostedZone(ctx, &route53.DisassociateVPCFromHostedZoneInput{HostedZoneId: &c.PhysicalID, VPC: &v}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func readZone(ctx context.Context, c *call) (direct.Live, error) {
+	zone, err := c.Client.GetHostedZone(ctx, &route53.GetHostedZoneInput{Id: &c.PhysicalID})
+	if err != nil {
+		return direct.Live{}, err
+	}
+	tags, err := c.Client.ListTagsForResource(ctx, &route53.ListTagsForResourceInput{ResourceId: &c.PhysicalID, ResourceType: types.TagResourceTypeHostedzone})
+	if err != nil {
+		return direct.Live{}, err
+	}
+	live := direct.View{
+		Properties: map[string]string{"HostedZoneConfig": "HostedZone/Config", "HostedZoneTags": "ResourceTagSet/Tags"},
+		Attributes: map[string]string{"Id": "Id", "NameServers": "DelegationSet/NameServers"},
+	}.Of(c.Type, zone, tags, map[string]any{"Id": c.PhysicalID, "Name": spelled(zone.HostedZone.Name, c.Known("Name"))})
+	if len(zone.VPCs) > 0 {
+		delete(live.Attributes, "NameServers")
+	}
+	return live, nil
+}

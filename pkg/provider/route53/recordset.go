@@ -1,0 +1,202 @@
+package route53
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/route53"
+	"github.com/aws/aws-sdk-go-v2/service/route53/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+var (
+	routings       = strings.Fields("CidrRoutingConfig Failover GeoLocation GeoProximityLocation MultiValueAnswer Region Weight")
+	recordSettings = append(strings.Fields("AliasTarget HealthCheckId ResourceRecords SetIdentifier TTL Type"), routings...)
+)
+
+func recordSet() kind {
+	return kind{
+		Type: "AWS::Route53::RecordSet", Identity: direct.ByName, CreateOnly: []string{"HostedZoneId", "HostedZoneName", "Name"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			k, err := keyOf(ctx, c, c.Properties)
+			set, wrong := desiredRecord(c)
+			if err = cmp.Or(err, wrong); err != nil {
+				return "", err
+			}
+			return k.id(), changeRecords(ctx, c, k, types.Change{Action: types.ChangeActionCreate, ResourceRecordSet: set})
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			k, err := keyOf(ctx, c, c.Properties)
+			if err != nil {
+				return direct.Found{}, err
+			}
+			return direct.LikeAt(ctx, c, k.id(), readRecord)
+		},
+		Stable: inSync, Read: readRecord,
+		Facets: []facet{{Properties: append([]string{"Comment"}, recordSettings...), Created: true, Put: putRecord}},
+		// The service deletes what it is given to the letter.
+		Delete: func(ctx context.Context, c *call) error {
+			k, set, err := getRecord(ctx, c, c.Previous)
+			if err != nil {
+				return err
+			}
+			return changeRecords(ctx, c, k, types.Change{Action: types.ChangeActionDelete, ResourceRecordSet: set})
+		},
+	}
+}
+
+// key names a record set.
+type key struct{ zone, name, kind, set string }
+
+// id is cdkd's zone|name|type. Sets that share these have Cloud Control's name|zone|type|set.
+func (k key) id() string {
+	if k.set != "" {
+		return strings.Join([]string{k.name, k.zone, k.kind, k.set}, "|")
+	}
+	return strings.Join([]string{k.zone, k.name, k.kind}, "|")
+}
+
+// keyOf goes by the properties before the physical id, which stays when an update changes the type or the set.
+func keyOf(ctx context.Context, c *call, properties map[string]any) (k key, err error) {
+	switch p := strings.SplitN(c.PhysicalID, "|", 4); len(p) {
+	case 1:
+		k.name = p[0] // as CloudFormation knows it
+	case 3:
+		k = key{p[0], p[1], p[2], ""}
+	case 4:
+		k = key{p[1], p[0], p[2], p[3]}
+	}
+	text := func(name string) string { return direct.Text(properties[name]) }
+	if text("Type") != "" {
+		k = key{cmp.Or(k.zone, strings.TrimPrefix(text("HostedZoneId"), "/hostedzone/")), cmp.Or(k.name, text("Name")), text("Type"), text("SetIdentifier")}
+	}
+	if k.zone != "" {
+		return k, nil
+	}
+	if text("HostedZoneName") == "" {
+		return k, direct.Invalid("a record needs HostedZoneId or HostedZoneName")
+	}
+	switch zones, err := zonesNamed(ctx, c, text("HostedZoneName")); {
+	case err != nil || len(zones) == 0:
+		return k, cmp.Or(err, direct.NotFound("hosted zone", "with this HostedZoneName"))
+	case len(zones) > 1:
+		return k, direct.Invalid("several zones have this HostedZoneName: give HostedZoneId")
+	default:
+		k.zone = path.Base(*zones[0].Id)
+		return k, nil
+	}
+}
+
+func desiredRecord(c *call) (*types.ResourceRecordSet, error) {
+	values := direct.Rewrite(c.Given(recordSettings...), "ResourceRecords/*", func(v any) any { return map[string]any{"Value": v} })
+	if direct.Dig(values, "ResourceRecords/0") == nil {
+		delete(values, "ResourceRecords")
+	}
+	set := &types.ResourceRecordSet{Name: new(c.Text("Name"))}
+	return set, direct.Into(values, set, nil)
+}
+
+func changeRecords(ctx context.Context, c *call, k key, changes ...types.Change) error {
+	batch := types.ChangeBatch{Changes: changes}
+	if c.Has("Comment") {
+		batch.Comment = new(c.Text("Comment"))
+	}
+	out, err := c.Client.ChangeResourceRecordSets(ctx, &route53.ChangeResourceRecordSetsInput{HostedZoneId: &k.zone, ChangeBatch: &batch})
+	if refusal, ok := errors.AsType[*types.InvalidChangeBatch](err); ok {
+		failure := &provider.Error{Kind: provider.KindInvalid, Code: refusal.ErrorCode(), Message: cmp.Or(strings.Join(refusal.Messages, "; "), refusal.ErrorMessage()), Err: err}
+		if strings.Contains(failure.Message, "but it already exists") {
+			failure.Kind = provider.KindAlreadyExists
+		}
+		if strings.Contains(failure.Message, "Tried to delete") {
+			failure.Kind = provider.KindConflict // it has changed since it was read
+		}
+		return failure
+	}
+	if err == nil {
+		follow(c, out.ChangeInfo)
+	}
+	return err
+}
+
+func getRecord(ctx context.Context, c *call, properties map[string]any) (key, *types.ResourceRecordSet, error) {
+	k, err := keyOf(ctx, c, properties)
+	if err != nil {
+		return k, nil, err
+	}
+	name := canonical(k.name)
+	in := route53.ListResourceRecordSetsInput{HostedZoneId: &k.zone, StartRecordName: &name, StartRecordType: types.RRType(k.kind), MaxItems: aws.Int32(20)}
+	for {
+		out, err := c.Client.ListResourceRecordSets(ctx, &in)
+		if err != nil {
+			return k, nil, err
+		}
+		for _, set := range out.ResourceRecordSets {
+			if canonical(*set.Name) == name && string(set.Type) == k.kind && aws.ToString(set.SetIdentifier) == k.set {
+				return k, &set, nil
+			}
+		}
+		if !out.IsTruncated || canonical(aws.ToString(out.NextRecordName)) != name {
+			return k, nil, direct.NotFound("record", k.id())
+		}
+		in.StartRecordType, in.StartRecordIdentifier = out.NextRecordType, out.NextRecordIdentifier
+	}
+}
+
+// putRecord swaps a record that gets another type or way of routing in one batch, which is all or nothing: an upsert changes neither, and
+// would overwrite a record of the new type that is somebody else's.
+func putRecord(ctx context.Context, c *call) error {
+	set, err := desiredRecord(c)
+	if err != nil {
+		return err
+	}
+	k, old, err := getRecord(ctx, c, c.Previous)
+	swaps := c.Changed("Type") || c.Changed("SetIdentifier")
+	if swaps {
+		// Where the new one stands as desired, the swap has been made, or the update that this one takes back has not: what has the
+		// former type then is not ours.
+		switch live, err := readRecord(ctx, c); {
+		case err == nil && direct.Covers(c.Type, "", sortedRecords(live.Properties), sortedRecords(c.Given(recordSettings...))):
+			return nil
+		case errorKinds.Unless(err, provider.KindNotFound) != nil:
+			return err
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if !swaps && !slices.ContainsFunc(routings, c.Removed) {
+		return changeRecords(ctx, c, k, types.Change{Action: types.ChangeActionUpsert, ResourceRecordSet: set})
+	}
+	return changeRecords(ctx, c, k, types.Change{Action: types.ChangeActionDelete, ResourceRecordSet: old}, types.Change{Action: types.ChangeActionCreate, ResourceRecordSet: set})
+}
+
+func sortedRecords(properties map[string]any) map[string]any {
+	return direct.Rewrite(properties, "ResourceRecords", func(v any) any { return direct.Models(slices.Sorted(slices.Values(direct.Texts(v)))) })
+}
+
+func readRecord(ctx context.Context, c *call) (direct.Live, error) {
+	known := c.Properties
+	if len(known) == 0 {
+		known = c.Previous
+	}
+	k, set, err := getRecord(ctx, c, known)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	if set.Name = &k.name; set.AliasTarget != nil {
+		set.AliasTarget.DNSName = spelled(set.AliasTarget.DNSName, direct.Dig(known, "AliasTarget/DNSName"))
+	}
+	more := map[string]any{"HostedZoneId": cmp.Or(direct.Text(known["HostedZoneId"]), k.zone)}
+	if set.TTL != nil {
+		more["TTL"] = fmt.Sprint(*set.TTL)
+	}
+	return direct.View{Properties: map[string]string{"ResourceRecords": "ResourceRecords/*/Value"}}.Of(c.Type, set, more), nil
+}

@@ -1,0 +1,93 @@
+// Package route53 provisions hosted zones and their records through the API of Amazon Route 53.
+package route53
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/route53"
+	"github.com/aws/aws-sdk-go-v2/service/route53/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("route53", route53.NewFromConfig, errorKinds, hostedZone(), recordSet())
+}
+
+type (
+	call  = direct.Call[*route53.Client]
+	kind  = direct.Kind[*route53.Client]
+	facet = direct.Facet[*route53.Client]
+)
+
+// errorKinds are the service's own codes.
+// https://docs.aws.amazon.com/Route53/latest/APIReference/API_CreateHostedZone.html#API_CreateHostedZone_Errors
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindNotFound:            "NoSuchHostedZone",
+	provider.KindAlreadyExists:       "ConflictingDomainExists",
+	provider.KindDependencyViolation: "HostedZoneNotEmpty",
+	provider.KindInvalid:             "InvalidChangeBatch InvalidDomainName InvalidVPCId LastVPCAssociation PublicZoneVPCAssociation",
+	// The caller reference is this attempt's: it is looked for like one whose answer was lost.
+	provider.KindUnavailable: "HostedZoneAlreadyExists",
+})
+
+// follow notes the change that inSync is to wait for.
+func follow(c *call, change *types.ChangeInfo) {
+	if change != nil && change.Status != types.ChangeStatusInsync {
+		c.Note("change", aws.ToString(change.Id))
+	}
+}
+
+// inSync waits until all name servers answer with the change: who asks before is told for a long time that there is no such name.
+// The change of a call whose answer was lost can't be asked about.
+func inSync(ctx context.Context, c *call) (direct.Level, error) {
+	if c.Noted("change") == "" {
+		return direct.Settled, nil
+	}
+	out, err := c.Client.GetChange(ctx, &route53.GetChangeInput{Id: new(c.Noted("change"))})
+	if err != nil || out.ChangeInfo.Status != types.ChangeStatusInsync {
+		return direct.Usable, err
+	}
+	return direct.Settled, nil
+}
+
+var escaped = regexp.MustCompile(`\\[0-3][0-7]{2}`)
+
+// canonical is a domain name in lower case, with the last dot and without the service's octal escapes.
+// https://docs.aws.amazon.com/Route53/latest/DeveloperGuide/DomainNameFormat.html
+func canonical(name string) string {
+	name = escaped.ReplaceAllStringFunc(name, func(code string) string {
+		return string([]byte{(code[1]-'0')<<6 | (code[2]-'0')<<3 | (code[3] - '0')})
+	})
+	return strings.ToLower(strings.TrimSuffix(name, ".")) + "."
+}
+
+// spelled is a live name as the template writes it, where it is the same.
+func spelled(live *string, known any) *string {
+	if canonical(aws.ToString(live)) == canonical(direct.Text(known)) {
+		return new(direct.Text(known))
+	}
+	return live
+}
+
+// zonesNamed lists the zones of a domain.
+func zonesNamed(ctx context.Context, c *call, name string) (zones []types.HostedZone, err error) {
+	name = canonical(name)
+	for in := (route53.ListHostedZonesByNameInput{DNSName: &name}); ; {
+		out, err := c.Client.ListHostedZonesByName(ctx, &in)
+		if err != nil {
+			return nil, err
+		}
+		zones = append(zones, slices.DeleteFunc(out.HostedZones, func(z types.HostedZone) bool { return canonical(*z.Name) != name })...)
+		if !out.IsTruncated || canonical(aws.ToString(out.NextDNSName)) != name {
+			return zones, nil
+		}
+		in.HostedZoneId = out.NextHostedZoneId
+	}
+}

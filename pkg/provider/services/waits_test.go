@@ -1,0 +1,92 @@
+package services
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+// setOf is the service that has a type.
+func setOf(typeName string) direct.Set {
+	all := All()
+	return all[slices.IndexFunc(all, func(s direct.Set) bool {
+		return slices.ContainsFunc(s.Coverage(), func(c direct.Coverage) bool { return c.Type == typeName })
+	})]
+}
+
+// reply is a body as it is where it is whole, else in the envelope of the query protocol.
+func reply(call, body string) (int, string) {
+	if strings.HasPrefix(body, "{") || strings.HasPrefix(body, "<R>") {
+		return http.StatusOK, body
+	}
+	return directtest.Result(call, body)
+}
+
+// slow are the types that take time, as services answer every call about them. The states are the first, the good end and the bad end.
+var slow = []struct {
+	typeName, properties, answer, states string
+	// from is the first mode that waits.
+	from provider.WaitMode
+}{
+	{"CloudFront::Distribution", `{"DistributionConfig": {"Enabled": true, "Origins": [{"Id": "o", "DomainName": "d"}],
+		"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all"}}}`, `<R><Id>E1</Id><Status>STATE</Status></R>`, "InProgress Deployed", provider.WaitFull},
+	{"ECS::Service", `{"ServiceName": "s"}`, `{"services": [{"deployments": [{"id": "1", "status": "PRIMARY", "rolloutState": "STATE"}]}]}`,
+		"IN_PROGRESS COMPLETED FAILED", provider.WaitFull},
+	{"EC2::Instance", `{"ImageId": "ami-1"}`, `<R><instancesSet><item><instanceId>i-1</instanceId></item></instancesSet><reservationSet><item><instancesSet><item>
+		<instanceId>i-1</instanceId><instanceState><name>STATE</name></instanceState></item></instancesSet></item></reservationSet></R>`, "pending running terminated", ""},
+	{"EC2::Volume", `{"Size": 1}`, `<R><volumeId>v</volumeId><volumeSet><item><volumeId>v</volumeId><status>STATE</status></item></volumeSet></R>`, "creating available error", ""},
+	{"EC2::VPCEndpoint", `{"VpcId": "v"}`, `<R><vpcEndpoint><vpcEndpointId>e</vpcEndpointId></vpcEndpoint><vpcEndpointSet><item><state>STATE</state></item></vpcEndpointSet></R>`,
+		"pending available failed", ""},
+	{"ElasticLoadBalancingV2::LoadBalancer", `{"Name": "b"}`, `<LoadBalancers><member><LoadBalancerArn>b</LoadBalancerArn><State><Code>STATE</Code></State></member></LoadBalancers>`,
+		"provisioning active failed", ""},
+	{"AutoScaling::AutoScalingGroup", `{"AutoScalingGroupName": "g", "MinSize": 1, "MaxSize": 1}`, `<AutoScalingGroups><member><DesiredCapacity>1</DesiredCapacity><Instances><member>
+		<HealthStatus>Healthy</HealthStatus><LifecycleState>STATE</LifecycleState></member></Instances></member></AutoScalingGroups>
+		<Activities><member><StatusCode>STATE</StatusCode><StatusMessage>no image</StatusMessage></member></Activities>`, "Pending InService Failed", ""},
+	{"RDS::DBInstance", `{"DBInstanceIdentifier": "d", "DBInstanceClass": "c", "Engine": "e"}`, `<DBInstances><DBInstance><DBInstanceStatus>STATE</DBInstanceStatus></DBInstance></DBInstances>`,
+		"creating available incompatible-network", ""},
+	{"RDS::DBCluster", `{"DBClusterIdentifier": "d", "Engine": "e"}`, `<DBClusters><DBCluster><Status>STATE</Status></DBCluster></DBClusters>`, "creating available failed", ""},
+	{"ElastiCache::CacheCluster", `{"ClusterName": "c"}`, `<CacheClusters><CacheCluster><CacheClusterStatus>STATE</CacheClusterStatus></CacheCluster></CacheClusters>`,
+		"creating available incompatible-network", ""},
+	{"ElastiCache::ReplicationGroup", `{"ReplicationGroupId": "g", "ReplicationGroupDescription": "d"}`,
+		`<ReplicationGroups><ReplicationGroup><Status>STATE</Status></ReplicationGroup></ReplicationGroups>`, "creating available create-failed", ""},
+	{"EFS::MountTarget", `{"FileSystemId": "f", "SubnetId": "s"}`, `{"MountTargetId": "m", "MountTargets": [{"MountTargetId": "m", "LifeCycleState": "STATE"}]}`, "creating available error", ""},
+	{"CertificateManager::Certificate", `{"DomainName": "d"}`, `{"Certificate": {"CertificateArn": "c", "Status": "STATE"}}`, "PENDING_VALIDATION ISSUED FAILED", ""},
+	{"Route53::HostedZone", `{"Name": "n"}`, `<R><ChangeInfo><Id>c</Id><Status>STATE</Status></ChangeInfo><HostedZone><Id>Z</Id></HostedZone></R>`, "PENDING INSYNC", ""},
+	{"Route53::RecordSet", `{"HostedZoneId": "Z", "Name": "*.N", "Type": "A"}`, `<R><ChangeInfo><Id>c</Id><Status>STATE</Status></ChangeInfo>
+		<ResourceRecordSets><ResourceRecordSet><Name>\052.n.</Name><Type>A</Type></ResourceRecordSet></ResourceRecordSets></R>`, "PENDING INSYNC", ""},
+}
+
+func TestEachModeWaitsAsFarAsItSaysAndWhoWaitsSeesAFailure(t *testing.T) {
+	const takes = 10 // calls
+	for _, c := range slow {
+		states, typeName := strings.Fields(c.states), "AWS::"+c.typeName
+		for _, mode := range []provider.WaitMode{provider.WaitNone, provider.WaitDefault, provider.WaitFull} {
+			for bad, end := range states[1:] {
+				calls := 0
+				_, err := directtest.Operation{
+					Types: setOf(typeName), Request: provider.Request{Type: typeName, Properties: directtest.Object(c.properties), Wait: mode},
+					Answer: func(call, _ string) (int, string) {
+						if calls++; calls == 1 && call == "DescribeLoadBalancers" {
+							return reply(call, "")
+						}
+						if call == "CreateService" {
+							return reply(call, `{"service": {"serviceArn": "a/c/s"}}`)
+						}
+						return reply(call, strings.ReplaceAll(c.answer, "STATE", map[bool]string{false: states[0], true: end}[calls > takes]))
+					},
+				}.Follow(t)
+				waits := mode == provider.WaitFull || mode == c.from
+				failure, failed := errors.AsType[*provider.Error](err)
+				if waits != (calls > takes) || failed != (waits && bad == 1) || failed && failure.PhysicalID == "" || calls > 50 {
+					t.Errorf("%s, mode %q, ending %s: %d calls, %v", c.typeName, mode, end, calls, err)
+				}
+			}
+		}
+	}
+}

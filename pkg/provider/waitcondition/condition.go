@@ -1,0 +1,103 @@
+package waitcondition
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// condition is known by the id of its handle's stack, a slash and its name there. It waits in every mode: that is all it is for.
+func condition() kind {
+	return kind{
+		Type: "AWS::CloudFormation::WaitCondition", Identity: direct.ByToken, CreateOnly: []string{"Count", "Handle", "Timeout"}, Deadline: 13 * time.Hour,
+		Create: createCondition,
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			s, err := holder(ctx, c)
+			if err != nil {
+				return direct.Live{}, err
+			}
+			return direct.Live{Properties: object{}, Attributes: object{"Id": c.PhysicalID, "Data": *output(s, path.Base(c.PhysicalID))}}, nil
+		},
+		Delete: func(ctx context.Context, c *call) error {
+			s, err := holder(ctx, c)
+			if err != nil || busy(s) {
+				return cmp.Or(err, direct.ErrWait)
+			}
+			return amend(ctx, c, s, func(resources, outputs object) {
+				delete(resources, path.Base(c.PhysicalID))
+				delete(outputs, path.Base(c.PhysicalID))
+			})
+		},
+	}
+}
+
+// holder is the stack that has the condition.
+func holder(ctx context.Context, c *call) (*types.Stack, error) {
+	s, err := stackOf(ctx, c, c.PhysicalID)
+	if err == nil && output(s, path.Base(c.PhysicalID)) == nil {
+		err = direct.NotFound("wait condition", c.PhysicalID)
+	}
+	return s, err
+}
+
+func createCondition(ctx context.Context, c *call) (string, error) {
+	if !c.Has("Handle") || !c.Has("Timeout") {
+		return "", direct.Invalid("a wait condition needs Handle and Timeout")
+	}
+	s, err := stackOf(ctx, c, c.Text("Handle"))
+	if err != nil || busy(s) {
+		return "", cmp.Or(err, direct.ErrWait)
+	}
+	name := "Wait" + c.Mark()
+	if output(s, name) != nil {
+		return *s.StackId + "/" + name, nil
+	}
+	if strings.Contains(string(s.StackStatus), "ROLLBACK") {
+		out, err := c.Client.DescribeStackEvents(ctx, &cloudformation.DescribeStackEventsInput{StackName: s.StackId})
+		if err != nil {
+			return "", err
+		}
+		for _, e := range out.StackEvents {
+			if aws.ToString(e.LogicalResourceId) == name && strings.HasSuffix(string(e.ResourceStatus), "_FAILED") {
+				return "", direct.Broken("the wait condition has failed", e.ResourceStatusReason)
+			}
+		}
+	}
+	if c.Noted("sent") != "" {
+		if c.Since("idle") < time.Minute {
+			return "", direct.ErrWait
+		}
+		return "", direct.Broken("CloudFormation has not made the wait condition", s.StackStatusReason)
+	}
+	return "", amend(ctx, c, s, func(resources, outputs object) {
+		resources[name] = object{"Type": c.Type, "Properties": direct.Filled(c.Given("Count", "Timeout"), object{"Handle": object{"Ref": handleID}})}
+		outputs[name] = object{"Value": object{"Fn::GetAtt": []any{name, "Data"}}}
+	})
+}
+
+// amend begins an update of a handle's stack, which is then to be waited for.
+func amend(ctx context.Context, c *call, s *types.Stack, change func(resources, outputs object)) error {
+	out, err := c.Client.GetTemplate(ctx, &cloudformation.GetTemplateInput{StackName: s.StackId})
+	if err != nil {
+		return err
+	}
+	template := direct.Filled(direct.ParseDocument(out.TemplateBody), nil)
+	resources, outputs := direct.Filled(template["Resources"], nil), direct.Filled(template["Outputs"], nil)
+	change(resources, outputs)
+	template["Resources"], template["Outputs"] = resources, outputs
+	switch _, err = c.Client.UpdateStack(ctx, &cloudformation.UpdateStackInput{StackName: s.StackId, TemplateBody: new(direct.Text(template))}); {
+	case err == nil, strings.Contains(err.Error(), "No updates are to be performed"): // an earlier call has arrived
+		c.Note("sent", "yes")
+	case !strings.Contains(err.Error(), "_IN_PROGRESS state"): // with another condition of the handle
+		return err
+	}
+	return direct.ErrWait
+}

@@ -1,0 +1,102 @@
+// Package waitcondition provisions wait conditions and their handles. Only CloudFormation has an address that anybody can signal for twelve
+// hours and that counts every signal, so each handle is a small stack there, slipway-wait-…, and its conditions are resources of that stack.
+package waitcondition
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type (
+	call   = direct.Call[*cloudformation.Client]
+	kind   = direct.Kind[*cloudformation.Client]
+	object = map[string]any
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("cloudformation", cloudformation.NewFromConfig, nil, handle(), condition())
+}
+
+const (
+	stackPrefix = "slipway-wait-"
+	// handleID names the handle in its stack, and the output with its address.
+	handleID = "Handle"
+)
+
+var stackName = regexp.MustCompile(stackPrefix + `[0-9a-f]{32}`)
+
+// handle has its address for an id.
+func handle() kind {
+	own := func(ctx context.Context, c *call) (*types.Stack, error) { return stackOf(ctx, c, c.PhysicalID) }
+	return kind{
+		Type: "AWS::CloudFormation::WaitConditionHandle", Identity: direct.ByToken, Create: createHandle,
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			return direct.Live{Properties: object{}, Attributes: object{"Id": c.PhysicalID}}, direct.Err(own(ctx, c))
+		},
+		Delete: func(ctx context.Context, c *call) error {
+			s, err := own(ctx, c)
+			if err != nil || busy(s) {
+				return cmp.Or(err, direct.ErrWait)
+			}
+			return direct.Err(c.Client.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: s.StackId}))
+		},
+		Gone: direct.UntilNotFound(own),
+	}
+}
+
+func createHandle(ctx context.Context, c *call) (string, error) {
+	name := stackPrefix + c.Mark()
+	switch s, err := stackOf(ctx, c, name); {
+	case provider.IsNotFound(err):
+		_, err = c.Client.CreateStack(ctx, &cloudformation.CreateStackInput{StackName: &name, TemplateBody: new(direct.Text(object{
+			"Description": "Receives the signals for " + c.LogicalID + " of the Slipway stack " + c.Stack,
+			"Resources":   object{handleID: object{"Type": c.Type}}, "Outputs": object{handleID: object{"Value": object{"Ref": handleID}}},
+		}))})
+		return "", cmp.Or(direct.Errors{}.Unless(err, provider.KindAlreadyExists), direct.ErrWait)
+	case err != nil || busy(s):
+		return "", cmp.Or(err, direct.ErrWait)
+	case output(s, handleID) == nil:
+		_, err = c.Client.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: s.StackId})
+		return "", cmp.Or(err, direct.Broken("CloudFormation has not made the handle", s.StackStatusReason))
+	default:
+		return *output(s, handleID), nil
+	}
+}
+
+// stackOf finds the stack that a name, an id or the address of a handle belongs to. No error repeats the address.
+func stackOf(ctx context.Context, c *call, text string) (*types.Stack, error) {
+	var in cloudformation.DescribeStacksInput
+	if name := stackName.FindString(text); name != "" {
+		in.StackName = &name
+	}
+	all, err := awscall.All(ctx, cloudformation.NewDescribeStacksPaginator(c.Client, &in), func(out *cloudformation.DescribeStacksOutput) []types.Stack { return out.Stacks })
+	if err != nil && (awscall.Code(err) != "ValidationError" || !strings.Contains(err.Error(), "does not exist")) {
+		return nil, err
+	}
+	return direct.Sole(slices.DeleteFunc(all, func(s types.Stack) bool {
+		return s.StackStatus == types.StackStatusDeleteComplete || !stackName.MatchString(*s.StackName) || in.StackName == nil && aws.ToString(output(&s, handleID)) != text
+	}), "wait condition handle", "of Slipway's with this address")
+}
+
+func busy(s *types.Stack) bool { return strings.HasSuffix(string(s.StackStatus), "_IN_PROGRESS") }
+
+func output(s *types.Stack, key string) *string {
+	for _, o := range s.Outputs {
+		if aws.ToString(o.OutputKey) == key {
+			return o.OutputValue
+		}
+	}
+	return nil
+}
