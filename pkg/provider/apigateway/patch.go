@@ -21,6 +21,7 @@ type manner int
 const (
 	scalar   manner = iota // replaced, by its default when it goes
 	variable               // replaced, and removed
+	limit                  // added, and then a scalar
 	entry                  // added, replaced and removed
 	member                 // added and removed by its value
 )
@@ -87,7 +88,7 @@ func patch(before, desired, live fields) (operations []any) {
 	wanted, there := desired.index(), live.index()
 	for _, f := range desired {
 		switch at := there[f.place()]; {
-		case at == nil && f.manner >= entry:
+		case at == nil && f.manner >= limit:
 			operations = append(operations, doc{"op": "add", "path": f.path, "value": f.value})
 		case at == nil || at.value != f.value:
 			operations = append(operations, doc{"op": "replace", "path": f.path, "value": f.value})
@@ -99,7 +100,7 @@ func patch(before, desired, live fields) (operations []any) {
 		case f.group != "" && wanted[f.group] == nil:
 			operations = append(operations, doc{"op": "remove", "path": f.group})
 			delete(there, f.group)
-		case f.manner == scalar:
+		case f.manner == scalar || f.manner == limit:
 			operations = append(operations, doc{"op": "replace", "path": f.path, "value": f.standard})
 		case f.manner == member:
 			operations = append(operations, doc{"op": "remove", "path": f.path, "value": f.value})

@@ -64,9 +64,12 @@ func usagePlan() mapped.Kind {
 func stageOf(s any) string { return mapped.Text(s, "ApiId") + ":" + mapped.Text(s, "Stage") }
 
 func planFields(p doc) (fs fields) {
-	fs.scalars("", p, "Description UsagePlanName:name")
 	fs.scalars("/quota", p["Quota"], "Limit Offset=0 Period")
 	fs.scalars("/throttle", p["Throttle"], "BurstLimit=0 RateLimit=0")
+	for i := range fs {
+		fs[i].manner = limit
+	}
+	fs.scalars("", p, "Description UsagePlanName:name")
 	for _, s := range mapped.List(p, "ApiStages") {
 		fs.members("/apiStages", stageOf(s))
 		methods := mapped.Object(s, "Throttle")

@@ -58,7 +58,10 @@ func table() mapped.Kind {
 			return nil
 		},
 	}
-	return r.Kind(r.Update("UpdateTable", "TableInput", nil))
+	// UpdateTable has a Name beside the definition for Iceberg tables only.
+	updating := *r
+	updating.KeyOf = nil
+	return r.Kind(updating.Update("UpdateTable", "TableInput", nil))
 }
 
 func tableName(id string) string {

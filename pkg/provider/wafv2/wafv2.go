@@ -21,15 +21,18 @@ type (
 
 // Service returns the types.
 func Service() direct.Set {
-	return mapped.Service("wafv2", []mapped.Refusal{
-		{Code: "WAFNonexistentItemException", Is: provider.KindNotFound},
-		{Code: "WAFDuplicateItemException", Is: provider.KindAlreadyExists},
-		{Code: "WAFAssociatedItemException", Is: provider.KindDependencyViolation},
-		{Code: "WAFOptimisticLockException", Is: provider.KindConflict},
-		{Code: "WAFUnavailableEntityException", Is: provider.KindPropagation},
-		{Code: "WAFInternalErrorException", Is: provider.KindUnavailable},
-		{Code: "WAFInvalidParameterException", Is: provider.KindInvalid},
-	}, webACL(), association())
+	return mapped.Service("wafv2", refusals, webACL(), association())
+}
+
+// refusals: a new ACL is unavailable to associations for up to some minutes.
+var refusals = []mapped.Refusal{
+	{Code: "WAFNonexistentItemException", Is: provider.KindNotFound},
+	{Code: "WAFDuplicateItemException", Is: provider.KindAlreadyExists},
+	{Code: "WAFAssociatedItemException", Is: provider.KindDependencyViolation},
+	{Code: "WAFOptimisticLockException", Is: provider.KindConflict},
+	{Code: "WAFUnavailableEntityException", Is: provider.KindPropagation},
+	{Code: "WAFInternalErrorException", Is: provider.KindUnavailable},
+	{Code: "WAFInvalidParameterException", Is: provider.KindInvalid},
 }
 
 func webACL() mapped.Kind {
