@@ -1,0 +1,55 @@
+package coverage
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// TestMostOfTheCorpusGoesTheDirectWay counts as Registry.For routes. Custom resources go neither way, and are left out.
+func TestMostOfTheCorpusGoesTheDirectWay(t *testing.T) {
+	files, _ := filepath.Glob("../../../../shared/corpus/assemblies/*/*.template.json")
+	if len(files) == 0 {
+		t.Skip("the corpus of assemblies is not here")
+	}
+	all, own, others := 0, 0, map[string]int{}
+	for _, file := range files {
+		var stack struct {
+			Resources map[string]struct {
+				Type       string
+				Properties map[string]any
+			}
+		}
+		raw, err := os.ReadFile(file)
+		if err = cmp.Or(err, json.Unmarshal(raw, &stack)); err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range stack.Resources {
+			if provider.IsCustom(r.Type) {
+				continue
+			}
+			all++
+			if _, has := Load()[r.Type]; has && len(Load().Unhandled(r.Type, slices.Collect(maps.Keys(r.Properties)))) == 0 {
+				own++
+			} else {
+				others[r.Type]++
+			}
+		}
+	}
+	share := fmt.Sprintf("%.1f %%", 100*float64(own)/float64(all))
+	t.Logf("%d of %d, %s; the others: %v", own, all, share, others)
+	if manual, err := os.ReadFile("../../../docs/templates.md"); err != nil || !strings.Contains(string(manual), share) {
+		t.Errorf("docs/templates.md does not say %s (%v)", share, err)
+	}
+	if own*100 < all*95 {
+		t.Error("that is less than 95 %")
+	}
+}
