@@ -7,6 +7,8 @@ ASL_VALIDATOR_VERSION := 4.0.0
 TOOLS := $(CURDIR)/.cache/tools
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS := -X main.release=$(VERSION) -X github.com/slipway-cdk/slipway/cli/command.release=$(VERSION)
+# AWS's clients are most of the program, and wait for the network: without inlining their code is a quarter to a third smaller.
+SMALL := -gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l
 DEMO_DIR := .cache/demo
 FUZZTIME ?= 60s
 SEEDS ?= 1000
@@ -24,10 +26,10 @@ help: ## list the targets
 # The tag leaves out a server that finds its methods by name: with it the linker has to keep every call of every AWS client.
 build: ## build bin/slipway
 	@mkdir -p bin
-	$(GO) build -tags lambda.norpc -ldflags '$(LDFLAGS) -s -w' -o $(BIN) ./cli/slipway
+	$(GO) build $(SMALL) -tags lambda.norpc -ldflags '$(LDFLAGS) -s -w' -o $(BIN) ./cli/slipway
 
 install: ## put slipway where go install puts programs
-	$(GO) install -tags lambda.norpc -ldflags '$(LDFLAGS) -s -w' ./cli/slipway
+	$(GO) install $(SMALL) -tags lambda.norpc -ldflags '$(LDFLAGS) -s -w' ./cli/slipway
 
 packages: synth ## archives, deb and rpm in dist/packages; needs goreleaser 2 and syft; TARGETS=linux_amd64,… builds only these
 	VERSION='$(VERSION)' TARGETS='$(TARGETS)' sh cli/packaging/build.sh

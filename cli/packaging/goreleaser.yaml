@@ -7,7 +7,7 @@ builds:
   - main: ./cli/slipway
     targets: [linux_amd64, linux_arm64, darwin_amd64, darwin_arm64, windows_amd64]
     env: [CGO_ENABLED=0]
-    flags: [-trimpath]
+    flags: [-trimpath, "-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l"]
     tags: [lambda.norpc]
     ldflags: ["-s -w -X github.com/slipway-cdk/slipway/cli/command.release={{ .Env.VERSION }}"]
 

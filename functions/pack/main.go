@@ -43,8 +43,9 @@ func pack(name, arch, out string) error {
 	defer os.RemoveAll(dir)
 	bootstrap := filepath.Join(dir, "bootstrap")
 	// lambda.norpc leaves out the RPC server of the runtime that provided.al2023 has replaced. The version
-	// control stamp would make an archive differ for every commit.
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags", "-s -w -buildid=", "-o", bootstrap, "./functions/"+name)
+	// control stamp would make an archive differ for every commit. Libraries are not inlined: that of AWS is a quarter smaller so.
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc",
+		"-gcflags=all=-l", "-gcflags=std=", "-gcflags=github.com/slipway-cdk/...=", "-ldflags", "-s -w -buildid=", "-o", bootstrap, "./functions/"+name)
 	build.Env = append(os.Environ(), "GOOS=linux", "GOARCH="+arch, "CGO_ENABLED=0")
 	build.Stdout, build.Stderr = os.Stderr, os.Stderr
 	if err := build.Run(); err != nil {

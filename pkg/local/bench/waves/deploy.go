@@ -61,14 +61,14 @@ func deploy(ctx context.Context, dir string, options run.Submission, speed float
 		return m, err
 	}
 	defer func() { err = errors.Join(err, p.Close()) }()
+	p.Executions = asltest.Remember(p.Executions)
+	if err := p.Start(); err != nil {
+		return m, err
+	}
 	if typical {
 		if m.rehearsed, err = rehearsed(ctx, p, asm, options); err != nil {
 			return m, err
 		}
-	}
-	p.Executions = asltest.Remember(p.Executions)
-	if err := p.Start(); err != nil {
-		return m, err
 	}
 	id, err := p.Submit(ctx, asm, asm.Stacks, options)
 	if err != nil {
