@@ -18,7 +18,7 @@ ROUNDS ?= 3
 LAMBDA_ARCH ?= arm64
 FUNCTIONS := $(filter-out pack,$(patsubst functions/%/main.go,%,$(wildcard functions/*/main.go)))
 
-.PHONY: help build install packages test-packages test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim sim-mutants mutants api test-emulators test-diff-oracle fuzz schema models synth clean
+.PHONY: help build install packages test-packages test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim sim-mutants mutants api test-emulators test-diff-oracle fuzz json-schemas schema models synth clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
@@ -146,6 +146,10 @@ schema: ## regenerate the embedded resource-type index
 models: ## regenerate the API models of the services that direct providers call without a client
 	pkg/emulators/python.sh
 	pkg/emulators/.venv/bin/python internal/jsonapi/cut.py
+
+json-schemas: ## regenerate the JSON Schemas of documents and files in cli/schemas
+	UPDATE_SCHEMAS=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./cli/command
+	UPDATE_SCHEMAS=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./pkg/admission ./pkg/state ./pkg/synth ./internal/rollouts/order
 
 clean: ## remove what the build made
 	rm -rf bin dist .cache/demo infra/cdk.out

@@ -40,7 +40,7 @@ func TestACancelledRunIsCalledSoAndItsWayBackWorks(t *testing.T) {
 	out.has(`"result": "FAILED"`, `"cancelled": true`)
 	p.piped(exitDone, "rollback line --yes")
 	out, _ = p.piped(exitDone, "sandbox list")
-	out.lacks("ApiKey")
+	out.lacks("AWS::")
 }
 
 // failingLine fails at Twin, whose name is taken. One operation at a time, Apart has not begun by then.

@@ -68,7 +68,7 @@ func TestComplaintApprovalWithoutATerminalExitsWith0(t *testing.T) {
 	out.has("3 to create")
 	errs.has("approval is needed", "--yes")
 	out, _ = p.piped(exitDone, "sandbox list")
-	out.lacks("ApiKey")
+	out.lacks("AWS::")
 }
 
 // https://github.com/aws/aws-cdk/issues/3781

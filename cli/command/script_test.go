@@ -1,10 +1,15 @@
 package command
 
 import (
+	"bytes"
 	"context"
 	"flag"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -48,8 +53,17 @@ func TestMain(m *testing.M) {
 			}
 			ctx, interrupts, stop := interruptible(context.Background())
 			env.interrupts = interrupts
+			var stdout bytes.Buffer
+			env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
 			code := execute(ctx, env, os.Args[1:])
 			stop()
+			// Every document of the real engine is held against its schema. Records are printed as the scripts have made them up.
+			if env.json && os.Getenv("SIMULATED") != "" && !slices.Contains(documents["record"].commands, strings.Join(os.Args[1:3], " ")) {
+				if _, err := documentOf(os.Args[1:], code, stdout.Bytes()); err != nil {
+					fmt.Fprintln(os.Stderr, err)
+					code = 1 - min(code, 1) // whichever the script does not expect
+				}
+			}
 			os.Exit(code)
 		},
 	})

@@ -1,0 +1,49 @@
+package admission
+
+import (
+	"maps"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/shapes"
+)
+
+func TestJSONSchemas(t *testing.T) {
+	o := shapes.Options{Written: true, Closed: true}
+	type roleObject Role
+	role := shapes.Of(t, roleObject{}, o)
+	role.Type, role.Types, role.Required = "", []string{"string", "object"}, []string{"arn"}
+	o.Own = map[reflect.Type]*shapes.Schema{reflect.TypeFor[Role](): role}
+
+	policy := shapes.Of(t, Policy{}, o)
+	policy.Required, policy.Properties["version"].Enum = []string{"version"}, []any{policyVersion}
+	for member, known := range map[string][]string{"commands": knownCommands(), "options": append(slices.Sorted(maps.Keys(guarded(Options{}.Options))), "*")} {
+		item := policy.Properties["rules"].Items.Properties[member].Items
+		for _, name := range known {
+			item.Enum = append(item.Enum, name)
+		}
+	}
+	shapes.Keep(t, "policy-file", "A control plane's "+PolicyKey, policy)
+
+	options := shapes.Of(t, Options{}, o)
+	options.Required, options.Properties["version"].Enum = []string{"version"}, []any{submissionVersion}
+	shapes.Keep(t, "inbox-file", "slipway.json in an archive for an inbox", options)
+
+	page, _ := os.ReadFile("../../docs/admission.md")
+	documented := func(member string) string {
+		return strings.TrimPrefix(regexp.MustCompile("```json[^`]*\""+member+"\"[^`]*").FindString(string(page)), "```json")
+	}
+	shapes.Agree(t, "policy-file", func(b []byte) error { _, err := ParsePolicy(b); return err }, map[string]bool{
+		documented("rules"): true, `{"version": 1, "rules": [{"roles": ["arn:aws:iam::111122223333:role/a"]}]}`: true,
+		`{"rules": []}`: false, `{"version": 1, "rules": [{"stack": ["a"]}]}`: false,
+		`{"version": 1, "rules": [{"commands": ["dploy"]}]}`: false, `{"version": 1, "rules": [{"options": ["all"]}]}`: false,
+	})
+	shapes.Agree(t, "inbox-file", func(b []byte) error { return strictly(b, &Options{}) }, map[string]bool{
+		documented("exclusively"): true, `{"version": 1}`: true,
+		`{"version": 1, "options": {"rollback": false}}`: false, `{"version": 1, "stacks": "a"}`: false,
+	})
+}

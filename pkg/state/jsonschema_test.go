@@ -1,0 +1,22 @@
+package state
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/shapes"
+)
+
+func TestJSONSchemas(t *testing.T) {
+	resource := shapes.Of(t, resourceJSON{}, shapes.Options{})
+	// The record is printed as it is stored, and cdkd leaves out more than Slipway.
+	resource.Required = []string{"physicalId", "resourceType"}
+	resource.Properties[constructPath] = &shapes.Schema{Type: "string"} // kept in Extra
+	o := shapes.Options{Own: map[reflect.Type]*shapes.Schema{reflect.TypeFor[Resource](): resource}}
+	o.Own[reflect.TypeFor[Orphan]()] = shapes.Of(t, orphanJSON{}, o)
+	o.Own[reflect.TypeFor[Superseded]()] = shapes.Of(t, supersededJSON{}, o)
+	record := shapes.Of(t, recordJSON{}, o)
+	record.Properties["resources"] = shapes.MapOf(resource)
+	record.Description = "docs/state-format.md#record explains the members."
+	shapes.Keep(t, "record", "state show, state pull, state browse without MEMBER; the file of state push", record)
+}

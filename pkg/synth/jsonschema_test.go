@@ -1,0 +1,24 @@
+package synth
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/shapes"
+	"github.com/slipway-cdk/slipway/pkg/input"
+)
+
+func TestJSONSchemas(t *testing.T) {
+	s := shapes.Of(t, cdkJSON{}, shapes.Options{Written: true, Own: map[reflect.Type]*shapes.Schema{
+		reflect.TypeFor[words](): shapes.OneOrList(), reflect.TypeFor[patterns](): shapes.OneOrList(),
+	}})
+	s.Properties["context"].Properties = map[string]*shapes.Schema{"slipway": {Properties: map[string]*shapes.Schema{
+		"stateBucket": {Type: "string", Description: "The bucket of the stacks' records."},
+	}}}
+	shapes.Keep(t, "cdk-file", "What Slipway reads of cdk.json and ~/.cdk.json", s)
+	shapes.Agree(t, "cdk-file", func(b []byte) error { return input.Decode(b, &cdkJSON{}) }, map[string]bool{
+		`{"app": "go run .", "watch": {"include": "**", "exclude": ["a"]}, "requireApproval": "never"}`: true,
+		`{"app": ["node", "app.js"], "context": {"a": 1, "slipway": {"stateBucket": "b"}}}`:             true,
+		`{"app": 1}`: false, `{"watch": {"include": [1]}}`: false, `{"context": []}`: false,
+	})
+}
