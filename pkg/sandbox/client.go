@@ -20,6 +20,8 @@ type Client struct {
 	Account  string       // DefaultAccount when empty
 	Region   string       // DefaultRegion when empty
 	HTTP     *http.Client // one of NewHTTPClient, shared; http.DefaultClient when nil
+	// FullWait has creations and updates end when CloudFormation would take them for done.
+	FullWait bool
 }
 
 // Connections is how many idle connections a client of NewHTTPClient keeps: more than the calls that a run has in
@@ -40,14 +42,14 @@ func NewHTTPClient() *http.Client {
 // clientToken may be empty.
 func (c *Client) Create(ctx context.Context, typeName, label string, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
-	return e, c.call(ctx, "Create", directInput{Type: typeName, Label: label, Properties: properties, ClientToken: clientToken}, &e)
+	return e, c.call(ctx, "Create", directInput{Type: typeName, Label: label, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
 }
 
 // Update starts to change a resource; properties are all desired properties, known those that the caller knows the resource
 // by: some services call resources of different owners the same.
 func (c *Client) Update(ctx context.Context, typeName, identifier string, known, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
-	return e, c.call(ctx, "Update", directInput{Type: typeName, Identifier: identifier, Known: known, Properties: properties, ClientToken: clientToken}, &e)
+	return e, c.call(ctx, "Update", directInput{Type: typeName, Identifier: identifier, Known: known, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
 }
 
 // Delete starts to delete a resource; known is that of Update.

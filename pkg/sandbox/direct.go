@@ -20,6 +20,8 @@ type directInput struct {
 	Label string               `json:"label,omitempty"`
 	Name  string               `json:"name,omitempty"` // of a snapshot
 	Event *CustomResourceEvent `json:"event,omitempty"`
+	// Settled: the caller waits as CloudFormation does.
+	Settled bool `json:"settled,omitempty"`
 	// Unattended: the caller does not stay until the handler has answered.
 	Unattended bool `json:"unattended,omitempty"`
 }
@@ -41,7 +43,7 @@ func (s *Sandbox) direct(ctx context.Context, caller Caller, operation string, b
 		return nil, err
 	}
 	m := mutation{caller: caller, route: routeDirect, typeName: in.Type, identifier: in.Identifier, clientToken: in.ClientToken, desired: in.Properties,
-		known: in.Known, label: in.Label}
+		known: in.Known, label: in.Label, settled: in.Settled}
 	if m.desired == nil {
 		m.desired = map[string]any{}
 	}

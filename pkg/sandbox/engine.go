@@ -103,6 +103,8 @@ type mutation struct {
 	// for.
 	known map[string]any
 	label string
+	// settled: the caller waits as CloudFormation does.
+	settled bool
 }
 
 // digest tells whether two mutations ask for the same.
@@ -245,6 +247,9 @@ func (o *operation) due(op string, part float64) time.Time {
 		return o.now
 	}
 	d := o.s.latencies.sample(o.typeName, op, o.route, o.s.seed, o.digest)
+	if o.settled && part == 1 {
+		d += o.s.latencies.sample(o.typeName, opSettle, o.route, o.s.seed, o.digest)
+	}
 	return o.now.Add(time.Duration(float64(d) * part / o.s.speed))
 }
 

@@ -18,6 +18,9 @@ const (
 	routeCustom       route = "custom"
 )
 
+// opSettle is what a creation or an update takes more for who waits as CloudFormation does.
+const opSettle = "SETTLE"
+
 // Operations, as Cloud Control names them.
 const (
 	opCreate = "CREATE"

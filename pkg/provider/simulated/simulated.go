@@ -44,13 +44,20 @@ const maxReads = 12
 
 // Create implements provider.Provider.
 func (d *Direct) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	ev, err := d.Client(req.Account, req.Region).Create(ctx, req.Type, req.Stack+"-"+req.LogicalID, cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
+	ev, err := d.waiting(req).Create(ctx, req.Type, req.Stack+"-"+req.LogicalID, cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
 	return d.progress(ctx, req, ev, 0, err)
+}
+
+// waiting is a client that waits as far as a request says.
+func (d *Direct) waiting(req provider.Request) *sandbox.Client {
+	c := *d.Client(req.Account, req.Region)
+	c.FullWait = req.Wait == provider.WaitFull
+	return &c
 }
 
 // Update implements provider.Provider.
 func (d *Direct) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	ev, err := d.Client(req.Account, req.Region).Update(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
+	ev, err := d.waiting(req).Update(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
 	return d.progress(ctx, req, ev, 0, err)
 }
 
