@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -17,7 +18,7 @@ import (
 
 // logicalID is what CloudFormation allows
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resources-section-structure.html).
-var logicalID = regexp.MustCompile(`^[A-Za-z0-9]{1,255}$`)
+var logicalID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9]{1,255}$`) })
 
 // Move gives a resource another logical ID in its stack.
 func Move(ctx context.Context, s *task.Session) error {
@@ -32,7 +33,7 @@ func Move(ctx context.Context, s *task.Session) error {
 	rec := st.Ledger.Record
 	r := rec.Resources[in.From]
 	switch {
-	case !logicalID.MatchString(in.To):
+	case !logicalID().MatchString(in.To):
 		return st.Refusal(in.From, fmt.Sprintf("%q is no logical ID", in.To), "A logical ID has up to 255 letters and digits.")
 	case rec.Resources[in.To] != nil || slices.ContainsFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == in.To }):
 		return st.Refusal(in.To, "the record has "+in.To+" already", "Choose another logical ID, or move that resource away first.")

@@ -75,7 +75,7 @@ func misfits(rec *state.Record, ref runlog.StackRef) (wrong diag.Diagnostics) {
 			holds           bool
 			member, summary string
 		}{
-			{logicalID.MatchString(id), "", "that is no logical ID"},
+			{logicalID().MatchString(id), "", "that is no logical ID"},
 			{r.PhysicalID != "", "physicalId", "the resource has no physical ID"},
 			{strings.Contains(r.ResourceType, "::"), "resourceType", "that is no type of a resource"},
 			{slices.Contains([]string{"", "sdk", "cc-api"}, r.ProvisionedBy), "provisionedBy", "it must be sdk or cc-api"},
