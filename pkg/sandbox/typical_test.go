@@ -13,7 +13,7 @@ func TestAFullWaitTakesWhatIsPredictedOfIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close()
+	t.Cleanup(func() { _ = s.Close() })
 	endpoint, err := s.Serve()
 	if err != nil {
 		t.Fatal(err)
