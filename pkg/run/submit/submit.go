@@ -80,6 +80,8 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 		Version: run.RequestVersion, RunID: id, Command: sub.Command, Of: sub.Of, Caller: sub.Caller,
 		Region: d.Region, Options: sub.Options, PlanRun: sub.PlanRun, CreatedAt: now, Holder: d.Holder,
 	}
+	// Whatever a caller says: in a run that changes something it would make warnings of guards and policies.
+	req.Options.Lenient = sub.Options.Lenient && sub.Command == runlog.CommandPlan
 	seen := map[string]bool{}
 	for _, s := range stacks {
 		r := run.StackRequest{

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/memory"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -213,4 +214,15 @@ func asJSON(t *testing.T, v any) string {
 		t.Fatal(err)
 	}
 	return string(body)
+}
+
+func TestOnlyAPlanIsLenient(t *testing.T) {
+	for command, want := range map[runlog.Command]diag.Severity{
+		runlog.CommandPlan: diag.Warning, runlog.CommandDeploy: diag.Error, runlog.CommandDestroy: diag.Error, runlog.CommandRollback: diag.Error,
+	} {
+		req, err := desk().Prepare(t.Context(), nil, twoStacks(), run.Submission{Command: command, Options: run.Options{Lenient: true}})
+		if got := req.Options.Severity(); err != nil || got != want {
+			t.Errorf("what guards and policies have against a %s is a %v: %v", command, got, err)
+		}
+	}
 }
