@@ -61,12 +61,11 @@ waves of what can make progress now, and shows every step.`,
 		}
 	}
 	add(commandsDeploy, newDeploy(env, global), newDiff(env, global), newPlan(env, global), newRehearse(env, global), newDestroy(env, global), newRollback(env, global), newRollout(env, global), newPublishAssets(env, global), newCancel(env, global, "cancel"))
-	add(commandsInspect, newSynth(env, global), newList(env, global), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
-	add(commandsInspect, newDrift(env, global), newScrub(env, global))
-	add(commandsLocal, newSandbox(env, global))
-	add(commandsInspect, newDiagnose(env, global), newConsole(env, global))
-	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newSchema(env), newCompletion(env))
 	add(commandsDeploy, newImport(env, global), newOrphan(env, global), newRefactor(env, global), newExport(env, global))
+	add(commandsInspect, newSynth(env, global), newList(env, global), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
+	add(commandsInspect, newDrift(env, global), newScrub(env, global), newDiagnose(env, global), newConsole(env, global))
+	add(commandsLocal, newSandbox(env, global))
+	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newSchema(env), newCompletion(env))
 	takeHabits(root, env.streams)
 	takeReports(root, env)
 	root.SetHelpCommandGroupID(commandsOther)

@@ -7,13 +7,8 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// outermost is the stack that commands know a nested one by.
-func outermost(stack string) string {
-	name, _, _ := strings.Cut(stack, "~")
-	return name
-}
 
 // byRollout finds the rollout in the owner of a run that one has started.
 var byRollout = regexp.MustCompile(` by rollout (\d+)`)
@@ -23,7 +18,7 @@ func (to Reader) again(h runlog.Header, flags ...string) string {
 	if m := byRollout.FindStringSubmatch(h.Owner); m != nil {
 		return to.slipway("rollout", "show", m[1]) // a deploy by hand would pass its gates by, and go to another environment
 	}
-	stack := outermost(h.Stack.Name)
+	stack := state.OutermostStack(h.Stack.Name)
 	switch {
 	case h.Command == runlog.CommandPlan, h.Command == runlog.CommandDeploy && stack == "":
 		return to.slipway("diff", cmp.Or(stack, "--all"))

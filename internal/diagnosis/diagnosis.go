@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Report is what is wrong with a run.
@@ -125,7 +126,7 @@ func (to Reader) failure(top, r *chronicle.Run, op *chronicle.Op) Cause {
 	case op.End == 0:
 		verb = "still trying to"
 	case op.Phase == string(plan.PhaseRollback):
-		verb, next = "the rollback could not", to.slipway("rollback", outermost(r.Stack.Name))
+		verb, next = "the rollback could not", to.slipway("rollback", state.OutermostStack(r.Stack.Name))
 	}
 	if top.Result == "" && !top.Abandoned {
 		next = to.slipway("runs", "watch", top.RunID)
@@ -179,7 +180,7 @@ func (to Reader) ending(r *chronicle.Run) []Cause {
 	}
 	if r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed" && len(r.Ops) > 0 {
 		c.Advice = "Deploy again to go on, or else roll back what was done."
-		c.Commands = append(c.Commands, to.slipway("rollback", outermost(r.Stack.Name)))
+		c.Commands = append(c.Commands, to.slipway("rollback", state.OutermostStack(r.Stack.Name)))
 	}
 	return []Cause{c}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -16,7 +15,6 @@ import (
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html), accounts and regions. They
 // become parts of keys.
 var (
-	stackName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z][-A-Za-z0-9]{0,127}$`) })
 	accountID  = regexp.MustCompile(`^[0-9]{12}$`)
 	regionName = regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`)
 )
@@ -24,7 +22,7 @@ var (
 // illegal says what is wrong with where a stack is.
 func illegal(s runlog.StackRef) string {
 	switch {
-	case !stackName().MatchString(s.Name):
+	case !state.ValidStackName(s.Name):
 		return "that is no name of a stack"
 	case !accountID.MatchString(s.Account):
 		return "its account is no account"

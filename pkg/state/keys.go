@@ -1,7 +1,9 @@
 package state
 
 import (
+	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -9,6 +11,12 @@ import (
 
 // Region canonicalises a region for keys: lower case (docs/state-format.md#keys).
 func Region(region string) string { return strings.ToLower(strings.TrimSpace(region)) }
+
+// ValidStackName reports whether CloudFormation would take a name for a stack
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html).
+func ValidStackName(name string) bool { return stackNamePattern().MatchString(name) }
+
+var stackNamePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z][-A-Za-z0-9]{0,127}$`) })
 
 // NestedStackName is the name under which the files of a nested stack stand (docs/state-format.md#keys).
 func NestedStackName(parent, logicalID string) string { return parent + "~" + logicalID }

@@ -14,7 +14,7 @@ import (
 )
 
 // endID is the id of a run's terminal event.
-var endID = runlog.EventID(runlog.FinalWave, "run", runlog.RunFinished, 0)
+var endID = runlog.EndID()
 
 func eventsPrefix(runID string) string { return runsPrefix + escape(runID) + "/events/" }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
@@ -23,12 +24,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// Inventory is what the facts of an account can do where resources are found by name or tag.
-type Inventory interface {
-	// Identifiers lists the resources of a type. Diagnostics say that it can't be listed.
-	Identifiers(ctx context.Context, account, region, typeName string) ([]string, error)
-}
 
 // mostRead is how many resources of one type are read for their tags.
 const mostRead = 1000
@@ -183,7 +178,7 @@ func (q *search) read(ctx context.Context, id string) (*found, error) {
 func (q *search) list(ctx context.Context) (ids []string, err error) {
 	a := q.adopter
 	ids, known := a.listed[q.Type.Name]
-	if inventory, can := a.session.Planner.Facts.Account.(Inventory); can && !known {
+	if inventory, can := a.session.Planner.Facts.Account.(facts.Inventory); can && !known {
 		if ids, err = inventory.Identifiers(ctx, q.Account, q.Region, q.Type.Name); err == nil {
 			a.listed[q.Type.Name] = ids
 		}

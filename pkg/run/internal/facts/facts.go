@@ -50,6 +50,12 @@ type Attributes interface {
 	Attribute(ctx context.Context, account, region, typeName, id, name string) (value string, known bool, err error)
 }
 
+// Inventory is what an Account may tell as well, for imports and rehearsals.
+type Inventory interface {
+	// Identifiers lists the resources of a type. Diagnostics say that it can't be listed.
+	Identifiers(ctx context.Context, account, region, typeName string) ([]string, error)
+}
+
 // Set is everything outside the record that a template's values depend on, fetched once when a run opens:
 // every later step of the run resolves against the same facts.
 type Set struct {

@@ -29,11 +29,6 @@ import (
 // abreast is how many resources are looked for at once.
 const abreast = 8
 
-// Lister is what an Account may tell as well: the identifiers of all resources of a type.
-type Lister interface {
-	Identifiers(ctx context.Context, account, region, typeName string) ([]string, error)
-}
-
 // Survey looks at the stacks of one deployment, in their order.
 type Survey struct {
 	Providers live.Providers
@@ -142,14 +137,14 @@ func (s *Survey) find(ctx context.Context, v plan.StackView, r physical.Describe
 
 // list lists a kind, once.
 func (s *Survey) list(ctx context.Context, v plan.StackView, typeName string) ([]string, error) {
-	lister, can := s.Account.(Lister)
+	inventory, can := s.Account.(facts.Inventory)
 	if !can {
 		return nil, errors.New("resources can't be listed here")
 	}
 	k := kindOf(v, typeName)
 	s.mu.Lock()
 	if s.lists[k] == nil {
-		s.lists[k] = sync.OnceValues(func() ([]string, error) { return lister.Identifiers(ctx, v.Account, v.Region, typeName) })
+		s.lists[k] = sync.OnceValues(func() ([]string, error) { return inventory.Identifiers(ctx, v.Account, v.Region, typeName) })
 	}
 	list := s.lists[k]
 	s.mu.Unlock()

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -105,7 +103,7 @@ func checkAccount(s request.Stack, l *ledger.Ledger) diag.Diagnostics {
 // checkStackName refuses a new stack whose name AWS would refuse. One that stands keeps its name, and a nested stack has no name
 // of its own.
 func checkStackName(s request.Stack, l *ledger.Ledger) diag.Diagnostics {
-	if l.Stands != nil || s.Passed != nil || stackName().MatchString(s.Name) {
+	if l.Stands != nil || s.Passed != nil || state.ValidStackName(s.Name) {
 		return nil
 	}
 	return diag.Diagnostics{{
@@ -113,10 +111,6 @@ func checkStackName(s request.Stack, l *ledger.Ledger) diag.Diagnostics {
 		Next: "Give the stack another stackName.",
 	}}
 }
-
-// stackName is what CloudFormation calls a stack
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html).
-var stackName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z][-a-zA-Z0-9]{0,127}$`) })
 
 const PolicySnapshot = "Snapshot"
 
