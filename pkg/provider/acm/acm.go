@@ -4,6 +4,7 @@ package acm
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53"
 	"github.com/aws/aws-sdk-go-v2/service/route53/types"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
@@ -46,7 +48,7 @@ func certificate() mapped.Kind {
 		func(ctx context.Context, c *mapped.Call, keys []string) error {
 			return r.Do(ctx, c, "RemoveTagsFromCertificate", direct.Rewrite(mapped.Doc{"Tags": direct.Models(keys)}, "Tags/*", func(key any) any { return mapped.Doc{"Key": key} }))
 		}))
-	k.Find, k.Stable, k.Deadline = r.find, r.level, 12*time.Hour
+	k.Find, k.Stable, k.Delete, k.Deadline = r.find, r.level, r.remove, 12*time.Hour
 	return k
 }
 
@@ -111,6 +113,20 @@ func (r calls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) 
 	return direct.Settled, nil
 }
 
+// remove waits for what a service runs in an account of its own: that of a deleted domain name holds the certificate for up to a quarter
+// of an hour. The first attempt does so; the engine's further ones, which are all that other users get, add three minutes.
+func (r calls) remove(ctx context.Context, c *mapped.Call) error {
+	refusal := r.Do(ctx, c, r.Delete, nil)
+	if awscall.Code(refusal) != "ResourceInUseException" || c.Attempt > 1 || c.Since("in use") > 12*time.Minute {
+		return refusal
+	}
+	d, err := r.Describe(ctx, c)
+	if slices.ContainsFunc(direct.Texts(d["InUseBy"]), func(user string) bool { return strings.Contains(user, ":"+c.Account+":") }) {
+		return refusal
+	}
+	return cmp.Or(err, direct.ErrWait)
+}
+
 // validate puts the record of each domain for which the template names a zone. They stay when the certificate goes, as with
 // CloudFormation: all certificates of a domain share one.
 func validate(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
@@ -123,6 +139,9 @@ func validate(ctx context.Context, c *mapped.Call, described mapped.Doc) error {
 		record, asked := records[strings.ToLower(mapped.Text(option, "DomainName"))]
 		if zone == "" || c.Text("ValidationMethod") != "DNS" || c.Noted(put) != "" || !asked && len(records) > 0 {
 			continue
+		}
+		if len(record) == 0 && mapped.Text(described, "Status") == "ISSUED" {
+			continue // a private one has none
 		}
 		if len(record) == 0 {
 			return direct.ErrWait // it is told after some seconds

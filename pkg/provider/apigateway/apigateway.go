@@ -21,8 +21,9 @@ func Service() direct.Set {
 
 // refusals: one code stands for a concurrent change, for a resource in use and for a name that is taken.
 var refusals = []mapped.Refusal{
-	{Code: "ConflictException", Saying: "concurrent", Is: provider.KindConflict},
+	{Code: "ConflictException", Saying: "concurrent modification", Is: provider.KindConflict},
 	{Code: "ConflictException", Saying: "try again", Is: provider.KindConflict},
+	{Code: "ConflictException", Of: "DeleteDeployment", Is: provider.KindConflict},
 	{Code: "ConflictException", Of: "Delete", Is: provider.KindDependencyViolation},
 	{Code: "ConflictException", Of: "CreateDeployment", Is: provider.KindConflict},
 	{Code: "ConflictException", Of: "Create", Is: provider.KindAlreadyExists},
@@ -30,6 +31,7 @@ var refusals = []mapped.Refusal{
 	{Code: "ConflictException", Is: provider.KindConflict},
 	{Code: "BadRequestException", Of: "Create", Saying: "already exists", Is: provider.KindAlreadyExists},
 	{Code: "BadRequestException", Of: "Delete", Saying: "Active stages", Is: provider.KindDependencyViolation},
+	{Code: "BadRequestException", Of: "Delete", Saying: "remove all base path mappings", Is: provider.KindDependencyViolation},
 	{Code: "BadRequestException", Saying: "role ARN does not have required permissions", Is: provider.KindPropagation},
 	{Code: "BadRequestException", Of: "GetRequestValidator", Saying: "Invalid Request Validator", Is: provider.KindNotFound},
 	{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, though its status is that of throttling

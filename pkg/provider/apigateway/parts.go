@@ -3,6 +3,7 @@ package apigateway
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
@@ -26,7 +27,12 @@ func deployment() mapped.Kind {
 		Unhandled:  mapped.Unhandled("DeploymentCanarySettings StageDescription StageName", "the deployment makes or changes a stage"),
 	}
 	update := patched(r, "UpdateDeployment", "Description", plain("Description"))
-	return r.Kind(update, r.Whole(update))
+	k := r.Kind(update, r.Whole(update))
+	// One that a retained or foreign stage still serves goes with its API: it does not hold up CloudFormation either.
+	k.Delete = func(ctx context.Context, c *call) error {
+		return mapped.Unless(r.Do(ctx, c, r.Delete, nil), provider.KindDependencyViolation)
+	}
+	return k
 }
 
 func model() mapped.Kind {

@@ -56,6 +56,15 @@ func (fs *fields) scalars(group string, object any, words string) {
 	}
 }
 
+// limits is scalars for a group that is not there until something is added to it.
+func (fs *fields) limits(group string, object any, words string) {
+	first := len(*fs)
+	fs.scalars(group, object, words)
+	for i := first; i < len(*fs); i++ {
+		(*fs)[i].manner = limit
+	}
+}
+
 func (fs *fields) entries(how manner, group, path string, object doc) {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		*fs = append(*fs, field{manner: how, path: group + path + "/" + escaped(key), value: direct.Text(object[key]), group: group})

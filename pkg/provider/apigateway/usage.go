@@ -64,17 +64,19 @@ func usagePlan() mapped.Kind {
 func stageOf(s any) string { return mapped.Text(s, "ApiId") + ":" + mapped.Text(s, "Stage") }
 
 func planFields(p doc) (fs fields) {
-	fs.scalars("/quota", p["Quota"], "Limit Offset=0 Period")
-	fs.scalars("/throttle", p["Throttle"], "BurstLimit=0 RateLimit=0")
-	for i := range fs {
-		fs[i].manner = limit
-	}
+	fs.limits("/quota", p["Quota"], "Limit Offset=0 Period")
+	fs.limits("/throttle", p["Throttle"], "BurstLimit=0 RateLimit=0")
 	fs.scalars("", p, "Description UsagePlanName:name")
 	for _, s := range mapped.List(p, "ApiStages") {
 		fs.members("/apiStages", stageOf(s))
 		methods := mapped.Object(s, "Throttle")
 		for _, name := range slices.Sorted(maps.Keys(methods)) {
-			fs.scalars("/apiStages/"+stageOf(s)+"/throttle/"+name, methods[name], "BurstLimit=0 RateLimit=0")
+			// The path is not escaped, and has no slash of its own at its start unless that is all of it.
+			path := name
+			if !strings.HasPrefix(name, "//") {
+				path = strings.TrimPrefix(name, "/")
+			}
+			fs.limits("/apiStages/"+stageOf(s)+"/throttle/"+path, methods[name], "BurstLimit=0 RateLimit=0")
 		}
 	}
 	return fs

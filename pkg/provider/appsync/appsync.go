@@ -2,6 +2,7 @@
 package appsync
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -22,6 +23,7 @@ func Service() direct.Set {
 		{Code: "BadRequestException", Of: "Create", Saying: "Only one resolver", Is: provider.KindAlreadyExists},
 		{Code: "BadRequestException", Of: "Delete", Saying: "in use", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "used by", Is: provider.KindDependencyViolation},
+		{Code: "BadRequestException", Of: "Delete", Saying: "associated with data source", Is: provider.KindDependencyViolation},
 		{Code: "LimitExceededException", Is: provider.KindFailed}, // a quota, though its status is that of throttling
 		{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 	}, api(), apiSchema(), apiKey(), dataSource(), resolver(), function())
@@ -44,11 +46,22 @@ func api() mapped.Kind {
 		return r.Also(ctx, c, live, variables, "GetGraphqlApiEnvironmentVariables", variables)
 	}
 	return r.Kind(
+		settled("ApiType", "GRAPHQL"), settled("Visibility", "GLOBAL"),
 		r.Update("UpdateGraphqlApi", "AdditionalAuthenticationProviders AuthenticationType EnhancedMetricsConfig IntrospectionConfig LambdaAuthorizerConfig "+
 			"LogConfig MergedApiExecutionRoleArn Name OpenIDConnectConfig OwnerContact QueryDepthLimit ResolverCountLimit UserPoolConfig XrayEnabled",
 			doc{"AdditionalAuthenticationProviders": []any{}, "IntrospectionConfig": "ENABLED", "QueryDepthLimit": 0, "ResolverCountLimit": 0, "XrayEnabled": false}),
 		mapped.Facet{Properties: []string{variables}, Defaults: doc{variables: doc{}}, Put: r.Step("PutGraphqlApiEnvironmentVariables", variables)},
 	)
+}
+
+// settled is the facet of a property that no call changes and that replaces nothing: a template may still state its default, or stop to.
+func settled(property, standard string) mapped.Facet {
+	return mapped.Facet{Properties: []string{property}, Created: true, Put: func(_ context.Context, c *call) error {
+		if cmp.Or(c.Text(property), standard) == cmp.Or(mapped.Text(c.Previous, property), standard) {
+			return nil
+		}
+		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: property + " of an API can't be changed: give the API another logical ID"}
+	}}
 }
 
 // apiSchema is waited for in every mode: resolvers need its types, and its errors are told only then. It goes with its API, and no sooner.

@@ -26,6 +26,8 @@ var refusals = []mapped.Refusal{
 	{Code: "InvalidParameterException", Of: "CreateUserPoolDomain", Saying: "already exists", Is: provider.KindAlreadyExists},
 	{Code: "InvalidParameterException", Of: "CreateUserPoolDomain", Saying: "already associated", Is: provider.KindAlreadyExists},
 	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "already", Is: provider.KindConflict}, // a late call has added it
+	{Code: "InvalidParameterException", Of: "AddCustomAttributes", Saying: "not unique", Is: provider.KindConflict},
+	{Code: "UserImportInProgressException", Is: provider.KindConflict},
 	{Code: "InvalidParameterException", Of: "Delete", Saying: "has a domain configured", Is: provider.KindDependencyViolation},
 	{Code: "InternalErrorException", Is: provider.KindUnavailable},
 	{Code: "NotAuthorizedException", Is: provider.KindAccessDenied},

@@ -35,6 +35,11 @@ func identityPool() mapped.Kind {
 			return nil
 		}
 		live, err := r.Describe(ctx, c)
+		// The service accepts another one and keeps the first.
+		const developer = "DeveloperProviderName"
+		if has := mapped.Text(live, developer); has != "" && c.Has(developer) && c.Changed(developer) && has != c.Text(developer) {
+			return direct.Invalid(developer + " can't be changed once a pool has one: keep it, or give the pool another logical ID")
+		}
 		if err == nil {
 			mapped.Default(in, r.Name, live[r.Name])
 			in["IdentityPoolTags"], err = r.TagsOf(ctx, c, live)

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -43,12 +44,28 @@ func atRest(ctx context.Context, c *call) (*types.TableDescription, map[string]t
 // changeReplica makes a change once in an attempt, and has the step wait for it: a description may lag behind.
 func changeReplica(ctx context.Context, c *call, note string, change types.ReplicationGroupUpdate) error {
 	if c.Noted(note) == "" {
-		if _, err := c.Client.UpdateTable(ctx, &dynamodb.UpdateTableInput{TableName: &c.PhysicalID, ReplicaUpdates: []types.ReplicationGroupUpdate{change}}); err != nil {
+		_, err := c.Client.UpdateTable(ctx, &dynamodb.UpdateTableInput{TableName: &c.PhysicalID, ReplicaUpdates: []types.ReplicationGroupUpdate{change}})
+		if change.Create != nil && tooEarly(err) && c.Since("refused "+note) < 3*time.Minute {
+			return direct.ErrWait
+		}
+		if err != nil {
 			return err
 		}
 		c.Note(note, "sent")
 	}
 	return direct.ErrWait
+}
+
+// tooEarly reports whether a new replica may have been refused only for now: the table is new, or the region has one that is not listed,
+// because it is just going or because a call without an answer has just made it.
+func tooEarly(err error) bool {
+	switch awscall.Code(err) {
+	case "AccessDeniedException":
+		return strings.Contains(err.Error(), "security token")
+	case "ValidationException":
+		return strings.Contains(err.Error(), "Failed to create")
+	}
+	return false
 }
 
 // dropReplicas removes those that the template gave and no longer gives: all in a deletion, unless that is going to be refused.

@@ -5,8 +5,10 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
@@ -34,7 +36,8 @@ func database() mapped.Kind {
 		Sending: func(_ context.Context, c *call, in doc) error {
 			return nameInside(in, "DatabaseInput", "DatabaseName", c.PhysicalID)
 		},
-		Reading: func(_ context.Context, _ *call, d doc) error {
+		Reading: func(_ context.Context, c *call, d doc) error {
+			respell(d, direct.Filled(c.Known("DatabaseInput"), doc{"Name": c.PhysicalID}))
 			d["DatabaseInput"], d["DatabaseName"] = maps.Clone(d), d["Name"]
 			return nil
 		},
@@ -53,7 +56,8 @@ func table() mapped.Kind {
 		Sending: func(_ context.Context, c *call, in doc) error {
 			return nameInside(in, "TableInput", "Name", tableName(c.PhysicalID))
 		},
-		Reading: func(_ context.Context, _ *call, t doc) error {
+		Reading: func(_ context.Context, c *call, t doc) error {
+			respell(t, direct.Filled(c.Known("TableInput"), doc{"Name": tableName(c.PhysicalID), "DatabaseName": c.Known("DatabaseName")}))
 			t["TableInput"] = maps.Clone(t)
 			return nil
 		},
@@ -80,4 +84,23 @@ func nameInside(in doc, definition, property, standing string) error {
 	in[definition] = inner
 	delete(in, property)
 	return nil
+}
+
+// respell writes the names in a description as the template does. The catalog folds them to lower case, and what a create without an
+// answer has made is known by its properties alone.
+// https://docs.aws.amazon.com/glue/latest/webapi/API_TableInput.html
+func respell(live, given any) {
+	switch live := live.(type) {
+	case []any:
+		for i, item := range live {
+			respell(item, jsonapi.At(given, strconv.Itoa(i)))
+		}
+	case doc:
+		for name, v := range mapped.Object(given, "") {
+			if text, ok := v.(string); ok && (name == "Name" || name == "DatabaseName") && live[name] == strings.ToLower(text) {
+				live[name] = text
+			}
+			respell(live[name], v)
+		}
+	}
 }

@@ -69,17 +69,21 @@ func stream() mapped.Kind {
 			if due.operation == "" {
 				return nil
 			}
-			if err = r.Do(ctx, c, due.operation, due.in); err == nil && due.more {
+			if err = r.Do(ctx, c, due.operation, due.in); err != nil {
+				return err
+			}
+			c.Note("sent", due.String())
+			if c.Note("unseen", ""); due.more {
 				return direct.ErrAgain
 			}
-			return err
+			return nil
 		}}
 	}
 	k := r.Kind(facet("StreamModeDetails ShardCount", true, capacity), facet("RetentionPeriodHours", false, retention),
 		facet("StreamEncryption", false, encryption), facet("DesiredShardLevelMetrics", false, monitoring))
 	k.Gone, k.Deadline = r.Gone, 4*time.Hour
 	k.Stable = func(ctx context.Context, c *mapped.Call) (direct.Level, error) {
-		if s, err := r.Describe(ctx, c); s["StreamStatus"] != "ACTIVE" {
+		if s, err := r.Describe(ctx, c); s["StreamStatus"] != "ACTIVE" || lags(c, s) {
 			return direct.NotYet, err
 		}
 		return direct.Settled, nil
@@ -92,6 +96,18 @@ type change struct {
 	operation string
 	in        doc
 	more      bool
+}
+
+func (c change) String() string { return c.operation + direct.Text(c.in) }
+
+// lags reports whether a description is from before the last change: for a moment the stream is still told to be active, and as it was.
+func lags(c *mapped.Call, live doc) bool {
+	for _, next := range []func(want, live doc) change{capacity, retention, encryption, monitoring} {
+		if next(c.Properties, live).String() == c.Noted("sent") {
+			return c.Since("unseen") < 30*time.Second
+		}
+	}
+	return false
 }
 
 const provisioned = "PROVISIONED"

@@ -26,6 +26,9 @@ func recordSet() kind {
 	return kind{
 		Type: "AWS::Route53::RecordSet", Identity: direct.ByName, CreateOnly: []string{"HostedZoneId", "HostedZoneName", "Name"},
 		Create: func(ctx context.Context, c *call) (string, error) {
+			if c.Text("HostedZoneId") != "" && c.Text("HostedZoneName") != "" {
+				return "", direct.Invalid("a record has HostedZoneId or HostedZoneName, not both")
+			}
 			k, err := keyOf(ctx, c, c.Properties)
 			set, wrong := desiredRecord(c)
 			if err = cmp.Or(err, wrong); err != nil {

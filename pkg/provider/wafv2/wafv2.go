@@ -7,8 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
@@ -24,7 +26,6 @@ func Service() direct.Set {
 	return mapped.Service("wafv2", refusals, webACL(), association())
 }
 
-// refusals: a new ACL is unavailable to associations for up to some minutes.
 var refusals = []mapped.Refusal{
 	{Code: "WAFNonexistentItemException", Is: provider.KindNotFound},
 	{Code: "WAFDuplicateItemException", Is: provider.KindAlreadyExists},
@@ -145,6 +146,18 @@ func association() mapped.Kind {
 		},
 	}
 	k := r.Kind()
+	// A new ACL is unavailable to associations for minutes: longer than the engine takes anything for new.
+	associate := k.Create
+	k.Create = func(ctx context.Context, c *call) (string, error) {
+		id, err := associate(ctx, c)
+		switch {
+		case awscall.Code(err) != "WAFUnavailableEntityException":
+			return id, err
+		case c.Since("unavailable") < 6*time.Minute:
+			return "", direct.ErrWait
+		}
+		return "", direct.Broken("the ACL or the resource stays unavailable to WAF", new(err.Error()))
+	}
 	k.Delete = func(ctx context.Context, c *call) error {
 		if _, err := r.Read(ctx, c); err != nil {
 			return err
