@@ -79,13 +79,14 @@ const cloudControl = "resources that Cloud Control makes"
 // Of tells what deployed resources need that the policies do not allow.
 func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {
 	x := examination{grants: g, session: s, seen: map[string]bool{}}
+	around := surroundingsOf(resources)
 	for _, r := range resources {
 		needs, direct := permissions.Direct(r.Type, r.Properties)
 		switch {
 		case provider.IsCustom(r.Type):
 			x.ask(r, "lambda:InvokeFunction", "custom resources", "", &x.found.Lacks)
 		case direct && r.Route != provider.RouteCloudControl:
-			for _, n := range needs {
+			for _, n := range append(needs, around.needs(r)...) {
 				on := r.ARN
 				if n.Elsewhere {
 					on = ""

@@ -66,7 +66,7 @@ var basics = map[string]map[string]string{
 		"Tags": "ec2:DeleteTags",
 	},
 	"AWS::EC2::SecurityGroup": {
-		seldom:                 "~ec2:DescribeNetworkInterfaces ~ec2:DeleteNetworkInterface",
+		Interfaces:             "~ec2:DescribeNetworkInterfaces ~ec2:DeleteNetworkInterface",
 		"":                     "ec2:CreateSecurityGroup ec2:CreateTags ec2:DescribeSecurityGroups ec2:DescribeSecurityGroupRules ec2:DeleteSecurityGroup",
 		"SecurityGroupEgress":  "ec2:AuthorizeSecurityGroupEgress ec2:ModifySecurityGroupRules ec2:RevokeSecurityGroupEgress",
 		"SecurityGroupIngress": "ec2:AuthorizeSecurityGroupIngress ec2:ModifySecurityGroupRules ec2:RevokeSecurityGroupIngress",
@@ -81,9 +81,9 @@ var basics = map[string]map[string]string{
 		"Description": "ec2:ModifySecurityGroupRules",
 	},
 	"AWS::EC2::Subnet": {
-		seldom: "~ec2:DescribeNetworkInterfaces ~ec2:DeleteNetworkInterface",
-		"":     "ec2:CreateSubnet ec2:CreateTags ec2:DescribeSubnets ec2:DescribeNetworkAcls ec2:ModifySubnetAttribute ec2:DeleteSubnet",
-		"Tags": "ec2:DeleteTags",
+		Interfaces: "~ec2:DescribeNetworkInterfaces ~ec2:DeleteNetworkInterface",
+		"":         "ec2:CreateSubnet ec2:CreateTags ec2:DescribeSubnets ec2:DescribeNetworkAcls ec2:ModifySubnetAttribute ec2:DeleteSubnet",
+		"Tags":     "ec2:DeleteTags",
 	},
 	"AWS::EC2::SubnetRouteTableAssociation": {"": "ec2:AssociateRouteTable ec2:DescribeRouteTables ec2:DisassociateRouteTable"},
 	"AWS::EC2::VPC": {
@@ -141,7 +141,8 @@ var basics = map[string]map[string]string{
 		seldom:              "~kms:ListKeys",
 	},
 	"AWS::Lambda::Alias": {
-		seldom:                         "~codedeploy:ListDeployments ~codedeploy:CreateDeployment ~codedeploy:GetDeployment",
+		Shifted: `~codedeploy:ListDeployments ~codedeploy:CreateDeployment ~codedeploy:GetDeployment
+			~codedeploy:GetDeploymentConfig ~codedeploy:GetApplicationRevision ~codedeploy:RegisterApplicationRevision`,
 		"":                             "lambda:CreateAlias lambda:GetAlias lambda:UpdateAlias lambda:DeleteAlias",
 		"ProvisionedConcurrencyConfig": "lambda:PutProvisionedConcurrencyConfig lambda:GetProvisionedConcurrencyConfig lambda:DeleteProvisionedConcurrencyConfig",
 	},

@@ -27,6 +27,30 @@ var parts = []string{"AWS::Lambda::Alias", "AWS::Lambda::LayerVersion", "AWS::La
 // seldom is the key of what only a lost answer or a leftover needs.
 const seldom = "-"
 
+// The occasions on which a resource needs more than its properties tell. They are keys beside these.
+const (
+	// Shifted: CodeDeploy moves an alias to its new version.
+	Shifted = "+shifted"
+	// Interfaces: a function may leave network interfaces in a subnet or a security group, which go before it.
+	Interfaces = "+interfaces"
+)
+
+// On returns what the direct provider of a type needs on an occasion, beside what Direct says.
+func On(occasion, typeName string) []Need {
+	return added(nil, typeName, direct[typeName][occasion])
+}
+
+// added are needs with those of a list of actions that they lack.
+func added(needs []Need, typeName, actions string) []Need {
+	for action := range strings.FieldsSeq(actions) {
+		action, elsewhere := strings.CutPrefix(action, "~")
+		if !slices.ContainsFunc(needs, func(n Need) bool { return n.Action == action }) {
+			needs = append(needs, Need{Action: action, Elsewhere: elsewhere || slices.Contains(parts, typeName)})
+		}
+	}
+	return needs
+}
+
 // Direct returns what the direct provider of a type needs to create, read, change and delete a resource that has these properties. ok
 // is false for a type without a direct provider.
 func Direct(typeName string, properties map[string]any) (needs []Need, ok bool) {
@@ -35,12 +59,7 @@ func Direct(typeName string, properties map[string]any) (needs []Need, ok bool) 
 		if property == seldom || property != "" && !has(properties, property) {
 			continue
 		}
-		for _, action := range strings.Fields(by[property]) {
-			action, elsewhere := strings.CutPrefix(action, "~")
-			if !slices.ContainsFunc(needs, func(n Need) bool { return n.Action == action }) {
-				needs = append(needs, Need{Action: action, Elsewhere: elsewhere || slices.Contains(parts, typeName)})
-			}
-		}
+		needs = added(needs, typeName, by[property])
 	}
 	return needs, ok
 }

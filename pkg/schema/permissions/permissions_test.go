@@ -47,6 +47,10 @@ var renamed = map[string]string{
 
 // besides are the actions that services want of calls with another name.
 var besides = map[string]string{
+	"codedeploy:GetApplicationRevision":      "CreateDeployment",
+	"codedeploy:GetDeploymentConfig":         "the same",
+	"codedeploy:RegisterApplicationRevision": "the same",
+
 	"codedeploy:CreateDeployment": "an alias with an UpdatePolicy",
 	"codedeploy:GetDeployment":    "the same",
 	"codedeploy:ListDeployments":  "the same",
@@ -153,7 +157,7 @@ func TestWhatDirectProvidersCallIsWhatTheyNeed(t *testing.T) {
 			continue
 		}
 		for property := range by {
-			if property != "" && property != seldom && known.At(strings.Split(property, "/")) == nil {
+			if !slices.Contains([]string{"", seldom, Shifted, Interfaces}, property) && known.At(strings.Split(property, "/")) == nil {
 				t.Errorf("%s has no property %s", name, property)
 			}
 		}
