@@ -18,6 +18,7 @@ func Service() direct.Set {
 	return mapped.Service("application-autoscaling", []mapped.Refusal{
 		{Code: "ObjectNotFoundException", Is: provider.KindNotFound},
 		{Code: "ValidationException", Saying: "found for service namespace", Is: provider.KindNotFound},
+		{Code: "ValidationException", Saying: "that you tried to tag already exists", Is: provider.KindAlreadyExists},
 		{Code: "ValidationException", Saying: "Unable to assume IAM role", Is: provider.KindPropagation},
 	}, target(), policy())
 }

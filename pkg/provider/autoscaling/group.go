@@ -84,7 +84,10 @@ func looking(step func(context.Context, *call, *types.AutoScalingGroup) error) f
 		if err != nil {
 			return err
 		}
-		return step(ctx, c, g)
+		if err = step(ctx, c, g); direct.Says(err, "AutoScalingGroup name not found") {
+			return direct.NotFound("Auto Scaling group", c.PhysicalID)
+		}
+		return err
 	}
 }
 
@@ -94,7 +97,22 @@ func putSettings(ctx context.Context, c *call, _ *types.AutoScalingGroup) error 
 	if c.Previous["ServiceLinkedRoleARN"] != nil && !c.Has("ServiceLinkedRoleARN") {
 		values["ServiceLinkedRoleARN"] = "arn:" + direct.Partition(c.Region) + ":iam::" + c.Account + ":role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling"
 	}
-	return update(ctx, c, subnetsJoined(values))
+	return update(ctx, c, subnetsJoined(direct.Rewrite(values, "MixedInstancesPolicy", func(v any) any { return mixture(c, v) })))
+}
+
+// mixture is a MixedInstancesPolicy with the defaults of the shares and prices that it no longer gives: the service keeps what it is not sent.
+// https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_InstancesDistribution.html
+func mixture(c *call, given any) map[string]any {
+	const member = "InstancesDistribution"
+	reset := map[string]any{"OnDemandBaseCapacity": 0, "OnDemandPercentageAboveBaseCapacity": 100, "SpotAllocationStrategy": "lowest-price", "SpotMaxPrice": ""}
+	maps.DeleteFunc(reset, func(name string, _ any) bool {
+		return direct.Dig(c.Previous["MixedInstancesPolicy"], member+"/"+name) == nil
+	})
+	policy := direct.Filled(given, nil)
+	if len(reset) > 0 {
+		policy[member] = direct.Filled(policy[member], reset)
+	}
+	return policy
 }
 
 func update(ctx context.Context, c *call, values map[string]any) error {
@@ -102,10 +120,10 @@ func update(ctx context.Context, c *call, values map[string]any) error {
 }
 
 // deleteGroup scales it to nothing first, so that connections drain and lifecycle hooks run. Instances that are protected from that go
-// with the group.
+// with the group, unless it forbids force, as one does that retains instances.
 func deleteGroup(ctx context.Context, c *call, g *types.AutoScalingGroup) error {
 	leaving := slices.ContainsFunc(g.Instances, func(i types.Instance) bool {
-		return !aws.ToBool(i.ProtectedFromScaleIn) && i.LifecycleState != types.LifecycleStateStandby
+		return !aws.ToBool(i.ProtectedFromScaleIn) && i.LifecycleState != types.LifecycleStateStandby && !strings.HasSuffix(string(i.LifecycleState), ":Retained")
 	})
 	switch {
 	case strings.HasPrefix(aws.ToString(g.Status), "Delete"):
@@ -117,7 +135,8 @@ func deleteGroup(ctx context.Context, c *call, g *types.AutoScalingGroup) error 
 	case leaving && !suspended(g, "Terminate"):
 		return direct.ErrWait
 	}
-	force := g.DeletionProtection != types.DeletionProtectionPreventForceDeletion
+	retains := direct.Dig(direct.Tree(g.InstanceLifecyclePolicy), "RetentionTriggers/TerminateHookAbandon") == "retain"
+	force := !retains && g.DeletionProtection != types.DeletionProtectionPreventForceDeletion
 	return direct.Err(c.Client.DeleteAutoScalingGroup(ctx, &autoscaling.DeleteAutoScalingGroupInput{AutoScalingGroupName: &c.PhysicalID, ForceDelete: &force}))
 }
 

@@ -29,7 +29,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:            "NoSuchDistribution NoSuchOriginAccessControl NoSuchCachePolicy NoSuchFunctionExists NoSuchResource",
 	provider.KindAlreadyExists:       "OriginAccessControlAlreadyExists CachePolicyAlreadyExists FunctionAlreadyExists CNAMEAlreadyExists",
 	provider.KindDependencyViolation: "OriginAccessControlInUse CachePolicyInUse FunctionInUse",
-	provider.KindConflict:            "PreconditionFailed DistributionNotDisabled",
+	provider.KindConflict:            "PreconditionFailed InvalidIfMatchVersion DistributionNotDisabled",
 	provider.KindInvalid:             "InvalidArgument IllegalUpdate InconsistentQuantities InvalidViewerCertificate",
 	// The caller reference is this attempt's: it is looked for like one whose answer was lost.
 	provider.KindUnavailable: "DistributionAlreadyExists",

@@ -8,6 +8,9 @@ import (
 
 type object = map[string]any
 
+// tenantOnly is the ConnectionMode of a distribution that refuses several settings, even at their defaults.
+const tenantOnly = "tenant-only"
+
 // configOf is a template's DistributionConfig as the service names it. An update has to state nearly everything, so all has its default.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-cloudfront-distribution-distributionconfig.html
 func configOf(given any, reference string) object {
@@ -19,8 +22,7 @@ func configOf(given any, reference string) object {
 	})
 	rename(config, "IPV6Enabled", "IsIPV6Enabled")
 	modernize(config)
-	// A distribution for tenants refuses several settings, even at their defaults.
-	standard := config["ConnectionMode"] != "tenant-only"
+	standard := config["ConnectionMode"] != tenantOnly
 	if standard {
 		config = direct.Filled(config, object{"Aliases": []any{}, "PriceClass": "PriceClass_All"})
 		config["Logging"] = direct.Filled(config["Logging"], object{

@@ -37,7 +37,13 @@ func distribution() kind {
 				if err != nil {
 					return err
 				}
-				config := configOf(c.Properties["DistributionConfig"], aws.ToString(out.Distribution.DistributionConfig.CallerReference))
+				live := out.Distribution.DistributionConfig
+				// IPv6 is on in a distribution that is made without a word on it.
+				ipv6 := aws.ToBool(live.IsIPV6Enabled) || direct.Dig(c.Previous, "DistributionConfig/IPV6Enabled") != nil
+				config := configOf(c.Properties["DistributionConfig"], aws.ToString(live.CallerReference))
+				if config["ConnectionMode"] != tenantOnly {
+					config = direct.Filled(config, object{"IsIPV6Enabled": ipv6})
+				}
 				in := cloudfront.UpdateDistributionInput{Id: &c.PhysicalID, IfMatch: out.ETag}
 				return direct.Err(submit(ctx, c.Client.UpdateDistribution, &in, object{"DistributionConfig": config}))
 			}},

@@ -30,7 +30,7 @@ func (m *machine[C]) doubt(ctx context.Context, c *Call[C], pos *position) (time
 	case pos.Taken && pos.Tries < maxTries:
 		return pause(pos.Tries), nil // the name is taken by something that can't be read yet
 	case pos.Taken:
-		return 0, &provider.Error{Kind: provider.KindAlreadyExists, Code: "AlreadyExists", Message: fmt.Sprintf("the name is taken by another %s", c.Type)}
+		// What had the name may have been on its way out. If not, the second refusal stands, in the service's own words.
 	case m.kind.Identity == ByMark && m.clock.Now().Sub(pos.since(m.clock.Now())) < orElse(m.kind.Window, defaultWindow):
 		return pause(pos.Tries), nil
 	}

@@ -121,6 +121,17 @@ func Invalid(message string) error {
 	return &provider.Error{Kind: provider.KindInvalid, Code: "InvalidProperties", Message: message}
 }
 
+// HandOver is the error with which an update is left to Cloud Control, before anything is changed. The type is one of provider.SharesID.
+func HandOver(message string) error {
+	return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: message}
+}
+
+// Says reports whether a service has refused a call with some words: for what it has no code of its own.
+func Says(err error, words string) bool {
+	refusal, ok := errors.AsType[smithy.APIError](err)
+	return ok && strings.Contains(refusal.ErrorMessage(), words)
+}
+
 // Unless is err, or nil when it is of a kind: what is to be removed may be gone.
 func (e Errors) Unless(err error, kind provider.Kind) error {
 	if e.IsKind(err, kind) {

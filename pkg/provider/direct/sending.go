@@ -23,6 +23,11 @@ func (c *Call[C]) Changes(names ...string) map[string]any {
 	return c.Given(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !c.Changed(name) })...)
 }
 
+// Emptied reports whether a list that had members has none any more, whether the template leaves it out or gives it empty.
+func (c *Call[C]) Emptied(property string) bool {
+	return len(Texts(c.Previous[property])) > 0 && len(Texts(c.Properties[property])) == 0
+}
+
 // Members tells what to add to a live list, and what to take out, for it to follow a property. What somebody else has added stays.
 func (c *Call[C]) Members(property string, live []string) (add, drop []string) {
 	want := Texts(c.Properties[property])

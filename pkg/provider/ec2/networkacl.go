@@ -43,18 +43,24 @@ func networkACL() direct.Kind[*ec2.Client] {
 	}
 }
 
-// networkACLEntry is known as acl|rule|egress.
+// networkACLEntry is known as acl|rule|egress. The service takes the create of an entry that is there with the same contents.
 func networkACLEntry() direct.Kind[*ec2.Client] {
 	id := func(c *call) string {
 		return c.Text("NetworkAclId") + "|" + c.Text("RuleNumber") + "|" + strings.ToLower(cmp.Or(c.Text("Egress"), "false"))
 	}
 	return direct.Kind[*ec2.Client]{
-		Type: "AWS::EC2::NetworkAclEntry", Identity: direct.ByName, CreateOnly: []string{"Egress", "NetworkAclId", "RuleNumber"},
+		Type: "AWS::EC2::NetworkAclEntry", Identity: direct.ByName, LookFirst: true, CreateOnly: []string{"Egress", "NetworkAclId", "RuleNumber"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			return id(c), direct.Err(direct.Submit(ctx, c.Client.CreateNetworkAclEntry, &ec2.CreateNetworkAclEntryInput{Egress: new(false)}, c.Properties, entryNames))
 		},
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {
-			return direct.LikeAt(ctx, c, id(c), readEntry)
+			found, err := direct.LikeAt(ctx, c, id(c), readEntry)
+			for _, name := range []string{"CidrBlock", "Ipv6CidrBlock", "RuleAction"} {
+				if strings.EqualFold(direct.Text(found.Properties[name]), canonical(c.Text(name))) {
+					delete(found.Properties, name) // the same, as the service writes it
+				}
+			}
+			return found, err
 		},
 		Facets: []direct.Facet[*ec2.Client]{{
 			Properties: strings.Fields("CidrBlock Icmp Ipv6CidrBlock PortRange Protocol RuleAction"), Created: true,

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -83,6 +84,9 @@ func putVolume(ctx context.Context, c *call) error {
 		return direct.ErrWait
 	}
 	out, err := c.Client.DescribeVolumesModifications(ctx, &ec2.DescribeVolumesModificationsInput{VolumeIds: []string{c.PhysicalID}})
+	if errorKinds.IsKind(err, provider.KindNotFound) && c.Since("unlisted") < time.Minute {
+		return direct.ErrWait // a modification that is not listed yet is refused
+	}
 	if err != nil {
 		return err
 	}

@@ -122,7 +122,7 @@ func putEndpoint(ctx context.Context, c *call) error {
 	if strings.EqualFold(string(e.State), "pending") {
 		return direct.ErrWait
 	}
-	if c.Removed("SecurityGroupIds") {
+	if c.Emptied("SecurityGroupIds") {
 		groups, err := defaultGroups(ctx, c, aws.ToString(e.VpcId))
 		if err != nil {
 			return err
@@ -132,7 +132,7 @@ func putEndpoint(ctx context.Context, c *call) error {
 	live, values := endpointView.Of(c.Type, e).Properties, stated(c.Changes(endpointSettings...))
 	for _, name := range endpointLists {
 		add, drop := c.Members(name, direct.Texts(live[name]))
-		if name == "SecurityGroupIds" && c.Has(name) && c.Previous[name] == nil {
+		if name == "SecurityGroupIds" && direct.Dig(c.Properties[name], "0") != nil && direct.Dig(c.Previous[name], "0") == nil {
 			drop = direct.Without(direct.Texts(live[name]), direct.Texts(c.Properties[name])) // the VPC's default group
 		}
 		values["Add"+name], values["Remove"+name] = direct.Models(add), direct.Models(drop)

@@ -56,7 +56,8 @@ func service() mapped.Kind {
 	k.LookFirst, k.Deadline = true, 3*time.Hour
 	k.Find, k.Stable, k.Gone = r.find, r.level, direct.UntilNotFound(r.Read)
 	k.Delete = func(ctx context.Context, c *mapped.Call) error {
-		return r.Do(ctx, c, "DeleteService", mapped.Doc{"force": true})
+		// One that is "not active" may still be draining: Gone tells.
+		return mapped.Absent(r.Do(ctx, c, "DeleteService", mapped.Doc{"force": true}))
 	}
 	return k
 }

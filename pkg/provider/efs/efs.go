@@ -55,6 +55,17 @@ func item(list []any, member, value string) any {
 	return nil
 }
 
+// unlessLeaving is what Find answers for the holder of a token. One that is being deleted is outwaited: the token is free then.
+func unlessLeaving(described any, found direct.Found) (direct.Found, error) {
+	switch mapped.Text(described, "LifeCycleState") {
+	case "deleting":
+		return direct.Found{}, direct.ErrWait
+	case "deleted":
+		return direct.Found{}, nil
+	}
+	return found, nil
+}
+
 func tagging(property string) mapped.Tagging {
 	return mapped.Tagging{Property: property, At: "Tags", Add: "TagResource", Remove: "UntagResource"}
 }
@@ -96,7 +107,17 @@ func accessPoint() mapped.Kind {
 	k := cycling(r, direct.NotYet)
 	// The list takes the file system or the access point, not both.
 	listing := *r
-	listing.List, listing.Items, listing.Key, listing.Tags.Listed = r.Get, "AccessPoints", mapped.Templates{"FileSystemId": "{FileSystemId}"}, true
-	k.Find, k.NeedsMark = listing.Kind().Find, true
+	listing.List, listing.Items, listing.Key = r.Get, "AccessPoints", mapped.Templates{"FileSystemId": "{FileSystemId}"}
+	k.NeedsMark = true
+	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
+		all, err := listing.Listed(ctx, c)
+		for _, point := range all {
+			// A token of the template's is a name, which another access point may have.
+			if tags := direct.TagsOf(point["Tags"]); tags[direct.MarkKey] == c.Mark() || c.Has("ClientToken") && point["ClientToken"] == c.Text("ClientToken") {
+				return unlessLeaving(point, direct.Found{ID: mapped.Text(point, "AccessPointId"), Tags: tags})
+			}
+		}
+		return direct.Found{}, err
+	}
 	return k
 }

@@ -3,6 +3,7 @@ package efs
 import (
 	"cmp"
 	"context"
+	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -38,7 +39,7 @@ func fileSystem() mapped.Kind {
 		mapped.Facet{Properties: throughput, Created: true, Settle: true, Defaults: mapped.Doc{"ThroughputMode": "bursting"}, Put: func(ctx context.Context, c *mapped.Call) error {
 			// The service refuses an update that changes nothing.
 			live, err := r.Describe(ctx, c)
-			if err != nil || mapped.Int(live, throughput[0]) == mapped.Int(c.Properties, throughput[0]) && live["ThroughputMode"] == c.Text("ThroughputMode") {
+			if err != nil || provisioned(live) == provisioned(c.Properties) && live["ThroughputMode"] == c.Text("ThroughputMode") {
 				return err
 			}
 			return r.Do(ctx, c, "UpdateFileSystem", c.Given(throughput...))
@@ -58,7 +59,17 @@ func fileSystem() mapped.Kind {
 	)
 	k.Find = func(ctx context.Context, c *mapped.Call) (direct.Found, error) {
 		out, err := r.Ask(ctx, c, r.Get, mapped.Doc{"CreationToken": c.Mark()})
-		return direct.Found{ID: mapped.Text(item(mapped.List(out, "FileSystems"), "CreationToken", c.Mark()), "FileSystemId")}, err
+		if err != nil {
+			return direct.Found{}, err
+		}
+		own := item(mapped.List(out, "FileSystems"), "CreationToken", c.Mark())
+		return unlessLeaving(own, direct.Found{ID: mapped.Text(own, "FileSystemId")})
 	}
 	return k
+}
+
+// provisioned is the throughput of a file system in MiB/s, 0 in the modes that have none.
+func provisioned(of mapped.Doc) float64 {
+	n, _ := strconv.ParseFloat(mapped.Text(of, "ProvisionedThroughputInMibps"), 64)
+	return n
 }

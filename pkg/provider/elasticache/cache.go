@@ -82,11 +82,14 @@ func (k cache) kind() kind {
 			if err != nil {
 				return live, err
 			}
-			if status != available {
-				live.Properties["Tags"] = c.Known("Tags") // they can't be asked for, and their absence would be drift
-				return live, nil
+			if status == available {
+				// One that has become busy since is refused as such, or as not found.
+				if live, err = withTags(ctx, c, k.resource, live); !errorKinds.IsKind(err, provider.KindNotFound) && !errorKinds.IsKind(err, provider.KindConflict) {
+					return live, err
+				}
 			}
-			return withTags(ctx, c, k.resource, live)
+			live.Properties["Tags"] = c.Known("Tags") // they can't be asked for, and their absence would be drift
+			return live, nil
 		},
 		Snapshots: true,
 		Delete: k.atRest(func(ctx context.Context, c *call) error {
@@ -104,18 +107,22 @@ func (k cache) kind() kind {
 
 // declineRemoved leaves it to Cloud Control to find the default groups.
 func (k cache) declineRemoved(_ context.Context, c *call) error {
-	if slices.ContainsFunc([]string{"CacheParameterGroupName", k.groups}, c.Removed) {
-		return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: "the groups of a cache can't be taken away: name the default ones"}
+	if c.Removed("CacheParameterGroupName") || c.Emptied(k.groups) {
+		return direct.HandOver("the groups of a cache can't be taken away: name the default ones")
 	}
 	return nil
 }
 
-// atRest is a step that waits until nothing else goes on.
+// atRest is a step that waits until nothing else goes on. A group is called available while a snapshot of a member is taken, too.
 func (k cache) atRest(step func(context.Context, *call) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
-		if status, _, err := k.describe(ctx, c); err != nil || status != available && !failed(status) {
+		status, _, err := k.describe(ctx, c)
+		if err != nil || status != available && !failed(status) {
 			return cmp.Or(err, direct.ErrWait)
 		}
-		return step(ctx, c)
+		if err = step(ctx, c); status == available && direct.Says(err, "is not in a valid state to be deleted") {
+			return direct.ErrWait
+		}
+		return err
 	}
 }

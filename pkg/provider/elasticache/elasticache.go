@@ -61,7 +61,7 @@ func withTags(ctx context.Context, c *call, resource string, live direct.Live) (
 
 // done is the error of a change, which the service refuses when it is made twice.
 func done[Out any](_ Out, err error) error {
-	if err != nil && (awscall.Code(err) == "TagNotFound" || strings.Contains(err.Error(), "No modifications were requested")) {
+	if awscall.Code(err) == "TagNotFound" || direct.Says(err, "No modifications were requested") {
 		return nil
 	}
 	return err

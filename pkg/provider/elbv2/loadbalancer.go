@@ -1,6 +1,7 @@
 package elbv2
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -46,6 +47,7 @@ func loadBalancer() kind {
 			return direct.Settled, nil
 		},
 		Facets: []facet{
+			{Properties: []string{"SecurityGroups"}, Created: true, Put: declineNoGroups},
 			{Properties: subnets, Created: true, Defaults: map[string]any{"EnablePrefixForIpv6SourceNat": "off"}, Put: direct.PutByID((*elb.Client).SetSubnets, id, nil, subnets...)},
 			{
 				Properties: []string{"IpAddressType"}, Created: true, Defaults: map[string]any{"IpAddressType": "ipv4"},
@@ -60,6 +62,14 @@ func loadBalancer() kind {
 		},
 		Read: readLoadBalancer, Delete: direct.CallByID((*elb.Client).DeleteLoadBalancer, id),
 	}
+}
+
+// declineNoGroups: the service refuses an empty list for an application load balancer.
+func declineNoGroups(_ context.Context, c *call) error {
+	if c.Emptied("SecurityGroups") && cmp.Or(c.Text("Type"), "application") == "application" {
+		return direct.HandOver("SecurityGroups can't be taken away: name the VPC's default group")
+	}
+	return nil
 }
 
 func getLoadBalancer(ctx context.Context, c *call) (*types.LoadBalancer, error) {

@@ -2,6 +2,7 @@ package lambda
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -12,6 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/internal/resourcepolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
+
+// The states of a deployment that has not succeeded.
+var (
+	underWay = []string{"Created", "Queued", "InProgress", "Baking", "Ready"}
+	givenUp  = []string{"Failed", "Stopped"}
+)
+
+// latestShifts is how many deployments are looked at for one that this operation has begun. The service lists the latest first.
+const latestShifts = 20
 
 // shiftTraffic has CodeDeploy move an alias to its new version, where its UpdatePolicy says so. It waits in every mode: the former
 // version is deleted afterwards, and a deployment that an alarm or a hook stops has to fail the deploy.
@@ -31,12 +41,37 @@ func shiftTraffic(ctx context.Context, c *call) error {
 	switch status := direct.Text(jsonapi.At(out, "deploymentInfo/status")); {
 	case err != nil || status == "Succeeded":
 		return err
-	case status == "Failed" || status == "Stopped":
+	case slices.Contains(givenUp, status):
 		reason := direct.Text(jsonapi.At(out, "deploymentInfo/errorInformation/message"))
 		return direct.Broken("CodeDeploy's deployment "+c.Noted("deployment")+" has "+strings.ToLower(status), &reason)
 	}
 	c.Prolong() // CodeDeploy has deadlines of its own
 	return direct.ErrWait
+}
+
+// findShift returns the deployment that an earlier call has begun, and waits for any other: a group has one at a time. The alias does not
+// tell how it has ended, as a hook that fails after the shift may leave it at the new version.
+func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) {
+	api, statuses := c.Client.deployments(), underWay
+	if c.Doubt || c.Attempt > 1 || c.Noted("asked") != "" {
+		statuses = slices.Concat(underWay, givenUp)
+	}
+	listed, err := api.All(ctx, "ListDeployments", direct.Filled(group, jsonapi.Doc{"includeOnlyStatuses": direct.Models(statuses)}), "deployments")
+	if err != nil {
+		return "", err
+	}
+	var busy error
+	for _, id := range direct.Texts(listed[:min(len(listed), latestShifts)]) {
+		out, err := api.Call(ctx, "GetDeployment", jsonapi.Doc{"deploymentId": id})
+		info := direct.Filled(out["deploymentInfo"], nil)
+		if err != nil || info["description"] == c.Marked("", 0) && info["creator"] != "codeDeployRollback" {
+			return id, err
+		}
+		if slices.Contains(underWay, direct.Text(info["status"])) {
+			busy = direct.ErrWait
+		}
+	}
+	return "", busy
 }
 
 // beginShift returns this operation's deployment, which has the mark in its description; "" when there is nothing to shift.
@@ -45,19 +80,9 @@ func beginShift(ctx context.Context, c *call) (string, error) {
 	if err != nil {
 		return "", direct.Invalid(err.Error())
 	}
-	api, description := c.Client.deployments(), c.Marked("", 0)
 	group := jsonapi.Doc{"applicationName": shift.ApplicationName, "deploymentGroupName": shift.DeploymentGroupName}
-	active, err := api.All(ctx, "ListDeployments", direct.Filled(group, jsonapi.Doc{"includeOnlyStatuses": []any{"Created", "Queued", "InProgress", "Baking", "Ready"}}), "deployments")
-	if err != nil {
-		return "", err
-	}
-	for _, id := range direct.Texts(active) {
-		if out, err := api.Call(ctx, "GetDeployment", jsonapi.Doc{"deploymentId": id}); err != nil || jsonapi.At(out, "deploymentInfo/description") == description {
-			return id, err
-		}
-	}
-	if len(active) > 0 {
-		return "", direct.ErrWait // a group has one at a time
+	if id, err := findShift(ctx, c, group); err != nil || id != "" {
+		return id, err
 	}
 	function, name := versionOf(c)
 	live, err := c.Client.GetAlias(ctx, &lambda.GetAliasInput{FunctionName: &function, Name: &name})
@@ -74,8 +99,9 @@ func beginShift(ctx context.Context, c *call) (string, error) {
 			spec["Hooks"] = append(hooks, jsonapi.Doc{hook[0]: hook[1]})
 		}
 	}
-	out, err := api.Call(ctx, "CreateDeployment", direct.Filled(group, jsonapi.Doc{
-		"description": description, "revision": jsonapi.Doc{"revisionType": "AppSpecContent", "appSpecContent": jsonapi.Doc{"content": direct.Text(spec)}},
+	c.Note("asked", "yes")
+	out, err := c.Client.deployments().Call(ctx, "CreateDeployment", direct.Filled(group, jsonapi.Doc{
+		"description": c.Marked("", 0), "revision": jsonapi.Doc{"revisionType": "AppSpecContent", "appSpecContent": jsonapi.Doc{"content": direct.Text(spec)}},
 	}))
 	if awscall.Code(err) == "DeploymentLimitExceededException" {
 		return "", direct.ErrWait

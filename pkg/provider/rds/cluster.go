@@ -39,7 +39,7 @@ func cluster() kind {
 			if err != nil {
 				return direct.NotYet, err
 			}
-			return level(c, db.Status, db.PendingModifiedValues)
+			return level(c, db.Status, db.EngineVersion, db.PendingModifiedValues)
 		},
 		Facets: []facet{
 			{
@@ -79,10 +79,11 @@ func putCluster(ctx context.Context, c *call) error {
 	if c.Removed("StorageType") && strings.HasPrefix(c.Text("Engine"), "aurora") {
 		values["StorageType"] = "aurora"
 	}
-	if values["EngineVersion"] == aws.ToString(db.EngineVersion) {
-		delete(values, "EngineVersion")
-	} else if values["EngineVersion"] != nil {
-		values["AllowMajorVersionUpgrade"], values["DBInstanceParameterGroupName"] = true, c.Properties["DBInstanceParameterGroupName"]
+	if engine, live := aws.ToString(db.Engine), aws.ToString(db.EngineVersion); upgrades(c, values, live, db.PendingModifiedValues) {
+		values["AllowMajorVersionUpgrade"] = true
+		if major(engine, live) != major(engine, c.Text("EngineVersion")) { // a minor upgrade is refused with it
+			values["DBInstanceParameterGroupName"] = c.Properties["DBInstanceParameterGroupName"]
+		}
 	}
 	if len(values) == 0 {
 		return nil

@@ -11,7 +11,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/rds"
 
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -81,10 +80,10 @@ func defaultGroup(ctx context.Context, c *call, engine, version *string) (string
 
 // noGroups refuses to leave a database in security groups that the template no longer names.
 func noGroups(c *call, property string) error {
-	if !c.Removed(property) {
+	if !c.Emptied(property) {
 		return nil
 	}
-	return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: property + " can't be taken away: name the VPC's default group"}
+	return direct.HandOver(property + " can't be taken away: name the VPC's default group")
 }
 
 // https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/accessing-monitoring.html
@@ -99,15 +98,18 @@ func busy(status *string) bool {
 }
 
 // level: the endpoint is known, and a failure ruled out, only when the database is available.
-func level(c *call, status *string, pending any) (direct.Level, error) {
+func level(c *call, status, version *string, pending any) (direct.Level, error) {
 	waiting := slices.ContainsFunc(slices.Collect(maps.Values(direct.Tree(pending))), func(v any) bool { return !slices.Contains([]string{"", "[]"}, direct.Text(v)) })
 	switch asked := c.Noted(modified) != ""; {
 	case asked && c.Since("asked") < takesUp, busy(status):
+		c.Note(idle, "")
 		return direct.Usable, nil
 	case failed(aws.ToString(status)):
 		return direct.NotYet, direct.Broken("the database is " + *status)
 	case asked && waiting:
 		return direct.Usable, nil
+	case asked:
+		return upgraded(c, aws.ToString(version))
 	}
 	return direct.Settled, nil
 }

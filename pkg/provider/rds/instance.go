@@ -43,7 +43,7 @@ func instance() kind {
 			if err != nil {
 				return direct.NotYet, err
 			}
-			return level(c, db.DBInstanceStatus, db.PendingModifiedValues)
+			return level(c, db.DBInstanceStatus, db.EngineVersion, db.PendingModifiedValues)
 		},
 		Facets: []facet{
 			{
@@ -83,7 +83,7 @@ func putInstance(ctx context.Context, c *call) error {
 			return err
 		}
 	}
-	if len(values) == 0 {
+	if !upgrades(c, values, aws.ToString(db.EngineVersion), db.PendingModifiedValues) && len(values) == 0 {
 		return nil
 	}
 	maps.Copy(values, c.Given("AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart"))
@@ -103,7 +103,7 @@ func rebootForParameters(ctx context.Context, c *call) error {
 	}
 	status := direct.Dig(direct.Tree(db), "DBParameterGroups/0/ParameterApplyStatus")
 	applying := status == "applying" && !busy(db.DBInstanceStatus) && c.Since("applying") < 5*time.Minute
-	if reached, err := level(c, db.DBInstanceStatus, db.PendingModifiedValues); err != nil || reached < direct.Settled || applying {
+	if reached, err := level(c, db.DBInstanceStatus, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled || applying {
 		return cmp.Or(err, direct.ErrWait)
 	}
 	if status != "pending-reboot" {

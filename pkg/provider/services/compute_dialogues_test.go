@@ -1,0 +1,181 @@
+package services
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+// network-acl-entry-create-duplicate-delete: the create would succeed, and the entry go with whichever owner is deleted first.
+func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
+	req := provider.Request{Type: "AWS::EC2::NetworkAclEntry", Properties: directtest.Object(
+		`{"NetworkAclId": "acl", "RuleNumber": 100, "Protocol": -1, "RuleAction": "ALLOW", "CidrBlock": "10.0.0.1/8"}`)}
+	there := exchange{"DescribeNetworkAcls", "", `<R><networkAclSet><item><entrySet><item><ruleNumber>100</ruleNumber><egress>false</egress><protocol>-1</protocol>
+		<ruleAction>allow</ruleAction><cidrBlock>10.0.0.0/8</cidrBlock></item></entrySet></item></networkAclSet></R>`}
+	converse(t, req, "this operation has not made it", there)
+	req.Repeat = true
+	converse(t, req, "", there, there)
+}
+
+// volume-modify-size-and-type-lifecycle
+func TestAVolumeWhoseModificationIsNotListedYetIsNotGone(t *testing.T) {
+	size := func(n string) exchange {
+		return exchange{"DescribeVolumes", "", "<R><volumeSet><item><volumeId>v</volumeId><size>" + n + "</size></item></volumeSet></R>"}
+	}
+	converse(t, updating("AWS::EC2::Volume", "v", `{"Size": 1}`, `{"Size": 2}`), "", size("1"), exchange{"ModifyVolume", "Size=2", ""},
+		size("1"), exchange{"DescribeVolumesModifications", "", xmlRefusal("InvalidVolumeModification.NotFound")}, size("2"), size("2"), size("2"))
+}
+
+// set-security-groups-empty-list-not-silently-accepted
+func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
+	converse(t, updating("AWS::ElasticLoadBalancingV2::LoadBalancer", "b", `{"Subnets": ["a"], "SecurityGroups": ["sg"]}`, `{"Subnets": ["b"]}`), provider.CodeHandOver)
+	converse(t, updating("AWS::RDS::DBCluster", "d", `{"VpcSecurityGroupIds": ["sg"]}`, `{"VpcSecurityGroupIds": []}`), provider.CodeHandOver)
+	converse(t, updating("AWS::ElastiCache::ReplicationGroup", "g", `{"SecurityGroupIds": ["sg"]}`, `{"SecurityGroupIds": []}`), provider.CodeHandOver)
+	endpoint := exchange{"DescribeVpcEndpoints", "", "<R><vpcEndpointSet><item><state>available</state><groupSet><item><groupId>sg</groupId></item></groupSet></item></vpcEndpointSet></R>"}
+	converse(t, updating("AWS::EC2::VPCEndpoint", "e", `{"SecurityGroupIds": ["sg"]}`, `{"SecurityGroupIds": []}`), "", endpoint,
+		exchange{"DescribeSecurityGroups", "default", "<R><securityGroupInfo><item><groupId>own</groupId></item></securityGroupInfo></R>"},
+		exchange{"ModifyVpcEndpoint", "AddSecurityGroupId.1=own RemoveSecurityGroupId.1=sg", ""}, endpoint, endpoint)
+}
+
+// delete-load-balancer-name-and-arn-lookups-refused-then-reused
+func TestANameThatNothingIsSeenToHaveIsAskedForOnceMore(t *testing.T) {
+	req := provider.Request{Type: "AWS::ElasticLoadBalancingV2::LoadBalancer", Properties: directtest.Object(`{"Name": "b"}`)}
+	const active = "<LoadBalancers><member><LoadBalancerArn>b</LoadBalancerArn><State><Code>active</Code></State></member></LoadBalancers>"
+	none, taken := exchange{"DescribeLoadBalancers", "", xmlRefusal("LoadBalancerNotFound")}, exchange{"Create", "", xmlRefusal("DuplicateLoadBalancerName in its words")}
+	before := slices.Concat([]exchange{none, taken}, slices.Repeat([]exchange{none}, 11))
+	converse(t, req, "in its words", slices.Concat(before, []exchange{taken})...)
+	converse(t, req, "", slices.Concat(before, []exchange{{"Create", "", active}}, slices.Repeat([]exchange{{"Describe", "", active}}, 4))...)
+}
+
+// distribution-config-defaults-materialized
+func TestADistributionWithoutAWordOnIPv6(t *testing.T) {
+	config := func(more string) string {
+		return `{"DistributionConfig": {` + more + `"Enabled": true, "Origins": [{"Id": "o", "DomainName": "d"}],
+			"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all"}}}`
+	}
+	for _, c := range [][3]string{{`"IPV6Enabled": false,`, "false", "true"}, {`"Comment": "c",`, "true", "true"}, {`"Comment": "c",`, "false", "false"}} {
+		live := exchange{"GET", "", "<R><DistributionConfig><IsIPV6Enabled>" + c[1] + "</IsIPV6Enabled></DistributionConfig></R>"}
+		converse(t, updating("AWS::CloudFront::Distribution", "E", config(c[0]), config("")), "", live, exchange{"PUT", "<IsIPV6Enabled>" + c[2], "<R></R>"}, live)
+	}
+}
+
+func TestHowAGroupOfInstancesGoesAndLosesItsSpotShare(t *testing.T) {
+	const typeName = "AWS::AutoScaling::AutoScalingGroup"
+	group := func(content string) exchange {
+		return exchange{"Describe", "", "<AutoScalingGroups><member><MaxSize>1</MaxSize>" + content + "</member></AutoScalingGroups>"}
+	}
+	req, none := provider.Request{Type: typeName, PhysicalID: "g"}, exchange{"Describe", "", ""}
+	// delete-nonexistent-group-fails
+	converse(t, req, "", group(""), exchange{"Delete", "ForceDelete=true", xmlRefusal("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")})
+	// deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and its neighbours
+	const retains = "<InstanceLifecyclePolicy><RetentionTriggers><TerminateHookAbandon>retain</TerminateHookAbandon></RetentionTriggers></InstanceLifecyclePolicy>"
+	plain := exchange{"Delete", "ForceDelete=false", ""}
+	converse(t, req, "", group(retains), plain, none)
+	converse(t, req, "", group(retains+"<Instances><member><LifecycleState>Terminating:Retained</LifecycleState></member></Instances>"), plain, none)
+	converse(t, req, "", group("<DeletionProtection>prevent-force-deletion</DeletionProtection>"), plain, none)
+	converse(t, req, "is protected", group("<DeletionProtection>prevent-all-deletion</DeletionProtection>"))
+
+	converse(t, updating(typeName, "g", `{"MixedInstancesPolicy": {"InstancesDistribution": {"OnDemandPercentageAboveBaseCapacity": 0}}}`, `{"MixedInstancesPolicy": {}}`), "",
+		group(""), exchange{"Update", "AboveBaseCapacity=100 !Spot", ""}, group(""), group(""))
+}
+
+// after-allow-traffic-hook-failure-without-auto-rollback-leaves-alias-at-target
+func TestAShiftThatHasFailedUnseenFailsTheDeploy(t *testing.T) {
+	req := updating("AWS::Lambda::Alias", "arn:aws:lambda:eu-west-1:111122223333:function:f:live", `{"FunctionVersion": "1"}`, `{"FunctionVersion": "2"}`)
+	req.UpdatePolicy = directtest.Object(`{"CodeDeployLambdaAliasUpdate": {"ApplicationName": "app", "DeploymentGroupName": "group"}}`)
+	mark := (&direct.Call[int]{Request: provider.Request{Token: "token", LogicalID: "Resource"}}).Marked("", 0)
+	deployment := func(id, status, description string) exchange {
+		return exchange{"GetDeployment", id, `{"deploymentInfo": {"status": "` + status + `", "description": "` + description + `"}}`}
+	}
+	both, own := exchange{"ListDeployments", "Failed Stopped", `{"deployments": ["d-2", "d-1"]}`}, deployment("d-1", "Failed", mark)
+	alias, other := exchange{"GET", "", `{"FunctionVersion": "1"}`}, deployment("d-2", "InProgress", "")
+	converse(t, req, "d-1 has failed", exchange{"ListDeployments", "!Failed", "{}"}, alias, exchange{"CreateDeployment", "", "{"}, both, other, own, own)
+	req.Repeat = true
+	converse(t, req, "d-1 has failed", both, other, own, own)
+	// concurrent-deployment-same-group-rejected-while-active: another's is waited for until it has ended, however.
+	old := deployment("d-1", "Failed", "")
+	converse(t, req, "", both, other, old, both, deployment("d-2", "Stopped", ""), old, alias, exchange{"CreateDeployment", "", `{"deploymentId": "d-3"}`},
+		deployment("d-3", "Succeeded", mark), exchange{"PUT", "", "{}"}, alias)
+}
+
+func TestACacheThatIsCalledAvailableAndIsBusy(t *testing.T) {
+	const typeName = "AWS::ElastiCache::ReplicationGroup"
+	available := exchange{"Describe", "", "<ReplicationGroups><ReplicationGroup><Status>available</Status></ReplicationGroup></ReplicationGroups>"}
+	// delete-replication-group-snapshotting-state-blocked, for a quarter of an hour
+	refused := exchange{"Delete", "", xmlRefusal("InvalidReplicationGroupState Cache cluster g-001 is not in a valid state to be deleted.")}
+	converse(t, provider.Request{Type: typeName, PhysicalID: "g"}, "",
+		append(slices.Repeat([]exchange{available, refused}, 90), available, exchange{"Delete", "", ""}, exchange{"Describe", "", ""})...)
+	converse(t, updating(typeName, "g", `{"CacheNodeType": "a"}`, `{"CacheNodeType": "b"}`), "",
+		available, exchange{"Modify", "", ""}, available, available, exchange{"ListTags", "", xmlRefusal("ReplicationGroupNotFoundFault")})
+}
+
+func TestUpgradesOfADatabase(t *testing.T) {
+	for _, c := range []struct{ kind, engine, live, want, after, sends, failure string }{
+		{"DBCluster", "aurora-postgresql", "16.8", "16.9", "16.9", "version", ""},
+		{"DBCluster", "aurora-postgresql", "16.8", "17.4", "17.4", "version group", ""},
+		{"DBCluster", "aurora-mysql", "8.0.mysql_aurora.3.08.0", "8.0.mysql_aurora.3.09.0", "8.0.mysql_aurora.3.09.0", "version", ""},
+		{"DBCluster", "aurora-mysql", "8.0.mysql_aurora.3.08.0", "8.4", "8.4.7", "version group", ""},
+		{"DBCluster", "aurora-postgresql", "16.8", "17.4", "16.8", "version group", "still has version 16.8"},
+		{"DBInstance", "postgres", "14.20", "15", "14.20", "version", "still has version 14.20"},
+		{"DBInstance", "postgres", "14.2", "14.20", "14.20", "version", ""},
+		{"DBInstance", "postgres", "14.20", "14", "", "", ""}, // modify-instance-engine-version-downgrade-rejected
+	} {
+		const group = `{"DBInstanceParameterGroupName": "p", "EngineVersion": "`
+		req, version, sends := updating("AWS::RDS::"+c.kind, "d", group+`1"}`, group+c.want+`"}`), c.live, ""
+		_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, sent string) (int, string) {
+			if directtest.Field(sent, "EngineVersion") == c.want {
+				version, sends = c.after, "version"
+			}
+			if directtest.Field(sent, "DBInstanceParameterGroupName") != "" {
+				sends += " group"
+			}
+			return reply(call, fmt.Sprintf(`<%[1]ss><%[1]s><Status>available</Status><DBInstanceStatus>available</DBInstanceStatus>
+				<Engine>%s</Engine><EngineVersion>%s</EngineVersion></%[1]s></%[1]ss>`, c.kind, c.engine, version))
+		}}.Follow(t)
+		if sends != c.sends || !strings.Contains(fmt.Sprint(err), cmp.Or(c.failure, "<nil>")) {
+			t.Errorf("%+v: sends %q, ends with %v", c, sends, err)
+		}
+	}
+}
+
+func TestWhatFileSystemsServicesAndScalableTargetsAnswer(t *testing.T) {
+	mark := (&direct.Call[int]{Request: provider.Request{Token: "t", LogicalID: "R"}}).Mark()
+	system := func(state string) string {
+		return "\n" + `DescribeFileSystems => {"FileSystems":[{"FileSystemId":"f","CreationToken":"` + mark + `","LifeCycleState":"` + state +
+			`","ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.0}]}`
+	}
+	const target = `DescribeScalableTargets => {"ScalableTargets":[{"ScalableTargetARN":"a"}]}
+		ListTagsForResource => {"Tags":{"k":"v"}}
+		`
+	holdAll(t,
+		// create-access-point-token-reuse-conflict
+		dialogue{name: "the template's token is another access point's", typeName: "EFS::AccessPoint", properties: `{"FileSystemId":"f","ClientToken":"web"}`,
+			fails: provider.KindAlreadyExists, calls: `CreateAccessPoint => AccessPointAlreadyExists
+			DescribeAccessPoints FileSystemId=f => {"AccessPoints":[{"AccessPointId":"old","ClientToken":"web"}]}`},
+		// create-file-system-token-reuse-conflict
+		dialogue{name: "a token that is used again finds its file system", typeName: "EFS::FileSystem", properties: `{"Encrypted":true}`,
+			calls: "CreateFileSystem => FileSystemAlreadyExists" + strings.Repeat(system("available"), 3)},
+		dialogue{name: "but not one that is being deleted", typeName: "EFS::FileSystem", properties: `{"Encrypted":true}`, repeat: true,
+			calls: system("deleting") + "\nDescribeFileSystems\n" + `CreateFileSystem => {"FileSystemId":"f"}` + strings.Repeat(system("available"), 2)},
+		// update-file-system-throughput-mode-transition
+		dialogue{name: "throughput has fractions", typeName: "EFS::FileSystem", id: "f", previous: `{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1}`,
+			properties: `{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.5}`,
+			calls:      system("available") + "\nUpdateFileSystem 1.5" + system("updating") + strings.Repeat(system("available"), 2)},
+		// cfn-ecs-fargate-service-in-place-update-retained-replacement-then-inactive
+		dialogue{name: "a service that is deleted again is followed while it drains", typeName: "ECS::Service", id: "a/c/s",
+			calls: `DeleteService "force":true => ServiceNotActiveException Service was not ACTIVE.
+			DescribeServices => {"services":[{"status":"DRAINING"}]}
+			DescribeServices => {"services":[{"status":"INACTIVE"}]}`},
+		// register-upsert-carrying-tags-rejected-and-bounds-kept
+		dialogue{name: "a target with tags whose first create arrives late", typeName: "ApplicationAutoScaling::ScalableTarget", repeat: true,
+			properties: `{"ResourceId":"r","ScalableDimension":"d","ServiceNamespace":"ecs","Tags":[{"Key":"k","Value":"v"}]}`, calls: `DescribeScalableTargets
+			RegisterScalableTarget => ValidationException The scalable target that you tried to tag already exists.
+			` + target + target},
+	)
+}
