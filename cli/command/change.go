@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/rehearsal"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -166,10 +167,11 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 		}
 		return env.detached(runID, c, f, names)
 	}
+	rehearsed := rehearsal.Key(p.views) // now, so that the plan need not stay in memory during the run
 	if err := env.follow(ctx, plane, stacks, runID, p, f, c, events); err != nil {
 		return err
 	}
-	env.compareRehearsal(ctx, plane, runID, p.views)
+	env.compareRehearsal(ctx, plane, runID, rehearsed)
 	return nil
 }
 
@@ -258,7 +260,9 @@ func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Ass
 	if list == nil {
 		list = []plan.StackView{}
 	}
-	env.reports.Plans = list
+	if env.reports.wanted {
+		env.reports.Plans = list
+	}
 	return planned{runID: runID, views: list, warnings: found}, nil
 }
 

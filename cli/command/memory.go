@@ -8,7 +8,7 @@ import (
 )
 
 // roomy is how much memory the garbage collector may let the process take without working harder.
-const roomy = 230 << 20
+const roomy = 270 << 20
 
 // saveMemory lets a process that carries large stacks take about half as much again as it needs, and not twice that: it runs on laptops and
 // in small containers. Who sets GOMEMLIMIT decides alone.

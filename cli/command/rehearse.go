@@ -63,13 +63,13 @@ quotas that would be passed. The next deploy of the same changes from this machi
 }
 
 // rehearsalFile is where the rehearsal of a plan waits for its deploy.
-func rehearsalFile(list []plan.StackView) (string, error) {
+func rehearsalFile(key string) (string, error) {
 	dir, err := os.UserCacheDir()
-	return filepath.Join(dir, "slipway", "rehearsals", rehearsal.Key(list)+".json"), err
+	return filepath.Join(dir, "slipway", "rehearsals", key+".json"), err
 }
 
 func (env *environment) keepRehearsal(list []plan.StackView, r rehearsal.Rehearsal) {
-	path, err := rehearsalFile(list)
+	path, err := rehearsalFile(rehearsal.Key(list))
 	if err == nil {
 		err = saveJSON(path, r)
 	}
@@ -79,8 +79,8 @@ func (env *environment) keepRehearsal(list []plan.StackView, r rehearsal.Rehears
 }
 
 // compareRehearsal says how close a deploy has come to its rehearsal. It is silent where there was none, or where that can't be told.
-func (env *environment) compareRehearsal(ctx context.Context, plane Plane, runID string, list []plan.StackView) {
-	path, err := rehearsalFile(list)
+func (env *environment) compareRehearsal(ctx context.Context, plane Plane, runID, key string) {
+	path, err := rehearsalFile(key)
 	if err != nil {
 		return
 	}

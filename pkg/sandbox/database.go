@@ -84,9 +84,10 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 	if err := localdb.Private(filepath.Join(dir, DatabaseName)); err != nil {
 		return nil, fmt.Errorf("making the sandbox database: %w", err)
 	}
-	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=cache_size(-16000)&_pragma=temp_store(MEMORY)"
+	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=temp_store(MEMORY)"
 	name := "file:" + filepath.Join(dir, DatabaseName) + pragmas
-	write, err := sql.Open("sqlite", name)
+	// Only the writer has use for a large cache: that of a reader is emptied by every write.
+	write, err := sql.Open("sqlite", name+"&_pragma=cache_size(-8000)")
 	if err != nil {
 		return nil, fmt.Errorf("opening the sandbox database: %w", err)
 	}
@@ -96,7 +97,7 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 		_ = write.Close()
 		return nil, fmt.Errorf("preparing the sandbox database in %s: %w", dir, err)
 	}
-	read, err := sql.Open("sqlite", name)
+	read, err := sql.Open("sqlite", name+"&_pragma=cache_size(-256)")
 	if err != nil {
 		_ = write.Close()
 		return nil, fmt.Errorf("opening the sandbox database: %w", err)

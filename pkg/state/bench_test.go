@@ -25,6 +25,9 @@ func wide(n int) *Record {
 
 func BenchmarkRecordOf500Resources(b *testing.B) {
 	r := wide(500)
+	for id, res := range r.Resources {
+		res.SetConstructPath("Wide/" + id)
+	}
 	data, err := r.Encode()
 	if err != nil {
 		b.Fatal(err)

@@ -1,12 +1,8 @@
 package state
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
-
-	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
 type recordJSON struct {
@@ -51,6 +47,12 @@ type resourceJSON struct {
 	NoEchoAttributeNames []string `json:"noEchoAttributeNames,omitempty"`
 }
 
+// usualJSON is a resource with the one member of Extra that nearly all have.
+type usualJSON struct {
+	resourceJSON
+	ConstructPath json.RawMessage `json:"constructPath,omitempty"`
+}
+
 type orphanJSON struct {
 	LogicalID  string    `json:"logicalId"`
 	OrphanedAt int64     `json:"orphanedAt"`
@@ -83,8 +85,9 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 func (r *Record) plain() recordJSON {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {
-		if resources[id] = res; len(res.Extra) == 0 {
-			resources[id] = res.plain()
+		resources[id] = res
+		if path := res.Extra[constructPath]; len(res.Extra) == 0 || len(res.Extra) == 1 && len(path) > 0 {
+			resources[id] = usualJSON{res.plain(), path}
 		}
 	}
 	return recordJSON{
@@ -124,56 +127,11 @@ func (o Orphan) MarshalJSON() ([]byte, error) {
 	return withExtra(orphanJSON{LogicalID: o.LogicalID, OrphanedAt: o.OrphanedAt, State: o.Resource}, o.Extra)
 }
 
-func (r *Record) hasExtra() bool {
-	if len(r.Extra) > 0 {
-		return true
-	}
-	for _, res := range r.Resources {
-		if len(res.Extra) > 0 {
-			return true
-		}
-	}
-	for _, o := range r.Orphans {
-		if len(o.Extra) > 0 || len(o.Resource.Extra) > 0 {
-			return true
-		}
-	}
-	return false
-}
-
 func orEmpty[V any](m map[string]V) map[string]V {
 	if m == nil {
 		return map[string]V{}
 	}
 	return m
-}
-
-// Digest is the SHA-256, in hex, of what a record says, whoever wrote it and when: of its encoding with
-// members in order and without version and lastModified. nil, the absent record, has the digest "". Two
-// records have one digest exactly if they state the same.
-//
-// It is what binds a sidecar to a record. An ETag cannot: it is known only after the write, and in a bucket
-// with SSE-KMS it says nothing about the content
-// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html).
-func Digest(r *Record) (string, error) {
-	if r == nil {
-		return "", nil
-	}
-	same := *r
-	same.Version, same.LastModified = 0, 0
-	body, err := same.MarshalJSON()
-	if err == nil && same.hasExtra() {
-		// Through one generic decode, so that the order of members inside Extra does not matter.
-		var v any
-		if err = unmarshal(body, &v); err == nil {
-			body, err = format.Marshal(v)
-		}
-	}
-	if err != nil {
-		return "", fmt.Errorf("digesting the state of stack %s: %w", r.StackName, err)
-	}
-	sum := sha256.Sum256(body)
-	return hex.EncodeToString(sum[:]), nil
 }
 
 var (

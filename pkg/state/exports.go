@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -86,6 +87,11 @@ const (
 // LoadExports returns the exports index of a region and its ETag. A missing or damaged one is rebuilt from
 // the records of that region, in memory: the ETag is then that of the damaged file, or "".
 func (s *Store) LoadExports(ctx context.Context, region string) (*ExportsIndex, string, error) {
+	return s.loadExports(ctx, region, Ref{})
+}
+
+// loadExports is LoadExports for a caller that knows the exports of one stack: its record is not read.
+func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*ExportsIndex, string, error) {
 	obj, err := s.Objects.Get(ctx, s.ExportsKey(region))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return nil, "", fmt.Errorf("reading the exports index of %s: %w", Region(region), err)
@@ -100,7 +106,7 @@ func (s *Store) LoadExports(ctx context.Context, region string) (*ExportsIndex, 
 		}
 	}
 	x := &ExportsIndex{IndexVersion: IndexVersion, Region: Region(region), Exports: map[string]Export{}}
-	records, err := s.scan(ctx)
+	records, err := s.scan(ctx, known)
 	if err != nil {
 		return nil, "", fmt.Errorf("rebuilding the exports index of %s: %w", Region(region), err)
 	}
@@ -120,7 +126,7 @@ func (s *Store) LoadExports(ctx context.Context, region string) (*ExportsIndex, 
 // when nothing changes. A concurrent update is merged, in up to five attempts. The index is a cache: a caller warns about
 // an error and goes on.
 func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region string, exports map[string]any) error {
-	return s.changeExports(ctx, indexRegion, func(x *ExportsIndex) {
+	return s.changeExports(ctx, indexRegion, Ref{stack, Region(region)}, func(x *ExportsIndex) {
 		for name, e := range x.Exports {
 			if _, stays := exports[name]; !stays && e.ProducerStack == stack && Region(e.ProducerRegion) == Region(region) {
 				delete(x.Exports, name)
@@ -132,7 +138,7 @@ func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region st
 	})
 }
 
-func (s *Store) changeExports(ctx context.Context, region string, change func(*ExportsIndex)) error {
+func (s *Store) changeExports(ctx context.Context, region string, known Ref, change func(*ExportsIndex)) error {
 	wait := exportBackoff
 	var refused error
 	for attempt := range exportAttempts {
@@ -142,7 +148,7 @@ func (s *Store) changeExports(ctx context.Context, region string, change func(*E
 			}
 			wait = min(2*wait, exportBackoffTo)
 		}
-		x, etag, err := s.LoadExports(ctx, region)
+		x, etag, err := s.loadExports(ctx, region, known)
 		if err != nil {
 			return err
 		}
@@ -190,7 +196,7 @@ func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self
 			}
 		}
 	}
-	records, err := s.scan(ctx)
+	records, err := s.scan(ctx, Ref{})
 	if err != nil {
 		return Export{}, fmt.Errorf("looking up export %s: %w", Printable(name), err)
 	}
@@ -213,7 +219,7 @@ func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self
 		// Best effort: the answer does not depend on it.
 		indexed := e
 		indexed.Value = r.rec.ResolvedExports()[name]
-		_ = s.changeExports(ctx, indexRegion, func(x *ExportsIndex) { x.Exports[name] = indexed })
+		_ = s.changeExports(ctx, indexRegion, Ref{}, func(x *ExportsIndex) { x.Exports[name] = indexed })
 		return e, nil
 	}
 	if unread != nil {
@@ -222,7 +228,7 @@ func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self
 	return Export{}, fmt.Errorf("export %s: %w", Printable(name), ErrNotFound)
 }
 
-// scanned is one record as a search sees it: err says what is wrong with it, rec is what can be read.
+// scanned is one record as a search sees it: err says what is wrong with it, rec is what can be read, without its resources.
 type scanned struct {
 	ref           Ref
 	rec           *Record
@@ -230,12 +236,13 @@ type scanned struct {
 	importsUnread bool
 }
 
-// scan reads every record, in the order of List. Records that vanish meanwhile are left out.
-func (s *Store) scan(ctx context.Context) ([]scanned, error) {
+// scan reads every record but one, in the order of List. Records that vanish meanwhile are left out.
+func (s *Store) scan(ctx context.Context, but Ref) ([]scanned, error) {
 	refs, err := s.List(ctx)
 	if err != nil {
 		return nil, err
 	}
+	refs = slices.DeleteFunc(refs, func(ref Ref) bool { return ref == but })
 	all := make([]scanned, len(refs))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(readsAtOnce)
@@ -248,6 +255,9 @@ func (s *Store) scan(ctx context.Context) ([]scanned, error) {
 			case err == nil, errors.Is(err, ErrNotFound), errors.As(err, &damaged), errors.As(err, &version):
 			default:
 				return err
+			}
+			if rec != nil {
+				rec.Resources = nil // those of a whole account need not fit in memory
 			}
 			all[i] = scanned{ref: ref, rec: rec, err: err}
 			for k := range found {

@@ -19,7 +19,7 @@ type Unread struct {
 // (docs/state-format.md#outputs-and-exports). A record that is damaged, or of a newer format, is asked for its imports
 // alone; unread are those where these may be more.
 func (s *Store) FindImporters(ctx context.Context, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
-	records, err := s.scan(ctx)
+	records, err := s.scan(ctx, Ref{stack, Region(region)})
 	if err != nil {
 		return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
@@ -101,11 +102,17 @@ func without(all map[string]json.RawMessage, known map[string]bool) map[string]j
 	return extra
 }
 
-// fieldNames lists the JSON names of a struct's fields.
+// namesByType has what fieldNames has answered: it is asked for every resource.
+var namesByType sync.Map
+
+// fieldNames lists the JSON names of a struct's fields. The list must not be changed.
 func fieldNames(v any) map[string]bool {
 	t := reflect.TypeOf(v)
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
+	}
+	if names, ok := namesByType.Load(t); ok {
+		return names.(map[string]bool)
 	}
 	names := make(map[string]bool, t.NumField())
 	for i := range t.NumField() {
@@ -114,6 +121,7 @@ func fieldNames(v any) map[string]bool {
 			names[name] = true
 		}
 	}
+	namesByType.Store(t, names)
 	return names
 }
 

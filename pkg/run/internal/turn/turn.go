@@ -298,7 +298,7 @@ func (t *Turn) WriteWave(ctx context.Context, inputs map[string]wave.Operation, 
 		}
 		w.Operations[id] = raw
 	}
-	if err := stored.PutOnce(ctx, t.Objects, stored.WaveKey(t.Header.RunID, t.Number), &w); err != nil {
+	if err := t.Waves.Store(ctx, t.Header.RunID, t.Number, &w); err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(items, func(it step.Item) bool {

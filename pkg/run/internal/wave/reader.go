@@ -60,7 +60,18 @@ func (r Reader) Inputs(ctx context.Context, runID string, n int) (Inputs, error)
 	return w, nil
 }
 
-// Cache keeps the wave inputs that this process has read last. They never change, and a process that carries
+// Store writes the inputs of a wave, or makes w those that stand already, and keeps them: the items that this process begins at
+// once would else each read all of them.
+func (r Reader) Store(ctx context.Context, runID string, n int, w *Inputs) error {
+	key := stored.WaveKey(runID, n)
+	if err := stored.PutOnce(ctx, r.Objects, key, w); err != nil {
+		return err
+	}
+	r.Cache.put(key, *w)
+	return nil
+}
+
+// Cache keeps the wave inputs that this process has seen last. They never change, and a process that carries
 // out many items of a wave would else read all of them for every one.
 type Cache struct {
 	mu   sync.Mutex

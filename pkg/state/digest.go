@@ -1,0 +1,118 @@
+package state
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+)
+
+// Digest is the SHA-256, in hex, of what a record says, whoever wrote it and when: of its encoding with
+// members in order and without version and lastModified. nil, the absent record, has the digest "". Two
+// records have one digest exactly if they state the same.
+//
+// It is what binds a sidecar to a record. An ETag cannot: it is known only after the write, and in a bucket
+// with SSE-KMS it says nothing about the content
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html).
+func Digest(r *Record) (string, error) {
+	if r == nil {
+		return "", nil
+	}
+	same := *r
+	same.Version, same.LastModified = 0, 0
+	encode := same.MarshalJSON
+	if same.hasExtra() {
+		encode = same.inOrder
+	}
+	body, err := encode()
+	if err != nil {
+		return "", fmt.Errorf("digesting the state of stack %s: %w", r.StackName, err)
+	}
+	sum := sha256.Sum256(body)
+	return hex.EncodeToString(sum[:]), nil
+}
+
+func (r *Record) hasExtra() bool {
+	if len(r.Extra) > 0 {
+		return true
+	}
+	for _, res := range r.Resources {
+		if res != nil && len(res.Extra) > 0 {
+			return true
+		}
+	}
+	for _, o := range r.Orphans {
+		if len(o.Extra) > 0 || o.Resource != nil && len(o.Resource.Extra) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// inOrder encodes a record with the members of every object sorted, so that their order inside Extra does not matter. The values of
+// resources, which are nearly all of a record, are sorted as they are.
+func (r *Record) inOrder() ([]byte, error) {
+	resources := make(map[string]any, len(r.Resources))
+	for id, res := range r.Resources {
+		if res == nil {
+			return nil, fmt.Errorf("resource %s has no record", id)
+		}
+		var err error
+		if resources[id], err = res.members(); err != nil {
+			return nil, err
+		}
+	}
+	rest := *r
+	rest.Resources = nil
+	var all map[string]any
+	if err := reread(&rest, &all); err != nil {
+		return nil, err
+	}
+	all["resources"] = resources
+	body, err := format.Marshal(all)
+	if err != nil || !bytes.Contains(body, []byte(`\ufffd`)) {
+		return body, err
+	}
+	// A text that is no UTF-8 is encoded otherwise once it has been read back.
+	var read any
+	if err := unmarshal(body, &read); err != nil {
+		return nil, err
+	}
+	return format.Marshal(read)
+}
+
+// members are those that MarshalJSON writes.
+func (r *Resource) members() (map[string]any, error) {
+	all, known := map[string]any{}, fieldNames(resourceJSON{})
+	for field, value := range reflect.ValueOf(r.plain()).Fields() {
+		name, optional := strings.CutSuffix(field.Tag.Get("json"), ",omitempty")
+		if empty := value.IsZero() || (value.Kind() == reflect.Map || value.Kind() == reflect.Slice) && value.Len() == 0; !optional || !empty {
+			all[name] = value.Interface()
+		}
+	}
+	for name, raw := range r.Extra {
+		if known[name] {
+			continue
+		}
+		var v any
+		if err := reread(raw, &v); err != nil {
+			return nil, err
+		}
+		all[name] = v
+	}
+	return all, nil
+}
+
+// reread decodes what a value is encoded as.
+func reread(v json.Marshaler, into any) error {
+	body, err := v.MarshalJSON()
+	if err != nil {
+		return err
+	}
+	return unmarshal(body, into)
+}

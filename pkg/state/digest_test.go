@@ -1,0 +1,45 @@
+package state
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+)
+
+// Sidecars hold the digests that earlier releases have made: of the whole record, encoded, decoded and encoded again.
+func TestTheDigestOfARecordWithOtherMembersStaysWhatItWas(t *testing.T) {
+	for name, change := range map[string]func(*Record, *Resource){
+		"a path":   func(*Record, *Resource) {},
+		"no UTF-8": func(_ *Record, r *Resource) { r.Attributes["Text"] = "a\xffb" },
+		"empty members": func(_ *Record, r *Resource) {
+			*r = Resource{Extra: r.Extra, Dependencies: []string{}, Metadata: map[string]any{}}
+		},
+		"every member": func(_ *Record, r *Resource) {
+			r.Metadata, r.UpdateReplacePolicy, r.NameGeneration, r.NameGenerationHigh = map[string]any{"a": 1.5}, "Retain", 1, 2
+			r.UnsettledProperties, r.NoEchoLeaves, r.NoEchoAttributeNames = []string{"A"}, [][]any{{"A", 0}}, []string{"B"}
+		},
+		"unknown members": func(rec *Record, r *Resource) {
+			r.Extra = map[string]json.RawMessage{"a": json.RawMessage(`{"z": 1.0, "y":"\u003c"}`), "metadata": json.RawMessage(`1`), "none": nil}
+			rec.Extra, rec.Orphans = r.Extra, []Orphan{{LogicalID: "Old", Resource: r}}
+		},
+		"a resolved reference": func(_ *Record, r *Resource) {
+			r.SetResolved([]Resolved{{Path: []string{"Property0", "Ref"}, Text: "value 0", Value: "plain"}})
+		},
+	} {
+		rec := wide(3)
+		rec.Version = 0
+		rec.Resources["Resource0001"].SetConstructPath("App/<Queue>")
+		change(rec, rec.Resources["Resource0001"])
+		var whole any
+		if err := reread(rec, &whole); err != nil {
+			t.Fatal(err)
+		}
+		body, _ := format.Marshal(whole)
+		if got, err := Digest(rec); err != nil || got != fmt.Sprintf("%x", sha256.Sum256(body)) {
+			t.Errorf("%s: %s, %v is not the digest of %s", name, got, err, body)
+		}
+	}
+}
