@@ -83,16 +83,47 @@ func (w *world) oneOwner(first map[string][]string, after string) {
 	}
 }
 
-func (w *world) policies(role string) []string {
-	return must(iam.NewFromConfig(w.cfg).ListRolePolicies(w.Context(), &iam.ListRolePoliciesInput{RoleName: &role})).PolicyNames
+// destroysNothing checks a stack whose record is marked after a kill. A command settles the dead run first: an export that had only its
+// records left to remove is over then, and else the command is refused.
+func (w *world) destroysNothing(first map[string][]string) (over bool) {
+	w.Helper()
+	said, err := w.slipway("destroy App --dry-run").CombinedOutput()
+	over = len(must(w.states.List(w.Context()))) == 0
+	if want := map[bool]string{true: "no changes", false: "CloudFormation"}[over]; over != (err == nil) || !strings.Contains(string(said), want) {
+		w.Fatalf("destroy --dry-run: %v, want %q\n%s", err, want, said)
+	}
+	w.oneOwner(first, "the next command")
+	return over
 }
 
-func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
+// shop has CloudFormation deploy an app with a nested stack and a secret.
+func shop(t *testing.T) *world {
 	w := newWorld(t)
 	w.write("shop", 1, 1, nil)
 	must(w.cfn.S3.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("assets-" + w.account)}))
 	w.ok(w.cfn.Publish(t.Context(), "assets-"+w.account, "kid.json", must(os.ReadFile(w.file("kid.json")))))
 	w.create("App", must(os.ReadFile(w.file("App.json"))), "Word", marker+"word", "Delay", "7")
+	return w
+}
+
+func TestAnExportThatIsKilledBeforeItRemovesItsRecordsIsFinishedByAnyCommand(t *testing.T) {
+	w := shop(t)
+	first := w.named()
+	w.does(migrate + word)
+	w.interrupted(export+word, func(request string) bool {
+		return strings.HasPrefix(request, "DELETE") && strings.Contains(request, "/App~Kid/")
+	})
+	if w.record("App").Handover() == nil || w.record("App~Kid").Resources == nil || !w.destroysNothing(first) {
+		t.Error("the records were to stand after the kill, and to go with the next command")
+	}
+}
+
+func (w *world) policies(role string) []string {
+	return must(iam.NewFromConfig(w.cfg).ListRolePolicies(w.Context(), &iam.ListRolePoliciesInput{RoleName: &role})).PolicyNames
+}
+
+func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
+	w := shop(t)
 	w.refuses(migrate, "NoEcho parameter Word is needed")
 
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("SLIPWAY_KILL_SEED"), "0"), 10, 64))
@@ -108,8 +139,8 @@ func TestAStackMovesToSlipwayAndBackThoughItIsKilled(t *testing.T) {
 			looks++
 			return kills < 30 && random.IntN(5) == 0
 		}) {
-			if kills++; w.record("App").Handover() != nil && len(w.named()) > 0 && w.record("App~Kid").Resources != nil {
-				w.refuses("destroy App --dry-run", "CloudFormation")
+			if kills++; w.record("App").Handover() != nil && len(w.named()) > 0 {
+				w.destroysNothing(first)
 			}
 		}
 	}
