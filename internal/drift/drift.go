@@ -1,8 +1,8 @@
 // Package drift compares a live resource with its baseline: what was read of it after it was last deployed or, where that has nothing
 // to say, what was sent. It is pure, and is given live models whose secrets are masked.
 //
-// Compared are the tags, and the properties that the template gives or the baseline has a value for. A deploy reads no more than it
-// needs, so that a baseline lacks a property does not say that the resource did.
+// Compared are the tags, what grants access, and the properties that the template gives or the baseline has a value for. A deploy reads no
+// more than it needs, so that a baseline lacks a property does not say that the resource did.
 package drift
 
 import (
@@ -40,7 +40,8 @@ func Properties(found []Difference) []string {
 // Subject is a recorded resource.
 type Subject struct {
 	*state.Resource
-	// Dependents are the resources of its stack that depend on it. What they have done to it since is no drift.
+	// Dependents are the resources of its stack that depend on it, and those of others that are AttachedTo it.
+	// What they have done to it since is no drift.
 	Dependents []*state.Resource
 }
 
@@ -67,7 +68,7 @@ func (s Subject) Compare(live map[string]any) []Difference {
 			found = differences(found, name, sent, asFarAs(sent, now))
 		case t.isTags(path) && s.ObservedProperties != nil:
 			found = differences(found, name, orEmpty(was), orEmpty(now))
-		case sent != nil, was != nil && now != nil && !slices.Contains(t.CreateOnly, name):
+		case sent != nil, slices.Contains(grants[s.ResourceType], name), was != nil && now != nil && !slices.Contains(t.CreateOnly, name):
 			found = differences(found, name, was, now)
 		}
 	}
@@ -141,40 +142,4 @@ func (s Subject) scaled(name string) bool {
 	return s.Properties[name] == nil || slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool {
 		return slices.Contains([]string{"AWS::ApplicationAutoScaling::ScalableTarget", "AWS::AutoScaling::ScalingPolicy", "AWS::AutoScaling::ScheduledAction"}, r.ResourceType)
 	})
-}
-
-// attached divides the value of a property into the resource's own and the items that are resources themselves: a policy of a role, a
-// rule of a security group, a subscription of a topic.
-func (s Subject) attached(name string, v any) (own any, others []any) {
-	list, ok := v.([]any)
-	if !ok || len(s.Dependents) == 0 {
-		return v, nil
-	}
-	sent, _ := s.Properties[name].([]any)
-	return slices.DeleteFunc(slices.Clone(list), func(item any) bool {
-		theirs := slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool { return standsFor(item, r) }) &&
-			!slices.ContainsFunc(sent, func(declared any) bool { return text(asFarAs(declared, item)) == text(declared) })
-		if theirs {
-			others = append(others, item)
-		}
-		return theirs
-	}), others
-}
-
-// standsFor reports whether an item is the id of a resource, or has nothing but properties of it.
-func standsFor(item any, r *state.Resource) bool {
-	members, ok := item.(map[string]any)
-	if !ok {
-		return item == r.PhysicalID
-	}
-	shared := 0
-	for name, member := range members {
-		switch {
-		case name == "PolicyDocument" && r.Properties[name] != nil, text(member) == text(r.Properties[name]): // its document is that resource's drift
-			shared++
-		case member != "" && !strings.HasSuffix(name, "OwnerId"):
-			return false
-		}
-	}
-	return shared > 1
 }

@@ -55,6 +55,9 @@ func TestWhatCountsAsDrift(t *testing.T) {
 		"not a sibling's policy":      {"IAM::Role", `"ManagedPolicyArns":["arn:a"]`, "=", `"ManagedPolicyArns":["arn:sibling","arn:a"]`, ""},
 		"not a sibling's rule":        {"EC2::SecurityGroup", icmp + `]`, "=", icmp + `,{"IpProtocol":"tcp","FromPort":22,"CidrIp":"10.0.0.0/8"}]`, ""},
 		"a rule that is only alike":   {"EC2::SecurityGroup", icmp + `]`, "=", icmp + `,{"IpProtocol":"tcp","FromPort":22,"CidrIpv6":"::/0"}]`, "SecurityGroupIngress"},
+		"a group's first rule":        {"EC2::SecurityGroup", ``, `"VpcId":"v"`, icmp + `]`, "SecurityGroupIngress"},
+		"a role's first policies":     {"IAM::Role", ``, `"Path":"/"`, `"ManagedPolicyArns":["arn:admin"],"Policies":[{"PolicyName":"p"}]`, "ManagedPolicyArns Policies"},
+		"not if they are a sibling":   {"IAM::Role", ``, `"Path":"/"`, `"ManagedPolicyArns":["arn:sibling"],"Policies":[]`, ""},
 		"not automatic scaling":       {"ECS::Service", `"DesiredCount":1`, "=", `"DesiredCount":5`, ""},
 		"without a baseline, as sent": {"Lambda::Function", `"Timeout":3,"Description":"{{resolve:ssm:a}}","LoggingConfig":{"LogFormat":"JSON"}`, "-", `"Timeout":4,"MemorySize":128,"Description":"d","LoggingConfig":{"LogFormat":"JSON","LogGroup":"g"}`, "Timeout"},
 	} {

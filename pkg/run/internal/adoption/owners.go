@@ -13,12 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -28,17 +25,10 @@ type Adopter struct {
 	session *task.Session
 	secrets *secret.Resolver
 	// owners are by physical.Keys, nil before the first question.
-	owners map[string][]owner
+	owners map[string][]task.Holding
 	// listed are identifiers by type, and seen what was read in searches by tag.
 	listed map[string][]string
 	seen   map[[2]string]*found
-}
-
-type owner struct {
-	state.Ref
-	id string
-	// left: a rollback has left it, and its stack may take it back.
-	left bool
 }
 
 // New makes an Adopter.
@@ -85,10 +75,11 @@ func (a *Adopter) Apply(ctx context.Context, d *drafting.Draft) error {
 	return err
 }
 
-// own notes whose a resource becomes, and refuses one that a record of the account has, or that this task has taken already.
+// own notes whose a resource becomes, and refuses one that a stack of the account has, or that this task has taken already.
 func (a *Adopter) own(ctx context.Context, d *drafting.Draft, id string, r *state.Resource) error {
 	if a.owners == nil {
-		if err := a.readOwners(ctx, d.Account); err != nil {
+		a.owners = map[string][]task.Holding{}
+		if _, err := a.session.Holdings(ctx, d.Account, a.note); err != nil {
 			a.owners = nil
 			return err
 		}
@@ -96,53 +87,20 @@ func (a *Adopter) own(ctx context.Context, d *drafting.Draft, id string, r *stat
 	here := state.Ref{Stack: d.Name, Region: state.Region(d.Region)}
 	for _, key := range physical.Keys(d.Region, r) {
 		for _, o := range a.owners[key] {
-			if !o.left || o.Ref != here {
-				return d.Refusal(id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.id, o.Stack),
+			if !o.Left || o.Ref != here {
+				return d.Refusal(id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Called, o.Stack),
 					"Name another resource, move this one with `slipway refactor`, or let go of it there with `slipway orphan`.")
 			}
 		}
 	}
-	a.note(owner{Ref: here, id: id}, r)
+	a.note(task.Holding{Ref: here, Called: id}, r)
 	return nil
 }
 
-func (a *Adopter) note(o owner, r *state.Resource) {
+func (a *Adopter) note(o task.Holding, r *state.Resource) {
 	for _, key := range physical.Keys(o.Region, r) {
 		a.owners[key] = append(a.owners[key], o)
 	}
-}
-
-// readOwners reads every record. What awaits its deletion counts: the next deploy of its stack would delete it.
-func (a *Adopter) readOwners(ctx context.Context, account string) error {
-	states := a.session.Planner.States
-	refs, err := states.List(ctx)
-	if err != nil {
-		return err
-	}
-	a.owners = map[string][]owner{}
-	for _, ref := range refs {
-		l, err := ledger.Load(ctx, states, runlog.StackRef{Name: ref.Stack, Region: ref.Region})
-		if _, failed := stored.Refusal(err); failed != nil {
-			return failed
-		}
-		if err != nil {
-			a.session.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it can't be told whether stack " + ref.Stack + " has these resources too", Detail: "its record can't be read"})
-			continue
-		}
-		if cmp.Or(l.Sidecar.Next.Account, account) != account {
-			continue
-		}
-		for _, id := range names.Sorted(l.Record.Resources) {
-			a.note(owner{Ref: ref, id: id}, l.Record.Resources[id])
-		}
-		for _, old := range l.Cleanup {
-			a.note(owner{Ref: ref, id: "the replaced " + old.LogicalID}, old.Resource)
-		}
-		for _, o := range l.Record.Orphans {
-			a.note(owner{Ref: ref, id: o.LogicalID, left: true}, o.Resource)
-		}
-	}
-	return nil
 }
 
 // CloudFormation is that of the stack which the context acts for, nil in a simulated account.

@@ -47,8 +47,9 @@ type place struct {
 type check struct {
 	*task.Session
 	progress
-	in    tasks.DriftInput
-	began time.Time
+	in          tasks.DriftInput
+	began       time.Time
+	attachments attachments
 }
 
 // Turn looks for drift, and does about it what the run's command says.

@@ -2,6 +2,7 @@ package drifting
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -63,9 +64,14 @@ func (c *check) look(ctx context.Context, st *task.Stack, id string, subject dri
 	if provider.IsCustom(l.Type) {
 		return l.unchecked("a custom resource can't be read")
 	}
-	found, err := st.Read(ctx, id, subject.Resource)
+	// The direct provider of a role reads and changes only the policies that it is told of.
+	read, itemwise := st.Read, l.Type == "AWS::IAM::Role" && subject.ProvisionedBy != string(provider.RouteCloudControl)
+	if itemwise {
+		read = st.ReadAll
+	}
+	found, err := read(ctx, id, subject.Resource)
 	for try := 1; try < tries && provider.Retryable(err) && c.Clock.Sleep(ctx, time.Duration(try)*time.Second) == nil; try++ {
-		found, err = st.Read(ctx, id, subject.Resource)
+		found, err = read(ctx, id, subject.Resource)
 	}
 	switch {
 	case provider.IsNotFound(err):
@@ -82,6 +88,17 @@ func (c *check) look(ctx context.Context, st *task.Stack, id string, subject dri
 		veiled := *subject.Resource
 		veiled.ObservedProperties = st.Veil(ctx, subject.Resource).Properties(veiled.ObservedProperties)
 		l.subject.Resource, l.live = &veiled, found.Properties
+		if slices.ContainsFunc(l.subject.Compare(l.live), drift.MayBeAttached) {
+			others, err := c.attachments.to(ctx, c.Session, st.Account, subject.PhysicalID)
+			if err != nil {
+				l.failed = true
+				return l.unchecked(err.Error())
+			}
+			l.subject.Dependents = slices.Concat(subject.Dependents, others)
+		}
+		if itemwise {
+			l.live = l.subject.Own(l.live) // the secrets of other resources are not masked in it
+		}
 		if l.Differences = l.subject.Compare(l.live); len(l.Differences) > 0 {
 			l.Status = tasks.Modified
 		}

@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -138,31 +137,19 @@ func unowned(ctx context.Context, s *task.Session, st *task.Stack, rec *state.Re
 		return nil
 	}
 	var wrong diag.Diagnostics
-	search := func(in *state.Record) {
-		for _, owner := range names.Sorted(in.Resources) {
-			if id := come[identity(in.Resources[owner])]; id != "" && (in != rec || id != owner) {
-				wrong = append(wrong, wrongMember(id, "physicalId", "the resource belongs to "+in.StackName+"/"+owner, "Take it out of one of the two."))
-			}
+	refuse := func(id, owner string) {
+		wrong = append(wrong, wrongMember(id, "physicalId", "the resource belongs to "+owner, "Take it out of one of the two."))
+	}
+	for _, owner := range names.Sorted(rec.Resources) {
+		if id := come[identity(rec.Resources[owner])]; id != "" && id != owner {
+			refuse(id, st.Name+"/"+owner)
 		}
 	}
-	search(rec)
-	states := s.Planner.States
-	refs, err := states.List(ctx)
-	for _, ref := range refs {
-		if ref.Stack == st.Name || ref.Region != state.Region(st.Region) {
-			continue
+	_, err := s.Holdings(ctx, st.Account, func(h task.Holding, r *state.Resource) {
+		if id := come[identity(r)]; id != "" && h.Stack != st.Name && h.Region == state.Region(st.Region) {
+			refuse(id, h.Stack+"/"+h.Called)
 		}
-		other, err := ledger.Load(ctx, states, runlog.StackRef{Name: ref.Stack, Region: ref.Region})
-		unread, err := stored.Refusal(err)
-		switch {
-		case err != nil:
-			return err
-		case unread != nil:
-			s.Note(diag.Diagnostic{Severity: diag.Warning, Stack: st.Name, Summary: "it is not known what stack " + ref.Stack + " owns: its record can't be read"})
-		case cmp.Or(other.Sidecar.Next.Account, st.Account) == st.Account:
-			search(other.Record)
-		}
-	}
+	})
 	return cmp.Or(err, wrong.InStack(st.Name).Err())
 }
 

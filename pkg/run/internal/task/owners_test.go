@@ -113,3 +113,27 @@ func TestNobodyWaitsForTheLockOfAllStacksForEver(t *testing.T) {
 		t.Errorf("%+v", w.header(id))
 	}
 }
+
+func TestWhatADeployHasMadeAndNotRecordedYetIsItsOwn(t *testing.T) {
+	for _, op := range []runlog.Op{
+		{Status: runlog.OpRunning, PhysicalID: "logs"},
+		{Status: runlog.OpSucceeded, After: []byte(`{"physicalId":"logs","resourceType":"AWS::Logs::LogGroup","properties":{}}`)},
+	} {
+		for _, command := range []runlog.Command{tasks.Import, tasks.StatePush} {
+			w := newWorld(t)
+			w.alive = true
+			_, err := w.engine.Log.CreateRun(t.Context(), runlog.Header{
+				RunID: "first", Kind: runlog.KindStack, Status: runlog.StatusOpen, Stack: runlog.StackRef{Account: "1", Region: region, Name: "New"},
+			})
+			w.must(err)
+			op.OpID, op.LogicalID, op.Action, op.Type = "Theirs", "Theirs", "create", "AWS::Logs::LogGroup"
+			_, err = w.engine.Log.PutOp(t.Context(), "first", runlog.StatusOpen, op)
+			w.must(err)
+			id := w.claim(command, "A")
+			w.must(w.carry(id))
+			if h := w.header(id); h.Result != runlog.ResultFailed || !strings.Contains(fmt.Sprint(h.Diagnostics), "Theirs (by run first)") {
+				t.Errorf("%s of what is %s: %s %v", command, op.Status, h.Result, h.Diagnostics)
+			}
+		}
+	}
+}

@@ -155,11 +155,22 @@ func (st *Stack) Veil(ctx context.Context, r *state.Resource) sealing.Veil {
 
 // Read reads a live resource, masked where its record has secrets. It is safe for concurrent use.
 func (st *Stack) Read(ctx context.Context, id string, r *state.Resource) (provider.Snapshot, error) {
+	return st.read(ctx, id, r, false)
+}
+
+// ReadAll is Read, also of what the record does not speak of. It is for types that their physical ID is enough to find.
+func (st *Stack) ReadAll(ctx context.Context, id string, r *state.Resource) (provider.Snapshot, error) {
+	return st.read(ctx, id, r, true)
+}
+
+func (st *Stack) read(ctx context.Context, id string, r *state.Resource, all bool) (provider.Snapshot, error) {
 	p, req, err := st.Call(id, r)
 	if err != nil {
 		return provider.Snapshot{}, err
 	}
-	if len(r.Properties) == 0 {
+	if all {
+		req.Previous = nil
+	} else if len(r.Properties) == 0 {
 		// A provider reads all there is of a resource that it is told nothing of. Its deploy has known the generated name.
 		req.Previous = maps.Clone(r.ObservedProperties)
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
