@@ -26,6 +26,7 @@ var sharedIDs = map[string][]string{
 	"CertificateManager":     {"Certificate"},
 	"CloudFront":             {"Function"},
 	"EC2":                    {"Instance", "Volume"},
+	"ECS":                    {"TaskDefinition"},
 	"EFS":                    {"FileSystem"},
 	"ElastiCache":            {"CacheCluster", "ReplicationGroup"},
 	"ElasticLoadBalancingV2": {"LoadBalancer", "TargetGroup"},

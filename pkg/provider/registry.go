@@ -32,7 +32,7 @@ func IsCustom(typeName string) bool {
 }
 
 // For returns the provider of a type and its route. recorded is the route in the resource's state record, ""
-// for a new one; properties are the names of those that its template gives, nil for a deletion. A new resource with a
+// for a new one; properties are those that are Given, nil for a deletion. A new resource with a
 // property that its direct provider can't set goes to Cloud Control, and so does a recorded one of a type that SharesID. A type that nobody can provision, or
 // a property that nobody can set, is a diagnostic.
 func (r *Registry) For(typeName string, recorded Route, properties []string) (Provider, Route, error) {

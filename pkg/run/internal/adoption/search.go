@@ -48,7 +48,7 @@ type found = provider.Snapshot
 func (a *Adopter) search(ctx context.Context, d *drafting.Draft, want *drafting.Wanted) (*search, error) {
 	q := &search{adopter: a, draft: d, want: want}
 	var err error
-	if _, q.route, err = a.session.Planner.Providers.For(want.Type, "", names.Sorted(want.Clear)); err != nil {
+	if _, q.route, err = a.session.Planner.Providers.For(want.Type, "", provider.Given(want.Type, want.Clear)); err != nil {
 		return nil, err
 	}
 	known, where := maps.Clone(want.Clear), secret.Where{Account: d.Account, Region: d.Region}

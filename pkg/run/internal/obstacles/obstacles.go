@@ -21,7 +21,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -121,7 +120,7 @@ func (s *Survey) find(ctx context.Context, v plan.StackView, r physical.Describe
 		}
 		return "", err
 	}
-	p, route, err := s.Providers.For(r.Type.Name, "", names.Sorted(r.Properties))
+	p, route, err := s.Providers.For(r.Type.Name, "", provider.Given(r.Type.Name, r.Properties))
 	guesses := r.Guesses(called, route)
 	if err != nil || called == "" || len(guesses) == 0 {
 		return "", err

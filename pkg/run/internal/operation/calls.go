@@ -24,7 +24,7 @@ import (
 // work makes the provider calls of one operation until it has ended or the slice is over. It returns the
 // operation as it is to be recorded; an error means that nothing is known and the intent stays open.
 func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runlog.Op, until time.Time) (runlog.Op, error) {
-	p, route, err := w.Providers.For(op.Type, routeOf(input, op), names.Sorted(input.Properties))
+	p, route, err := w.Providers.For(op.Type, routeOf(input, op), provider.Given(op.Type, input.Properties))
 	if err != nil {
 		return Failed(op, &provider.Error{Kind: provider.KindUnsupported, Err: err}), nil
 	}

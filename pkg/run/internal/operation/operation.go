@@ -127,7 +127,7 @@ func (w Worker) CarryOut(ctx context.Context, o Order, input wave.Operation) (ru
 // clean lets a provider remove what it kept to repeat the steps of an attempt whose result is recorded. What it can't
 // remove is of no further use to anybody, so a failure is only logged.
 func (w Worker) clean(ctx context.Context, input wave.Operation, op runlog.Op) {
-	p, _, err := w.Providers.For(op.Type, input.Route, names.Sorted(input.Properties))
+	p, _, err := w.Providers.For(op.Type, input.Route, provider.Given(op.Type, input.Properties))
 	cleaner, ok := p.(provider.Cleaner)
 	if err != nil || !ok {
 		return

@@ -135,7 +135,7 @@ func (c *comparison) compare(ctx context.Context) error {
 func (c *comparison) refuse(ctx context.Context) error {
 	rec, changes := c.ledger.Stands, c.result.Changes
 	if c.Providers != nil {
-		c.add(c.routes(changes, c.template, rec, c.req.Options))
+		c.add(c.routes(changes, c.result.Desired, rec, c.req.Options))
 	}
 	c.add(c.resourcePolicies())
 	c.places.Answered = sensitive.Answering(changes)

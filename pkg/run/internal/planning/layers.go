@@ -28,7 +28,7 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 				Severity: diag.Error, LogicalID: id, Summary: summary, Detail: detail, Next: "Leave " + id + " out of the resources to recreate.",
 			})
 		}
-		_, route, err := planner.Providers.For(res.Type, via[id], names.Sorted(res.Properties))
+		_, route, err := planner.Providers.For(res.Type, via[id], provider.Given(res.Type, res.Properties))
 		switch {
 		case provider.IsCustom(res.Type):
 			refuse(id+" can't be made again by another layer", "only its handler can make a custom resource")
@@ -68,11 +68,10 @@ func unmatched(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
 
 // routes refuses the changes that no provider can make, before anything is touched: a type that nobody can provision,
 // a property that nobody can set.
-func (planner Planner) routes(changes []diff.Change, t *template.Template, rec *state.Record, o request.Options) diag.Diagnostics {
+func (planner Planner) routes(changes []diff.Change, desired map[string]map[string]any, rec *state.Record, o request.Options) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, c := range changes {
-		res := t.Resources[c.LogicalID]
-		if res == nil || c.RecordOnly || c.Action != diff.ActionCreate && c.Action != diff.ActionUpdate && c.Action != diff.ActionReplace {
+		if c.RecordOnly || c.Action != diff.ActionCreate && c.Action != diff.ActionUpdate && c.Action != diff.ActionReplace {
 			continue
 		}
 		var recorded provider.Route
@@ -82,7 +81,7 @@ func (planner Planner) routes(changes []diff.Change, t *template.Template, rec *
 				recorded = via
 			}
 		}
-		if _, _, err := planner.Providers.For(c.Type, recorded, names.Sorted(res.Properties)); err != nil {
+		if _, _, err := planner.Providers.For(c.Type, recorded, provider.Given(c.Type, desired[c.LogicalID])); err != nil {
 			for _, d := range diag.From(err) {
 				d.LogicalID = c.LogicalID
 				diags = append(diags, d)

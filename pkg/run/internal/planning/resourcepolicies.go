@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -112,7 +111,7 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 // throughCloudControl tells why a resource does not reach the provider that follows its policy, "" when it does.
 func (c *comparison) throughCloudControl(res *template.Resource, policy string, desired map[string]any) string {
 	if c.Providers != nil {
-		if _, route, _ := c.Providers.For(res.Type, "", names.Sorted(desired)); route == provider.RouteCloudControl {
+		if _, route, _ := c.Providers.For(res.Type, "", provider.Given(res.Type, desired)); route == provider.RouteCloudControl {
 			return "as it has a property that its direct provider can't set"
 		}
 	}

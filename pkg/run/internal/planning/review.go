@@ -85,7 +85,7 @@ func (planner Planner) routesOf(p *Stack, o request.Options) map[string]string {
 		if via, wanted := o.RecreateVia[op.ID]; wanted {
 			recorded = via
 		}
-		if _, route, err := planner.Providers.For(op.Type, recorded, names.Sorted(p.wanted[op.ID])); err == nil {
+		if _, route, err := planner.Providers.For(op.Type, recorded, provider.Given(op.Type, p.wanted[op.ID])); err == nil {
 			routes[op.ID] = string(route)
 		}
 	}

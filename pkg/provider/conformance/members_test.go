@@ -1,0 +1,258 @@
+package conformance
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+	"github.com/slipway-cdk/slipway/pkg/provider/services"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// unheard are the members that the calls of a create don't show to a service without answers, with the reason.
+var unheard = map[string][]string{
+	"put after a read": {
+		"ApiGateway::Stage AccessLogSetting", "ApiGateway::Stage MethodSettings", "AutoScaling::AutoScalingGroup MetricsCollection",
+		"CertificateManager::Certificate DomainValidationOptions.HostedZoneId", "CertificateManager::Certificate DomainValidationOptions.DomainName",
+		"Kinesis::Stream StreamEncryption",
+		"DynamoDB::Table StreamSpecification.ResourcePolicy", "DynamoDB::Table StreamSpecification.Tags",
+		"DynamoDB::GlobalTable Replicas.ReplicaStreamSpecification",
+	},
+	"needs a value that fits the rest": {
+		"DynamoDB::GlobalTable Replicas.Region", "DynamoDB::GlobalTable Replicas.GlobalSecondaryIndexes",
+		"EC2::SecurityGroup SecurityGroupIngress.SourceSecurityGroupOwnerId", "SecretsManager::Secret GenerateSecretString.SecretStringTemplate",
+	},
+	"has one value": {"EC2::LaunchTemplate TagSpecifications.ResourceType", "S3::Bucket ObjectLockConfiguration.ObjectLockEnabled"},
+	"is counted": {
+		"CloudFront::Distribution DistributionConfig.OriginGroups.Quantity", "CloudFront::Distribution DistributionConfig.OriginGroups.Items.Members.Quantity",
+		"CloudFront::Distribution DistributionConfig.OriginGroups.Items.FailoverCriteria.StatusCodes.Quantity",
+	},
+	"is for updates": {"ECS::Service ForceNewDeployment"},
+}
+
+// TestEveryMemberOfAPropertyIsSentOrRouted creates each type twice for every member that its schema has inside a handled property, with
+// two values of it. The calls have to differ, or the member has to take the resource to Cloud Control.
+func TestEveryMemberOfAPropertyIsSentOrRouted(t *testing.T) {
+	cases, err := Cases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	excused, unhandled, counts := slices.Concat(slices.Collect(maps.Values(unheard))...), services.Unhandled(), map[string]int{}
+	for _, set := range services.All() {
+		l := listenTo(set)
+		for _, covered := range set.Coverage() {
+			typ, _ := schema.Lookup(covered.Type)
+			p := provider.Named{Provider: directtest.Provider(t, set, typ.Name, clock.NewFake(time.Unix(1e9, 0)), l.hear)}
+			for _, path := range members(typ, covered.Handled) {
+				name := strings.TrimPrefix(typ.Name, "AWS::") + " " + strings.Join(path, ".")
+				alone := map[string]any{path[0]: sample{Type: typ}.value(typ.Properties[path[0]], nil, path[1:])}
+				routed := len(unhandled(typ.Name, provider.Given(typ.Name, alone))) > 0
+				sent := slices.ContainsFunc(surroundings(cases, typ.Name, path[0]), func(base any) bool { return l.sends(t, p, typ, base, path) })
+				switch {
+				case sent && routed:
+					t.Errorf("%s is sent, and need not go to Cloud Control: take it out of provider/members.go", name)
+				case sent:
+					counts["sent"]++
+				case routed:
+					counts["routed"]++
+				case slices.ContainsFunc(excused, func(e string) bool { return strings.HasPrefix(name+".", e+".") }):
+					counts["unheard"]++
+				default:
+					t.Errorf("%s is not sent: send it, or name it in provider/members.go (%v)", name, l.refusals)
+				}
+			}
+		}
+	}
+	t.Log(counts)
+}
+
+// surroundings are the properties of a type's cases: as they are created, as they are changed, and without one property.
+func surroundings(cases []Case, typeName, property string) (all []any) {
+	for _, c := range cases {
+		if c.Type != typeName {
+			continue
+		}
+		for _, properties := range []map[string]any{c.Properties, direct.Filled(c.Change, c.Properties), c.less([]string{property}).Properties} {
+			resolved, _ := resolve(properties, func(id, _ string) (any, error) {
+				return cmp.Or(map[string]string{"AWS::Region": "us-east-1"}[id], "1"), nil
+			})
+			all = append(all, resolved)
+		}
+	}
+	return all
+}
+
+// listener stands for a service that takes every call and answers with nothing.
+type listener struct {
+	calls    []string
+	refusals error
+}
+
+// anyUUID is what differs between two calls with one input.
+var anyUUID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+
+func (l *listener) hear(r *http.Request, sent string) (int, string) {
+	headers := r.Header.Clone()
+	for _, name := range []string{"Authorization", "X-Amz-Date", "Amz-Sdk-Request", "X-Amz-Content-Sha256"} {
+		headers.Del(name)
+	}
+	// Maps are written in any order.
+	letters := []byte(anyUUID.ReplaceAllString(fmt.Sprint(r.URL, headers, sent), ""))
+	slices.Sort(letters)
+	l.calls = append(l.calls, string(letters))
+	return http.StatusOK, ""
+}
+
+// listenTo cuts the kinds of a service down to their writes, and lets each go on whatever comes of an empty answer.
+func listenTo(set direct.Set) *listener {
+	l := new(listener)
+	replace := func(step reflect.Value, call bool) {
+		was := reflect.ValueOf(step.Interface())
+		step.Set(reflect.MakeFunc(step.Type(), func(in []reflect.Value) (out []reflect.Value) {
+			for i := range step.Type().NumOut() {
+				out = append(out, reflect.Zero(step.Type().Out(i)))
+			}
+			if out[0].Kind() == reflect.String {
+				out[0] = reflect.ValueOf("one|two|three")
+			}
+			if call {
+				defer func() { _ = recover() }()
+				err, _ := was.Call(in)[len(out)-1].Interface().(error)
+				l.refusals = errors.Join(l.refusals, err)
+			}
+			return out
+		}))
+	}
+	for _, kind := range reflect.ValueOf(set).FieldByName("Kinds").Seq2() {
+		kind.FieldByName("Find").SetZero()
+		kind.FieldByName("Stable").SetZero()
+		replace(kind.FieldByName("Read"), false)
+		replace(kind.FieldByName("Create"), true)
+		for _, facet := range kind.FieldByName("Facets").Seq2() {
+			replace(facet.FieldByName("Put"), true)
+		}
+	}
+	return l
+}
+
+// missing finds what an API requires though the schema does not, in the refusals of both kinds of clients.
+var missing = regexp.MustCompile(`(\w+) is missing|missing required field, \S*\.(\w+)\.`)
+
+// sends reports whether a member reaches the service among some properties.
+func (l *listener) sends(t *testing.T, p provider.Provider, typ *schema.Type, base any, path []string) bool {
+	with := sample{Type: typ, required: map[string]bool{}}
+	for known := -1; known < len(with.required); {
+		known = len(with.required)
+		var heard [2][]string
+		for with.nth = range 2 {
+			*l = listener{}
+			req := provider.Request{Type: typ.Name, Account: "123456789012", Region: "us-east-1", Stack: "S", LogicalID: "R", Token: "token"}
+			req.Properties = with.object(&typ.Definition, base, path)
+			if _, err := p.Create(t.Context(), req); err != nil {
+				t.Fatal(err)
+			}
+			heard[with.nth] = slices.Sorted(slices.Values(l.calls))
+		}
+		if !slices.Equal(heard[0], heard[1]) {
+			return true
+		}
+		for _, found := range missing.FindAllStringSubmatch(fmt.Sprint(l.refusals), -1) {
+			with.required[strings.ToLower(found[1]+found[2])] = true
+		}
+	}
+	return false
+}
+
+// members are the paths of the values inside properties, without a step for lists.
+func members(typ *schema.Type, properties []string) (paths [][]string) {
+	var walk func(p *schema.Property, path []string, seen map[string]bool)
+	walk = func(p *schema.Property, path []string, seen map[string]bool) {
+		for p = richest(p); p.Elem != nil; {
+			p = richest(p.Elem)
+		}
+		def := typ.Definitions[p.Ref]
+		switch {
+		case typ.IsReadOnly(path):
+		case def == nil && len(path) > 1:
+			paths = append(paths, path)
+		case def != nil && !seen[p.Ref]:
+			seen[p.Ref] = true
+			for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
+				walk(def.Properties[name], append(slices.Clip(path), name), seen)
+			}
+			if typ.Name != "AWS::WAFv2::WebACL" { // whose statements hold each other in every order: each counts once
+				delete(seen, p.Ref)
+			}
+		}
+	}
+	for _, name := range properties {
+		walk(typ.Properties[name], []string{name}, map[string]bool{})
+	}
+	return paths
+}
+
+// richest is the alternative of a union that has members, else its last.
+func richest(p *schema.Property) *schema.Property {
+	for i, a := range p.Alternatives {
+		if a.Ref != "" || a.Elem != nil && a.Elem.Ref != "" || i == len(p.Alternatives)-1 {
+			return a
+		}
+	}
+	return p
+}
+
+// sample makes values up from a schema.
+type sample struct {
+	*schema.Type
+	// nth chooses one of two values for the member.
+	nth int
+	// required are further names that every object gets which can have them, in lower case.
+	required map[string]bool
+}
+
+// object is base with what the definition requires, and with a value at the path if there is one.
+func (s sample) object(def *schema.Definition, base any, path []string) map[string]any {
+	out := map[string]any{}
+	given, _ := base.(map[string]any)
+	maps.Copy(out, given)
+	for name, p := range def.Properties {
+		switch {
+		case len(path) > 0 && name == path[0]:
+			out[name] = s.value(p, out[name], path[1:])
+		case out[name] == nil && (slices.Contains(def.Required, name) || s.required[strings.ToLower(name)]):
+			out[name] = sample{Type: s.Type, required: s.required}.value(p, nil, nil)
+		}
+	}
+	return out
+}
+
+func (s sample) value(p *schema.Property, base any, path []string) any {
+	switch p = richest(p); {
+	case s.Definitions[p.Ref] != nil:
+		return s.object(s.Definitions[p.Ref], base, path)
+	case p.Kind == schema.KindList && p.Elem != nil:
+		list, _ := base.([]any)
+		return []any{s.value(p.Elem, append(slices.Clip(list), nil)[0], path)}
+	case p.Kind == schema.KindMap && p.Elem != nil:
+		return map[string]any{"key": s.value(p.Elem, nil, path)}
+	case p.Kind == schema.KindBoolean:
+		return s.nth == 0
+	case p.Kind == schema.KindJSON || p.Kind == schema.KindMap || p.Kind == schema.KindObject:
+		return []any{map[string]any{"key": "1"}, map[string]any{}}[s.nth]
+	case len(p.Enum) > 1:
+		return p.Enum[s.nth]
+	}
+	return []string{"1111", "2222"}[s.nth]
+}
