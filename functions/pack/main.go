@@ -35,6 +35,15 @@ func main() {
 	}
 }
 
+// tagsOf are the build tags of a function. lambda.norpc leaves out the RPC server of the runtime that provided.al2023 has replaced, and
+// noproviders the clients of the direct providers: the linker drops their calls where they are not used, but not what they do at the start.
+func tagsOf(name string) string {
+	if name == "publisher" || name == "rollout" {
+		return "lambda.norpc,noproviders"
+	}
+	return "lambda.norpc"
+}
+
 func pack(name, arch, out string) error {
 	dir, err := os.MkdirTemp("", "slipway-pack-*")
 	if err != nil {
@@ -42,9 +51,9 @@ func pack(name, arch, out string) error {
 	}
 	defer os.RemoveAll(dir)
 	bootstrap := filepath.Join(dir, "bootstrap")
-	// lambda.norpc leaves out the RPC server of the runtime that provided.al2023 has replaced. The version
-	// control stamp would make an archive differ for every commit. Libraries are not inlined: that of AWS is a quarter smaller so.
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc",
+	// The version control stamp would make an archive differ for every commit. Libraries are not inlined: that of AWS is a quarter
+	// smaller so.
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", tagsOf(name),
 		"-gcflags=all=-l", "-gcflags=std=", "-gcflags=github.com/slipway-cdk/...=", "-ldflags", "-s -w -buildid=", "-o", bootstrap, "./functions/"+name)
 	build.Env = append(os.Environ(), "GOOS=linux", "GOARCH="+arch, "CGO_ENABLED=0")
 	build.Stdout, build.Stderr = os.Stderr, os.Stderr

@@ -2,6 +2,9 @@
 // environment that of package controlplane.
 package main
 
-import "github.com/slipway-cdk/slipway/pkg/controlplane"
+import (
+	_ "github.com/slipway-cdk/slipway/internal/heap"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+)
 
 func main() { controlplane.Serve((*controlplane.Plane).Provisioner) }

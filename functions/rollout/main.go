@@ -2,6 +2,9 @@
 // payload is durable.Input, its environment that of package controlplane.
 package main
 
-import "github.com/slipway-cdk/slipway/internal/rollouts/hosted"
+import (
+	_ "github.com/slipway-cdk/slipway/internal/heap"
+	"github.com/slipway-cdk/slipway/internal/rollouts/hosted"
+)
 
 func main() { hosted.Serve() }

@@ -72,11 +72,11 @@ func (s shape) settable(path []string, v any) any {
 	if list, ok := v.([]any); ok && s.isTags(path) {
 		v = slices.DeleteFunc(slices.Clone(list), func(item any) bool {
 			tag, _ := item.(map[string]any)
-			return foreignTag.MatchString(fmt.Sprint(tag["Key"]))
+			return foreignTag().MatchString(fmt.Sprint(tag["Key"]))
 		})
 	}
 	return without(path, v, func(at []string) bool {
-		return s.IsReadOnly(at) || len(at) == 2 && s.isTags(path) && foreignTag.MatchString(at[1])
+		return s.IsReadOnly(at) || len(at) == 2 && s.isTags(path) && foreignTag().MatchString(at[1])
 	})
 }
 

@@ -4,24 +4,24 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // managed are members that AWS keeps up itself, also where no schema says so.
-var managed = regexp.MustCompile(`^(Creat(ion|ed?)(Date|Time|Timestamp|At)|Last(Modified|Updated?)(Date|Time|Timestamp|At|By)?|(Updated|Modified)At|OwnerId|RevisionId)$`)
+var managed = lazy.Regexp(`^(Creat(ion|ed?)(Date|Time|Timestamp|At)|Last(Modified|Updated?)(Date|Time|Timestamp|At|By)?|(Updated|Modified)At|OwnerId|RevisionId)$`)
 
 // identifier is an ARN, or an id as EC2 makes them.
-var identifier = regexp.MustCompile(`^(arn:|[a-z]+-[0-9a-f]{8,17}$)`)
+var identifier = lazy.Regexp(`^(arn:|[a-z]+-[0-9a-f]{8,17}$)`)
 
 // foreignTag begins the keys of the tags that AWS and the tools put on resources.
-var foreignTag = regexp.MustCompile(`^(aws|slipway|cdkd):`)
+var foreignTag = lazy.Regexp(`^(aws|slipway|cdkd):`)
 
 // shape reads values by the schema of their type.
 type shape struct{ *schema.Type }
@@ -35,7 +35,7 @@ func (s shape) isTags(path []string) bool {
 // ignored reports whether a member says nothing of how the resource was set up, or can't be read.
 func (s shape) ignored(path []string) bool {
 	if len(path) == 1 && s.Properties[path[0]] == nil {
-		return len(s.Properties) > 0 || managed.MatchString(path[0])
+		return len(s.Properties) > 0 || managed().MatchString(path[0])
 	}
 	if len(path) > 1 && s.At(path) == nil && !s.isTags(path[:1]) {
 		// Another tool's baseline may have members of the service's own model.
@@ -76,7 +76,7 @@ func (s shape) plain(path []string, v any) any {
 func (s shape) plainObject(path []string, v map[string]any) any {
 	out := map[string]any{}
 	for name, member := range v {
-		if member = s.plain(below(path, name), member); member != nil && !(s.isTags(path) && foreignTag.MatchString(name)) {
+		if member = s.plain(below(path, name), member); member != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {
 			out[name] = member
 		}
 	}
@@ -120,7 +120,7 @@ func (s shape) unordered(path []string, list []any) bool {
 	_, tagged := tags(list)
 	return tagged || path[0] != "Layers" && !slices.ContainsFunc(list, func(item any) bool {
 		id, _ := item.(string)
-		return !identifier.MatchString(id)
+		return !identifier().MatchString(id)
 	})
 }
 

@@ -9,12 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/go-viper/mapstructure/v2"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // The members that providers follow.
@@ -136,7 +137,7 @@ func ShiftOf(policy map[string]any) (s Shift, err error) {
 	return s, err
 }
 
-var isoDuration = regexp.MustCompile(`^PT(\d+H)?(\d+M)?(\d+S)?$`)
+var isoDuration = lazy.Regexp(`^PT(\d+H)?(\d+M)?(\d+S)?$`)
 
 // read decodes one field after the other, so that a refusal names the field and not its value.
 func read(policy map[string]any, member string, into any) error {
@@ -149,7 +150,7 @@ func read(policy map[string]any, member string, into any) error {
 		if name == "Timeout" || name == "PauseTime" {
 			text := fmt.Sprint(value)
 			d, err := time.ParseDuration(strings.ToLower(strings.TrimPrefix(text, "PT")))
-			if err != nil || !isoDuration.MatchString(text) {
+			if err != nil || !isoDuration().MatchString(text) {
 				return errors.New(name + " of " + member + " is not a duration like PT1H30M")
 			}
 			value = d

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -36,10 +36,12 @@ const (
 	abreast = 16
 )
 
+const runIDForm = `[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`
+
 var (
-	runID = regexp.MustCompile(`[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`)
+	runID = lazy.Regexp(runIDForm)
 	// named is what a document keeps alive: a run, or the digest of a template.
-	named = regexp.MustCompile(runID.String() + `|[0-9a-f]{64}`)
+	named = lazy.Regexp(runIDForm + `|[0-9a-f]{64}`)
 )
 
 // Found is what can go.
@@ -124,7 +126,7 @@ func (c *Collection) chooseRuns(newestFirst []runlog.Header, before time.Time) {
 // runOf is the run that an object outside of the run log belongs to, "" for none.
 func runOf(key string) string {
 	if strings.HasPrefix(key, runsPrefix) || strings.HasPrefix(key, executionsPrefix) {
-		return runID.FindString(key)
+		return runID().FindString(key)
 	}
 	return ""
 }
@@ -153,7 +155,7 @@ func (c *Collection) learn(ctx context.Context, infos []objectstore.Info, wanted
 	var mu sync.Mutex
 	return each(keys, func(key string) error {
 		obj, err := c.objects.Get(ctx, key)
-		found := named.FindAll(obj.Body, -1)
+		found := named().FindAll(obj.Body, -1)
 		mu.Lock()
 		defer mu.Unlock()
 		for _, name := range found {

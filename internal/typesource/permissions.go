@@ -1,13 +1,14 @@
 package typesource
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // action is an IAM action. Some schemas have wildcards, names without a service, or the service in capitals.
-var action = regexp.MustCompile(`^[a-z0-9-]+:[A-Za-z0-9]+$`)
+var action = lazy.Regexp(`^[a-z0-9-]+:[A-Za-z0-9]+$`)
 
 // Permissions lists the actions of each type's handlers, in one line: those of a list handler left out, as nothing that Slipway does
 // with a resource lists the others.
@@ -21,7 +22,7 @@ func (s *Sources) Permissions() map[string][]byte {
 			}
 			for _, p := range h.Permissions {
 				service, operation, _ := strings.Cut(strings.TrimSpace(p), ":")
-				if p = strings.ToLower(service) + ":" + operation; action.MatchString(p) {
+				if p = strings.ToLower(service) + ":" + operation; action().MatchString(p) {
 					actions = append(actions, p)
 				}
 			}

@@ -2,9 +2,9 @@ package admission
 
 import (
 	"errors"
-	"regexp"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -15,8 +15,8 @@ import (
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html), accounts and regions. They
 // become parts of keys.
 var (
-	accountID  = regexp.MustCompile(`^[0-9]{12}$`)
-	regionName = regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`)
+	accountID  = lazy.Regexp(`^[0-9]{12}$`)
+	regionName = lazy.Regexp(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`)
 )
 
 // illegal says what is wrong with where a stack is.
@@ -24,9 +24,9 @@ func illegal(s runlog.StackRef) string {
 	switch {
 	case !state.ValidStackName(s.Name):
 		return "that is no name of a stack"
-	case !accountID.MatchString(s.Account):
+	case !accountID().MatchString(s.Account):
 		return "its account is no account"
-	case !regionName.MatchString(s.Region):
+	case !regionName().MatchString(s.Region):
 		return "its region is no region"
 	}
 	return ""

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // ImageBuild says how a container image is built. What is an object in the asset manifest is a list here: builders are
@@ -113,14 +114,14 @@ func ReadImageBuild(a Asset) (ImageBuild, error) {
 
 // loads is the command by which CDK's TarballImageAsset has an archive loaded into a builder: today's, with the archive as
 // its second argument, and that of earlier versions.
-var loads = regexp.MustCompile(`^\S+ load -i (?:"\$1"|(\S+)) \| tail -n 1 \| sed "s/Loaded image(?:\[\^:\]\*)?: //g"$`)
+var loads = lazy.Regexp(`^\S+ load -i (?:"\$1"|(\S+)) \| tail -n 1 \| sed "s/Loaded image(?:\[\^:\]\*)?: //g"$`)
 
 // archived returns the archive that an image asset consists of, "" where its command does something else.
 func archived(executable []string) string {
 	if len(executable) < 3 || executable[0] != "sh" || executable[1] != "-c" {
 		return ""
 	}
-	m := loads.FindStringSubmatch(executable[2])
+	m := loads().FindStringSubmatch(executable[2])
 	switch {
 	case m == nil:
 		return ""

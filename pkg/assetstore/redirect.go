@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -29,7 +30,7 @@ type rule struct {
 }
 
 // bootstrapped is a name as CDK's bootstrap gives them.
-var bootstrapped = regexp.MustCompile(`^(cdk-[a-z0-9]{1,10}-(?:container-)?assets-)(.+)$`)
+var bootstrapped = lazy.Regexp(`^(cdk-[a-z0-9]{1,10}-(?:container-)?assets-)(.+)$`)
 
 // The parts of a name as templates spell them: as they are, within Fn::Sub, or between the texts of an Fn::Join.
 const (
@@ -53,7 +54,7 @@ func NewRedirect(assets []assembly.Asset, account, region string, to Storage) Re
 			if loc.Repository != "" {
 				name, target = loc.Repository, to.Repository
 			}
-			m := bootstrapped.FindStringSubmatch(name)
+			m := bootstrapped().FindStringSubmatch(name)
 			if m == nil || m[2] != account+"-"+region || slices.ContainsFunc(r.rules, func(have rule) bool { return have.prefix == m[1] }) {
 				continue
 			}
@@ -146,14 +147,14 @@ func (r rule) left(text string) string {
 		}
 		i += from
 		from = i + len(r.prefix)
-		if begins(text, i) && !whole.MatchString(text[from:]) {
+		if begins(text, i) && !whole().MatchString(text[from:]) {
 			return text[i:min(len(text), from+60)]
 		}
 	}
 }
 
 // whole is the rest of a name of the bootstrap: an account and a region, written out.
-var whole = regexp.MustCompile(`^(?:[0-9]{12}|\$\{AWS::AccountId\})-[a-z]{2,8}(?:-[a-z]+)+-[0-9]+`)
+var whole = lazy.Regexp(`^(?:[0-9]{12}|\$\{AWS::AccountId\})-[a-z]{2,8}(?:-[a-z]+)+-[0-9]+`)
 
 func unfollowed(where string) error {
 	return diag.Diagnostics{{

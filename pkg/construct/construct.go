@@ -5,8 +5,9 @@ package construct
 import (
 	"io/fs"
 	"path"
-	"regexp"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // Origin is where a resource comes from. What the app has not told is empty.
@@ -75,15 +76,15 @@ func nestedStack(resource string) (around, name string, ok bool) {
 
 var (
 	// frame is "new Shop (/app/lib/shop.ts:12:5)", also without the function or the column.
-	frame = regexp.MustCompile(`^\s*(?:at )?(?:.*? \()?(?:file://)?(.+?):(\d+)(?::\d+)?\)?$`)
+	frame = lazy.Regexp(`^\s*(?:at )?(?:.*? \()?(?:file://)?(.+?):(\d+)(?::\d+)?\)?$`)
 	// library matches the files of runtimes and of installed packages.
-	library = regexp.MustCompile(`^node:|^internal/.*\.js$|^<|[/\\](node_modules|site-packages|pkg[/\\]mod|jsii[^/\\]*)[/\\]|[/\\]lib[/\\]program\.js$`)
+	library = lazy.Regexp(`^node:|^internal/.*\.js$|^<|[/\\](node_modules|site-packages|pkg[/\\]mod|jsii[^/\\]*)[/\\]|[/\\]lib[/\\]program\.js$`)
 )
 
 // SourceOf finds the innermost line of the app's own code in a stack trace, "" where there is none.
 func SourceOf(trace []string) string {
 	for _, line := range trace {
-		if m := frame.FindStringSubmatch(line); m != nil && !library.MatchString(m[1]) {
+		if m := frame().FindStringSubmatch(line); m != nil && !library().MatchString(m[1]) {
 			return m[1] + ":" + m[2]
 		}
 	}

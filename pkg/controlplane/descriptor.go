@@ -5,13 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/aws/aws-sdk-go-v2/service/ssm/types"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 const (
@@ -49,7 +50,7 @@ type Descriptor struct {
 }
 
 // planeName is what the template allows for its NamePrefix.
-var planeName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,30}$`)
+var planeName = lazy.Regexp(`^[a-z][a-z0-9-]{0,30}$`)
 
 // DescriptorParameter is the name of the SSM parameter that holds the descriptor of the control plane with a name.
 func DescriptorParameter(plane string) string { return "/" + plane + "/control-plane" }
@@ -68,7 +69,7 @@ func ReadDescriptor(ctx context.Context, client ParameterReader, plane string) (
 	if plane == "" {
 		plane = DefaultName
 	}
-	if !planeName.MatchString(plane) {
+	if !planeName().MatchString(plane) {
 		return Descriptor{}, fmt.Errorf("%q cannot be the name of a control plane: names have up to 31 lower-case letters, digits and hyphens and begin with a letter", plane)
 	}
 	name := DescriptorParameter(plane)

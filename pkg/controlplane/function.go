@@ -49,13 +49,6 @@ type Function struct {
 
 var _ lambda.Handler = (*Function)(nil)
 
-// Serve is the main of a function: it serves invocations until Lambda ends the process.
-func Serve(handle Handler) {
-	ServeOn(func(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, error) {
-		return New(cfg, env, logger), nil
-	}, handle)
-}
-
 // ServeOn is Serve with a plane that open makes.
 func ServeOn(open func(aws.Config, Environment, *slog.Logger) (*Plane, error), handle Handler) {
 	logger := slog.New(slog.NewJSONHandler(os.Stderr, nil)).With("function", lambdacontext.FunctionName)

@@ -17,12 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/once"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
-	"github.com/slipway-cdk/slipway/pkg/provider/custom"
-	"github.com/slipway-cdk/slipway/pkg/provider/direct"
-	"github.com/slipway-cdk/slipway/pkg/provider/pace"
-	"github.com/slipway-cdk/slipway/pkg/provider/services"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -38,14 +32,6 @@ type Plane struct {
 	log     *dynamo.Store
 	clock   clock.Clock
 	machine executions
-}
-
-// New connects the engine. It calls nothing: clients connect when they are first used. cfg must have the
-// function's own region and credentials.
-func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
-	p, accounts := withoutProviders(cfg, env, logger)
-	p.Engine.Providers = accounts.Providers(p.clock, responses(cfg, env, p.bucket))
-	return p
 }
 
 // ForAssets is New for ServeOn and a function that works on no resource, and so links no provider.
@@ -89,23 +75,6 @@ func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 			Executions:  machine,
 			Wake:        machine.wake,
 		},
-	}
-}
-
-// Providers are the direct ones, and Cloud Control for every other type that it can provision. There is no fallback: a
-// type that neither can provision is refused before anything is touched.
-func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provider.Registry {
-	buckets := &pace.Buckets{Clock: clk}
-	own := services.Providers(direct.Env{Config: a.Config, Clock: clk})
-	for typeName, p := range own {
-		own[typeName] = buckets.Wrap(p)
-	}
-	return &provider.Registry{
-		Custom:        &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk},
-		Direct:        own,
-		Unhandled:     services.Unhandled(),
-		CloudControl:  buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}),
-		Provisionable: cloudcontrol.Provisionable,
 	}
 }
 

@@ -2,9 +2,10 @@ package iampolicy
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // Call is one action on one resource.
@@ -99,15 +100,15 @@ func Matches(pattern, text string) bool {
 	return strings.Trim(pattern[i:], "*") == ""
 }
 
-var variable = regexp.MustCompile(`\$\{([^}]*)\}`)
+var variable = lazy.Regexp(`\$\{([^}]*)\}`)
 
 // substitute puts the request's values in place of policy variables
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html). A value is taken as it is:
 // IAM does not let its wildcards act.
 func substitute(pattern string, context map[string][]string) (out string, known bool) {
 	known = true
-	out = variable.ReplaceAllStringFunc(pattern, func(v string) string {
-		name := variable.FindStringSubmatch(v)[1]
+	out = variable().ReplaceAllStringFunc(pattern, func(v string) string {
+		name := variable().FindStringSubmatch(v)[1]
 		switch name {
 		case "*", "?", "$":
 			known = false // literal wildcards are not supported

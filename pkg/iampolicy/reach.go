@@ -1,9 +1,10 @@
 package iampolicy
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // Grants are what decides on the calls of a principal: its identity-based policies and, where it has one, its permissions
@@ -116,7 +117,7 @@ func (s *Statement) touches(call Call) (applies Reach, keys []string, err error)
 // what denies only if it leaves none.
 func (s *Statement) on(call Call) (bool, []string) {
 	if call.Resource == "" {
-		return s.Effect != "Deny" || len(s.NotResource) == 0 && slices.ContainsFunc(s.Resource, everything.MatchString), nil
+		return s.Effect != "Deny" || len(s.NotResource) == 0 && slices.ContainsFunc(s.Resource, everything().MatchString), nil
 	}
 	patterns, about := s.Resource, true
 	if len(s.NotResource) > 0 {
@@ -126,14 +127,14 @@ func (s *Statement) on(call Call) (bool, []string) {
 	for _, p := range patterns {
 		filled, known := substitute(p, call.Context)
 		if !known { // as wide as the variable can make it
-			filled = variable.ReplaceAllString(p, "*")
+			filled = variable().ReplaceAllString(p, "*")
 		}
 		switch {
 		case !Matches(filled, call.Resource):
 		case known:
 			return about, nil
 		default:
-			for _, v := range variable.FindAllStringSubmatch(p, -1) {
+			for _, v := range variable().FindAllStringSubmatch(p, -1) {
 				keys = append(keys, v[1])
 			}
 		}
@@ -143,7 +144,7 @@ func (s *Statement) on(call Call) (bool, []string) {
 
 // everything are the patterns that no resource of a service, or none of a kind, is left out of: "*", "arn:aws:sqs:*:*:*",
 // "arn:aws:dynamodb:*:111122223333:table/*".
-var everything = regexp.MustCompile(`^(\*+|arn:[^:]*:[^:]*:\*?:(\*|\d{12})?:([a-z-]+[:/])?\*)$`)
+var everything = lazy.Regexp(`^(\*+|arn:[^:]*:[^:]*:\*?:(\*|\d{12})?:([a-z-]+[:/])?\*)$`)
 
 // knows reports whether a context tells of a key, be it that the request does not have it.
 func knows(context map[string][]string, key string) bool {

@@ -2,8 +2,9 @@ package intrinsic
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // construct derives an attribute from the physical id, the account and the region, or returns nil. Only what
@@ -158,7 +159,7 @@ func bucketAttribute(p Pseudo, bucket, name string) any {
 	return nil
 }
 
-var queueURL = regexp.MustCompile(`^https?://[^/]+/(\d{12})/([^/]+)$`)
+var queueURL = lazy.Regexp(`^https?://[^/]+/(\d{12})/([^/]+)$`)
 
 // queueAttribute reads a queue's attributes off its URL, which is its physical id.
 func queueAttribute(p Pseudo, r Resource, name string) any {
@@ -167,7 +168,7 @@ func queueAttribute(p Pseudo, r Resource, name string) any {
 	}
 	account, queue := p.AccountID, r.PhysicalID
 	isURL := false
-	if m := queueURL.FindStringSubmatch(r.PhysicalID); m != nil {
+	if m := queueURL().FindStringSubmatch(r.PhysicalID); m != nil {
 		account, queue, isURL = m[1], m[2], true
 	} else if strings.Contains(r.PhysicalID, "/") {
 		return nil

@@ -2,9 +2,9 @@ package intrinsic
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -16,7 +16,7 @@ type loop struct {
 	body       map[string]any
 }
 
-var identifierName = regexp.MustCompile(`^[A-Za-z0-9]+$`)
+var identifierName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
 // members expands the loops among the members of an object that stands at path. The order is that given, with what a
 // loop produces in its place: by item of the collection, then by key.
@@ -98,7 +98,7 @@ func (x *expansion) named(key, path string, b bindings) error {
 	resources, _ := x.source.Document["Resources"].(map[string]any)
 	_, isResource := resources[name]
 	switch where := x.loops[name]; {
-	case !identifierName.MatchString(name):
+	case !identifierName().MatchString(name):
 		return x.stop(path, "the loop's name is not alphanumeric", "letters A-Z, a-z and digits are allowed", "")
 	case x.source.Parameters[name] != nil || isResource:
 		return x.stop(path, "the loop's name is also that of a parameter or a resource", "", "Rename the loop.")
@@ -120,7 +120,7 @@ func (x *expansion) readLoop(v any, path string, b bindings) (loop, error) {
 	}
 	l.identifier, ok = list[0].(string)
 	switch {
-	case !ok || !identifierName.MatchString(l.identifier):
+	case !ok || !identifierName().MatchString(l.identifier):
 		return l, x.stop(item(path, 0), "the loop's identifier is not an alphanumeric name", "found "+kindOf(list[0]), "")
 	case x.source.Parameters[l.identifier] != nil:
 		return l, x.stop(item(path, 0), "the loop's identifier is also the name of a parameter", "", "Rename the identifier "+l.identifier+".")

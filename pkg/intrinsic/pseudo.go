@@ -2,10 +2,11 @@ package intrinsic
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/google/uuid"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // partitions tells partition and URL suffix by the beginning of a region's name
@@ -26,10 +27,10 @@ func partitions() []partition {
 
 type partition struct{ prefix, name, suffix string }
 
-var regionName = regexp.MustCompile(`^[a-z]{2,4}(-[a-z]+)+-\d+$`)
+var regionName = lazy.Regexp(`^[a-z]{2,4}(-[a-z]+)+-\d+$`)
 
 func findPartition(region string) partition {
-	if !regionName.MatchString(region) {
+	if !regionName().MatchString(region) {
 		return partition{}
 	}
 	for _, p := range partitions() {

@@ -1,10 +1,10 @@
 package intrinsic
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -116,14 +116,14 @@ func glueTable(r Resource) string {
 	if !several {
 		return first
 	}
-	if _, table, more := strings.Cut(rest, "|"); more && (first == recorded(r, "", "CatalogId") || accountID.MatchString(first)) {
+	if _, table, more := strings.Cut(rest, "|"); more && (first == recorded(r, "", "CatalogId") || accountID().MatchString(first)) {
 		return table
 	}
 	return rest
 }
 
 // accountID is the shape of an account's id, which is its default catalog's, too.
-var accountID = regexp.MustCompile(`^[0-9]{12}$`)
+var accountID = lazy.Regexp(`^[0-9]{12}$`)
 
 // webACLRef turns arn:aws:wafv2:region:account:regional/webacl/name/id into name|id|REGIONAL.
 func webACLRef(id string) string {

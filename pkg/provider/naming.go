@@ -5,8 +5,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
-	"regexp"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // NameRule says how the physical name of a type is made when the template gives none.
@@ -92,8 +93,8 @@ func NameRuleOf(typeName string) (NameRule, bool) {
 }
 
 var (
-	notNameChar = regexp.MustCompile(`[^A-Za-z0-9-]`)
-	dashes      = regexp.MustCompile(`-{2,}`)
+	notNameChar = lazy.Regexp(`[^A-Za-z0-9-]`)
+	dashes      = lazy.Regexp(`-{2,}`)
 )
 
 // shortest is the length that every service accepts.
@@ -113,7 +114,7 @@ func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[str
 	if len(name) > limit || len(name) < shortest {
 		sum := sha256.Sum256([]byte(full))
 		name = strings.Trim(name[:min(len(name), limit-9)]+"-"+hex.EncodeToString(sum[:4]), "-")
-		name = dashes.ReplaceAllString(name, "-")
+		name = dashes().ReplaceAllString(name, "-")
 	}
 	if rule.Lower {
 		name = strings.ToLower(name)
@@ -138,7 +139,7 @@ func StableName(rule NameRule, stack, logicalID, end string, props map[string]an
 
 // clean leaves the characters that every service accepts, and no beginning or end that one keeps for itself.
 func (rule NameRule) clean(name string) string {
-	return rule.free(strings.Trim(dashes.ReplaceAllString(notNameChar.ReplaceAllString(name, "-"), "-"), "-"))
+	return rule.free(strings.Trim(dashes().ReplaceAllString(notNameChar().ReplaceAllString(name, "-"), "-"), "-"))
 }
 
 // tail is what the name of a queue or topic that keeps an order must end in.

@@ -1,8 +1,9 @@
 package provider
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // snapshotTypes are the types whose deletion can be preceded by a final snapshot
@@ -22,17 +23,17 @@ var snapshotTypes = map[string]int{
 // CanSnapshot reports whether DeletionPolicy and UpdateReplacePolicy may be Snapshot for a type.
 func CanSnapshot(typeName string) bool { return snapshotTypes[typeName] > 0 }
 
-var notSnapshotChar = regexp.MustCompile(`[^A-Za-z0-9]+`)
+var notSnapshotChar = lazy.Regexp(`[^A-Za-z0-9]+`)
 
 // FinalSnapshotName names the final snapshot of a resource that a run deletes: "{id}-final-YYYYMMDD-HHMMSS",
 // with the time of the run, so that it is the same however often the deletion is tried.
 func FinalSnapshotName(typeName, physicalID, runID string) string {
-	stamp := notSnapshotChar.ReplaceAllString(runID, "")
+	stamp := notSnapshotChar().ReplaceAllString(runID, "")
 	if day, rest, ok := strings.Cut(runID, "T"); ok && len(rest) >= 6 {
 		stamp = day + "-" + rest[:6]
 	}
 	tail := "-final-" + stamp
-	name := strings.Trim(notSnapshotChar.ReplaceAllString(physicalID, "-"), "-")
+	name := strings.Trim(notSnapshotChar().ReplaceAllString(physicalID, "-"), "-")
 	if limit := snapshotTypes[typeName] - len(tail); limit > 0 && len(name) > limit {
 		name = strings.Trim(name[:limit], "-")
 	}

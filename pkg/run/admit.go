@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/inbox"
@@ -32,7 +32,7 @@ type Admission interface {
 }
 
 // runIDPattern is what every run id matches; see NewRunID.
-var runIDPattern = regexp.MustCompile(`^[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}$`)
+var runIDPattern = lazy.Regexp(`^[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}$`)
 
 // admitted are the commands that an upload may ask for.
 var admitted = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, runlog.CommandPlan, runlog.CommandCancel}
@@ -47,7 +47,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	switch {
 	case e.Admission == nil:
 		return refuse("nothing is admitted here")
-	case !runIDPattern.MatchString(in.RunID):
+	case !runIDPattern().MatchString(in.RunID):
 		return refuse("the run id is not one")
 	case !slices.Contains(admitted, in.Command) && !kinds.Has(in.Command):
 		return refuse("run %s: there is no such command", in.RunID)
@@ -161,4 +161,4 @@ func (e admission) admitCancel(ctx context.Context, h runlog.Header, ref UploadR
 }
 
 // ValidRunID reports whether a string has the form of a run id.
-func ValidRunID(s string) bool { return runIDPattern.MatchString(s) }
+func ValidRunID(s string) bool { return runIDPattern().MatchString(s) }

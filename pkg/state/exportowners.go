@@ -2,7 +2,8 @@ package state
 
 import (
 	"context"
-	"regexp"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // ExportOwners names the stacks that export these names, in the region of self and its account. It goes by the index of
@@ -24,7 +25,7 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 		if err != nil {
 			continue // it is gone, or can't be read: no reason to keep another stack from its work
 		}
-		if _, exported := rec.Exports()[name]; !exported || rec.ExportNames == nil && plainName.MatchString(name) {
+		if _, exported := rec.Exports()[name]; !exported || rec.ExportNames == nil && plainName().MatchString(name) {
 			// A record that does not tell exports from outputs may have an output of that name.
 			continue
 		}
@@ -36,16 +37,16 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 }
 
 // plainName is what outputs can be called.
-var plainName = regexp.MustCompile(`^[A-Za-z0-9]+$`)
+var plainName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
-var arnAccount = regexp.MustCompile(`^arn:[a-z0-9-]+:[a-z0-9-]+:[a-z0-9-]*:([0-9]{12}):`)
+var arnAccount = lazy.Regexp(`^arn:[a-z0-9-]+:[a-z0-9-]+:[a-z0-9-]*:([0-9]{12}):`)
 
 // account is that of the stack's resources, as an ARN of one of them tells; "" where none does.
 func (r *Record) account() string {
 	for _, res := range r.Resources {
 		for _, v := range append([]any{res.PhysicalID}, res.Attributes["Arn"]) {
 			text, _ := v.(string)
-			if m := arnAccount.FindStringSubmatch(text); m != nil {
+			if m := arnAccount().FindStringSubmatch(text); m != nil {
 				return m[1]
 			}
 		}

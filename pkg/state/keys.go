@@ -1,11 +1,10 @@
 package state
 
 import (
-	"regexp"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -16,7 +15,7 @@ func Region(region string) string { return strings.ToLower(strings.TrimSpace(reg
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html).
 func ValidStackName(name string) bool { return stackNamePattern().MatchString(name) }
 
-var stackNamePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z][-A-Za-z0-9]{0,127}$`) })
+var stackNamePattern = lazy.Regexp(`^[A-Za-z][-A-Za-z0-9]{0,127}$`)
 
 // NestedStackName is the name under which the files of a nested stack stand (docs/state-format.md#keys).
 func NestedStackName(parent, logicalID string) string { return parent + "~" + logicalID }

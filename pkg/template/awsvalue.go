@@ -3,8 +3,8 @@ package template
 import (
 	"regexp"
 	"strings"
-	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -15,15 +15,10 @@ type awsValue struct {
 	is      string
 }
 
-// lazily compiles a pattern at its first use: these would take a millisecond of every start.
-func lazily(pattern string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-}
-
 // resourceID is the form of EC2's ids, with 8 or, since 2016, 17 digits
 // (https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/resource-ids.html).
 func resourceID(prefix, what string) awsValue {
-	return awsValue{lazily(`^` + prefix + `-([0-9a-f]{8}|[0-9a-f]{17})$`), "the id of " + what + ": " + prefix + "- and 8 or 17 hexadecimal digits"}
+	return awsValue{lazy.Regexp(`^` + prefix + `-([0-9a-f]{8}|[0-9a-f]{17})$`), "the id of " + what + ": " + prefix + "- and 8 or 17 hexadecimal digits"}
 }
 
 // awsValues are the types of
@@ -36,19 +31,19 @@ var awsValues = map[string]awsValue{
 	"AWS::EC2::VPC::Id":           resourceID("vpc", "a VPC"),
 	"AWS::EC2::Volume::Id":        resourceID("vol", "a volume"),
 	zoneName: {
-		lazily(`^[a-z]{2,4}(-[a-z]+)+-[0-9]{1,2}([a-z]|(-[a-z0-9]+)+-[0-9]{1,2}[a-z]?)$`), "the name of an availability zone, such as us-west-2a",
+		lazy.Regexp(`^[a-z]{2,4}(-[a-z]+)+-[0-9]{1,2}([a-z]|(-[a-z0-9]+)+-[0-9]{1,2}[a-z]?)$`), "the name of an availability zone, such as us-west-2a",
 	},
 	"AWS::EC2::KeyPair::KeyName": {
-		lazily(`^[!-~]([ -~]{0,253}[!-~])?$`), "the name of a key pair: up to 255 ASCII characters, with no space around them",
+		lazy.Regexp(`^[!-~]([ -~]{0,253}[!-~])?$`), "the name of a key pair: up to 255 ASCII characters, with no space around them",
 	},
 	"AWS::EC2::SecurityGroup::GroupName": {
-		lazily(`^[a-zA-Z0-9 ._\-:/()#,@\[\]+=&;{}!$*]{1,255}$`), "the name of a security group: up to 255 letters, digits, spaces and ._-:/()#,@[]+=&;{}!$*",
+		lazy.Regexp(`^[a-zA-Z0-9 ._\-:/()#,@\[\]+=&;{}!$*]{1,255}$`), "the name of a security group: up to 255 letters, digits, spaces and ._-:/()#,@[]+=&;{}!$*",
 	},
 	"AWS::Route53::HostedZone::Id": {
-		lazily(`^(/hostedzone/)?[A-Z0-9]{1,32}$`), "the id of a hosted zone, such as Z23YXV4OVPL04A",
+		lazy.Regexp(`^(/hostedzone/)?[A-Z0-9]{1,32}$`), "the id of a hosted zone, such as Z23YXV4OVPL04A",
 	},
 	"AWS::SSM::Parameter::Name": {
-		lazily(`^([a-zA-Z0-9_.-]+|(/[a-zA-Z0-9_.-]+)+|arn:[^:]+:ssm:[^:]+:[0-9]{12}:parameter/.+)$`), "the name of an SSM parameter: letters, digits and _.-, and a slash before each part where there are several",
+		lazy.Regexp(`^([a-zA-Z0-9_.-]+|(/[a-zA-Z0-9_.-]+)+|arn:[^:]+:ssm:[^:]+:[0-9]{12}:parameter/.+)$`), "the name of an SSM parameter: letters, digits and _.-, and a slash before each part where there are several",
 	},
 }
 

@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/big"
-	"regexp"
 	"strings"
 	"unicode/utf16"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -53,7 +53,7 @@ func (t *Template) BindParameters(supplied map[string]string, facts map[string]a
 			}
 			text, _ = scalarText(p.Default)
 		}
-		if ssm && !used[name] && bootstrapVersion.MatchString(text) {
+		if ssm && !used[name] && bootstrapVersion().MatchString(text) {
 			continue
 		}
 		v, problems := p.bind(text, facts)
@@ -78,7 +78,7 @@ func SSMParameters(t *Template, supplied map[string]string) []string {
 		if !ok {
 			text, ok = scalarText(p.Default)
 		}
-		if ok && text != "" && (used[name] || !bootstrapVersion.MatchString(text)) {
+		if ok && text != "" && (used[name] || !bootstrapVersion().MatchString(text)) {
 			set[text] = true
 		}
 	}
@@ -86,7 +86,7 @@ func SSMParameters(t *Template, supplied map[string]string) []string {
 }
 
 // bootstrapVersion is where the CDK's bootstrap stack keeps its version.
-var bootstrapVersion = regexp.MustCompile(`^/cdk-bootstrap/[^/]+/version$`)
+var bootstrapVersion = lazy.Regexp(`^/cdk-bootstrap/[^/]+/version$`)
 
 // usedParameters is the set of parameters that these sections refer to. The whole document is read, not the model: what is
 // yet to be expanded uses parameters too.

@@ -1,9 +1,10 @@
 package template
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // parameterMembers are the members of a parameter declaration
@@ -12,7 +13,7 @@ var parameterMembers = []string{"Type", "Default", "AllowedValues", "AllowedPatt
 
 // awsType matches the AWS-specific parameter types, AWS::EC2::VPC::Id and its like
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-supplied-parameter-types.html).
-var awsType = regexp.MustCompile(`^AWS::[A-Za-z0-9]+::[A-Za-z0-9]+(::[A-Za-z0-9]+)*$`)
+var awsType = lazy.Regexp(`^AWS::[A-Za-z0-9]+::[A-Za-z0-9]+(::[A-Za-z0-9]+)*$`)
 
 const (
 	ssmValuePrefix = "AWS::SSM::Parameter::Value<"
@@ -48,9 +49,9 @@ func knownType(typ string) bool {
 	}
 	if inner, ok := strings.CutPrefix(typ, "List<"); ok {
 		inner, closed := strings.CutSuffix(inner, ">")
-		return closed && (inner == "String" || inner == typeNumber || awsType.MatchString(inner))
+		return closed && (inner == "String" || inner == typeNumber || awsType().MatchString(inner))
 	}
-	return typ == "String" || typ == typeNumber || typ == "CommaDelimitedList" || awsType.MatchString(typ)
+	return typ == "String" || typ == typeNumber || typ == "CommaDelimitedList" || awsType().MatchString(typ)
 }
 
 func (p *parser) parameter(name string, v any) *Parameter {
@@ -60,7 +61,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 		p.fail(path, "the parameter is not an object", "found "+kindOf(v))
 		return nil
 	}
-	if !logicalName.MatchString(name) {
+	if !logicalName().MatchString(name) {
 		p.fail(path, "the parameter's name is not alphanumeric", "letters A-Z, a-z and digits are allowed")
 	}
 	param := &Parameter{Name: name}

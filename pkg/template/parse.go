@@ -3,12 +3,12 @@ package template
 import (
 	"encoding/json"
 	"math/big"
-	"regexp"
 	"slices"
 	"sort"
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -24,7 +24,7 @@ var sections = []string{"AWSTemplateFormatVersion", "Description", "Metadata", "
 // Version is written by the CDK on custom resources, Description by hand; CloudFormation accepts both.
 var attributes = []string{"Type", "Properties", "DependsOn", "Condition", "DeletionPolicy", "UpdateReplacePolicy", "UpdatePolicy", "CreationPolicy", "Metadata", "Version", "Description"}
 
-var logicalName = regexp.MustCompile(`^[A-Za-z0-9]+$`)
+var logicalName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
 // Parse reads a template in JSON. The error is diag.Diagnostics: every bad shape with its path. Whether
 // names refer to something is Validate's question.
@@ -293,7 +293,7 @@ func (p *parser) resource(id string, v any) *Resource {
 		p.failResource(id, "", "the resource is not an object", "found "+kindOf(v))
 		return nil
 	}
-	if !logicalName.MatchString(id) {
+	if !logicalName().MatchString(id) {
 		p.failResource(id, "", "the logical ID is not alphanumeric", "letters A-Z, a-z and digits are allowed")
 		return nil
 	}
@@ -427,7 +427,7 @@ func (p *parser) output(name string, v any) *Output {
 		p.fail(path, "the output is not an object", "found "+kindOf(v))
 		return nil
 	}
-	if !logicalName.MatchString(name) {
+	if !logicalName().MatchString(name) {
 		p.fail(path, "the output's name is not alphanumeric", "letters A-Z, a-z and digits are allowed")
 	}
 	o := &Output{Name: name}

@@ -2,8 +2,9 @@ package template
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // SubPart is a piece of the body of Fn::Sub: literal text, or a placeholder.
@@ -17,7 +18,7 @@ type SubPart struct {
 
 // placeholder is what CloudFormation accepts between ${ and }: "variable names in Fn::Sub syntax must contain
 // only alphanumeric characters, underscores, periods, and colons".
-var placeholder = regexp.MustCompile(`^[A-Za-z0-9_.:]+$`)
+var placeholder = lazy.Regexp(`^[A-Za-z0-9_.:]+$`)
 
 // ParseSub splits the body of Fn::Sub
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-sub.html).
@@ -48,7 +49,7 @@ func ParseSub(body string) ([]SubPart, error) {
 			text.WriteString("${" + literal + "}")
 			continue
 		}
-		if !placeholder.MatchString(name) {
+		if !placeholder().MatchString(name) {
 			return nil, fmt.Errorf("placeholder %d is not a name: letters, digits, '_', '.' and ':' are allowed; ${!…} stands for a literal ${…}", n)
 		}
 		flush()

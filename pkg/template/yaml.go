@@ -3,12 +3,12 @@ package template
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
@@ -169,11 +169,11 @@ func yamlKey(n *yaml.Node) (string, error) {
 }
 
 var (
-	jsonNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
+	jsonNumber = lazy.Regexp(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
 	// sexagesimal numbers of YAML 1.1 (https://yaml.org/type/int.html): 22:22 is 1342.
-	sexagesimal = regexp.MustCompile(`^[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?$`)
+	sexagesimal = lazy.Regexp(`^[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?$`)
 	// digits with zeros in front, which are octal unless there is an 8 or a 9.
-	zeros = regexp.MustCompile(`^[-+]?0[0-9_]+$`)
+	zeros = lazy.Regexp(`^[-+]?0[0-9_]+$`)
 )
 
 // checkNumber refuses a number that is not what it looks like.
@@ -182,7 +182,7 @@ func checkNumber(n *yaml.Node) error {
 		return nil
 	}
 	tag := n.ShortTag()
-	if number := tag == "!!int" || tag == "!!float"; number && !jsonNumber.MatchString(n.Value) || zeros.MatchString(n.Value) || sexagesimal.MatchString(n.Value) {
+	if number := tag == "!!int" || tag == "!!float"; number && !jsonNumber().MatchString(n.Value) || zeros().MatchString(n.Value) || sexagesimal().MatchString(n.Value) {
 		return refuseNode(n, "YAML 1.1 may read this number as another one than is written there", "Put it in quotes if it is text, or write it in plain decimal digits.")
 	}
 	return nil

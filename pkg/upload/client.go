@@ -9,12 +9,12 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"regexp"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -145,11 +145,11 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 
 // expiryDate is what S3 says of an object that a rule of the bucket's lifecycle will take away
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html, x-amz-expiration).
-var expiryDate = regexp.MustCompile(`expiry-date="([^"]+)"`)
+var expiryDate = lazy.Regexp(`expiry-date="([^"]+)"`)
 
 // expires reports whether an object will be gone soon.
 func (c *Client) expires(said *string) bool {
-	m := expiryDate.FindStringSubmatch(aws.ToString(said))
+	m := expiryDate().FindStringSubmatch(aws.ToString(said))
 	if m == nil {
 		return false
 	}

@@ -5,9 +5,9 @@ package appscaling
 import (
 	"context"
 	"maps"
-	"regexp"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
@@ -42,7 +42,7 @@ func standing(r *mapped.Resource, f mapped.Facet) mapped.Facet {
 }
 
 // policyID is ARN|dimension, or the ARN alone, as an import from CloudFormation has it.
-var policyID = regexp.MustCompile(`:resource/([^/]+)/(.+):policyName/(.+?)(?:\|([\w-]+:[\w-]+:\w+))?$`)
+var policyID = lazy.Regexp(`:resource/([^/]+)/(.+):policyName/(.+?)(?:\|([\w-]+:[\w-]+:\w+))?$`)
 
 func policy() mapped.Kind {
 	aimed := func(c *mapped.Call) mapped.Doc {
@@ -56,7 +56,7 @@ func policy() mapped.Kind {
 		Create: "PutScalingPolicy", Get: "DescribeScalingPolicies", At: "ScalingPolicies/0", Delete: "DeleteScalingPolicy",
 		ID: "{.PolicyARN}", Attributes: mapped.Templates{"Arn": "{.PolicyARN}"},
 		KeyOf: func(id string) mapped.Doc {
-			m := policyID.FindStringSubmatch(id)
+			m := policyID().FindStringSubmatch(id)
 			if m == nil {
 				return nil
 			}

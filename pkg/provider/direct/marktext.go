@@ -4,10 +4,12 @@ import (
 	"context"
 	"regexp"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
 )
 
 // markText is the mark at the end of a text.
-var markText = regexp.MustCompile(` ?\(` + regexp.QuoteMeta(markKey) + ` ([0-9a-f]{32})\)$`)
+var markText = lazy.Regexp(` ?\(` + regexp.QuoteMeta(markKey) + ` ([0-9a-f]{32})\)$`)
 
 // Marked is a text to create a resource with that has no tags: it ends with the mark, by which what an earlier call has made is
 // told from anybody else's. longest is what the service allows; where the text and the mark are longer, the mark stands alone
@@ -21,12 +23,12 @@ func (c *Call[C]) Marked(text string, longest int) string {
 }
 
 // Unmarked is a text without the mark.
-func Unmarked(text string) string { return markText.ReplaceAllString(text, "") }
+func Unmarked(text string) string { return markText().ReplaceAllString(text, "") }
 
 // MarkOf returns the mark of a text as Found.Tags has it: without one there is none, but there are tags to be asked.
 func MarkOf(text string) map[string]string {
 	tags := map[string]string{}
-	if m := markText.FindStringSubmatch(text); m != nil {
+	if m := markText().FindStringSubmatch(text); m != nil {
 		tags[markKey] = m[1]
 	}
 	return tags

@@ -3,19 +3,19 @@ package direct
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
 // tagging are the actions with which services allow tags, as their refusals name them.
 // https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html
-var tagging = regexp.MustCompile(`\b[a-z0-9-]+:(?:Tag[A-Z][A-Za-z]*|AddTags[A-Za-z]*|CreateTags|CreateOrUpdateTags|PutBucketTagging)\b`)
+var tagging = lazy.Regexp(`\b[a-z0-9-]+:(?:Tag[A-Z][A-Za-z]*|AddTags[A-Za-z]*|CreateTags|CreateOrUpdateTags|PutBucketTagging)\b`)
 
 // taggingAction is the action on tags that a refusal names, "" when it is about something else.
-func taggingAction(failure *provider.Error) string { return tagging.FindString(failure.Message) }
+func taggingAction(failure *provider.Error) string { return tagging().FindString(failure.Message) }
 
 // untaggable decides about a create that was denied for its tags. The mark alone can be left out, where what was made is known by its name or
 // by a token as well; the template's tags can't.

@@ -4,9 +4,9 @@ import (
 	"archive/zip"
 	"bytes"
 	_ "embed"
-	"regexp"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -18,8 +18,8 @@ var (
 	//go:embed cfnresponse.py
 	responsePython []byte
 
-	loadsNode   = regexp.MustCompile(`['"]cfn-response['"]`)
-	loadsPython = regexp.MustCompile(`(?m)^\s*(import|from)\b.*\bcfnresponse\b`)
+	loadsNode   = lazy.Regexp(`['"]cfn-response['"]`)
+	loadsPython = lazy.Regexp(`(?m)^\s*(import|from)\b.*\bcfnresponse\b`)
 )
 
 // inlineFile is the name of the file that inline code becomes; "" where the runtime takes none.
@@ -42,9 +42,9 @@ func pack(code, runtime string) ([]byte, error) {
 	switch {
 	case name == "":
 		return nil, direct.Invalid("code can be inline for Node.js and Python only")
-	case name == "index.js" && loadsNode.MatchString(code):
+	case name == "index.js" && loadsNode().MatchString(code):
 		files["cfn-response.js"], order = responseNode, append(order, "cfn-response.js")
-	case name == "index.py" && loadsPython.MatchString(code):
+	case name == "index.py" && loadsPython().MatchString(code):
 		files["cfnresponse.py"], order = responsePython, append(order, "cfnresponse.py")
 	}
 	var out bytes.Buffer

@@ -3,7 +3,6 @@ package route53
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53"
 	"github.com/aws/aws-sdk-go-v2/service/route53/types"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -57,12 +57,12 @@ func inSync(ctx context.Context, c *call) (direct.Level, error) {
 	return direct.Settled, nil
 }
 
-var escaped = regexp.MustCompile(`\\[0-3][0-7]{2}`)
+var escaped = lazy.Regexp(`\\[0-3][0-7]{2}`)
 
 // canonical is a domain name in lower case, with the last dot and without the service's octal escapes.
 // https://docs.aws.amazon.com/Route53/latest/DeveloperGuide/DomainNameFormat.html
 func canonical(name string) string {
-	name = escaped.ReplaceAllStringFunc(name, func(code string) string {
+	name = escaped().ReplaceAllStringFunc(name, func(code string) string {
 		return string([]byte{(code[1]-'0')<<6 | (code[2]-'0')<<3 | (code[3] - '0')})
 	})
 	return strings.ToLower(strings.TrimSuffix(name, ".")) + "."

@@ -5,7 +5,6 @@ package waitcondition
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -35,7 +35,7 @@ const (
 	handleID = "Handle"
 )
 
-var stackName = regexp.MustCompile(stackPrefix + `[0-9a-f]{32}`)
+var stackName = lazy.Regexp(stackPrefix + `[0-9a-f]{32}`)
 
 // handle has its address for an id.
 func handle() kind {
@@ -78,7 +78,7 @@ func createHandle(ctx context.Context, c *call) (string, error) {
 // stackOf finds the stack that a name, an id or the address of a handle belongs to. No error repeats the address.
 func stackOf(ctx context.Context, c *call, text string) (*types.Stack, error) {
 	var in cloudformation.DescribeStacksInput
-	if name := stackName.FindString(text); name != "" {
+	if name := stackName().FindString(text); name != "" {
 		in.StackName = &name
 	}
 	all, err := awscall.All(ctx, cloudformation.NewDescribeStacksPaginator(c.Client, &in), func(out *cloudformation.DescribeStacksOutput) []types.Stack { return out.Stacks })
@@ -86,7 +86,7 @@ func stackOf(ctx context.Context, c *call, text string) (*types.Stack, error) {
 		return nil, err
 	}
 	return direct.Sole(slices.DeleteFunc(all, func(s types.Stack) bool {
-		return s.StackStatus == types.StackStatusDeleteComplete || !stackName.MatchString(*s.StackName) || in.StackName == nil && aws.ToString(output(&s, handleID)) != text
+		return s.StackStatus == types.StackStatusDeleteComplete || !stackName().MatchString(*s.StackName) || in.StackName == nil && aws.ToString(output(&s, handleID)) != text
 	}), "wait condition handle", "of Slipway's with this address")
 }
 

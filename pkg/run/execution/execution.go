@@ -9,8 +9,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"regexp"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -46,13 +46,13 @@ func (x Upload) Input() ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-var notNameChar = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
+var notNameChar = lazy.Regexp(`[^A-Za-z0-9_-]+`)
 
 // Name makes the name of a run's execution: "{subject}-{command}-{runId}", legal for Step Functions
 // (80 characters of a safe set); a subject that had to be changed is told apart by a hash.
 func Name(subject string, command runlog.Command, runID string) string {
 	tail := "-" + string(command) + "-" + runID
-	safe := notNameChar.ReplaceAllString(subject, "-")
+	safe := notNameChar().ReplaceAllString(subject, "-")
 	if limit := 80 - len(tail); safe != subject || len(safe) > limit {
 		hash := sha256.Sum256(fmt.Appendf(nil, "%d:%s", len(subject), subject))
 		safe = safe[:min(len(safe), limit-9)] + "-" + hex.EncodeToString(hash[:])[:8]

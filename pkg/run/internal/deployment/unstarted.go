@@ -1,9 +1,9 @@
 package deployment
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
@@ -81,12 +81,12 @@ const longestCause = 600
 
 // serviceAnswer is what Step Functions puts behind the message of the service that its task has called: only there stands
 // the code of a refusal that the called operation does not list, such as AccessDeniedException.
-var serviceAnswer = regexp.MustCompile(`\s*\(Service: [^;()]*;.*?Error Code: (\w+)[^()]*\)\s*$`)
+var serviceAnswer = lazy.Regexp(`\s*\(Service: [^;()]*;.*?Error Code: (\w+)[^()]*\)\s*$`)
 
 // RefusalText is the error as people read it: "StepFunctions.AccessDeniedException: User … is not authorized to perform …". It is
 // the same for every refusal of its kind: the request's id is left out.
 func RefusalText(name, cause string) string {
-	if m := serviceAnswer.FindStringSubmatchIndex(cause); m != nil {
+	if m := serviceAnswer().FindStringSubmatchIndex(cause); m != nil {
 		if name == "StepFunctions.AWSStepFunctionsException" {
 			name = "StepFunctions." + cause[m[2]:m[3]]
 		}

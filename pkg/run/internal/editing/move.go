@@ -5,10 +5,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
-	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
@@ -18,7 +17,7 @@ import (
 
 // logicalID is what CloudFormation allows
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resources-section-structure.html).
-var logicalID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9]{1,255}$`) })
+var logicalID = lazy.Regexp(`^[A-Za-z0-9]{1,255}$`)
 
 // Move gives a resource another logical ID in its stack.
 func Move(ctx context.Context, s *task.Session) error {

@@ -3,10 +3,10 @@ package facts
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -81,14 +81,14 @@ func (r references) ask(ctx context.Context, aws Beyond, o intrinsic.StackOutput
 	return values, cmp.Or(unread, err)
 }
 
-var roleARN = regexp.MustCompile(`^arn:[a-z-]+:iam::(\d{12}):role/[!-~]+$`)
+var roleARN = lazy.Regexp(`^arn:[a-z-]+:iam::(\d{12}):role/[!-~]+$`)
 
 // accountOf is the account of the stack whose output is read.
 func (r references) accountOf(o intrinsic.StackOutput) (string, error) {
 	if o.RoleARN == "" {
 		return r.stack.Account, nil
 	}
-	if m := roleARN.FindStringSubmatch(o.RoleARN); m != nil {
+	if m := roleARN().FindStringSubmatch(o.RoleARN); m != nil {
 		return m[1], nil
 	}
 	return "", diag.Diagnostics{{

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -122,13 +122,13 @@ func (s *Session) Stack(ctx context.Context, name, region string) (*Stack, error
 }
 
 // nesting is what follows the name of a stack in that of a nested one. It becomes a part of keys.
-var nesting = regexp.MustCompile(`^(~[A-Za-z0-9]+)*$`)
+var nesting = lazy.Regexp(`^(~[A-Za-z0-9]+)*$`)
 
 // Salvage is Stack for a kind that can do with a damaged record.
 func (s *Session) Salvage(ctx context.Context, name, region string) (*Stack, error) {
 	at := slices.IndexFunc(s.Request.Stacks, func(asked request.Stack) bool {
 		inner, within := strings.CutPrefix(name, asked.Name)
-		return within && nesting.MatchString(inner) && (region == "" || state.Region(region) == state.Region(asked.Region))
+		return within && nesting().MatchString(inner) && (region == "" || state.Region(region) == state.Region(asked.Region))
 	})
 	if at < 0 {
 		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("the run was not asked to work on stack %q", name), Next: "Name that stack too."}}
