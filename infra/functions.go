@@ -77,7 +77,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			600, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 			// A caller's archive and submission are named by their keys alone; an inbox's object by its version.
-			withAll(append(append(planFacts(), listRuns(kept, dynamo.RunsIndex)...), readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), writeReports(kept))...)...),
+			withAll(append(append(planFacts(), listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex)...), readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), writeReports(kept))...)...),
 		provisioner: newFunction(s, kept, found, size{
 			"Provisioner", "provisioner", "Carries out one operation on one resource", 512,
 			// A wave's slice is five minutes at most, and no call outlives it by more than half a minute.

@@ -17,14 +17,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// upkeep has a caller prune events, and the janitor do what its schedules ask for.
+// upkeep has a caller prune events and try to give a resource to a stack, and the janitor do what its schedules ask for.
 func (w *world) upkeep() {
 	w.Helper()
-	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune"]}]}`))
+	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push"]}]}`))
 	all := func(s *run.Submission) {
 		s.Options = run.Options{Task: &request.Task{Input: []byte(`{"stack":"web"}`)}}
 	}
 	w.want(w.byCaller(tasks.EventsPrune, "", w.synthesized(app(w.T, "1")), all), runlog.ResultSucceeded, "the pruning")
+	push := func(s *run.Submission) {
+		s.Options = run.Options{Force: true, Task: &request.Task{DryRun: true, Input: []byte(`{"stack":"api","record":{"version":8,"stackName":"api",
+			"resources":{"Logs":{"physicalId":"logs","resourceType":"AWS::Logs::LogGroup","properties":{}}}}}`)}}
+	}
+	w.want(w.byCaller(tasks.StatePush, "", w.synthesized(app(w.T, "1")), push), runlog.ResultSucceeded, "the push")
 
 	env, then := w.env, time.Now().AddDate(-1, 0, 0)
 	env.JournalRetention = retention.Youngest
