@@ -55,6 +55,8 @@ type Request struct {
 	// Repeat: an earlier call under Operation may have been made, with an answer that nobody has seen. A create
 	// then looks for what that call has left before it makes another one.
 	Repeat bool
+	// Undoing: the operation is part of a rollback. What AWS can't take back, such as a size that has grown, stays then.
+	Undoing bool
 	// Wait says how far a create or an update is followed before it is done.
 	Wait WaitMode
 	// UpdatePolicy and CreationPolicy are those of the template, resolved, where the type's provider follows them.

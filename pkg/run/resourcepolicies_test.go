@@ -74,6 +74,7 @@ func TestARollingUpdateReachesAGroupThatCloudControlHasMadeAndItsRollback(t *tes
 	for i, launches := range []any{"two", "one"} {
 		same(w, "launches", launches, own.asked[i+1].Properties["LaunchConfigurationName"])
 		same(w, "the policy", policy, own.asked[i+1].UpdatePolicy)
+		same(w, "undoing", launches == "one", own.asked[i+1].Undoing)
 	}
 }
 

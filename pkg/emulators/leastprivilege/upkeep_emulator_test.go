@@ -20,7 +20,7 @@ import (
 // upkeep has a caller prune events and try to give a resource to a stack, and the janitor do what its schedules ask for.
 func (w *world) upkeep() {
 	w.Helper()
-	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push"]}]}`))
+	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push"],"options":["force"]}]}`))
 	all := func(s *run.Submission) {
 		s.Options = run.Options{Task: &request.Task{Input: []byte(`{"stack":"web"}`)}}
 	}

@@ -78,11 +78,7 @@ func checkReplicas(c *call) error {
 		if len(rest) == 0 {
 			continue
 		}
-		what := strings.Join(slices.Sorted(maps.Keys(rest)), ", ") + " of a replica can be set through Cloud Control only"
-		if c.Creating() {
-			return direct.Invalid(what + ": state the table's MultiRegionConsistency, and it is made that way")
-		}
-		return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: what}
+		return direct.HandOver(strings.Join(slices.Sorted(maps.Keys(rest)), ", ") + " of a replica can be set through Cloud Control only")
 	}
 	return nil
 }

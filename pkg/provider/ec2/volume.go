@@ -71,6 +71,9 @@ func putVolume(ctx context.Context, c *call) error {
 		return err
 	}
 	values := c.Changes(volumeSettings...)
+	if c.Undoing {
+		delete(values, "Size") // a volume never shrinks
+	}
 	maps.DeleteFunc(values, func(name string, v any) bool { return direct.Text(live[name]) == direct.Text(v) })
 	if len(values) == 0 {
 		return nil

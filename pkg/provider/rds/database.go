@@ -59,7 +59,7 @@ func modification(c *call, settings, logs []string, storage *int32) map[string]a
 		}
 	}
 	// Storage grows by itself, and never shrinks.
-	if size, err := strconv.Atoi(direct.Text(values["AllocatedStorage"])); err == nil && size < int(aws.ToInt32(storage)) && c.Has("MaxAllocatedStorage") {
+	if size, err := strconv.Atoi(direct.Text(values["AllocatedStorage"])); err == nil && size < int(aws.ToInt32(storage)) && (c.Undoing || c.Has("MaxAllocatedStorage")) {
 		values["AllocatedStorage"] = *storage
 	}
 	delete(values, "EnableCloudwatchLogsExports")

@@ -18,10 +18,11 @@ const upgradePatience = 5 * time.Minute
 
 // upgrades reports whether a modification takes a database to another version. One that it has already, as "8.0.42" is "8.0", is taken out
 // of the values: the service would choose a minor version for it, and refuses a lower one. It stays where it calls a pending upgrade off.
+// A rollback leaves an upgrade that has been made.
 func upgrades(c *call, values map[string]any, live string, pending any) bool {
 	switch want := direct.Text(values["EngineVersion"]); {
 	case want == "":
-	case !strings.HasPrefix(live+".", want+"."):
+	case !c.Undoing && !strings.HasPrefix(live+".", want+"."):
 		c.Note(former, live)
 		return true
 	case direct.Tree(pending)["EngineVersion"] == nil:

@@ -167,7 +167,7 @@ func requestOf(in wave.Operation, op runlog.Op) (provider.Request, *state.Resour
 		LogicalID: op.LogicalID, Type: op.Type,
 		Properties: in.Properties, Token: op.Token, Attempt: op.Attempt, NameSuffix: in.NameSuffix, NameEnd: in.NameEnd,
 		WantAttributes: in.WantAttributes, Wait: in.Wait, Repeat: in.Repeats,
-		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy,
+		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy, Undoing: in.Operation.Phase == plan.PhaseRollback,
 	}
 	if len(in.Before) == 0 {
 		return req, nil, nil
