@@ -36,7 +36,8 @@ type Forecast struct {
 	// blind: the plan is not known, or not all of it. derailed: the run does not go by it any more.
 	blind, derailed bool
 
-	since   time.Time
+	since time.Time
+	// asked has the stacks with work, and whether their history was asked for.
 	asked   map[runlog.StackRef]bool
 	reading chan []timings
 	stop    context.CancelFunc
@@ -53,11 +54,19 @@ func New(log Log, plans []plan.StackView) *Forecast {
 		f.blind = f.blind || v.Undecided != ""
 		for _, c := range v.Changes {
 			if kept := c.Retain && c.Action == diff.ActionDelete; c.Action != diff.ActionNone && !c.Speculative && !kept {
-				f.left[Operation{Stack: v.Stack, Region: v.Region, LogicalID: c.LogicalID, Type: c.Type, Action: string(c.Action)}] = time.Time{}
+				f.await(Operation{Stack: v.Stack, Region: v.Region, LogicalID: c.LogicalID, Type: c.Type, Action: string(c.Action)}, time.Time{})
 			}
 		}
 	}
 	return f
+}
+
+// await notes an operation that has not ended, and its stack.
+func (f *Forecast) await(op Operation, began time.Time) {
+	f.left[op] = began
+	if _, known := f.asked[op.stack()]; !known {
+		f.asked[op.stack()] = false
+	}
 }
 
 // Events takes the run's new events.
@@ -70,7 +79,7 @@ func (f *Forecast) Events(list []runlog.Event) {
 			}
 		case runlog.OpStarted:
 			if f.left[op].IsZero() && !f.ended[op] {
-				f.left[op] = e.Time
+				f.await(op, e.Time)
 			}
 		case runlog.OpDone, runlog.OpSkip:
 			delete(f.left, op)
@@ -79,6 +88,7 @@ func (f *Forecast) Events(list []runlog.Event) {
 			f.derailed = true
 		case runlog.RunFinished:
 			maps.DeleteFunc(f.left, func(o Operation, _ time.Time) bool { return o.stack() == op.stack() })
+			delete(f.asked, op.stack())
 		}
 	}
 }
@@ -88,7 +98,7 @@ func (f *Forecast) expect(op Operation, planned []runlog.PlannedOp) {
 	for _, p := range planned {
 		op.LogicalID, op.Type, op.Action = p.LogicalID, p.Type, p.Action
 		if _, known := f.left[op]; !known && !f.ended[op] {
-			f.left[op] = time.Time{}
+			f.await(op, time.Time{})
 		}
 	}
 }
@@ -108,8 +118,8 @@ func (f *Forecast) Tick(now time.Time) {
 	if f.reading != nil || f.derailed || now.Sub(f.since) < patience {
 		return
 	}
-	for op := range f.left {
-		if stack := op.stack(); !f.asked[stack] {
+	for stack, asked := range f.asked {
+		if !asked {
 			ctx, stop := context.WithCancel(context.Background())
 			reading := make(chan []timings, 1)
 			f.asked[stack], f.reading, f.stop = true, reading, stop

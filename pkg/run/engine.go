@@ -72,7 +72,7 @@ type Engine struct {
 	// History is the number of history events after which a run goes on in a successor execution. 0 means
 	// what the quota of Step Functions allows.
 	History int
-	// Unsaved is how many results the record of a stack may lack while the run goes on; 0 means an eighth of its resources.
+	// Unsaved is how many results the record of a stack may lack while the run goes on; 0 means a quarter of its resources.
 	Unsaved int
 	// StateFormat is the version that the record of a new stack gets; 0 means state.DefaultVersion.
 	StateFormat int

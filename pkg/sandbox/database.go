@@ -86,8 +86,9 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 	}
 	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=temp_store(MEMORY)"
 	name := "file:" + filepath.Join(dir, DatabaseName) + pragmas
-	// Only the writer has use for a large cache: that of a reader is emptied by every write.
-	write, err := sql.Open("sqlite", name+"&_pragma=cache_size(-8000)")
+	// Only the writer has use for a large cache: that of a reader is emptied by every write. Keys are random, so a large account
+	// writes all over its indexes: rare checkpoints copy each page once for many writes.
+	write, err := sql.Open("sqlite", name+"&_pragma=cache_size(-12000)&_pragma=wal_autocheckpoint(8000)")
 	if err != nil {
 		return nil, fmt.Errorf("opening the sandbox database: %w", err)
 	}

@@ -32,7 +32,7 @@ type Recorder struct {
 	Runs    runs.Log
 	Live    live.Reader
 	Waves   wave.Reader
-	// Unsaved is how many results a record may lack while the run goes on, where that is more than an eighth of its resources.
+	// Unsaved is how many results a record may lack while the run goes on, where that is more than a quarter of its resources.
 	Unsaved int
 }
 
@@ -50,11 +50,11 @@ func (r Recorder) Save(ctx context.Context, l *ledger.Ledger, h runlog.Header, g
 	return r.checkFirst(ctx, l, h, saved.Stood)
 }
 
-// While a run goes on its record is saved when an eighth of the resources may have changed, or after a minute. What is not in it
+// While a run goes on its record is saved when a quarter of the resources may have changed, or after a minute. What is not in it
 // yet is in the run's journal, from where it is folded if the run ends badly. So all that is written for a run grows with the stack,
 // and not with its square.
 const (
-	share         = 8
+	share         = 4
 	longestUnsaid = time.Minute
 )
 

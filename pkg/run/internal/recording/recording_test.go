@@ -16,8 +16,8 @@ func TestWhenARecordIsSavedWhileItsRunGoesOn(t *testing.T) {
 		change func(*ledger.Ledger)
 		due    bool
 	}{
-		{"an eighth is pending", func(l *ledger.Ledger) { l.Results.Pending = make([]string, 10) }, false},
-		{"more is", func(l *ledger.Ledger) { l.Results.Pending = make([]string, 11) }, true},
+		{"a quarter is pending", func(l *ledger.Ledger) { l.Results.Pending = make([]string, 20) }, false},
+		{"more is", func(l *ledger.Ledger) { l.Results.Pending = make([]string, 21) }, true},
 		{"a minute has passed", func(l *ledger.Ledger) { l.Stands.LastModified -= 60_000 }, true},
 		{"it is the first", func(l *ledger.Ledger) { l.Stands, l.StateETag = nil, "" }, true},
 		{"another tool has written", func(l *ledger.Ledger) { l.Conflicts = []string{"A"} }, true},
