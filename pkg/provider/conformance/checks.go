@@ -399,7 +399,7 @@ func (l *life) checkCalls() error {
 		calls, made := l.wire.Calls(), len(l.wire.Calls())-l.waits
 		reset()
 		if made > limit {
-			return fmt.Errorf("%s makes %d calls, at most %d are allowed: %v", what, made, limit, operations(calls))
+			return fmt.Errorf("%s makes %d calls, at most %d are allowed: %v", what, made, limit, calls)
 		}
 		return nil
 	}

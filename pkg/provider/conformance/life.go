@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -115,9 +116,10 @@ func (l *lab) poll(req provider.Request, p provider.Progress) (provider.Progress
 	return next, err
 }
 
-// looksAgain: a call repeats the one before it, which was answered.
+// looksAgain: a call repeats the one before it, which was answered or whose connection to the emulator broke.
 func looksAgain(last, call direct.WireCall) bool {
-	return last.Operation == call.Operation && last.Err == nil && call.Err == nil
+	_, broke := errors.AsType[net.Error](last.Answer)
+	return last.Operation == call.Operation && (last.Err == nil || broke) && call.Err == nil
 }
 
 // provider returns the type's provider in a process of its own.
