@@ -153,14 +153,11 @@ func (tr *trial) run(t *testing.T, command runlog.Command, template string) runl
 	if _, err := tr.executor.Wait(ctx, runName+h.Execution); err != nil {
 		t.Fatal(err)
 	}
-	head, err := e.Log.Head(ctx, stack.StackRef)
-	if err != nil || head == "" {
-		t.Fatalf("the head of the stack is %q, %v", head, err)
+	runs, err := e.Log.ListRuns(ctx, runlog.Filter{Root: h.RunID, Stack: stack.StackRef})
+	if err != nil || len(runs) != 1 {
+		t.Fatalf("the runs of the stack are %+v, %v", runs, err)
 	}
-	if h, err = e.Log.Header(ctx, head); err != nil {
-		t.Fatal(err)
-	}
-	return h
+	return runs[0]
 }
 
 const twoQueues = `{"Resources":{

@@ -5,6 +5,7 @@ package emulators
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"strings"
@@ -34,9 +35,9 @@ func Config(t *testing.T) aws.Config {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = 64
 	t.Cleanup(transport.CloseIdleConnections)
-	client := &http.Client{Transport: transport}
+	client := &http.Client{Transport: plainBodies{transport}}
 	if os.Getenv(serialVariable) != "" {
-		client.Transport = oneAtATime{next: transport, turn: make(chan struct{}, 1)}
+		client.Transport = oneAtATime{next: client.Transport, turn: make(chan struct{}, 1)}
 	}
 	return aws.Config{
 		Region:       "us-east-1",
@@ -44,6 +45,18 @@ func Config(t *testing.T) aws.Config {
 		Credentials:  credentials.NewStaticCredentialsProvider("testing", "testing", ""),
 		HTTPClient:   client,
 	}
+}
+
+// plainBodies hides the WriteTo of request bodies. The SDK closes a body when the answer begins, and its WriteTo fails from then on. An
+// emulator can answer before the transport has looked for the body's end, which then drops the connection, and the answer with it.
+type plainBodies struct{ next http.RoundTripper }
+
+func (p plainBodies) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Body != nil && r.Body != http.NoBody {
+		r = r.Clone(r.Context())
+		r.Body = struct{ io.ReadCloser }{r.Body}
+	}
+	return p.next.RoundTrip(r)
 }
 
 // oneAtATime sends a request when the one before has been answered. An emulator that checks a condition and

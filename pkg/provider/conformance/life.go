@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -116,10 +115,9 @@ func (l *lab) poll(req provider.Request, p provider.Progress) (provider.Progress
 	return next, err
 }
 
-// looksAgain: a call repeats the one before it, which was answered or whose connection to the emulator broke.
+// looksAgain: a call repeats the one before it, which was answered.
 func looksAgain(last, call direct.WireCall) bool {
-	_, broke := errors.AsType[net.Error](last.Answer)
-	return last.Operation == call.Operation && (last.Err == nil || broke) && call.Err == nil
+	return last.Operation == call.Operation && last.Err == nil && call.Err == nil
 }
 
 // provider returns the type's provider in a process of its own.

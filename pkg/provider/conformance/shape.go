@@ -135,6 +135,7 @@ var madeUp = []struct {
 	{regexp.MustCompile(`(-\d{1,3}){4}\b`), "-{ip}"},                       // in the name of a host
 	{regexp.MustCompile(`-Resource-[a-z0-9]{8}\.`), "-Resource-{random}."}, // of a load balancer
 	{regexp.MustCompile(`\w+\.use1\.cache`), "{random}.use1.cache"},
+	{regexp.MustCompile(`/apikeys/[0-9a-f]{6}$`), "/apikeys/{random}"},
 	{regexp.MustCompile(`localhost:\d+`), "localhost"},
 	{regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}`), "{uuid}"},
 	{regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[0-9.Z:+-]*`), "{time}"},

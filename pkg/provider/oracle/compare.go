@@ -101,6 +101,8 @@ var (
 	// host is a name that AWS makes up for an endpoint, and digest that of a zip that each side has made for itself, with times in it.
 	host   = regexp.MustCompile(`https://[a-z0-9]{10,32}\.(lambda-url|execute-api)\.`)
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
+	// random are the parts that services draw for the hosts, ids and ARNs of balancers, databases, distributions and groups, and our token.
+	random = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
 	moment = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)
 )
 
@@ -192,6 +194,7 @@ func (s Stack) plain() Stack {
 	clean := func(v any) any {
 		return mapped(a.Plain(v), func(s string) string {
 			s = host.ReplaceAllString(where.ReplaceAllString(s, "https://<emulator>/"), "https://<id>.$1.")
+			s = random.ReplaceAllString(s, "<id>$1$2")
 			return digest.ReplaceAllString(moment.ReplaceAllString(s, "<time>"), "<digest>")
 		})
 	}
