@@ -61,9 +61,9 @@ func changeReplica(ctx context.Context, c *call, note string, change types.Repli
 func tooEarly(err error) bool {
 	switch awscall.Code(err) {
 	case "AccessDeniedException":
-		return strings.Contains(err.Error(), "security token")
+		return direct.Says(err, "security token")
 	case "ValidationException":
-		return strings.Contains(err.Error(), "Failed to create")
+		return direct.Says(err, "Failed to create")
 	}
 	return false
 }

@@ -38,7 +38,7 @@ func putTable(ctx context.Context, c *call) error {
 	in := pending[0]
 	in.TableName = &c.PhysicalID
 	_, err = c.Client.UpdateTable(ctx, in)
-	if awscall.Code(err) == "ValidationException" && in.SSESpecification != nil && strings.Contains(err.Error(), "already encrypted") {
+	if awscall.Code(err) == "ValidationException" && in.SSESpecification != nil && direct.Says(err, "already encrypted") {
 		err = nil
 	}
 	if err == nil && len(pending) > 1 {

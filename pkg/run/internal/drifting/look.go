@@ -88,18 +88,19 @@ func (c *check) look(ctx context.Context, st *task.Stack, id string, subject dri
 		veiled := *subject.Resource
 		veiled.ObservedProperties = st.Veil(ctx, subject.Resource).Properties(veiled.ObservedProperties)
 		l.subject.Resource, l.live = &veiled, found.Properties
-		if slices.ContainsFunc(l.subject.Compare(l.live), drift.MayBeAttached) {
+		if l.Differences = l.subject.Compare(l.live); slices.ContainsFunc(l.Differences, drift.MayBeAttached) {
 			others, err := c.attachments.to(ctx, c.Session, st.Account, subject.PhysicalID)
 			if err != nil {
 				l.failed = true
 				return l.unchecked(err.Error())
 			}
 			l.subject.Dependents = slices.Concat(subject.Dependents, others)
+			l.Differences = l.subject.Compare(l.live)
 		}
 		if itemwise {
 			l.live = l.subject.Own(l.live) // the secrets of other resources are not masked in it
 		}
-		if l.Differences = l.subject.Compare(l.live); len(l.Differences) > 0 {
+		if len(l.Differences) > 0 {
 			l.Status = tasks.Modified
 		}
 	}
