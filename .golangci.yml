@@ -1,7 +1,7 @@
 version: "2"
 run:
-  build-tags: [emulators]
-  timeout: 10m
+  build-tags: [emulators, lambda.norpc, releasedata]
+  timeout: 30m
 linters:
   default: none
   enable:

@@ -2,51 +2,77 @@
 SHELL := /bin/sh
 GO ?= go
 BIN := bin/slipway
-GOLANGCI_VERSION := v2.15.0
 ASL_VALIDATOR_VERSION := 4.0.0
 TOOLS := $(CURDIR)/.cache/tools
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+GOLANGCI := $(TOOLS)/v2.15.0/golangci-lint
+ACTIONLINT := $(TOOLS)/v1.7.12/actionlint
+GOVULNCHECK := $(TOOLS)/v1.11.0/govulncheck
+# VERSION=… replaces the version number of internal/version in the programs.
 LDFLAGS := -X main.release=$(VERSION) -X github.com/slipway-cdk/slipway/cli/command.release=$(VERSION)
-# AWS's clients are most of the program, and wait for the network: without inlining their code is a quarter to a third smaller.
-SMALL := -gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l
+# The programs record their commit even where GOFLAGS turns that off: `slipway bootstrap` finds its source by it.
+STAMP := $(if $(shell git rev-parse HEAD 2>/dev/null),-buildvcs=true)
 DEMO_DIR := .cache/demo
+DEMO_APP := examples/orders
 FUZZTIME ?= 60s
 SEEDS ?= 1000
 SEED ?= 0
+SAMPLE ?= 5
+SAMPLED = SLIPWAY_TEST_SAMPLE=$(SAMPLE) SLIPWAY_TEST_SEED=$(SEED)
 KILLS ?= 50
+WALKS ?= 200
 ROUNDS ?= 3
 LAMBDA_ARCH ?= arm64
-FUNCTIONS := $(filter-out pack,$(patsubst functions/%/main.go,%,$(wildcard functions/*/main.go)))
 
-.PHONY: help build install packages test-packages test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim sim-mutants mutants api test-emulators test-diff-oracle fuzz json-schemas schema models synth clean
+.PHONY: help build install packages test-packages test-install test-providers test-plane test-race vuln test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim walks sim-mutants mutants api test-emulators test-diff-oracle fuzz json-schemas schema models synth clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
 
-# The tag leaves out a server that finds its methods by name: with it the linker has to keep every call of every AWS client.
+# build, install, demo, test and the emulator suites use the same compiler flags, so that the AWS SDK is compiled once.
+# Only packages and the functions for Lambda are compiled again, for their platform and with -trimpath.
 build: ## build bin/slipway
 	@mkdir -p bin
-	$(GO) build $(SMALL) -tags lambda.norpc -ldflags '$(LDFLAGS) -s -w' -o $(BIN) ./cli/slipway
+	$(GO) build $(STAMP) -ldflags '$(LDFLAGS) -s -w' -o $(BIN) ./cli/slipway
 
 install: ## put slipway where go install puts programs
-	$(GO) install $(SMALL) -tags lambda.norpc -ldflags '$(LDFLAGS) -s -w' ./cli/slipway
+	$(GO) install $(STAMP) -ldflags '$(LDFLAGS) -s -w' ./cli/slipway
 
 packages: synth ## archives, deb and rpm in dist/packages; needs goreleaser 2 and syft; TARGETS=linux_amd64,… builds only these
 	VERSION='$(VERSION)' TARGETS='$(TARGETS)' sh cli/packaging/build.sh
 
-demo: ## deploy, change and destroy the guestbook example against the simulated AWS
-	@mkdir -p $(DEMO_DIR)
-	$(GO) build -tags localonly -ldflags '$(LDFLAGS) -s -w' -o $(DEMO_DIR)/bin/ ./cli/slipway ./examples/guestbook
-	@sh examples/demo.sh $(CURDIR)/$(DEMO_DIR)/bin/slipway $(CURDIR)/$(DEMO_DIR)
+demo: ## deploy, change and destroy a TypeScript app in the simulated AWS
+	@$(MAKE) --no-print-directory -j2 $(DEMO_DIR)/bin/slipway $(DEMO_APP)/node_modules
+	@sh examples/demo.sh '$(CURDIR)/$(DEMO_DIR)/bin/slipway' '$(CURDIR)/$(DEMO_DIR)'
 
-test: ## run every test
-	$(GO) test -timeout 20m ./...
+# The tag leaves out --direct and the control plane, and with them most of the AWS SDK.
+.PHONY: $(DEMO_DIR)/bin/slipway
+$(DEMO_DIR)/bin/slipway:
+	$(GO) build $(STAMP) -tags localonly -ldflags '$(LDFLAGS) -s -w' -o $@ ./cli/slipway
+
+%/node_modules: %/package-lock.json
+	cd $* && npm ci --no-audit --no-fund --ignore-scripts && touch node_modules
+
+# `make lint` runs vet. The tests have small heaps, so they would spend a sixth of their time collecting garbage.
+# The tag, which the functions have too, halves the binaries that link the Lambda runtime. It does not affect the AWS SDK.
+GO_TEST = $(GO) test -tags lambda.norpc -vet=off -exec 'env GOGC=400' -timeout 60m
+
+# Some tests run the go command. The first two lines compile what they need, so that they don't do it at the same time as go test.
+test: ## run every test; sweeps over crash points, seeds and corpora take every fifth case, or every case with SAMPLE=1
+	@$(GO) list -export ./examples/guestbook >/dev/null
+	@$(GO) list -export -tags localonly ./cli/slipway >/dev/null
+	$(SAMPLED) $(GO_TEST) ./...
+
+test-race: ## run the tests of the concurrent packages under the race detector; SAMPLE=1 runs all of them, SEED=S another sample
+	$(SAMPLED) .ci/race $(GO_TEST)
 
 test-kill: ## kill 50 deploys at random moments, and go on as people would; KILLS=N, SEED=S repeats one
 	SLIPWAY_KILLS=$(KILLS) SLIPWAY_KILL_SEED=$(SEED) $(GO) test -count=1 -timeout 30m -v -run 'KilledAtAnyMoment|AfterAKill' ./pkg/local
 
 sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); pkg/sim/README.md
-	$(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(SEED)
+	nice -n 19 $(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(or $(SIM_SEED),$(SEED))
+
+walks: ## take WALKS random walks over edits and commands with --local, from SEED on; WALKS=1 prints its steps
+	$(GO_TEST) ./cli/command -run '^TestRandomWalks$$' -count 1 -timeout 180m $(if $(filter 1,$(WALKS)),-v) -args -walks $(WALKS) -walk-seed $(SEED)
 
 sim-mutants: ## play the engine with documented bugs in it: each must break an invariant within 5,000 histories
 	$(GO) test ./pkg/sim -run '^TestMutants$$' -count 1 -timeout 600m -v -args -mutants 5000
@@ -54,17 +80,27 @@ sim-mutants: ## play the engine with documented bugs in it: each must break an i
 mutants: ## plant faults in pkg/state and pkg/run; at least 80 % must be noticed; MUTANTS=packages
 	$(GO) run ./internal/mutants $(MUTANTS)
 
-api: ## compare the exported Go names with the release; docs/compatibility.md
+api: ## compare the exported Go names with every release; docs/compatibility.md
 	$(GO) run ./internal/api
 
-lint: $(TOOLS)/golangci-lint ## vet, static analysis, package rules, state machine definitions
-	$(GO) vet ./...
-	$(TOOLS)/golangci-lint run ./...
+lint: $(GOLANGCI) $(ACTIONLINT) $(DEMO_APP)/node_modules ## static analysis of Go, TypeScript, shell scripts, workflows and state machines; needs shellcheck
+	$(GOLANGCI) run ./...
+	cd $(DEMO_APP) && npm run --silent lint
+	shellcheck .ci/* $$(git ls-files '*.sh')
+	$(ACTIONLINT) .github/workflows/*.yml examples/pipelines/github.yml
 	sh statemachine/validate.sh $(ASL_VALIDATOR_VERSION)
 
-$(TOOLS)/golangci-lint:
-	@mkdir -p $(TOOLS)
-	GOBIN=$(TOOLS) GOFLAGS= $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
+vuln: $(GOVULNCHECK) ## check the dependencies for known vulnerabilities; needs the internet
+	$(GOVULNCHECK) ./...
+
+# Each tool has a directory for its version, so that a new version is installed when it is named here.
+install_tool = GOBIN='$(@D)' GOFLAGS= $(GO) install $(1)@$(notdir $(@D))
+$(GOLANGCI):
+	$(call install_tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint)
+$(ACTIONLINT):
+	$(call install_tool,github.com/rhysd/actionlint/cmd/actionlint)
+$(GOVULNCHECK):
+	$(call install_tool,golang.org/x/vuln/cmd/govulncheck)
 
 fmt: ## format the code
 	find cli functions infra internal pkg examples -name node_modules -prune -o -name '*.go' -exec gofmt -w {} +
@@ -77,8 +113,8 @@ bench-growth: build ## measure how processor time and memory grow with a stack, 
 	$(GO) run ./pkg/local/bench -slipway $(BIN) -growth
 
 bench-init: ## measure how long the functions take to start, beside one that does nothing
-	$(GO) run ./functions/pack -arch $$($(GO) env GOARCH) -out .cache/bench-init $(FUNCTIONS)
-	$(GO) run ./pkg/emulators/bridge/bench $(FUNCTIONS:%=.cache/bench-init/%.zip)
+	$(GO) run ./functions/pack -arch $$($(GO) env GOARCH) -out .cache/bench-init
+	$(GO) run ./pkg/emulators/bridge/bench .cache/bench-init/*.zip
 
 bench-peer: build ## measure deploys beside those of cdkd on an emulator, 0 and 100 ms away; CDKD=FILE is cdkd's program
 	pkg/emulators/python.sh
@@ -88,11 +124,21 @@ bench-waves: ## measure deploys against the ideal schedule of what AWS takes, 4 
 	$(GO) run ./pkg/local/bench/waves -rounds $(ROUNDS) $(if $(TYPICAL),-typical)
 
 lambdas: ## build the functions' arm64 zips under dist/
-	$(GO) run ./functions/pack -arch $(LAMBDA_ARCH) -out dist $(FUNCTIONS)
+	$(GO) run ./functions/pack -arch $(LAMBDA_ARCH) -out dist
 
 synth: lambdas ## synthesize the control plane's own app into infra/cdk.out
 	rm -rf infra/cdk.out
-	cd infra && CDK_OUTDIR=cdk.out $(GO) run -ldflags '$(LDFLAGS)' .
+	cd infra && CDK_OUTDIR=cdk.out $(GO) run $(STAMP) -ldflags '$(LDFLAGS)' .
+
+test-providers: ## run the life cycle of every SDK provider on both emulators and compare with the committed matrix; SAMPLE=1 runs every fault too
+	pkg/emulators/python.sh
+	@$(MAKE) --no-print-directory -j2 providers-on-ministack providers-on-moto
+
+providers-on-%:
+	$(SAMPLED) PACKAGES=./pkg/provider/conformance GO_TEST_ARGS='-run ^TestMatrix$$' pkg/emulators/run.sh $*
+
+test-plane: ## install a control plane on an emulator, deploy through its built functions under their IAM policies, and remove it
+	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^TestAControlPlaneLives$$' pkg/emulators/run.sh ministack
 
 test-emulators: ## run the suites against AWS emulators in a Python venv; SAM validates the control plane's template
 	pkg/emulators/run.sh
@@ -111,12 +157,12 @@ test-packages: TARGETS = linux_$(shell $(GO) env GOARCH)
 test-packages: packages ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
 	SLIPWAY_TEST_PACKAGES=$(CURDIR)/dist/packages PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackage' pkg/emulators/run.sh ministack
 
+test-install: ## go install the last commit from a Git URL and from a clone, then deploy and bootstrap with each
+	SLIPWAY_TEST_INSTALL='$(CURDIR)' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAProgramFromGoInstall' pkg/emulators/run.sh ministack
+
 CONSOLE := internal/console/web
 .PHONY: lint-console test-console bench-console screenshots .cache/standin
 lint: lint-console
-
-$(CONSOLE)/node_modules: $(CONSOLE)/package-lock.json
-	cd $(CONSOLE) && npm ci --no-audit --no-fund && touch node_modules
 
 .cache/standin:
 	$(GO) build -o $@ ./internal/console/standin
@@ -133,7 +179,7 @@ bench-console: .cache/standin $(CONSOLE)/node_modules ## measure the console in 
 screenshots: test-console ## put the pictures of those tests into the manual; needs pngquant
 	for name in timeline dark rollout; do pngquant --force --nofs --strip 64 -o docs/images/console-$$name.png .cache/screenshots/console-$$name.png || exit; done
 
-test-diff-oracle: ## compare replacement verdicts with cloudformation-diff and the registry schemas
+test-diff-oracle: ## compare verdicts on replacement and broadening with cloudformation-diff and the registry schemas
 	sh pkg/diff/oracle/run.sh
 
 fuzz: ## fuzz everything that parses, FUZZTIME each (60s)

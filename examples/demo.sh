@@ -1,31 +1,31 @@
 #!/bin/sh
-# The demo: deploy the guestbook app to the simulated AWS, deploy it again, change it, look, destroy it.
-# $1 is the slipway binary, $2 a directory with the built app in bin/ that the demo may fill.
+# The demo: deploy examples/orders to the simulated AWS, deploy it again, change it, inspect it and destroy it.
+# $1 is the slipway binary, $2 a directory that the demo may fill.
 set -eu
 slipway=$1
 work=$2
-root=$(cd "$(dirname "$0")/.." && pwd)
 
 export SLIPWAY_LOCAL=1 SLIPWAY_LOCAL_DIR="$work/slipway"
-rm -rf "$work/slipway" "$work/cdk.out"
-cd "$root/examples/guestbook"
-app="--app $work/bin/guestbook --output $work/cdk.out"
+rm -rf "$work/slipway"
+cd "$(dirname "$0")/orders"
 
-step() { printf '\n\033[1m== %s\033[0m\n' "$1" | if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then cat; else sed 's/\x1b\[[0-9;]*m//g'; fi; }
+# step DESCRIPTION ARGUMENT…: shows a command and runs it.
+step() {
+	if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then format='\n\033[1m== %s\033[0m\n'; else format='\n== %s\n'; fi
+	# shellcheck disable=SC2059 # one of two constant formats
+	printf "$format" "$1"
+	shift
+	echo "\$ slipway $*"
+	"$slipway" "$@"
+}
 
-step "Deploy two stacks: slipway deploy --all --yes"
-"$slipway" deploy --all --yes $app
-step "Deploy again: nothing to do"
-"$slipway" deploy --all --yes $app
-step "Change the message, the queue's timeout and name, add a dead-letter queue: slipway diff --all"
-changes='-c message=Hello -c visibility=90 -c archive=true -c queue=guestbook-entries'
-"$slipway" diff --all $app $changes
-step "Deploy the change: one queue is replaced, what uses it follows"
-"$slipway" deploy --all --yes --force-stateful-recreation $app $changes
-step "What happened to GuestbookWeb: slipway events"
-"$slipway" events GuestbookWeb | tail -n 15
-step "What is there now: slipway sandbox list"
-"$slipway" sandbox list
-step "Destroy everything: slipway destroy --all --yes"
-"$slipway" destroy --all --yes $app $changes
-"$slipway" sandbox list
+step "Deploy two stacks" deploy --all --yes
+step "Deploy the same assembly again: there are no changes" deploy --all --yes --app cdk.out
+step "Plan a change: a new name and timeout for the queue, and a dead-letter queue" \
+	diff --all -c visibility=90 -c deadLetters=true -c queueName=orders
+step "Deploy that change: the queue is replaced, and what refers to it is updated" \
+	deploy --all --yes --force-stateful-recreation --app cdk.out
+step "Show the events of the last deploy" events OrdersService
+step "List the simulated resources" sandbox list
+step "Destroy both stacks" destroy --all --yes --app cdk.out
+step "Nothing is left" sandbox list

@@ -1,10 +1,13 @@
 package main
 
 import (
+	"cmp"
+
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsssm"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/version"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
@@ -15,11 +18,12 @@ func newDescriptor(s settings, kept stores, fns functions, m machines) {
 		Name: jsii.String(controlplane.DescriptorParameter(*s.prefix)), Type: jsii.String("String"),
 		Description: jsii.String("Slipway: where the parts of this control plane are"),
 		Value: s.stack.ToJsonString(map[string]any{
-			"version": controlplane.DescriptorVersion, "release": release,
+			"version": controlplane.DescriptorVersion, "release": cmp.Or(release, version.Read().Release()),
 			"stateMachineArn": m.run.AttrArn(), "table": kept.table.Ref(), "uploadsBucket": kept.uploads.Ref(),
 			"region": awscdk.Aws_REGION(), "account": awscdk.Aws_ACCOUNT_ID(),
 			"stateBucket": s.stateBucket, "stateBucketRegion": s.stateBucketRegion,
 			"vaultKey": kept.vault.AttrArn(), "janitor": fns.janitor.AttrArn(), "rolloutStateMachineArn": m.rollout.AttrArn(),
+			"assetStorage": s.assetStorage,
 		}, nil),
 	})
 }

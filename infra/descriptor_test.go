@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/version"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
@@ -19,9 +20,10 @@ func TestCommandsLearnWhereThePartsAre(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := controlplane.Descriptor{
-		Version: controlplane.DescriptorVersion, Release: release, StateMachine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run",
+		Version: controlplane.DescriptorVersion, Release: version.Read().Release(), StateMachine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run",
 		Table: "[RunLog]", UploadsBucket: "[Uploads]", Region: "eu-west-1", Account: "111122223333", StateBucket: "[StateBucketName]",
 		StateBucketRegion: "[StateBucketRegion]", VaultKey: "[Vault.Arn]", Janitor: "[Janitor.Arn]", RolloutStateMachine: "[RolloutMachine.Arn]",
+		AssetStorage: "[AssetStorage]",
 	}
 	if d != want {
 		t.Errorf("the descriptor is %+v, want %+v", d, want)

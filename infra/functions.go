@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
@@ -77,7 +78,10 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			600, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 			// A caller's archive and submission are named by their keys alone; an inbox's object by its version.
-			withAll(append(append(planFacts(), listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex)...), readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), writeReports(kept))...)...),
+			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), []statement{
+				readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), writeReports(kept),
+				s.readStorageMarkers(),
+			})...)...),
 		provisioner: newFunction(s, kept, found, size{
 			"Provisioner", "provisioner", "Carries out one operation on one resource", 512,
 			// A wave's slice is five minutes at most, and no call outlives it by more than half a minute.
@@ -140,6 +144,7 @@ func newFunction(s settings, kept stores, found archives, of size, under []condi
 			controlplane.RunStateMachineVariable:   s.runMachineARN(),
 			controlplane.JournalDaysVariable:       s.journalDays,
 			controlplane.StateFormatVariable:       s.stateFormat,
+			controlplane.AssetStorageVariable:      s.assetStorage,
 			controlplane.VaultKeyVariable:          kept.vault.AttrArn(),
 		}},
 		LoggingConfig: &awslambda.CfnFunction_LoggingConfigProperty{LogGroup: log.Ref(), LogFormat: jsii.String("JSON")},

@@ -208,6 +208,11 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		bucket: " ListBucket", bucket + "/slipway/runs/*": " GetObject PutObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject",
 	}
 	roles := map[string]string{"arn:[AWS::Partition]:iam::*:role/[ExecutionRoleNames]": " AssumeRole TagSession"}
+	const cdkBucket, ownBucket = "arn:[AWS::Partition]:s3:::cdk-*-assets-[AWS::AccountId]-*", "arn:[AWS::Partition]:s3:::cdkd-assets-[AWS::AccountId]-*"
+	repositories := func(actions string) map[string]string {
+		const prefix, suffix = "arn:[AWS::Partition]:ecr:*:[AWS::AccountId]:repository/", "-container-assets-[AWS::AccountId]-*"
+		return map[string]string{prefix + "cdk-*" + suffix: actions, prefix + "cdkd" + suffix: actions}
+	}
 	keys := map[string]string{
 		"[StateBucketKeyArn]": " Decrypt GenerateDataKey", "[TableKeyArn]": " Decrypt DescribeKey Encrypt GenerateDataKey ReEncryptFrom ReEncryptTo",
 	}
@@ -216,14 +221,15 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		role, service string
 		want          map[string]string
 	}{
-		{"PlannerRole", "s3", with(with(all, read), map[string]string{uploads + "/uploads/*/reports/*": " PutObject", uploads + "/uploads/*": " GetObjectVersion GetObject"})},
+		{"PlannerRole", "s3", with(with(all, read), map[string]string{uploads + "/uploads/*/reports/*": " PutObject", uploads + "/uploads/*": " GetObjectVersion GetObject",
+			cdkBucket: " ListBucket", ownBucket: " ListBucket", bucket + "/cdkd-bootstrap/*.json": " GetObject"})},
+		{"PlannerRole", "ecr", repositories(" DescribeRepositories")},
 		{"PublisherRole", "s3", with(with(map[string]string{bucket + "/slipway/runs/*": " GetObject"}, read), map[string]string{
 			uploads + "/uploads/*": " GetObjectVersion GetObject",
-			"arn:[AWS::Partition]:s3:::cdk-*-assets-[AWS::AccountId]-*": " ListBucket", "arn:[AWS::Partition]:s3:::cdk-*-assets-[AWS::AccountId]-*/*": " GetObject PutObject",
+			cdkBucket:              " ListBucket", cdkBucket + "/*": " GetObject PutObject", ownBucket: " ListBucket", ownBucket + "/*": " GetObject PutObject",
 		})},
-		{"PublisherRole", "ecr", map[string]string{
-			"*": " GetAuthorizationToken", "arn:[AWS::Partition]:ecr:*:[AWS::AccountId]:repository/cdk-*-container-assets-[AWS::AccountId]-*": " BatchGetImage GetDownloadUrlForLayer BatchCheckLayerAvailability InitiateLayerUpload UploadLayerPart CompleteLayerUpload PutImage",
-		}},
+		{"PublisherRole", "ecr", with(map[string]string{"*": " GetAuthorizationToken"},
+			repositories(" BatchGetImage GetDownloadUrlForLayer BatchCheckLayerAvailability InitiateLayerUpload UploadLayerPart CompleteLayerUpload PutImage"))},
 		{"TriggerRole", "s3", map[string]string{uploads + "/inbox/*": " GetObjectVersion", uploads: " ListBucket"}},
 		{"TriggerRole", "dynamodb", map[string]string{}},
 		{"TriggerRole", "states", map[string]string{states + "stateMachine:[NamePrefix]-run": " StartExecution"}},

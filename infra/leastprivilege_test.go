@@ -93,7 +93,7 @@ func TestEveryRecordedCallIsAllowed(t *testing.T) {
 			t.Fatal(err)
 		}
 		tolerated := slices.ContainsFunc(refused, func(r struct{ principal, action, resource, why string }) bool {
-			return r.principal == c.Principal && r.action == c.Action && r.resource == c.Resource
+			return r.principal == c.Principal && r.action == c.Action && iampolicy.Matches(r.resource, c.Resource)
 		})
 		if (d.Allowed || trusted(t, f, c)) == tolerated {
 			t.Errorf("that %s may %s on %s %v is %t, and it does", c.Principal, c.Action, c.Resource, c.Context, d.Allowed)
@@ -150,6 +150,9 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"janitor", "s3:*", "*/_cdkd-registry/*", "closes a dead run that has destroyed a stack"},
 	{"janitor", "s3:DeleteObject", "*/slipway/*", "sweeps the vaults, and the places in the line, that closed runs have left"},
 	{"provisioner", "s3:DeleteObject", "*/slipway/runs/*", "takes back what was too large for the table, when its item is refused"},
+	{"planner", "ecr:DescribeRepositories", "*", "checks the repository of a container image; the recording has no images"},
+	{"*", "s3:GetObject", "*/cdkd-bootstrap/*", "finds Slipway's own asset storage; the recorded control plane uses the CDK's"},
+	{"*", "s3:*", "*:cdkd-assets-*", "uses Slipway's own asset storage as the recording uses the CDK's"},
 	{"publisher", "ecr:*", "*", "pushes container images; the emulators keep none"},
 	{"publisher", "s3:GetObject", "*/uploads/*", "reads the layers of container images"},
 	{"publisher", "s3:ListBucket", "arn:aws:s3:::uploads-bucket", "tells an upload that has expired in the midst of a run from a failure"},
@@ -160,6 +163,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 // refused are calls that were recorded and are not allowed, with what comes of it.
 var refused = []struct{ principal, action, resource, why string }{
 	{"caller", "s3:ListBucket", "arn:aws:s3:::uploads-bucket", "S3 says 403 of an object that is absent in place of 404, and the caller takes the one for the other"},
+	{"planner", "cloudformation:DescribeStacks", "*", "the first deploy of a stack without an execution role warns and goes on; the permission would let every caller read the outputs of CloudFormation's stacks"},
 }
 
 func TestNothingIsAllowedThatNobodyNeeds(t *testing.T) {

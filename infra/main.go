@@ -6,7 +6,7 @@
 //
 // The context value "dist" names the directory of the functions' archives, ../dist without it.
 //
-// The release is linked in: -ldflags "-X main.release=v1.2.3".
+// The control plane reports the version of its source. -ldflags "-X main.release=1.2.3" sets another.
 package main
 
 import (
@@ -21,8 +21,8 @@ import (
 // stackName is the stack's name and the first part of its template's file name.
 const stackName = "SlipwayControlPlane"
 
-// release is the release of Slipway that this is built from.
-var release = "dev"
+// release replaces the version that the control plane reports if it is set by the linker.
+var release string
 
 func main() {
 	defer jsii.Close()

@@ -5,6 +5,7 @@ import (
 	"github.com/aws/constructs-go/constructs/v10"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -21,6 +22,7 @@ type parameters struct {
 	logRetention                   *float64
 	journalDays                    *string
 	stateFormat                    *string
+	assetStorage                   *string
 	uploadDays                     *float64
 
 	boundary                       *string
@@ -68,6 +70,8 @@ func newParameters(scope constructs.Construct) parameters {
 	p.executionRoles = text("ExecutionRoleNames", "The names of the roles that stacks may be deployed under, in any account: a pattern, with the path if there is one.",
 		`^[\w+=,.@/*?-]{4,512}$`, "slipway-execution-*")
 	p.eventBus = text("EventBusName", "The bus of EventBridge that is told when runs begin and end; empty for none.", `^[\w./-]{0,256}$`, "default")
+	p.assetStorage = text("AssetStorage", "Where assets are published: 'cdk' is the storage of cdk bootstrap, and 'slipway' is Slipway's own, which cdk gc does not delete from.",
+		"^("+descriptor.CDKStorage+"|"+descriptor.OwnStorage+")$", descriptor.CDKStorage)
 	const key = "^(arn:[a-z-]+:kms:[a-z0-9-]+:[0-9]{12}:key/.+)?$"
 	p.stateKey = text("StateBucketKeyArn", "The KMS key that the state bucket is encrypted with, if it is one of yours.", key, "")
 	p.tableKey = text("TableKeyArn", "A KMS key of yours to encrypt the run log with.", key, "")

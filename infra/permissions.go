@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
 )
@@ -90,6 +91,8 @@ const (
 	registryObjects = "_cdkd-registry/*"
 	ownObjects      = "slipway/*"
 	runObjects      = "slipway/runs/*"
+	// A sidecar names the account of a stack under cdkd's keys.
+	sidecarObjects  = "slipway/stacks/*"
 	responseObjects = custom.ResponsesPrefix + "*"
 )
 
@@ -100,6 +103,11 @@ func (s settings) stateObjects(sid string, actions []string, prefixes ...string)
 		resources = append(resources, bucketARN(*s.stateBucket+"/"+p))
 	}
 	return statement{Sid: sid, Action: actions, Resource: resources}
+}
+
+// readStorageMarkers lets a function find Slipway's own asset storage in this account.
+func (s settings) readStorageMarkers() statement {
+	return s.stateObjects("AssetStorage", []string{"s3:GetObject"}, assetstore.MarkerKey("*"))
 }
 
 // readResponses lets a function take the responses that the handlers of custom resources have put.
@@ -249,25 +257,44 @@ func planFacts() []statement {
 	}
 }
 
-// assetBuckets lets the publisher write to the asset buckets of CDK's bootstrap in this account, whatever their
-// qualifier and region.
+// findAssetStorage lets the planner check that the asset buckets and repositories of this account exist.
+// It needs that only for stacks that have no execution role.
+func findAssetStorage() []statement {
+	return []statement{assetBuckets()[0], {Sid: "FindImageRepositories", Action: []string{"ecr:DescribeRepositories"}, Resource: imageRepositoryARNs()}}
+}
+
+// assetStorages are the name patterns of this account's asset storage, in any region: the CDK's with any qualifier, and Slipway's own.
+func assetStorages() []assetstore.Storage {
+	return []assetstore.Storage{assetstore.CDKNames("*", *awscdk.Aws_ACCOUNT_ID(), "*"), assetstore.OwnNames(*awscdk.Aws_ACCOUNT_ID(), "*")}
+}
+
+func imageRepositoryARNs() (arns []any) {
+	for _, s := range assetStorages() {
+		arns = append(arns, "arn:"+*awscdk.Aws_PARTITION()+":ecr:*:"+*awscdk.Aws_ACCOUNT_ID()+":repository/"+s.Repository)
+	}
+	return arns
+}
+
+// assetBuckets lets the publisher write to the asset buckets of this account.
 func assetBuckets() []statement {
-	bucket := bucketARN("cdk-*-assets-" + *awscdk.Aws_ACCOUNT_ID() + "-*")
+	var buckets, objects []any
+	for _, s := range assetStorages() {
+		buckets, objects = append(buckets, bucketARN(s.Bucket)), append(objects, bucketARN(s.Bucket+"/*"))
+	}
 	own := map[string]any{"StringEquals": map[string]any{"aws:ResourceAccount": awscdk.Aws_ACCOUNT_ID()}}
 	return []statement{
-		{Sid: "FindAssetBuckets", Action: []string{"s3:ListBucket"}, Resource: []any{bucket}, Condition: own},
-		{Sid: "PublishAssets", Action: []string{"s3:GetObject", "s3:PutObject"}, Resource: []any{bucket + "/*"}, Condition: own},
+		{Sid: "FindAssetBuckets", Action: []string{"s3:ListBucket"}, Resource: buckets, Condition: own},
+		{Sid: "PublishAssets", Action: []string{"s3:GetObject", "s3:PutObject"}, Resource: objects, Condition: own},
 	}
 }
 
-// imageRepositories lets the publisher push to the image repositories of CDK's bootstrap in this account: what the bootstrap
+// imageRepositories lets the publisher push to the image repositories of this account: what the CDK's bootstrap
 // gives its own role for publishing images. ECR has no resource for the password
 // (https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazonelasticcontainerregistry.html).
 func imageRepositories() []statement {
-	repository := "arn:" + *awscdk.Aws_PARTITION() + ":ecr:*:" + *awscdk.Aws_ACCOUNT_ID() + ":repository/cdk-*-container-assets-" + *awscdk.Aws_ACCOUNT_ID() + "-*"
 	return []statement{
 		{Sid: "EnterRegistries", Action: []string{"ecr:GetAuthorizationToken"}, Resource: []any{"*"}},
-		{Sid: "PublishImages", Resource: []any{repository}, Action: []string{
+		{Sid: "PublishImages", Resource: imageRepositoryARNs(), Action: []string{
 			"ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer", "ecr:BatchCheckLayerAvailability",
 			"ecr:InitiateLayerUpload", "ecr:UploadLayerPart", "ecr:CompleteLayerUpload", "ecr:PutImage",
 		}},

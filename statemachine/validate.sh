@@ -6,6 +6,7 @@ cd "$(dirname "$0")"
 filled=$(mktemp -d)
 trap 'rm -rf "$filled"' EXIT
 for definition in run.asl.json settle.asl.json rollout.asl.json ../infra/died.asl.json; do
+	# shellcheck disable=SC2016 # a placeholder of the definition, not a variable
 	sed 's/\${Partition}/aws/' "$definition" >"$filled/${definition##*/}"
 	set -- "$@" --json-path "$filled/${definition##*/}"
 done

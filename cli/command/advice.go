@@ -1,12 +1,18 @@
 package command
 
 import (
+	"cmp"
+	"context"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -23,27 +29,29 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 		stacks = append(stacks, o.Header)
 	}
 	env.streams.Notice("Stopped: %s. What it has done is saved, and nothing was undone.", root.Failure.Summary)
-	for _, way := range waysOn(root, stacks, env.place) {
+	for _, way := range waysOn(root, stacks, env.home, env.place) {
 		env.streams.Notice("%s", way)
 	}
 }
 
 // waysOn says how to go on from a cancelled run, and back where there is a way: a stack that was deployed to its end has no journal.
-func waysOn(root runlog.Header, stacks []runlog.Header, place string) []string {
+func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home, place string) []string {
 	ways := []string{"To go on, run the same `slipway " + string(root.Command) + "` again: it does nothing twice."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
-	names, whole := "", false
+	// One command rolls back the stacks that need the same flags.
+	names, whole, several := map[string]string{}, false, stacknames.OfRuns(stacks)
 	for _, h := range stacks {
 		switch {
 		case h.Command != runlog.CommandDeploy || !changed(h.Counts) && !changed(h.Nested) || strings.Contains(h.Stack.Name, "~"):
 		case h.Cancelled():
-			names += " " + forShell(h.Stack.Name)
+			flags := strings.Join(append([]string{""}, home.StateFlags(h.Stack, several)...), " ")
+			names[flags] += " " + forShell(h.Stack.Name)
 		case h.Result == runlog.ResultSucceeded:
 			whole = true
 		}
 	}
-	if names != "" {
-		ways = append(ways, "To go back: `slipway rollback"+names+place+"`")
+	for _, flags := range slices.Sorted(maps.Keys(names)) {
+		ways = append(ways, "To go back: `slipway rollback"+names[flags]+place+flags+"`")
 	}
 	if whole {
 		ways = append(ways, "A stack that has SUCCEEDED goes back by a deploy of its former version.")
@@ -51,15 +59,27 @@ func waysOn(root runlog.Header, stacks []runlog.Header, place string) []string {
 	return ways
 }
 
+// homeOf returns where a command with these flags looks for a stack.
+func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home diagnosis.Home, err error) {
+	home.Account, home.Region, err = plane.Identity(ctx)
+	home.Account = cmp.Or(g.Account, home.Account)
+	if plane.Capabilities().Reports != nil {
+		home.PlaneRegion = cmp.Or(g.PlaneRegion, home.Region)
+	}
+	return home, err
+}
+
 // placeFlags are those of a command line that say where its runs are, each with a blank before it.
 func placeFlags(cmd *cobra.Command) (text string) {
-	for _, name := range []string{"local", "local-dir", "direct", "plane", "profile", "region", "role-arn", "state-bucket", "state-prefix"} {
+	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
 		switch f := cmd.Flags().Lookup(name); {
 		case f == nil || !f.Changed:
 		case f.NoOptDefVal != "" && f.Value.String() == f.NoOptDefVal:
 			text += " --" + name
 		default:
-			text += " --" + name + "=" + forShell(f.Value.String())
+			for _, value := range flagValues(f) {
+				text += " --" + name + "=" + forShell(value)
+			}
 		}
 	}
 	return text

@@ -1,12 +1,17 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -17,7 +22,7 @@ func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags,
 	if err != nil {
 		return nil, err
 	}
-	opts := synth.Options{App: a.App, Output: a.Output, Region: g.Region, Context: values}
+	opts := synth.Options{App: a.App, Output: a.Output, Account: g.Account, Region: g.Region, Context: values}
 	// Without a home directory there is no .cdk.json of the user's, which is the usual case anyway.
 	opts.HomeDir, _ = os.UserHomeDir()
 	if plane != nil {
@@ -25,7 +30,7 @@ func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags,
 		if err != nil {
 			return nil, err
 		}
-		opts.Account = account
+		opts.Account = cmp.Or(g.Account, account)
 		if opts.Region == "" {
 			opts.Region = region
 		}
@@ -36,6 +41,9 @@ func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags,
 	opts.Notice = func(text string) { env.streams.Notice("%s", text) }
 	env.lookups(&opts, plane, g)
 	defer env.streams.Waiting("Synthesizing the app", env.clock)()
+	if env.ownOutput != nil {
+		return env.ownOutput.synthesize(ctx, func() (*assembly.Assembly, error) { return synth.Run(ctx, opts) })
+	}
 	return synth.Run(ctx, opts)
 }
 
@@ -50,11 +58,30 @@ func (env *environment) ready(ctx context.Context, plane Plane) error {
 	return err
 }
 
-// chooseStacks selects stacks and says which others come along.
-func (env *environment) chooseStacks(asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
+// chooseStacks selects stacks and says which others come along. With --account, the stacks that name no account go there, and those of
+// other accounts are left out. plane may be nil.
+func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
+	asm.AssignAccount(env.scope.account)
+	everywhere, _, _ := assembly.Select(asm, patterns, opts) // the selection that counts reports the errors
+	opts.Account, opts.Unambiguous = env.scope.account, true
+	if plane != nil {
+		var err error
+		if opts.Home, _, err = plane.Identity(ctx); err != nil {
+			return nil, err
+		}
+	}
 	selected, added, err := assembly.Select(asm, patterns, opts)
 	if err != nil {
 		return nil, err
+	}
+	var leftOut []string
+	for _, s := range everywhere {
+		if opts.Account != "" && s.Account != opts.Account && !slices.Contains(selected, s) {
+			leftOut = append(leftOut, s.DisplayName)
+		}
+	}
+	if len(leftOut) > 0 {
+		env.streams.Notice("Leaving out the stacks that are not in account %s: %s.", opts.Account, strings.Join(leftOut, ", "))
 	}
 	for _, s := range added {
 		if opts.Dependents {
@@ -70,9 +97,10 @@ func (env *environment) chooseStacks(asm *assembly.Assembly, patterns []string, 
 // --strict a warning too.
 func (env *environment) annotations(stacks []*assembly.Stack, a appFlags) error {
 	var fatal diag.Diagnostics
+	names := stacknames.Of(refsOf(stacks)...)
 	for _, s := range stacks {
 		for _, m := range s.Messages {
-			d := diag.Diagnostic{Severity: diag.Warning, Summary: m.Text, Stack: s.Name, Path: m.Path}
+			d := diag.Diagnostic{Severity: diag.Warning, Summary: m.Text, Stack: s.Name, Account: names.Account(refOf(s)), Path: m.Path}
 			switch {
 			case m.Level == assembly.LevelInfo:
 				env.streams.Note(m.Text, d.Where())
@@ -90,6 +118,19 @@ func (env *environment) annotations(stacks []*assembly.Stack, a appFlags) error 
 		}
 	}
 	return fatal.Err()
+}
+
+// refOf returns the identity of a stack. Account and region are empty if the stack names none.
+func refOf(s *assembly.Stack) runlog.StackRef {
+	return runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
+}
+
+func refsOf(stacks []*assembly.Stack) []runlog.StackRef {
+	refs := make([]runlog.StackRef, len(stacks))
+	for i, s := range stacks {
+		refs[i] = refOf(s)
+	}
+	return refs
 }
 
 func stackEntries(stacks []*assembly.Stack) []views.StackEntry {
@@ -120,7 +161,11 @@ func (env *environment) desired(ctx context.Context, plane Plane, args []string,
 	if err = env.ready(ctx, plane); err != nil {
 		return d, err
 	}
-	if d.stacks, err = env.chooseStacks(d.asm, args, assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively}); err != nil {
+	opts := assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively, OtherAccounts: selection.otherAccounts}
+	if d.stacks, err = env.chooseWithStages(ctx, plane, d.asm, args, opts); err != nil {
+		return d, err
+	}
+	if err = env.checkNotMoved(ctx, plane, global, d.asm, d.stacks); err != nil {
 		return d, err
 	}
 	if err = env.annotations(d.stacks, app); err != nil {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -46,19 +45,25 @@ func newBootstrap(env *environment, global *globalFlags) *cobra.Command {
 control plane's own stack with --direct: no CloudFormation, and no bootstrap of CDK's. Repeat it to upgrade in place, or to
 complete what was interrupted.
 
+A new control plane gets asset storage of its own, which cdk gc does not delete from. --parameter AssetStorage=cdk uses the
+storage of cdk bootstrap instead. An upgrade keeps what the control plane has.
+
+A package includes the control plane's assembly. A program from go install builds it once from the source of its own version,
+which needs Go and Node.js.
+
 Stacks are worked on under an execution role, which has the IAM policies that you name: there is no default for them. What they
 lack for the stacks that they allow is said before anything is made.
 
 --destroy removes the control plane. What keeps data stays: the state bucket, the run log, uploads, the key of secrets; and the
-bucket for functions, while another control plane of the region has its functions there too.`,
+asset storage. A bucket that holds only the functions of control planes is deleted with the last of them.`,
 		Example: `  # Install or upgrade
   slipway bootstrap --execution-policy arn:aws:iam::111122223333:policy/deploy
 
-  # Only the state bucket, which is all that --direct needs
-  slipway bootstrap --bucket-only
-
-  # And storage for assets that gc can clean up
+  # For --direct: the state bucket, and storage for assets that gc can clean up
   slipway bootstrap --bucket-only --assets
+
+  # Only the state bucket, in an account that has the asset storage of cdk bootstrap
+  slipway bootstrap --bucket-only
 
   # Try it in the simulated AWS
   slipway bootstrap --local --no-execution-role --yes`,
@@ -83,7 +88,7 @@ bucket for functions, while another control plane of the region has its function
 		},
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.StringVar(&f.Assembly, "assembly", "", "`directory` of the control plane's assembly (default: the release's own)")
+		fs.StringVar(&f.Assembly, "assembly", "", "`directory` of the control plane's assembly (default: the package's, or built from this version's source)")
 		fs.StringArrayVar(&f.Policies, "execution-policy", nil, "`ARN` of an IAM policy for the role that stacks are worked on under; may be repeated")
 		fs.BoolVar(&f.NoRole, "no-execution-role", false, "make no execution role: the functions' own permissions count, or roles of yours")
 		fs.StringArrayVar(&f.Parameters, "parameter", nil, "a parameter of the control plane's stack, as `NAME=VALUE`; may be repeated")
@@ -104,14 +109,16 @@ type installation struct {
 	account, region string
 	name            string // the control plane's
 	bucket          statebucket.Found
+	newBucket       bool   // the state bucket did not exist when the command began
+	prefix          string // the value of --state-prefix
 	parameters      map[string]string
 	// judge says what the policies of the execution role lack; nil where there is no IAM to ask. role is what it has said.
 	judge func(ctx context.Context) []doctor.Check
 	role  []doctor.Check
 }
 
-// begin reads the assembly and what the command line says of the control plane.
-func (f *bootstrapFlags) begin() (*installation, error) {
+// newInstallation reads the assembly and what the command line says of the control plane.
+func (env *environment) newInstallation(ctx context.Context, f *bootstrapFlags) (*installation, error) {
 	in := &installation{f: f, parameters: map[string]string{}}
 	for _, p := range f.Parameters {
 		name, value, ok := strings.Cut(p, "=")
@@ -120,21 +127,14 @@ func (f *bootstrapFlags) begin() (*installation, error) {
 		}
 		in.parameters[name] = value
 	}
-	program, err := os.Executable()
-	if err != nil {
-		return nil, fmt.Errorf("finding slipway itself: %w", err)
-	}
-	dir, err := os.Getwd()
-	if err != nil {
-		return nil, err
-	}
-	in.asm, err = bootstrap.FindAssembly(f.Assembly, program, dir)
+	var err error
+	in.asm, err = env.planeAssembly(ctx, f.Assembly)
 	return in, err
 }
 
 // bootstrapLocal deploys the control plane's stack to the simulated AWS, where there are no buckets to be made.
 func (env *environment) bootstrapLocal(ctx context.Context, g globalFlags, f *bootstrapFlags) error {
-	in, err := f.begin()
+	in, err := env.newInstallation(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	}
 	in := &installation{f: f}
 	if !f.BucketOnly {
-		if in, err = f.begin(); err != nil {
+		if in, err = env.newInstallation(ctx, f); err != nil {
 			return err
 		}
 		in.plane(g)
@@ -185,6 +185,13 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	if f.Destroy && absent {
 		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket")
 	}
+	in.newBucket, in.prefix = absent, choice.Prefix
+	objects := &s3.Store{Client: s3.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: env.clock}
+	if !f.Destroy && !f.BucketOnly && !absent {
+		if err := env.checkStoredPolicies(ctx, objects, in.bucket.Name); err != nil {
+			return err
+		}
+	}
 	if !f.Destroy {
 		if !f.BucketOnly {
 			in.judge = func(ctx context.Context) []doctor.Check {
@@ -192,16 +199,11 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 			}
 			env.judge(ctx, in)
 		}
-		if err := env.makeBuckets(ctx, cfg, in, absent); err != nil {
+		if err := env.makeBuckets(ctx, cfg, in); err != nil {
 			return err
 		}
-		if f.Assets && !f.change.DryRun {
-			objects := &s3.Store{Client: s3.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: env.clock}
-			own, err := bootstrap.MakeStorage(ctx, cfg, objects, account, in.region, env.clock.Now())
-			if err != nil {
-				return err
-			}
-			env.streams.Notice("Assets of %s go to bucket %s and repository %s.", in.region, own.Bucket, own.Repository)
+		if err := env.prepareStorage(ctx, cfg, objects, in); err != nil {
+			return err
 		}
 		if f.BucketOnly {
 			return nil
@@ -246,8 +248,8 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 }
 
 // makeBuckets shows what is going to be made, asks where the state bucket is not there yet, and makes it.
-func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *installation, absent bool) error {
-	intent := views.BootstrapIntent{Account: in.account, Region: in.region, StateBucket: in.bucket.Name, NewBucket: absent}
+func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *installation) error {
+	intent := views.BootstrapIntent{Account: in.account, Region: in.region, StateBucket: in.bucket.Name, NewBucket: in.newBucket}
 	if !in.f.BucketOnly {
 		parts, err := bootstrap.Parts(in.asm.Stacks[0].Template)
 		if err != nil {
@@ -262,7 +264,7 @@ func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *ins
 	if in.f.change.DryRun {
 		return nil
 	}
-	if absent && !in.f.change.Yes {
+	if in.newBucket && !in.f.change.Yes {
 		if !env.streams.InTerminal {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Summary: "approval is needed, and nobody can be asked", Detail: "standard input is not a terminal",
@@ -314,9 +316,9 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 	if err := bootstrap.Recall(ctx, plane.States(), own.Name, in.region); err != nil {
 		return err
 	}
-	return env.change(ctx, plane, in.asm, stacks, in.f.change, change{
-		command: runlog.CommandDeploy, parameters: values, options: run.Options{Concurrency: defaultConcurrency}, role: in.role,
-	})
+	// A dry run has not created the bucket for the functions, so its plan must not look for that bucket.
+	options := run.Options{Concurrency: defaultConcurrency, SkipAssets: in.f.change.DryRun}
+	return env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDeploy, parameters: values, options: options, role: in.role})
 }
 
 // judge tells what the policies of the execution role lack, before the role is made of them.
@@ -325,13 +327,18 @@ func (env *environment) judge(ctx context.Context, in *installation) {
 		return
 	}
 	in.role = in.judge(ctx)
+	env.streams.Diagnostics(roleWarnings(in.role))
+}
+
+// roleWarnings turns the checks of an execution role that are not OK into warnings.
+func roleWarnings(checks []doctor.Check) diag.Diagnostics {
 	var warnings diag.Diagnostics
-	for _, c := range in.role {
+	for _, c := range checks {
 		if c.Verdict != doctor.OK {
 			warnings = append(warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "the execution role may lack permissions", Detail: c.Detail, Next: c.Next})
 		}
 	}
-	env.streams.Diagnostics(warnings)
+	return warnings
 }
 
 // roleStack is the stack with the execution role; nil where there is none to be removed.

@@ -4,11 +4,51 @@ package command
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/internal/planpolicy"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
+
+// checkStoredPolicies stops an upgrade after which the control plane would refuse every deploy, because this release finds an error in
+// its admission policy or in one of the plan policies there.
+func (env *environment) checkStoredPolicies(ctx context.Context, objects objectstore.Store, bucket string) error {
+	where := "s3://" + bucket + "/" + admission.PolicyKey
+	stored, err := objects.Get(ctx, admission.PolicyKey)
+	switch {
+	case errors.Is(err, objectstore.ErrNotFound):
+		return nil
+	case awscall.Code(err) == "AccessDenied":
+		env.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Summary: "the stored policies were not checked", Detail: "s3:GetObject was denied for " + where,
+			Next: "Run `slipway bootstrap --dry-run` with that permission. A policy with an error makes the control plane refuse every deploy.",
+		}})
+		return nil
+	case err != nil:
+		return fmt.Errorf("reading %s: %w", where, err)
+	}
+	policy, err := admission.ParsePolicy(stored.Body)
+	var problems diag.Diagnostics
+	if err != nil {
+		problems = diag.Diagnostics{{Severity: diag.Error, Summary: "the admission policy can't be used", Detail: err.Error()}}
+	}
+	for _, p := range policy.Plans {
+		problems = append(problems, diag.From(planpolicy.Check(p))...)
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return append(problems, diag.Diagnostic{
+		Severity: diag.Error, Summary: "nothing was changed, because the control plane would refuse every deploy with this policy",
+		Next: "Download the file with `aws s3 cp " + where + " .`, correct it, upload it again, and repeat this command.",
+	})
+}
 
 // admit makes the control plane work under the execution role.
 func (env *environment) admit(ctx context.Context, plane Plane, in *installation) error {

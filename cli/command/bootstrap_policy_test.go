@@ -2,7 +2,9 @@ package command
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -37,9 +39,25 @@ func (a bareAccount) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method == http.MethodHead || r.Method == http.MethodGet:
 		w.WriteHeader(http.StatusNotFound)
 	default:
-		a.Errorf("a dry run has sent %s %s %s", r.Method, r.URL, body)
+		a.Errorf("the command has sent %s %s %s", r.Method, r.URL, body)
 		w.WriteHeader(http.StatusForbidden)
 	}
+}
+
+// environmentAt is the environment of a command whose AWS is the server.
+func environmentAt(t *testing.T, server *httptest.Server) (env *environment, out, errs *bytes.Buffer) {
+	t.Helper()
+	for name, value := range map[string]string{
+		"AWS_ENDPOINT_URL": server.URL, "AWS_ACCESS_KEY_ID": "AKIAEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "eu-west-1", "AWS_PROFILE": "",
+		"AWS_CONFIG_FILE": "/dev/null", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null", "AWS_EC2_METADATA_DISABLED": "true",
+	} {
+		t.Setenv(name, value)
+	}
+	out, errs = &bytes.Buffer{}, &bytes.Buffer{}
+	return &environment{
+		streams: &views.Streams{Out: views.Stream{Writer: out}, Err: views.Stream{Writer: errs}, In: strings.NewReader("")},
+		getenv:  func(string) string { return "" }, clock: clock.Real{}, open: openPlane,
+	}, out, errs
 }
 
 // TestADryRunOfBootstrapNamesWhatTheExecutionPolicyLacks is that of the first bootstrap of an account.
@@ -47,17 +65,7 @@ func TestADryRunOfBootstrapNamesWhatTheExecutionPolicyLacks(t *testing.T) {
 	const policy = "arn:aws:iam::111122223333:policy/stacks"
 	server := httptest.NewServer(bareAccount{t, attachedtest.IAM{Policies: map[string]string{policy: `{"Effect":"Allow","NotAction":"sqs:TagQueue","Resource":"*"}`}}})
 	defer server.Close()
-	for name, value := range map[string]string{
-		"AWS_ENDPOINT_URL": server.URL, "AWS_ACCESS_KEY_ID": "AKIAEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "eu-west-1", "AWS_PROFILE": "",
-		"AWS_CONFIG_FILE": "/dev/null", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null", "AWS_EC2_METADATA_DISABLED": "true",
-	} {
-		t.Setenv(name, value)
-	}
-	var out, errs bytes.Buffer
-	env := &environment{
-		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
-		getenv:  func(string) string { return "" }, clock: clock.Real{}, open: openPlane,
-	}
+	env, out, errs := environmentAt(t, server)
 	code := execute(t.Context(), env, []string{"bootstrap", "--dry-run", "--json", "--assembly", planeAssembly(t), "--execution-policy", policy})
 	var doc views.ResultDocument
 	if err := json.Unmarshal(out.Bytes(), &doc); err != nil || code != exitDone {
@@ -73,5 +81,52 @@ func TestADryRunOfBootstrapNamesWhatTheExecutionPolicyLacks(t *testing.T) {
 		if !strings.Contains(errs.String(), part) {
 			t.Errorf("it does not say %q:\n%s", part, errs.String())
 		}
+	}
+}
+
+func TestBootstrapChecksTheStoredPoliciesBeforeItChangesAnything(t *testing.T) {
+	stored := func(expression string) string {
+		return `{"version":1,"rules":[],"plans":[{"name":"keep","cel":"` + expression + `"}]}`
+	}
+	const goesOn = "the upgrade goes on" // the error with which the test ends a command that has passed the check
+	const wrong, corrected = "changes.all(c, c.action != 'Delete')", "changes.all(c, c.action != 'delete')"
+	for _, c := range []struct {
+		name, body string
+		status     int
+		flag       string
+		says       []string
+	}{
+		{"an unknown action", stored(wrong), http.StatusOK, "--yes", []string{"the policy keep", wrong, corrected, "s3://state/slipway/policy.json"}},
+		{"a file that is not a policy", `{"version":1,"plan":[]}`, http.StatusOK, "--yes", []string{"the admission policy can't be used"}},
+		{"the correction", stored(corrected), http.StatusOK, "--dry-run", []string{goesOn}},
+		{"no policy", `<Error><Code>NoSuchKey</Code></Error>`, http.StatusNotFound, "--dry-run", []string{goesOn}},
+		{"no permission", `<Error><Code>AccessDenied</Code></Error>`, http.StatusForbidden, "--dry-run", []string{"s3:GetObject was denied", goesOn}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				switch strings.TrimSuffix(r.URL.Path, "/") {
+				case "/state/slipway/policy.json":
+					w.WriteHeader(c.status)
+					_, _ = io.WriteString(w, c.body)
+				case "/state":
+					if r.Method == http.MethodHead {
+						w.Header().Set("X-Amz-Bucket-Region", "eu-west-1")
+						return
+					}
+					fallthrough
+				default:
+					bareAccount{T: t}.ServeHTTP(w, r)
+				}
+			}))
+			defer server.Close()
+			env, out, errs := environmentAt(t, server)
+			env.open = func(context.Context, globalFlags) (Plane, error) { return nil, errors.New(goesOn) }
+			code := execute(t.Context(), env, []string{"bootstrap", c.flag, "--no-execution-role", "--state-bucket", "state", "--assembly", planeAssembly(t)})
+			for _, part := range c.says {
+				if text := out.String() + errs.String(); code != exitFailed || !strings.Contains(text, part) {
+					t.Errorf("exit code %d, want %q:\n%s", code, part, text)
+				}
+			}
+		})
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/rehearsal"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -41,6 +42,8 @@ type changeFlags struct {
 	habits            habitFlags
 	policies          policyFiles
 	instead           lookAhead
+	// keepsStateful is "watch" or "--hotswap" for a deploy that always asks before it deletes or replaces a stateful resource.
+	keepsStateful string
 }
 
 func (f *changeFlags) register(cmd *cobra.Command, verb string) {
@@ -100,6 +103,7 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 		return err
 	}
 	f.Yes = f.Yes || f.habits.RequireApproval == approveNever
+	c.options.StateAccount = cmp.Or(c.options.StateAccount, env.scope.stateAccount)
 	c.options.WaitForLock = int((f.WaitForLock + time.Second - 1) / time.Second)
 	if err := env.chooseFormat(&c); err != nil {
 		return err
@@ -129,9 +133,11 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	if err != nil {
 		return err
 	}
-	counts := views.CountPlan(p.views)
 	if !f.JSON && !(env.streams.Quiet && f.Yes && !f.DryRun) {
 		env.streams.Plan(env.streams.Out, p.views, views.Summary)
+	}
+	if env.settings.requireApproval != "" && f.keepsStateful != "watch" {
+		env.streams.Notice("Using %s.", env.settings.requireApproval)
 	}
 	if f.DryRun {
 		if f.JSON {
@@ -141,13 +147,16 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	}
 	// A plan without changes is carried out too, without asking: outputs are resolved again, and nothing else
 	// can come of it because the run is bound to this plan.
-	if counts.Any() && !f.Yes && !f.habits.approved(p.views) {
-		if err := env.approve(ctx, p, f, c); err != nil {
-			return err
-		}
+	if atRisk := statefulAtRisk(p.views, c); f.keepsStateful != "" && len(atRisk) > 0 {
+		err = env.approveStateful(ctx, p, f, atRisk)
+	} else if !f.Yes && reachesLevel(f.habits.RequireApproval, p.views) {
+		err = env.approve(ctx, p, f, c)
+	}
+	if err != nil {
+		return err
 	}
 	sub := run.Submission{Command: c.command, Options: c.options, Parameters: c.parameters, PlanRun: p.runID, Detach: f.Detach, Caller: caller(env.getenv)}
-	if f.Yes && f.WaitForLock > 0 && c.holds == nil {
+	if f.Yes && f.WaitForLock > 0 && c.holds == nil && f.keepsStateful == "" {
 		// The run that it waits for will change the record, and nobody has approved this very plan.
 		sub.PlanRun = ""
 	}
@@ -182,8 +191,11 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 	if f.JSON {
 		env.streams.Plan(env.streams.Err, p.views, views.Summary)
 	}
-	if f.habits.RequireApproval == approveBroadening && !env.streams.Verbose {
-		env.streams.Security(env.streams.Err, p.views) // they are what is asked about
+	switch { // show what the question is about
+	case f.habits.RequireApproval == approveBroadening && !env.streams.Verbose:
+		env.streams.Security(env.streams.Err, p.views)
+	case f.habits.RequireApproval == approveDestructive:
+		env.streams.Destructive(env.streams.Err, views.RisksOf(p.views))
 	}
 	if !env.streams.InTerminal {
 		d := diag.Diagnostic{
@@ -283,10 +295,11 @@ func runDiagnostics(ctx context.Context, plane Plane, root runlog.Header) (diag.
 			}
 		}
 	}
+	names := stacknames.OfRuns(children)
 	// Children are listed newest first.
 	for i := len(children) - 1; i >= 0; i-- {
 		if h := children[i]; h.RunID != root.RunID {
-			add(headerDiagnostics(h))
+			add(inAccount(headerDiagnostics(h), names.Account(h.Stack)))
 		}
 	}
 	if own := headerDiagnostics(root); !list.HasErrors() || !onlyFailure(root) {
@@ -308,16 +321,24 @@ func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	return list
 }
 
+// inAccount sets the account of the diagnostics that have none.
+func inAccount(list diag.Diagnostics, account string) diag.Diagnostics {
+	for i, d := range list {
+		list[i].Account = cmp.Or(d.Account, account)
+	}
+	return list
+}
+
 // onlyFailure: the header knows no more than that a run below it has failed.
 func onlyFailure(h runlog.Header) bool { return !h.Diagnostics.HasErrors() }
 
 // expectation counts the operations that each stack's plan announces.
 func expectation(list []plan.StackView) views.Expectation {
-	e := views.Expectation{}
+	e, names := views.Expectation{}, stacknames.OfPlans(list)
 	for _, v := range list {
 		for _, c := range v.Changes {
 			if c.Action != diff.ActionNone || c.RecordOnly {
-				e[v.Stack]++
+				e[names.Key(stacknames.Planned(v))]++
 			}
 		}
 	}

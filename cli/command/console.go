@@ -1,9 +1,11 @@
 package command
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 
 	"github.com/pkg/browser"
 	"github.com/spf13/cobra"
@@ -39,7 +41,7 @@ it has been used the next one is printed. RUN, as for "slipway diagnose", is the
 			return env.withPlane(ctx, global, func(p Plane) (err error) {
 				var runID string
 				if len(args) > 0 {
-					if runID, err = runInQuestion(ctx, p.Log(), args); err != nil {
+					if runID, err = env.scope.runInQuestion(ctx, p.Log(), args); err != nil {
 						return err
 					}
 				}
@@ -50,7 +52,7 @@ it has been used the next one is printed. RUN, as for "slipway diagnose", is the
 				defer func() { _ = listener.Close() }() // Serve has closed it, if it came to that
 				server := console.New(p, console.Options{
 					Address: listener.Addr().String(), Place: consolePlace(global), AllowActions: actions,
-					Caller: caller(env.getenv), Reader: diagnosisReader(cmd, global),
+					Caller: caller(env.getenv), Reader: env.diagnosisReader(cmd, global),
 					NextLink: func(link string) { fmt.Fprintln(env.streams.Err, "Opened. For another browser:", link) },
 				})
 				if err := env.announceConsole(server.Link(runID), !noOpen); err != nil {
@@ -62,7 +64,7 @@ it has been used the next one is printed. RUN, as for "slipway diagnose", is the
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&actions, "allow-actions", false, "let the page approve, reject and cancel in your name")
-		fs.Uint16Var(&port, "port", 0, "listen on port `N` (default: a free one)")
+		fs.Var((*portValue)(&port), "port", "listen on port `N` (default: a free one)")
 		fs.BoolVar(&noOpen, "no-open", false, "start no browser; without a terminal none is started anyway")
 	})
 	jsonFlag(cmd, new(bool), "print the link as one JSON document")
@@ -91,4 +93,19 @@ func consolePlace(g *globalFlags) string {
 		return "direct"
 	}
 	return "control plane " + g.Plane
+}
+
+// portValue is a uint16 flag whose error names the range. pflag's own error says only that it must not be negative.
+type portValue uint16
+
+func (p *portValue) String() string { return strconv.Itoa(int(*p)) }
+func (*portValue) Type() string     { return "uint16" }
+
+func (p *portValue) Set(text string) error {
+	n, err := strconv.ParseUint(text, 0, 16)
+	if err != nil {
+		return errors.New("it is out of range: a port is a number from 0 to 65535")
+	}
+	*p = portValue(n)
+	return nil
 }

@@ -78,9 +78,11 @@ func deployCommand(env *environment, global *globalFlags) (*cobra.Command, *depl
 		Long: `Deploy synthesizes the app, shows what would change and why, asks, and carries it out.
 
 A STACK is a name, a construct path ("Prod/Web") or a glob over either ("Prod/*"). What it depends on is
-deployed with it. An app with a single stack needs no name.
+deployed with it. An app with a single stack needs no name. "!Name" excludes a stack. --all and "*" leave out
+the Stages of pipelines, and "**" includes them.
 
-With --watch, "watch" in cdk.json says which files of the app count ("include") and which don't ("exclude").`,
+With --watch, "watch" in cdk.json says which files of the app count ("include") and which don't ("exclude").
+It asks only before it deletes or replaces a stateful resource, and it does so even with --yes.`,
 		Example: `  # Deploy the only stack of the app
   slipway deploy --local
 
@@ -101,6 +103,10 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if hotswap, _ := cmd.Flags().GetBool("hotswap"); hotswap {
+				f.change.keepsStateful = "--hotswap"
+				env.streams.Notice("With --hotswap Slipway deploys every change, and asks before it deletes or replaces a stateful resource.")
+			}
 			if cmd.Flags().Changed("plan") {
 				return env.deploySaved(cmd, args, global, *f)
 			}
@@ -125,7 +131,7 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 					if err != nil {
 						return err
 					}
-					tags, err := f.change.habits.tags()
+					tags, err := parseTags(f.change.habits.Tags)
 					if err != nil {
 						return err
 					}
@@ -144,7 +150,7 @@ With --watch, "watch" in cdk.json says which files of the app count ("include") 
 				})
 			}
 			if f.Watch || cmd.CalledAs() == "watch" {
-				f.change.Yes = true
+				f.change.Yes, f.change.keepsStateful = true, "watch"
 				return env.redeploy(ctx, *f, *global, deploy)
 			}
 			return deploy(ctx)

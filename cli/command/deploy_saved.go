@@ -27,6 +27,9 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 	if err != nil {
 		return err
 	}
+	if err := file.Within(global.Account); err != nil {
+		return err
+	}
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		account, region, err := plane.Identity(ctx)
 		if err != nil {
@@ -39,6 +42,7 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 		if err != nil {
 			return err
 		}
+		env.scope.stateAccount = file.Options.StateAccount
 		if err := f.OnDrift.beforeDeploy(ctx, env, plane, d.stacks, f.change); err != nil {
 			return err
 		}
@@ -68,7 +72,7 @@ func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 
 // savedDesire finds the stacks of a plan. The app is run only where --app says so: nothing in a file is a command.
 func (env *environment) savedDesire(ctx context.Context, plane Plane, global globalFlags, file planfile.File, f deployFlags) (d desired, err error) {
-	if f.app.App != "" {
+	if global.Account = file.OnlyAccount; f.app.App != "" {
 		d.asm, err = env.synthesize(ctx, plane, f.app, global)
 	} else if d.asm, err = assembly.Read(file.Assembly); err != nil {
 		err = diag.Diagnostics{{
@@ -82,6 +86,7 @@ func (env *environment) savedDesire(ctx context.Context, plane Plane, global glo
 	if err = env.ready(ctx, plane); err != nil {
 		return d, err
 	}
+	d.asm.AssignAccount(file.OnlyAccount)
 	d.stacks = slices.DeleteFunc(slices.Clone(d.asm.Stacks), func(s *assembly.Stack) bool { return !slices.Contains(file.Stacks, s.ID) })
 	if len(d.stacks) == 0 {
 		return d, file.Holds(nil)

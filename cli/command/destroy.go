@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -17,6 +16,7 @@ type destroyFlags struct {
 
 	RemoveProtection bool
 	DeleteRetained   bool
+	FromState        bool
 }
 
 func newDestroy(env *environment, global *globalFlags) *cobra.Command {
@@ -26,6 +26,9 @@ func newDestroy(env *environment, global *globalFlags) *cobra.Command {
 		Short: "Delete the resources of stacks, and their records",
 		Long: `Destroy synthesizes the app to know its stacks, shows what would be deleted, asks, and deletes it:
 dependents first. Stacks that depend on a named stack are destroyed with it.
+
+A stack that has left the app is destroyed from its state alone: give its name. That also works without an app,
+and --from-state skips an app that no longer synthesizes.
 
 What a template says to retain (DeletionPolicy: Retain) leaves the stack and stays in AWS. In the simulated AWS
 there is nobody to keep it for, so --local deletes it too and marks it in the plan; --delete-retained=false
@@ -40,16 +43,7 @@ keeps it there as well.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				asm, err := env.synthesize(ctx, plane, f.app, *global)
-				if err != nil {
-					return err
-				}
-				if err := env.ready(ctx, plane); err != nil {
-					return err
-				}
-				// Annotations are about what would be deployed: they don't concern a destroy.
-				opts := assembly.SelectOptions{All: f.selection.All, Exclusively: f.selection.Exclusively, Dependents: true}
-				stacks, err := env.chooseStacks(asm, args, opts)
+				asm, stacks, err := env.stacksToDestroy(ctx, plane, args, *global, *f)
 				if err != nil {
 					return err
 				}
@@ -65,6 +59,9 @@ keeps it there as well.`,
 		},
 	}
 	f.selection.register(cmd.Flags(), "what depends on them")
+	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&f.FromState, "from-state", false, "find the named stacks in the state, without running the app")
+	})
 	f.change.register(cmd, "destroy")
 	f.change.policies.register(cmd.Flags())
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVarP(&f.change.Yes, "force", "f", false, "--yes") })

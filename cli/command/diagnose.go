@@ -36,7 +36,7 @@ CDK_DEBUG=true), for Python with JSII_HOST_STACK_TRACES=1, for Go not at all.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(p Plane) error {
-				id, err := runInQuestion(ctx, p.Log(), args)
+				id, err := env.scope.runInQuestion(ctx, p.Log(), args)
 				if err != nil {
 					return err
 				}
@@ -47,7 +47,7 @@ CDK_DEBUG=true), for Python with JSII_HOST_STACK_TRACES=1, for Go not at all.`,
 				if err := c.FindAbandoned(ctx, p.Capabilities().Dead); err != nil {
 					return err
 				}
-				report := diagnosisReader(cmd, global).Diagnose(c)
+				report := env.diagnosisReader(cmd, global).Diagnose(c)
 				if env.json {
 					return views.WriteJSON(env.streams.Out, report)
 				}
@@ -68,15 +68,17 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 }
 
 // diagnosisReader is who has typed a command: what they are told to type next leads to the same plane.
-func diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
-	r := diagnosis.Reader{Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
+func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
+	r := diagnosis.Reader{Home: env.home, Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
 		case !slices.Contains(f.Annotations[flagGroup], groupWhere):
 		case f.Value.Type() == "bool" && f.Value.String() == "true":
 			r.Flags = append(r.Flags, "--"+f.Name)
 		default:
-			r.Flags = append(r.Flags, "--"+f.Name+"="+f.Value.String())
+			for _, value := range flagValues(f) {
+				r.Flags = append(r.Flags, "--"+f.Name+"="+value)
+			}
 		}
 	})
 	return r
@@ -89,7 +91,7 @@ var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
 
 // runInQuestion finds the run that somebody asks about. Unlike resolveRun it knows those that were refused before their stacks had runs.
-func runInQuestion(ctx context.Context, log runlog.Store, args []string) (string, error) {
+func (s scope) runInQuestion(ctx context.Context, log runlog.Store, args []string) (string, error) {
 	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: 100})
 	if err != nil {
 		return "", fmt.Errorf("listing the runs: %w", err)
@@ -97,6 +99,9 @@ func runInQuestion(ctx context.Context, log runlog.Store, args []string) (string
 	newestFirst(latest)
 	if len(args) == 0 {
 		for _, h := range latest {
+			if s.account != "" && h.Stack.Account != s.account && !s.refusedIn(h) {
+				continue
+			}
 			if slices.Contains(deploying, h.Command) || h.Command != runlog.CommandCancel && h.Result == runlog.ResultFailed {
 				return h.Root, nil
 			}
@@ -107,18 +112,23 @@ func runInQuestion(ctx context.Context, log runlog.Store, args []string) (string
 	if m := executionOfRun.FindStringSubmatch(word); m != nil {
 		word = m[1]
 	}
-	refuses := func(d diag.Diagnostic) bool { return d.Severity == diag.Error && d.Stack == word }
+	refuses := func(d diag.Diagnostic) bool { return s.refuses(d, word) }
 	for _, h := range latest {
-		if slices.ContainsFunc(h.Diagnostics, refuses) {
+		if slices.ContainsFunc(h.Diagnostics, refuses) && (scope{account: s.account}).has(h.Stack) {
 			return h.RunID, nil
 		}
-		if h.Stack.Name == word {
+		if h.Stack.Name == word && (scope{account: s.account}).has(h.Stack) {
 			break
 		}
 	}
-	h, err := resolveRun(ctx, log, word)
+	h, err := s.resolveRun(ctx, log, word)
 	if h.Failure.NotBegun() {
 		return h.Root, err // the cause is in another stack
 	}
 	return h.RunID, err
+}
+
+// refusedIn reports whether a run without a stack of its own was refused because of a stack that may be in the scope.
+func (s scope) refusedIn(h runlog.Header) bool {
+	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.refuses(d, d.Stack) })
 }

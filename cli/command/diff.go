@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -18,12 +19,30 @@ type diffFlags struct {
 	values    parameterFlags
 
 	Fail              bool
+	FailOn            string
 	Quiet             bool
 	SecurityOnly      bool
 	Recursive         bool
 	DisableValidation bool
 	NoCloudFormation  bool
 	JSON              bool
+}
+
+// failLevel returns the kind of change that makes diff exit with 1.
+func (f *diffFlags) failLevel(fs *pflag.FlagSet) (string, error) {
+	level := f.FailOn
+	switch {
+	case fs.Changed("fail-on") && level == "":
+		// An unset variable in a pipeline must not turn the check off.
+		return "", usage("--fail-on needs a value", "Choose any-change, broadening, destructive or never.")
+	case level != "" && fs.Changed("fail"):
+		return "", usage("--fail and --fail-on exclude each other", "Leave out --fail. It is short for --fail-on any-change.")
+	case level == "" && !f.Fail:
+		return approveNever, nil
+	case f.SecurityOnly && (level == "" || level == approveAnyChange):
+		return approveBroadening, nil // only the differences that are shown count
+	}
+	return level, checkLevel("--fail-on", level)
 }
 
 func newDiff(env *environment, global *globalFlags) *cobra.Command {
@@ -37,10 +56,17 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
   slipway diff --all --local
 
   # In a pipeline: exit code 1 when there is any difference
-  slipway diff --all --fail --json --local`,
+  slipway diff --all --fail --json --local
+
+  # Exit code 1 only when a resource would be deleted or replaced
+  slipway diff --all --fail-on destructive --local`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
+			level, err := f.failLevel(cmd.Flags())
+			if err != nil {
+				return err
+			}
 			f.selection.All = f.selection.All || len(args) == 0 // looking harms nobody
 			return env.withPlane(ctx, global, func(plane Plane) error {
 				d, err := env.desired(ctx, plane, args, *global, f.app, f.selection, f.values)
@@ -49,41 +75,45 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 				}
 				p, err := env.plan(ctx, plane, d.asm, d.stacks, change{command: runlog.CommandDeploy, parameters: d.parameters, options: run.Options{
 					Lenient: true, Recursive: f.Recursive, DisableValidation: f.DisableValidation, NoCloudFormation: f.NoCloudFormation,
+					StateAccount: env.scope.stateAccount, Tags: env.settings.tags,
 				}})
 				if err != nil {
 					return err
 				}
-				if f.Quiet && !f.JSON {
+				risks, fails := views.RisksOf(p.views), reachesLevel(level, p.views)
+				if f.Quiet && !f.JSON && !f.SecurityOnly {
 					p.views = slices.DeleteFunc(p.views, views.Unchanged)
-				}
-				counts := views.CountPlan(p.views)
-				different := counts.Any()
-				if f.SecurityOnly {
-					different = views.Broadened(p.views) > 0
 				}
 				switch {
 				case f.JSON:
-					doc := views.DiffDocument{Differences: counts.Any(), PermissionsBroadened: views.Broadened(p.views) > 0, Stacks: p.views, Diagnostics: p.warnings}
+					doc := views.DiffDocument{
+						Differences: views.CountPlan(p.views).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
+						Stacks: p.views, Diagnostics: p.warnings,
+					}
 					if err := views.WriteJSON(env.streams.Out, doc); err != nil {
 						return err
 					}
-				case f.Quiet && len(p.views) == 0:
+				case f.Quiet && !slices.ContainsFunc(p.views, func(v plan.StackView) bool { return !views.Unchanged(v) }):
 				case f.SecurityOnly:
 					env.streams.Security(env.streams.Out, p.views)
 				default:
 					env.streams.Plan(env.streams.Out, p.views, views.Detail)
 				}
-				if f.Fail && different {
-					return exitError{exitFailed}
+				if !fails {
+					return nil
 				}
-				return nil
+				if level == approveDestructive {
+					env.streams.Destructive(env.streams.Err, risks)
+				}
+				return exitError{exitFailed}
 			})
 		},
 	}
 	f.selection.register(cmd.Flags(), "what they depend on")
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when there are differences")
-		fs.BoolVar(&f.SecurityOnly, "security-only", false, "show only what is allowed anew: permissions and network access")
+		fs.StringVar(&f.FailOn, "fail-on", "", "exit with 1 on `WHAT`: any-change, broadening, destructive, never")
+		fs.BoolVar(&f.SecurityOnly, "security-only", false, "show only IAM and security group changes")
 		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)
 		fs.BoolVar(&f.Recursive, "recursive", false, "not needed any more")

@@ -8,8 +8,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/accounts"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/doctor"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -19,9 +20,12 @@ func newDoctor(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check credentials, state bucket, control plane and permissions",
-		Long: `Doctor looks whether your account is fit for Slipway, and changes nothing: credentials, state bucket, control plane and
-its release, what you may do, what the execution roles lack for their stacks, and whether the control plane's own resources
-are as they were deployed. It fails when something is wrong; warnings alone are no failure.`,
+		Long: `Doctor checks that your account is ready for Slipway, and changes nothing. It checks your credentials and permissions, the
+state bucket, the asset storage, the control plane's release and resources, and what the execution roles lack for their stacks.
+
+It also checks each other account in which the admission policy names a role, and says what your credentials could not check.
+
+It fails when something is wrong. Warnings alone are not a failure.`,
 		Example: `  slipway doctor
 
   # The IAM policy of those who deploy through the control plane
@@ -34,11 +38,11 @@ are as they were deployed. It fails when something is wrong; warnings alone are 
 				return err
 			}
 			if printPolicy {
-				d, err := controlplane.ReadDescriptor(ctx, ssm.NewFromConfig(cfg), global.Plane)
+				d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), global.Plane)
 				if err != nil {
 					return err
 				}
-				body, err := controlplane.CallerPolicy(d.Scope(global.Plane)).JSON()
+				body, err := descriptor.CallerPolicy(d.Scope(global.Plane)).JSON()
 				if err != nil {
 					return err
 				}
@@ -48,11 +52,15 @@ are as they were deployed. It fails when something is wrong; warnings alone are 
 			if err != nil {
 				return err
 			}
+			qualifier, err := projectQualifier()
+			if err != nil {
+				return err
+			}
 			checks := doctor.Examine(ctx, doctor.Patient{
-				Config: cfg, Bucket: choice, Plane: global.Plane, Release: readVersion().Version,
+				Config: cfg, Bucket: choice, Plane: global.Plane, Release: releaseName(), Qualifier: qualifier,
 				Providers: func(account string) *provider.Registry {
-					accounts := &controlplane.Accounts{Base: cfg, Own: account, Clock: clock.Real{}}
-					return accounts.Providers(clock.Real{}, nil)
+					clients := &accounts.Accounts{Base: cfg, Own: account, Clock: clock.Real{}}
+					return clients.Providers(clock.Real{}, nil)
 				},
 			})
 			if asJSON {

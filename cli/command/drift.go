@@ -27,14 +27,16 @@ func newDrift(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "drift [STACK…]",
 		Short: "Find what was changed outside of deploys",
-		Long: `Drift reads the resources of stacks, and of those nested in them, and compares each with its baseline: what was
-read of it after its last deploy. "-" is the baseline, "+" the live value. Secrets are neither compared nor shown.
+		Long: `Drift reads the resources of stacks, and of their nested stacks, and compares each with its baseline: what was
+read after the resource was created, plus what deploys have changed since. "-" is the baseline and "+" is the live
+value. Properties that could not be compared are listed. Secrets are neither compared nor shown.
 
---accept makes the live values the baseline. What was deployed stays in the record, so the next deploy finds no
-change. --revert updates the resources to their baselines, and never makes or replaces one.
+--accept makes the live values the baseline, and records the properties that the baseline lacks. The next deploy
+finds no change. --revert updates the resources to their baselines. It never creates or replaces a resource.
 
 STACK is a stack's name. --all is every stack with a record; in a control plane, every stack of the app.
-The exit code is 1 for drift that is only looked at, and 2 when something could not be read, accepted or reverted.`,
+The exit code is 1 for drift that is only looked at, and 2 when something could not be read, accepted or reverted.
+With --all, the stacks of an account without credentials are reported and the others are checked.`,
 		Example: `  slipway drift --all --local
   slipway drift guestbook-web --json
 
@@ -46,11 +48,11 @@ The exit code is 1 for drift that is only looked at, and 2 when something could 
 			if err := f.check(args); err != nil {
 				return err
 			}
-			ctx, region := cmd.Context(), askedRegion(cmd, global)
+			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				stacks, err := recordedStacks(ctx, plane, args, region, f.Account)
+				stacks, err := env.scope.recordedStacks(ctx, plane, args)
 				if len(args) == 0 {
-					stacks, err = env.unnamedStacks(ctx, plane, *global, region, *f)
+					stacks, err = env.unnamedStacks(ctx, plane, *global, *f)
 				}
 				if err != nil {
 					return err
@@ -85,27 +87,28 @@ func (f driftFlags) check(args []string) error {
 }
 
 // unnamedStacks are all stacks, or the only one: of the records, or of the app where one is named or the records are out of reach.
-func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global globalFlags, region string, f driftFlags) ([]*assembly.Stack, error) {
+func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global globalFlags, f driftFlags) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil || f.app.App != "" {
 		asm, err := env.synthesize(ctx, plane, f.app, global)
 		if err != nil {
 			return nil, err
 		}
-		return env.chooseStacks(asm, nil, assembly.SelectOptions{All: f.All})
+		return env.chooseStacks(ctx, plane, asm, nil, assembly.SelectOptions{All: f.All})
 	}
-	refs, err := plane.States().List(ctx)
+	states := statesOf(plane)
+	refs, err := env.scope.list(ctx, states, states.List, "")
 	if err != nil {
 		return nil, err
 	}
 	var stacks []*assembly.Stack
 	for _, ref := range refs {
-		if state.OutermostStack(ref.Stack) == ref.Stack && (region == "" || state.Region(region) == ref.Region) {
-			stacks = append(stacks, stackAt(ctx, plane, ref, f.Account))
+		if state.OutermostStack(ref.Name) == ref.Name {
+			stacks = append(stacks, stackAt(ref.StackRef))
 		}
 	}
 	switch {
 	case len(stacks) == 0:
-		return nil, usage("no stack has been deployed here"+inRegion(region), "Deploy one first.")
+		return nil, usage("no stack has been deployed here"+env.scope.String(), "Deploy one first.")
 	case len(stacks) > 1 && !f.All:
 		return nil, usage(fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the ones that you mean, or give --all.")
 	}
@@ -115,18 +118,21 @@ func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global g
 func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assembly.Stack, f driftFlags) error {
 	in := &tasks.DriftInput{SkipAbsent: f.All}
 	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: run.Options{WaitForLock: int(f.WaitForLock.Seconds())}}
-	show := func(w io.Writer, r tasks.DriftReport) bool {
-		env.streams.Drift(w, r)
-		in.Approved = mendable(r)
-		return len(in.Approved) > 0
-	}
 	switch {
 	case f.Accept:
 		t.command = tasks.DriftAccept
-		return changeRecords(ctx, env, plane, t, f.taskFlags, "Make these values the baseline?", show)
+		return changeRecords(ctx, env, plane, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
+			env.streams.DriftToAccept(w, r, refsOf(stacks)...)
+			in.Approved = append(mendable(r), recordable(r)...)
+			return len(in.Approved) > 0
+		})
 	case f.Revert:
 		t.command = tasks.DriftRevert
-		return changeRecords(ctx, env, plane, t, f.taskFlags, "Take these changes back?", show)
+		return changeRecords(ctx, env, plane, t, f.taskFlags, "Take these changes back?", func(w io.Writer, r tasks.DriftReport) bool {
+			env.streams.DriftAmong(w, r, refsOf(stacks)...)
+			in.Approved = mendable(r)
+			return len(in.Approved) > 0
+		})
 	}
 	out, err := runTask[tasks.DriftReport](ctx, env, plane, t)
 	if err != nil {
@@ -134,12 +140,15 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 	}
 	report := cmp.Or(out.Report, &tasks.DriftReport{})
 	if out.dryRun = true; !f.JSON {
-		env.streams.Drift(env.streams.Out, *report)
+		env.streams.DriftAmong(env.streams.Out, *report, refsOf(stacks)...)
 	}
-	if err := out.end(env, f.JSON); report.Drifted() == 0 || out.interrupted {
+	err = out.end(env, f.JSON)
+	if out.interrupted {
 		return err
 	}
-	env.streams.Notice("--revert takes the changes back, --accept keeps them.")
+	if env.streams.DriftAdvice(*report); report.Drifted() == 0 {
+		return err
+	}
 	return exitError{exitFailed}
 }
 
@@ -149,6 +158,18 @@ func mendable(r tasks.DriftReport) (fingerprints []string) {
 		for _, f := range stack.Resources {
 			if f.Status == tasks.Modified {
 				fingerprints = append(fingerprints, f.Fingerprint())
+			}
+		}
+	}
+	return fingerprints
+}
+
+// recordable returns the fingerprints of the values that --accept would add to baselines.
+func recordable(r tasks.DriftReport) (fingerprints []string) {
+	for _, stack := range r.Stacks {
+		for _, n := range stack.NotCompared {
+			if n.Recordable() {
+				fingerprints = append(fingerprints, n.Fingerprint())
 			}
 		}
 	}

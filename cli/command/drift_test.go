@@ -1,7 +1,12 @@
 package command
 
 import (
+	"regexp"
+	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func TestDriftIsFoundRevertedAndAccepted(t *testing.T) {
@@ -31,10 +36,14 @@ func TestDriftIsFoundRevertedAndAccepted(t *testing.T) {
 	k.does("diff --fail --app @", exitDone)
 
 	k.byHand("Mail", nil)
-	k.does("drift", exitFailed, "1 deleted")
+	said := k.does("drift", exitFailed, "1 deleted")
+	advised := regexp.MustCompile("`slipway (state rm [^`]+)`").FindStringSubmatch(said)
+	if advised == nil || strings.Contains(said, "--revert") {
+		t.Fatalf("a deleted queue can't be reverted, but the advice is:\n%s", said)
+	}
 	k.does("drift --revert --yes", exitPartial, "slipway state rm App Mail")
 	k.does("deploy --app @ --yes --on-drift revert", exitFailed, "nothing was deployed")
-	k.does("state rm App Mail --yes", exitDone)
+	k.does(advised[1]+" --yes", exitDone)
 	k.does("deploy --app @ --yes --on-drift fail", exitDone, "1 created")
 }
 
@@ -48,6 +57,50 @@ func TestADeployDoesAboutDriftWhatItIsTold(t *testing.T) {
 	k.does("deploy --app @ --yes --on-drift fail --json", exitFailed, "there is drift in 1", `"result": "FAILED"`)
 	k.does("deploy --app @ --yes --on-drift revert", exitDone, "1 reverted")
 	k.does("drift", exitDone)
+}
+
+func TestDriftSurvivesADeployOfOtherProperties(t *testing.T) {
+	k := newKept(t, keptApp)
+	k.byHand("Jobs", func(live object) { live["DelaySeconds"] = 7 })
+	k.byHand("Mail", func(live object) { live["KmsMasterKeyId"] = "alias/aws/sqs" })
+	k.byHand("Group", func(live object) { live["State"] = "DISABLED" })
+	changed := newInside(t, strings.NewReplacer(
+		`"QueueName":"jobs"`, `"QueueName":"jobs","VisibilityTimeout":90`,
+		`"QueueName":"mail"`, `"QueueName":"mail","Tags":[{"Key":"team","Value":"a"}]`,
+		`"first"`, `"second"`,
+	).Replace(keptApp))
+	k.does("deploy --yes --app "+changed.app, exitDone, "3 updated")
+	said := k.does("drift", exitFailed, "3 modified", "DelaySeconds\n      - 1\n      + 7", "alias/aws/sqs", "DISABLED")
+	for _, deployed := range []string{"VisibilityTimeout", "Tags", "Description"} {
+		if strings.Contains(said, deployed) {
+			t.Errorf("the deploy wrote %s, but it is reported:\n%s", deployed, said)
+		}
+	}
+	k.does("drift --revert --yes", exitDone, "3 reverted")
+	k.does("drift", exitDone, "3 in sync")
+}
+
+func TestASettingThatAnOlderBaselineLacksIsNotComparedUntilItIsAccepted(t *testing.T) {
+	k := newKept(t, keptApp)
+	k.behind(func(p *local.Plane, _ *state.Record) error {
+		rec, etag, err := p.States().Load(k.Context(), "App", localRegion)
+		if err != nil {
+			return err
+		}
+		mail := rec.Resources["Mail"]
+		mail.SetBaseline(mail.ObservedProperties, false, nil)
+		_, err = p.States().Save(k.Context(), rec, etag)
+		return err
+	})
+	k.byHand("Mail", func(live object) { live["KmsMasterKeyId"] = "alias/first" })
+	k.does("drift", exitDone, "3 in sync", "Mail  AWS::SQS::Queue  KmsMasterKeyId (not in the baseline)", "--accept records")
+	k.does("drift --revert --yes", exitDone)
+	k.does("drift --accept --dry-run", exitDone, "alias/first", "Nothing was changed")
+	k.does("drift --accept --yes", exitDone, "recorded   Mail", "alias/first")
+	k.byHand("Mail", func(live object) {
+		live["KmsMasterKeyId"], live["RedriveAllowPolicy"] = "alias/second", object{"redrivePermission": "denyAll"}
+	})
+	k.does("drift", exitFailed, "1 modified", "alias/second", "denyAll")
 }
 
 // meddleBesideSecrets changes the objects and lists in which secretsApp has secrets of every kind.

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // eventsFlags are the flags of events.
@@ -41,13 +40,12 @@ For --cdkd the policy of a control plane must allow the command "events".`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			region := askedRegion(cmd, global)
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				log, err := env.logBesideCdkd(ctx, plane, args[0], region, f.Cdkd)
+				log, err := env.logBesideCdkd(ctx, plane, args[0], f.Cdkd)
 				if err != nil {
 					return err
 				}
-				header, earlier, err := findRun(ctx, log, args[0], region, f.Run)
+				header, earlier, err := env.scope.findRun(ctx, log, args[0], f.Run)
 				if err != nil {
 					return err
 				}
@@ -71,7 +69,15 @@ For --cdkd the policy of a control plane must allow the command "events".`,
 					}
 					return views.WriteJSON(env.streams.Out, entries)
 				}
-				env.streams.RunHeading(header)
+				own, _, err := plane.Identity(ctx)
+				if err != nil {
+					return err
+				}
+				heading := header
+				if heading.Stack.Account == own && env.scope.account == "" {
+					heading.Stack.Account = ""
+				}
+				env.streams.RunHeading(heading)
 				env.streams.EventTree(header.Stack.Name, list)
 				if header.Command == runlog.CommandPlan {
 					env.streams.Diagnostics(header.Diagnostics)
@@ -96,22 +102,21 @@ For --cdkd the policy of a control plane must allow the command "events".`,
 }
 
 // findRun returns the run that is asked for, and the next other ones of the stack, newest first.
-func findRun(ctx context.Context, log runlog.Store, stack, region, runID string) (runlog.Header, []runlog.Header, error) {
-	runs, err := log.ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: stack, Region: state.Region(region)}})
+func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID string) (runlog.Header, []runlog.Header, error) {
+	runs, err := log.ListRuns(ctx, runlog.Filter{Stack: s.filter(stack)})
 	if err != nil {
 		return runlog.Header{}, nil, fmt.Errorf("listing the runs of stack %s: %w", stack, err)
 	}
 	var changes []runlog.Header
-	regions := map[string]bool{}
+	var candidates []runlog.StackRef
 	for _, h := range runs {
 		if h.Command != runlog.CommandPlan {
-			changes = append(changes, h)
-			regions[h.Stack.Region] = true
+			changes, candidates = append(changes, h), append(candidates, h.Stack)
 		}
 	}
 	if runID != "" {
 		h, err := log.Header(ctx, runID)
-		if errors.Is(err, runlog.ErrNotFound) || err == nil && h.Stack.Name != stack {
+		if errors.Is(err, runlog.ErrNotFound) || err == nil && (h.Stack.Name != stack || !(scope{account: s.account}).has(h.Stack)) {
 			return h, nil, diag.Diagnostics{{
 				Severity: diag.Error, Stack: stack,
 				Summary: fmt.Sprintf("stack %q has no run %q", stack, runID),
@@ -121,7 +126,7 @@ func findRun(ctx context.Context, log runlog.Store, stack, region, runID string)
 		return h, nil, err
 	}
 	if len(changes) == 0 {
-		if h, err := refusedPlan(ctx, log, stack); err != nil || h.RunID != "" {
+		if h, err := s.refusedPlan(ctx, log, stack); err != nil || h.RunID != "" {
 			return h, nil, err
 		}
 		next := "`slipway state list` shows the stacks that have been deployed."
@@ -131,19 +136,12 @@ func findRun(ctx context.Context, log runlog.Store, stack, region, runID string)
 		return runlog.Header{}, nil, diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  fmt.Sprintf("no run of stack %q", stack),
-			Detail:   "it has not been deployed here" + inRegion(region),
+			Detail:   "it has not been deployed here" + s.String(),
 			Next:     next,
 		}}
 	}
-	if len(regions) > 1 {
-		var names []string
-		for _, h := range changes {
-			if regions[h.Stack.Region] {
-				names = append(names, h.Stack.Region)
-				delete(regions, h.Stack.Region)
-			}
-		}
-		return runlog.Header{}, nil, severalRegions(stack, names)
+	if err := unambiguous(stack, candidates); err != nil {
+		return runlog.Header{}, nil, err
 	}
 	// A look for drift, which comes every day, does not hide the last change.
 	at := max(slices.IndexFunc(changes, func(h runlog.Header) bool { return h.Command != tasks.Drift }), 0)
@@ -153,17 +151,22 @@ func findRun(ctx context.Context, log runlog.Store, stack, region, runID string)
 
 // refusedPlan returns the latest plan that was refused for the sake of a stack: all that there is to tell of one that nothing was ever
 // done to.
-func refusedPlan(ctx context.Context, log runlog.Store, stack string) (runlog.Header, error) {
+func (s scope) refusedPlan(ctx context.Context, log runlog.Store, stack string) (runlog.Header, error) {
 	runs, err := log.ListRuns(ctx, runlog.Filter{})
 	if err != nil {
 		return runlog.Header{}, fmt.Errorf("listing the runs: %w", err)
 	}
 	for _, h := range runs {
-		refused := func(d diag.Diagnostic) bool { return d.Stack == stack && d.Severity == diag.Error }
+		refused := func(d diag.Diagnostic) bool { return s.refuses(d, stack) }
 		if h.Command == runlog.CommandPlan && slices.ContainsFunc(h.Diagnostics, refused) {
 			h.Stack.Name = stack // of all that were planned
 			return h, nil
 		}
 	}
 	return runlog.Header{}, nil
+}
+
+// refuses reports whether a diagnostic is an error about a stack of the scope.
+func (s scope) refuses(d diag.Diagnostic, stack string) bool {
+	return d.Severity == diag.Error && d.Stack == stack && s.has(runlog.StackRef{Account: d.Account})
 }

@@ -8,8 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -19,17 +21,17 @@ import (
 // other planes on the same bucket.
 type sharedLog struct {
 	runlog.Store
-	states *state.Store
+	states stackstate.Bucket
 	others map[string]runlog.Header
 	// told are the events that a control plane has reported, by run.
 	told map[string][]state.DeploymentEvent
 }
 
 // logBesideCdkd adds them. The caller of a control plane may not read its bucket: there it takes a run, which is only made if asked for.
-func (env *environment) logBesideCdkd(ctx context.Context, plane Plane, stack, region string, asked bool) (runlog.Store, error) {
-	log := sharedLog{Store: plane.Log(), states: plane.States(), others: map[string]runlog.Header{}, told: map[string][]state.DeploymentEvent{}}
+func (env *environment) logBesideCdkd(ctx context.Context, plane Plane, stack string, asked bool) (runlog.Store, error) {
+	log := sharedLog{Store: plane.Log(), states: statesOf(plane), others: map[string]runlog.Header{}, told: map[string][]state.DeploymentEvent{}}
 	if plane.Capabilities().Reports == nil {
-		if err := log.find(ctx, stack, region); err != nil {
+		if err := log.find(ctx, plane.States().Objects, stack, env.scope); err != nil {
 			env.streams.Notice("Runs of cdkd are left out: %v", err)
 		}
 		return log, nil
@@ -37,48 +39,67 @@ func (env *environment) logBesideCdkd(ctx context.Context, plane Plane, stack, r
 	if !asked {
 		return log, nil
 	}
-	at := stackAt(ctx, plane, state.Ref{Stack: stack, Region: region}, "")
-	out, err := runTask[[]tasks.PastRun](ctx, env, plane, taskCall{command: tasks.History, stacks: []*assembly.Stack{at}, dryRun: true})
+	ref, err := env.scope.guess(ctx, plane, stack)
+	if err != nil {
+		return log, err
+	}
+	out, err := runTask[[]tasks.PastRun](ctx, env, plane, taskCall{command: tasks.History, stacks: []*assembly.Stack{stackAt(ref)}, dryRun: true})
 	if err != nil || out.Report == nil {
 		return log, cmp.Or(err, headerDiagnostics(out.Header).Err())
 	}
 	for _, past := range *out.Report {
-		log.add(stack, past.Region, past.Run)
+		ref.Region = past.Region
+		log.add(runlog.StateAddress{StackRef: ref}, past.Run)
 		log.told[past.Run.RunID] = past.Events
 	}
 	return log, out.end(env, false)
 }
 
-func (l sharedLog) add(stack, region string, r state.DeploymentRun) {
+func (l sharedLog) add(at runlog.StateAddress, r state.DeploymentRun) {
 	l.others[r.RunID] = runlog.Header{
 		RunID: r.RunID, Root: r.RunID, Kind: runlog.KindStack, Command: runlog.Command(state.Printable(r.Command)),
-		Stack: runlog.StackRef{Name: stack, Region: region}, Status: runlog.StatusClosed, Result: runlog.Result(state.Printable(r.Result)),
+		Stack: at.StackRef, AccountPrefix: at.AccountPrefix, Status: runlog.StatusClosed, Result: runlog.Result(state.Printable(r.Result)),
 		CreatedAt: cdkdTime(r.StartedAt), StartedAt: cdkdTime(r.StartedAt), FinishedAt: cdkdTime(r.FinishedAt),
 	}
 }
 
-func (l sharedLog) find(ctx context.Context, stack, region string) error {
-	folder := strings.TrimSuffix(l.states.StateKey(stack, "x"), "x/state.json")
-	files, err := l.states.Objects.List(ctx, folder)
+// find adds the runs that the history of each stack with a name lists.
+func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack string, within scope) error {
+	found, err := within.list(ctx, l.states, func(ctx context.Context) ([]runlog.StateAddress, error) { return l.histories(ctx, objects, stack) }, stack)
 	if err != nil {
 		return err
 	}
-	seen := map[string]bool{}
-	for _, file := range files {
-		in, _, ok := strings.Cut(strings.TrimPrefix(file.Key, folder), "/deployments/")
-		if !ok || seen[in] || region != "" && in != state.Region(region) {
-			continue
-		}
-		seen[in] = true
-		index, _, err := l.states.LoadDeployments(ctx, stack, in)
+	for _, at := range found {
+		index, _, err := l.states.Of(at).LoadDeployments(ctx)
 		if err != nil {
 			return err
 		}
 		for _, r := range index.Runs {
-			l.add(stack, in, r)
+			l.add(at, r)
 		}
 	}
 	return nil
+}
+
+// histories returns the stacks with a name that may have a history: those with state, and the destroyed ones that have left a history under
+// cdkd's keys.
+func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, stack string) ([]runlog.StateAddress, error) {
+	found, err := scope{}.list(ctx, l.states, l.states.List, stack)
+	if err != nil {
+		return nil, err
+	}
+	folder := l.states.Prefix() + "/" + stack + "/"
+	files, err := objects.List(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range files {
+		region, _, ok := strings.Cut(strings.TrimPrefix(file.Key, folder), "/deployments/")
+		if ok && !slices.ContainsFunc(found, func(at runlog.StateAddress) bool { return !at.AccountPrefix && at.Region == region }) {
+			found = append(found, runlog.StateAddress{StackRef: runlog.StackRef{Account: l.states.Account(), Region: region, Name: stack}})
+		}
+	}
+	return found, nil
 }
 
 // cdkdTime is zero for a time that is missing.
@@ -120,7 +141,7 @@ func (l sharedLog) Events(ctx context.Context, runID, after string) ([]runlog.Ev
 	}
 	told, reported := l.told[runID]
 	if err = nil; !reported {
-		told, err = l.states.LoadDeploymentEvents(ctx, h.Stack.Name, h.Stack.Region, runID)
+		told, err = l.states.Of(h.State()).LoadDeploymentEvents(ctx, runID)
 	}
 	for i, d := range told {
 		events = append(events, cdkdEvent(h, i, d))
@@ -132,7 +153,7 @@ func (l sharedLog) Events(ctx context.Context, runID, after string) ([]runlog.Ev
 func cdkdEvent(h runlog.Header, n int, d state.DeploymentEvent) runlog.Event {
 	e := runlog.Event{
 		Version: runlog.EventVersion, Type: runlog.EventType(d.EventType), Time: cdkdTime(d.Timestamp), RunID: h.RunID, Root: h.RunID,
-		Stack: d.StackName, Region: h.Stack.Region, Command: h.Command, LogicalID: d.LogicalID, ResourceType: d.ResourceType,
+		Stack: d.StackName, Account: h.Stack.Account, Region: h.Stack.Region, Command: h.Command, LogicalID: d.LogicalID, ResourceType: d.ResourceType,
 		Action: strings.ToLower(d.Operation), PhysicalID: d.PhysicalID, Message: d.Reason, Result: runlog.Result(d.Result),
 	}
 	e.ID = runlog.EventID(n, cmp.Or(d.LogicalID, "run"), e.Type, 1)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/tasks"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -31,7 +30,7 @@ func newEventsPrune(env *environment, global *globalFlags) *cobra.Command {
 
 Without STACK, "slipway events prune" shows the events of a stack that is called prune.`,
 		Example: `  slipway events prune guestbook-web --keep 5 --local
-  slipway events prune guestbook-web --older-than 720h --yes`,
+  slipway events prune guestbook-web --older-than 30d --yes`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,9 +39,9 @@ Without STACK, "slipway events prune" shows the events of a stack that is called
 				return err
 			}
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				stacks, err := recordedStacks(ctx, plane, args, ref.Region, f.Account)
-				if err != nil { // events outlive the record
-					stacks = []*assembly.Stack{stackAt(ctx, plane, ref, f.Account)}
+				stacks, err := env.scope.recordedOrNew(ctx, plane, args[0]) // events outlive the state
+				if err != nil {
+					return err
 				}
 				t := taskCall{command: tasks.EventsPrune, stacks: stacks, input: tasks.PruneInput{Stack: args[0], Keep: f.Keep, OlderThan: int64(f.OlderThan.Seconds())}}
 				return changeRecords(ctx, env, plane, t, f.taskFlags, "Delete them for good?", views.Pruned)
@@ -52,7 +51,7 @@ Without STACK, "slipway events prune" shows the events of a stack that is called
 	f.register(cmd)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.IntVar(&f.Keep, "keep", state.KeptDeployments, "spare the newest `N` runs")
-		fs.DurationVar(&f.OlderThan, "older-than", 0, "spare runs younger than `TIME` (24h)")
+		fs.Var(age{value: &f.OlderThan}, "older-than", "keep runs younger than `AGE`: days (30, 30d) or a duration (720h)")
 		fs.BoolVar(&f.All, "all", false, "spare none")
 	})
 	return cmd

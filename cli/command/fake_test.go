@@ -151,7 +151,10 @@ func (f *fakePlane) PlanViews(context.Context, string) ([]plan.StackView, error)
 
 func (f *fakePlane) Log() runlog.Store { return fakeLog{plane: f} }
 
-func (f *fakePlane) States() *state.Store { return &state.Store{Objects: fakeObjects{f.Objects}} }
+func (f *fakePlane) States() *state.Store {
+	account, _, _ := f.Identity(context.Background())
+	return &state.Store{Objects: fakeObjects{f.Objects}, Account: account}
+}
 
 // Capabilities are those of --local: there is a simulated AWS.
 func (f *fakePlane) Capabilities() plane.Capabilities {

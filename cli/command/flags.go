@@ -3,9 +3,8 @@ package command
 import (
 	"cmp"
 	"fmt"
-	"strings"
+	"regexp"
 
-	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -22,15 +21,21 @@ type globalFlags struct {
 	Profile     string
 	// CDKStorage has assets go to the storage of CDK's bootstrap, with Direct.
 	CDKStorage bool
-	// RoleARN is the role that AWS is called under, with Direct.
+	// RoleARN is the first --role-arn, and MoreRoleARNs are the others.
 	RoleARN      string
+	MoreRoleARNs []string
+	// Account is the account that the command is about, or "". StateAccount is the account of stored state that names none.
+	Account      string
+	StateAccount string
 	SandboxSpeed float64
 	// SandboxEventual makes the simulated AWS eventually consistent.
 	SandboxEventual bool
 	Region          string
 	// Plane is the name of the control plane.
-	Plane   string
-	Verbose bool
+	Plane string
+	// PlaneRegion is the control plane's region; "" is Region.
+	PlaneRegion string
+	Verbose     bool
 }
 
 // askedRegion is the region that the command was asked for, or "". Only that narrows a search: a stack may name its own.
@@ -40,6 +45,10 @@ func askedRegion(cmd *cobra.Command, global *globalFlags) string {
 	}
 	return global.Region
 }
+
+const planeRegionVariable = "SLIPWAY_PLANE_REGION"
+
+var regionName = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-[0-9]+$`)
 
 // localRegion is the sandbox's region when nothing names one.
 const localRegion = "us-east-1"
@@ -74,7 +83,9 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 		fs.StringVar(&g.StatePrefix, "state-prefix", "", "first part of the `keys` of records, with --direct (default \"cdkd\")")
 		fs.StringVar(&g.Profile, "profile", "", "AWS `profile` whose credentials are used (env AWS_PROFILE)")
 		fs.BoolVar(&g.CDKStorage, "use-cdk-bootstrap-assets", false, "with --direct: leave assets in the CDK's storage")
-		fs.StringVarP(&g.RoleARN, "role-arn", "r", "", "with --direct: `ARN` of the role that makes the resources")
+		fs.VarP(roleFlag{g}, "role-arn", "r", "with --direct: `ARN` of the role that creates the resources, one for each account; may be repeated")
+		fs.StringVar(&g.Account, "account", "", "`ID` of the account to work in; stacks that name none go there (env "+accountVariable+")")
+		fs.StringVar(&g.PlaneRegion, "plane-region", "", "`region` of the control plane, if it differs from --region (env "+planeRegionVariable+")")
 		fs.StringVar(&g.Region, "region", "", "`region` of stacks that name none (env AWS_REGION, AWS_DEFAULT_REGION)")
 	})
 	grouped(fs, groupOutput, func(fs *pflag.FlagSet) {
@@ -101,11 +112,12 @@ func (g *globalFlags) check(getenv func(string) string) error {
 	if g.SandboxSpeed < 0 {
 		return usage("--sandbox-speed can't be negative", "0 is instant, 1 is real time, 60 is a minute a second")
 	}
-	if g.RoleARN != "" && !g.Direct {
-		return usage("--role-arn needs --direct", "A control plane's policy chooses the roles, and the simulated AWS has none.")
+	if err := cmp.Or(g.checkRoles(), g.checkAccounts(getenv)); err != nil {
+		return err
 	}
-	if role, err := arn.Parse(g.RoleARN); g.RoleARN != "" && (err != nil || role.Service != "iam" || !strings.HasPrefix(role.Resource, "role/")) {
-		return usage(fmt.Sprintf("--role-arn can't be %q", g.RoleARN), "The ARN of a role is arn:aws:iam::ACCOUNT:role/NAME.")
+	g.PlaneRegion = cmp.Or(g.PlaneRegion, getenv(planeRegionVariable))
+	if g.PlaneRegion != "" && !regionName.MatchString(g.PlaneRegion) {
+		return usage(fmt.Sprintf("%q is not a valid region for the control plane", g.PlaneRegion), "Set --plane-region or "+planeRegionVariable+" to a region such as eu-west-1.")
 	}
 	g.Region = cmp.Or(g.Region, getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION"))
 	if g.Region == "" && g.Local {
@@ -137,6 +149,8 @@ func (a *appFlags) register(fs *pflag.FlagSet) {
 type selectionFlags struct {
 	All         bool
 	Exclusively bool
+	// otherAccounts is true for a command whose --account does not leave out the stacks that name another account.
+	otherAccounts bool
 }
 
 func (s *selectionFlags) register(fs *pflag.FlagSet, others string) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/internal/timeleft"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -57,7 +58,9 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 func (env *environment) follower(plane Plane, title string, expect views.Expectation, plans ...plan.StackView) (*views.Follower, views.ProgressView) {
 	forecast := timeleft.New(plane.Log(), plans)
 	view := env.streams.Progress(title, expect, forecast.Estimate)
-	renderers := []views.Renderer{forecast, view}
+	views.SetStacks(view, stacknames.OfPlans(plans))
+	env.warned = shownWarnings{}
+	renderers := []views.Renderer{forecast, view, env.warned}
 	if env.reports.wanted {
 		renderers = append(renderers, &env.reports)
 	}
@@ -72,13 +75,14 @@ func (env *environment) report(ctx context.Context, plane Plane, stacks []*assem
 		return err
 	}
 	env.reports.Run, env.reports.Stacks = root, outcomes
-	env.streams.Failures(view.Failures())
+	env.streams.FailuresAmong(view.Failures(), views.StacksOf(outcomes))
 	told := map[string]bool{}
 	for _, e := range view.Failures() {
 		told[e.RunID+" "+e.LogicalID] = true
 	}
 	untold := untoldFailures(root, outcomes, told)
 	env.streams.Diagnostics(slices.DeleteFunc(untold, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
+	env.streams.Diagnostics(env.warned.others(root, outcomes))
 
 	if json {
 		doc := views.ResultDocument{Result: root.Result, Runs: []views.RunDocument{}, Cancelled: root.Cancelled()}
@@ -105,13 +109,14 @@ func (env *environment) report(ctx context.Context, plane Plane, stacks []*assem
 // untoldFailures are the causes that no failed operation has told: refusals, failures of the engine.
 func untoldFailures(root runlog.Header, outcomes []views.Outcome, told map[string]bool) diag.Diagnostics {
 	var list diag.Diagnostics
+	names := views.StacksOf(outcomes)
 	for _, o := range outcomes {
 		h := o.Header
 		if h.Failure.NotBegun() || h.Failure != nil && told[h.RunID+" "+h.Failure.LogicalID] {
 			h.Failure = nil
 		}
-		h.Diagnostics = onlyErrors(h.Diagnostics) // its warnings were events
-		list = append(list, headerDiagnostics(h)...)
+		h.Diagnostics = onlyErrors(h.Diagnostics)
+		list = append(list, inAccount(headerDiagnostics(h), names.Account(h.Stack))...)
 	}
 	if len(list) == 0 && len(told) == 0 && root.Result != runlog.ResultSucceeded {
 		list = headerDiagnostics(root)
@@ -193,11 +198,18 @@ func outputsOf(ctx context.Context, plane Plane, h runlog.Header, template []byt
 	if reports := plane.Capabilities().Reports; reports != nil {
 		return reports.Outputs(ctx, h.RunID)
 	}
-	return stackOutputs(ctx, plane.States(), h.Stack, template)
+	files, err := statesOf(plane).Find(ctx, h.Stack)
+	if err != nil {
+		return nil, err
+	}
+	return stackOutputs(ctx, files, template)
 }
 
 // position is a stack's place in the order of the submission.
 func position(stacks []*assembly.Stack, ref runlog.StackRef) int {
+	if i := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return isStack(s, ref) && s.Account == ref.Account }); i >= 0 {
+		return i
+	}
 	if i := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return isStack(s, ref) }); i >= 0 {
 		return i
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -22,15 +23,18 @@ the next deploy settles it. STACK is the stack's name.`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			asked := askedRegion(cmd, global)
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				region, err := lockedRegion(ctx, plane.States(), args[0], asked)
-				if err != nil {
+				states := statesOf(plane)
+				locks, err := env.scope.locks(ctx, states, args[0])
+				if err := cmp.Or(err, unambiguous(args[0], identities(locks))); err != nil {
 					return err
 				}
 				var held *state.StandingLock
-				if region != "" {
-					if held, err = plane.States().ForceUnlock(ctx, args[0], region); err != nil {
+				if len(locks) > 0 {
+					if err := env.scope.oneAccount(ctx, states, args[0], locks); err != nil {
+						return err
+					}
+					if held, err = states.Of(locks[0]).ForceUnlock(ctx); err != nil {
 						return err
 					}
 				}
@@ -38,11 +42,15 @@ the next deploy settles it. STACK is the stack's name.`,
 					return diag.Diagnostics{{
 						Severity: diag.Error,
 						Summary:  fmt.Sprintf("stack %q is not locked", args[0]),
-						Detail:   "there is no lock of that name" + inRegion(asked),
+						Detail:   "there is no lock of that name" + env.scope.String(),
 						Next:     "Check the name: `slipway state list` shows the stacks and their locks.",
 					}}
 				}
-				env.streams.Text("Unlocked stack %s in %s, which was held by %s.", args[0], region, holder(*held))
+				where := scope{region: locks[0].Region}
+				if locks[0].Account != states.Account() || env.scope.account != "" {
+					where.account = locks[0].Account
+				}
+				env.streams.Text("Unlocked stack %s%s, which was held by %s.", args[0], where, holder(*held))
 				return nil
 			})
 		},

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -14,15 +15,18 @@ import (
 )
 
 func newGC(env *environment, global *globalFlags) *cobra.Command {
-	f := &gcFlags{}
+	f := &gcFlags{OlderThan: 30 * oneDay}
 	cmd := &cobra.Command{
 		Use:   "gc",
 		Short: "Find published assets, or runs, that no stack needs",
-		Long: `Gc lists the files and container images that no record in the state bucket refers to and that are older than
---older-than. Nothing is deleted without --delete.
+		Long: `Gc lists the files and container images that are older than --older-than and that nothing needs. Nothing is deleted
+without --delete.
 
-It looks at the storage for assets that cdkd's bootstrap has made for the region, or at that of --local. The buckets of
-CDK's own bootstrap are left alone: CloudFormation's stacks need them too, and keep no records here.
+Each deploy records the assets of its stack. Gc keeps those of deployed stacks, retained resources, rollbacks, saved plans
+and open rollouts. While a stack has no such record, because cdkd or an earlier release deployed it last, gc keeps everything.
+
+It looks at the storage that "slipway bootstrap --assets" or cdkd created for the region, or at that of --local. It leaves
+the storage of cdk bootstrap alone, because CloudFormation's stacks use that too.
 
 With --runs it looks at runs that have ended, and at the templates that were uploaded for them. It spares the run that
 has last changed each stack, and those that a lock, a rollback journal or a rollout names. A control plane does this
@@ -31,18 +35,18 @@ by itself every day.`,
   slipway gc --direct
 
   # Delete what nobody has needed for a quarter
-  slipway gc --older-than 90 --delete --yes --direct
-  slipway gc --runs --older-than 90 --delete --yes --direct`,
+  slipway gc --older-than 90d --delete --yes --direct
+  slipway gc --runs --older-than 90d --delete --yes --direct`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if f.Days < 1 {
+			if f.OlderThan < oneDay {
 				return usage("--older-than must be at least 1 day", "An asset is published before a record names it.")
 			}
 			return env.withPlane(cmd.Context(), global, func(plane Plane) error { return env.collect(cmd.Context(), plane, *f) })
 		},
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.IntVar(&f.Days, "older-than", 30, "leave alone what is younger than `DAYS`")
+		fs.Var(age{value: &f.OlderThan, inDays: true}, "older-than", "keep what is younger than `AGE`: days (30, 30d) or a duration (720h)")
 		fs.BoolVar(&f.Runs, "runs", false, "old runs, in place of assets")
 		fs.BoolVar(&f.Delete, "delete", false, "delete what was found")
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
@@ -53,15 +57,19 @@ by itself every day.`,
 
 // gcFlags are the flags of gc.
 type gcFlags struct {
-	Days   int
-	Runs   bool
-	Delete bool
-	Yes    bool
-	JSON   bool
+	OlderThan time.Duration
+	Runs      bool
+	Delete    bool
+	Yes       bool
+	JSON      bool
 }
 
 // collect finds what is not needed, and deletes it where that is asked for.
 func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) error {
+	own, _, err := plane.Identity(ctx)
+	if err := cmp.Or(err, onlyOwnAccount("gc", env.scope.account, own)); err != nil {
+		return err
+	}
 	if f.Runs {
 		return env.collectRuns(ctx, plane, f)
 	}
@@ -79,7 +87,7 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 		env.streams.Notice("The state bucket names no storage for assets in this region: there is nothing that gc may look at.")
 	}
 	objects, now := plane.States().Objects, env.clock.Now()
-	found, err := unused.Find(ctx, objects, storage, now.AddDate(0, 0, -f.Days), now)
+	found, err := unused.Find(ctx, objects, storage, now.Add(-f.OlderThan), now)
 	if err != nil {
 		return err
 	}
@@ -104,10 +112,11 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 		}
 	}
 	doc.Deleted = f.Delete
+	env.streams.Diagnostics(views.WithheldAssets(doc))
 	if f.JSON {
 		return views.WriteJSON(env.streams.Out, doc)
 	}
-	env.streams.Unused(doc, time.Duration(f.Days)*24*time.Hour)
+	env.streams.Unused(doc, f.OlderThan)
 	return nil
 }
 

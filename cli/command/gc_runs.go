@@ -4,26 +4,21 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/retention"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// mostDays keeps an age within what a time.Duration holds.
-const mostDays = 36500
-
 // collectRuns finds what old runs have left, and deletes it where that is asked for.
 func (env *environment) collectRuns(ctx context.Context, plane Plane, f gcFlags) error {
-	age := time.Duration(min(f.Days, mostDays)) * 24 * time.Hour
-	if age < retention.Youngest {
+	if f.OlderThan < retention.Youngest {
 		return usage("--older-than must be at least 2 days with --runs", "A younger run is what keeps its upload from being deployed twice.")
 	}
 	if plane.Capabilities().Reports != nil {
 		return usage("a control plane deletes its old runs and uploads itself", "Its parameters JournalDays and UploadDays say when. Add --direct for the runs of --direct.")
 	}
-	old, err := retention.Find(ctx, plane.States().Objects, plane.Log(), env.clock.Now(), age)
+	old, err := retention.Find(ctx, plane.States().Objects, plane.Log(), env.clock.Now(), f.OlderThan)
 	if err != nil {
 		return err
 	}

@@ -9,17 +9,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-)
-
-// What --require-approval takes.
-const (
-	approveNever      = "never"
-	approveAnyChange  = "any-change"
-	approveBroadening = "broadening"
 )
 
 // habitFlags are flags that people know from the cdk command and that have a meaning here.
@@ -35,7 +28,7 @@ type habitFlags struct {
 // register adds those of deploy. dryRun is what cdk calls --no-execute.
 func (h *habitFlags) register(cmd *cobra.Command, dryRun *bool) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.StringVar(&h.RequireApproval, "require-approval", approveAnyChange, "ask before `WHAT`: any-change, broadening (of permissions and network access), never")
+		fs.StringVar(&h.RequireApproval, "require-approval", approveAnyChange, "ask before `WHAT`: any-change, broadening (of permissions and network access), destructive, never")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringArrayVarP(&h.Tags, "tags", "t", nil, "tag the stacks with `KEY=VALUE`; may be repeated")
@@ -55,7 +48,7 @@ func (h *habitFlags) register(cmd *cobra.Command, dryRun *bool) {
 
 // takeHabits gives the command line what cdk has whatever the command: --version and --ci.
 func takeHabits(root *cobra.Command, streams *views.Streams) {
-	root.Version = readVersion().Version
+	root.Version = releaseName()
 	hidden(root.Flags(), func(fs *pflag.FlagSet) { fs.Bool("version", false, "slipway version") })
 	ci, rest := false, root.PersistentPreRunE
 	for _, cmd := range root.Commands() {
@@ -79,10 +72,8 @@ func hidden(fs *pflag.FlagSet, add func(*pflag.FlagSet)) {
 
 // check refuses values that mean nothing, and applies those about what is printed.
 func (h *habitFlags) check(streams *views.Streams) error {
-	switch h.RequireApproval {
-	case "", approveNever, approveAnyChange, approveBroadening:
-	default:
-		return usage(fmt.Sprintf("--require-approval can't be %q", h.RequireApproval), "Choose any-change, broadening or never.")
+	if err := checkLevel("--require-approval", h.RequireApproval); err != nil {
+		return err
 	}
 	switch h.Progress {
 	case "", "bar", "events":
@@ -93,9 +84,9 @@ func (h *habitFlags) check(streams *views.Streams) error {
 	return nil
 }
 
-// tags are those of the command line, nil without any.
-func (h *habitFlags) tags() (tags map[string]string, err error) {
-	for _, given := range h.Tags {
+// parseTags reads the values of --tags. It returns nil if there are none.
+func parseTags(values []string) (tags map[string]string, err error) {
+	for _, given := range values {
 		key, value, ok := strings.Cut(given, "=")
 		if !ok || key == "" {
 			return nil, usage(fmt.Sprintf("--tags takes KEY=VALUE, not %q", given), "")
@@ -108,12 +99,9 @@ func (h *habitFlags) tags() (tags map[string]string, err error) {
 	return tags, nil
 }
 
-// approved reports whether a plan needs nobody's word.
-func (h *habitFlags) approved(list []plan.StackView) bool {
-	return h.RequireApproval == approveNever || h.RequireApproval == approveBroadening && views.Broadened(list) == 0
-}
-
-// writeOutputs writes what --outputs-file asks for: the outputs of each stack that was deployed, by its name.
+// writeOutputs writes what --outputs-file asks for: the outputs of each stack that was deployed, by its name. Stacks
+// that share a name are listed as "account/region/name". If they are all in one account, the name also has the outputs of the last one, as
+// in earlier releases.
 func (env *environment) writeOutputs(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string, path string) error {
 	if path == "" {
 		return nil
@@ -123,9 +111,15 @@ func (env *environment) writeOutputs(ctx context.Context, plane Plane, stacks []
 		return err
 	}
 	all := map[string]map[string]any{}
+	names := views.StacksOf(outcomes)
 	for _, o := range outcomes {
-		if o.Outputs != nil {
-			all[o.Header.Stack.Name] = o.Outputs
+		stack := o.Header.Stack
+		if o.Outputs == nil {
+			continue
+		}
+		all[names.Key(stack)] = o.Outputs
+		if !stacknames.Of(names.Named(stack.Name)...).SeveralAccounts() {
+			all[stack.Name] = o.Outputs
 		}
 	}
 	if err := saveJSON(path, all); err != nil {

@@ -78,7 +78,12 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 		if sets[heading] == nil {
 			sets[heading] = pflag.NewFlagSet("", pflag.ContinueOnError)
 		}
-		sets[heading].AddFlag(f)
+		shown := *f
+		if f.Value.Type() == "bool" {
+			// pflag appends "[=true|false]" to every value with the method IsBoolFlag, which would fill the help with it.
+			shown.Value = struct{ pflag.Value }{f.Value}
+		}
+		sets[heading].AddFlag(&shown)
 	}
 	cmd.LocalFlags().VisitAll(collect)
 	cmd.InheritedFlags().VisitAll(collect)

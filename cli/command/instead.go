@@ -26,7 +26,6 @@ var instead = []struct{ flags, advice string }{
 	{"ec2creds", "Leave it out: an instance's role is found unless AWS_EC2_METADATA_DISABLED=true."},
 	{"trace debug debug-app debug-cli", "Pass --verbose, and set CDK_DEBUG=true for the app."},
 	{"validation", "Pass --ignore-errors to go on although a construct has left an error."},
-	{"fail-on", "Pass --fail, with --security-only for what is broadened."},
 	{"express", "Pass --no-wait to a deploy."},
 	{"logs", "Follow the logs with `aws logs tail --follow`."},
 	{"show-dependencies", "Pass --json."},

@@ -33,9 +33,11 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 				if err != nil {
 					return err
 				}
+				asm.AssignAccount(global.Account)
 				stacks := asm.Stacks
-				if len(args) > 0 {
-					if stacks, _, err = assembly.Select(asm, args, assembly.SelectOptions{Exclusively: true}); err != nil {
+				if len(args) > 0 || global.Account != "" {
+					opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true, Account: global.Account}
+					if stacks, _, err = assembly.Select(asm, args, opts); err != nil {
 						return err
 					}
 				}

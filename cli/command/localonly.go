@@ -27,7 +27,10 @@ func (*environment) lookups(opts *synth.Options, _ Plane, _ globalFlags) {
 	opts.Lookup = lookup.Local()
 }
 
+func prepareInstallation(*cobra.Command, *globalFlags) error { return nil }
+
 func newBootstrap(*environment, *globalFlags) *cobra.Command { return leftOut("bootstrap") }
+func newOnboard(*environment, *globalFlags) *cobra.Command   { return leftOut("onboard") }
 func newDoctor(*environment, *globalFlags) *cobra.Command    { return leftOut("doctor") }
 
 func leftOut(name string) *cobra.Command {

@@ -11,9 +11,22 @@ func TestTheProgramOfTheDemoCompilesWithoutTheProvidersOfAWS(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	for _, heavy := range []string{"service/ec2", "service/iam", "pkg/controlplane"} {
+	for _, heavy := range []string{"service/ec2", "service/iam", "internal/accounts", "pkg/controlplane"} {
 		if strings.Contains(string(out), heavy+"\n") {
 			t.Errorf("it needs %s: what imports that belongs in a file with the constraint !localonly", heavy)
+		}
+	}
+}
+
+// The Lambda runtime imports net/rpc, which finds methods by name. The linker then keeps every method of every AWS client.
+func TestTheProgramDoesNotImportTheLambdaRuntime(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../slipway").CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for line := range strings.Lines(string(out)) {
+		if strings.Contains(line, "aws-lambda-go") || line == "net/rpc\n" {
+			t.Errorf("it imports %s: use internal/accounts and internal/descriptor instead of pkg/controlplane", strings.TrimSpace(line))
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -50,8 +51,18 @@ type environment struct {
 	// json: the command prints a document.
 	json bool
 	// place are the flags that a command which is advised needs to work where this one does.
-	place   string
+	place string
+	// scope narrows the stacks that the command is about.
+	scope scope
+	// home is where a command with the same flags looks for a stack. It is known once the plane is open.
+	home    diagnosis.Home
 	reports reports
+	// warned are the warnings that the run which is followed has shown.
+	warned shownWarnings
+	// settings are those of cdk.json that are in effect.
+	settings appliedSettings
+	// ownOutput is set while watch runs an app.
+	ownOutput *ownOutput
 	// interrupts tells of a second Ctrl-C; nil where nobody can press it.
 	interrupts *interrupts
 }

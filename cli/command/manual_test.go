@@ -6,7 +6,6 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -52,46 +51,28 @@ type manualFlag struct {
 	commands []string
 }
 
-// explained: the page has the meaning of the flags that deploy has. The help has that of the others.
-func (f *manualFlag) explained() bool {
-	return slices.Contains(f.commands, "deploy") || f.commands[0] == "all"
-}
-
-// manualTables renders the commands with their own flags, the flags that some share, then deploy's below all who have them.
+// manualTables renders the commands, the flags that all of them take, and every other flag with the commands that take it.
 func manualTables(root *cobra.Command) string {
-	var flags []*manualFlag
-	nameOf := func(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
-	root.PersistentFlags().VisitAll(func(f *pflag.Flag) { flags = addManualFlag(flags, f, "all") })
-	visitCommands(root, func(cmd *cobra.Command) {
-		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) { flags = addManualFlag(flags, f, nameOf(cmd)) })
-	})
-	own, rows := map[string][]string{}, map[string]string{}
-	for _, f := range flags {
-		if of := strings.Join(f.commands, ", "); f.explained() {
-			rows[of] += f.row()
-		} else {
-			own[of] = append(own[of], "--"+f.flag.Name)
-		}
-	}
 	var b strings.Builder
-	b.WriteString("|command|what it does|its own flags|\n|-|-|-|\n")
+	var flags []*manualFlag
+	b.WriteString("\n### Commands\n\n|Command|Description|\n|-|-|\n")
 	visitCommands(root, func(cmd *cobra.Command) {
-		fmt.Fprintf(&b, "|`%s`|%s|", inCell(strings.TrimSuffix(strings.TrimPrefix(cmd.UseLine(), "slipway "), " [flags]")), cmd.Short)
-		if names := own[nameOf(cmd)]; names != nil {
-			delete(own, nameOf(cmd))
-			fmt.Fprintf(&b, "`%s`", strings.Join(names, " "))
-		}
-		b.WriteString("|\n")
+		fmt.Fprintf(&b, "|`%s`|%s|\n", inCell(strings.TrimSuffix(strings.TrimPrefix(cmd.UseLine(), "slipway "), " [flags]")), cmd.Short)
+		name := strings.TrimPrefix(cmd.CommandPath(), "slipway ")
+		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) { flags = addManualFlag(flags, f, name) })
 	})
-	b.WriteString("\n|flags|of|\n|-|-|\n")
-	for _, of := range slices.Sorted(maps.Keys(own)) {
-		fmt.Fprintf(&b, "|`%s`|%s|\n", strings.Join(own[of], " "), of)
+	b.WriteString("\n### Flags of every command\n\n|Flag|Description|\n|-|-|\n")
+	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
+		for _, global := range addManualFlag(nil, f, "") {
+			b.WriteString(global.cells() + "\n")
+		}
+	})
+	b.WriteString("\n### Other flags\n\n|Flag|Description|Commands|\n|-|-|-|\n")
+	slices.SortStableFunc(flags, func(x, y *manualFlag) int { return strings.Compare(x.flag.Name, y.flag.Name) })
+	for _, f := range flags {
+		fmt.Fprintf(&b, "%s%s|\n", f.cells(), strings.Join(f.commands, ", "))
 	}
-	b.WriteString("\n|flag|meaning|\n|-|-|\n")
-	for _, of := range slices.Sorted(maps.Keys(rows)) {
-		fmt.Fprintf(&b, "||**%s**|\n%s", of, rows[of])
-	}
-	return b.String()
+	return b.String() + "\n"
 }
 
 func inCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
@@ -125,7 +106,7 @@ func addManualFlag(flags []*manualFlag, f *pflag.Flag, command string) []*manual
 	return flags
 }
 
-func (f *manualFlag) row() string {
+func (f *manualFlag) cells() string {
 	value, usage := pflag.UnquoteUsage(f.flag)
 	name := "--" + f.flag.Name
 	if value != "" {
@@ -140,7 +121,7 @@ func (f *manualFlag) row() string {
 	if d := f.flag.DefValue; !slices.Contains([]string{"", "0", "0s", "[]", "false"}, d) {
 		usage += " (default " + d + ")"
 	}
-	return fmt.Sprintf("|`%s`|%s|\n", inCell(name), inCell(usage))
+	return fmt.Sprintf("|`%s`|%s|", inCell(name), inCell(usage))
 }
 
 var (

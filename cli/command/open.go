@@ -54,6 +54,9 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 			err = can.Explain(err)
 		}
 	}()
+	if env.home, err = homeOf(ctx, plane, g); err != nil {
+		return err
+	}
 	if can.WatchUploads != nil {
 		can.WatchUploads(func() (func(done, total int64), func()) { return env.streams.Upload(env.clock.Now) })
 	}

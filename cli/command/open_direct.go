@@ -6,7 +6,10 @@ import (
 	"context"
 	"os"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+
 	"github.com/slipway-cdk/slipway/pkg/direct"
+	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
@@ -25,10 +28,47 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 	of, _ := appContext["cdkd"].(map[string]any)
 	stays, _ := of["useCdkBootstrapAssets"].(bool)
 	dir := processDir()
-	return direct.Open(ctx, direct.Options{
+	flags := []string{
+		"--direct", "--state-bucket=" + g.StateBucket, "--state-prefix=" + g.StatePrefix, "--profile=" + g.Profile,
+		"--plane=" + g.Plane, "--plane-region=" + g.PlaneRegion, "--region=" + g.Region,
+	}
+	for _, role := range g.roleARNs() {
+		flags = append(flags, "--role-arn="+role)
+	}
+	opts := direct.Options{
 		CDKStorage: g.CDKStorage || stays,
-		Config:     cfg, Bucket: choice, Dir: dir, ControlPlane: g.Plane, Role: g.RoleARN, ImageBuilder: os.Getenv(imageBuilder),
-		Carrier: carrier(dir, "--direct", "--state-bucket="+g.StateBucket, "--state-prefix="+g.StatePrefix, "--profile="+g.Profile,
-			"--plane="+g.Plane, "--region="+g.Region),
-	})
+		Config:     cfg, Bucket: choice, Dir: dir, ControlPlane: g.Plane, ControlPlaneRegion: g.PlaneRegion, ImageBuilder: os.Getenv(imageBuilder),
+		Carrier: carrier(dir, flags...),
+	}
+	if err := chooseCredentials(&opts, g, appContext); err != nil {
+		return nil, err
+	}
+	return direct.Open(ctx, opts)
+}
+
+// chooseCredentials sets the role or profile of each account. A role on the command line wins over the account's entry in cdk.json.
+// A single --role-arn is also the role of every account without an entry, so that no stack is deployed with other credentials by mistake.
+func chooseCredentials(opts *direct.Options, g globalFlags, appContext map[string]any) error {
+	configured, err := synth.Accounts(appContext)
+	if err != nil {
+		return err
+	}
+	opts.Roles, opts.Profiles = map[string]string{}, map[string]string{}
+	for account, c := range configured {
+		if c.Profile != "" {
+			opts.Profiles[account] = c.Profile
+		} else {
+			opts.Roles[account] = c.RoleARN
+		}
+	}
+	for _, role := range g.roleARNs() {
+		opts.Roles[synth.RoleAccount(role)] = role
+	}
+	if len(g.MoreRoleARNs) == 0 {
+		opts.Role = g.RoleARN
+	}
+	opts.LoadProfile = func(ctx context.Context, name string) (aws.Config, error) {
+		return awsConfig(ctx, globalFlags{Profile: name, Region: g.Region})
+	}
+	return nil
 }

@@ -3,22 +3,27 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/remote"
 )
 
 // defaultPlane is the control plane where none is named.
-const defaultPlane = controlplane.DefaultName
+const defaultPlane = descriptor.DefaultName
 
 // openRemote connects to the control plane that g names, in the account and region of the AWS configuration here.
 func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
@@ -26,18 +31,50 @@ func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 	if err != nil {
 		return nil, err
 	}
+	stackRegion := cmp.Or(cfg.Region, g.PlaneRegion)
+	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
 	if err := reachable(ctx, cfg); err != nil {
 		return nil, err
 	}
 	p, err := remote.Open(ctx, cfg, g.Plane)
 	switch {
-	case errors.Is(err, controlplane.ErrNoPlane):
-		return nil, noControlPlane("there is no control plane " + g.Plane + " in this account in " + cfg.Region)
+	case errors.Is(err, descriptor.ErrNoPlane):
+		return nil, noControlPlane("there is no control plane " + g.Plane + " in this account in " + cfg.Region + " (--plane-region names another region)")
 	case err != nil:
 		return nil, fmt.Errorf("looking for the control plane %s: %w", g.Plane, err)
 	}
+	p.Region = stackRegion
 	p.Images = &image.Builder{Command: os.Getenv(imageBuilder)}
 	return p, nil
+}
+
+// prepareInstallation applies --plane-region and --account to the commands that set up or examine the account of the credentials.
+func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
+	name, given := strings.TrimPrefix(cmd.CommandPath(), "slipway "), cmd.Flags().Changed
+	if g.Local || !slices.Contains([]string{"bootstrap", "doctor", "onboard"}, name) {
+		return nil
+	}
+	switch {
+	case g.PlaneRegion == "" || name == "onboard":
+	case !given("region"):
+		g.Region = g.PlaneRegion
+	case given("plane-region") && g.Region != g.PlaneRegion:
+		return usage(name+" works in one region, but --region and --plane-region differ", "Leave out one of them.")
+	}
+	// Doctor examines all accounts, and changes nothing. It need not stop for a variable that is set for deploys.
+	if g.Account == "" || name == "doctor" && !given("account") {
+		return nil
+	}
+	cfg, err := awsConfig(cmd.Context(), *g)
+	if err != nil {
+		return err
+	}
+	cfg.Region = cmp.Or(cfg.Region, localRegion) // STS answers in every region
+	own, err := direct.Account(cmd.Context(), cfg)
+	if err != nil {
+		return err
+	}
+	return onlyOwnAccount(name, g.Account, own)
 }
 
 // awsConfig is the caller's configuration of AWS: environment, profile, instance, as every tool for AWS finds it.

@@ -35,11 +35,6 @@ func (env *environment) changeOwners(ctx context.Context, global *globalFlags, s
 		if err != nil {
 			return err
 		}
-		for _, s := range d.stacks {
-			if f.task.Account != "" && s.Account != f.task.Account {
-				return usage("the app does not put stack "+s.Name+" into account "+f.task.Account, "Name the account in the stack's env.")
-			}
-		}
 		t.asm, t.stacks, t.parameters, t.options.SkipAssets = d.asm, d.stacks, d.parameters, true
 		return changeRecords(ctx, env, plane, t, f.task, question, views.Edits)
 	})

@@ -37,6 +37,8 @@ func (f *parameterFlags) register(fs *pflag.FlagSet) {
 type given struct {
 	stack, key, value string
 	from              string // the flag, for messages
+	// meant are the stacks that stack names, if that is decided already.
+	meant []*assembly.Stack
 }
 
 // resolve says which value each parameter of each stack gets: by Stack.ID and parameter name. Every value has to
@@ -45,6 +47,18 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 	list, err := f.read(ctx)
 	if err != nil || len(list) == 0 {
 		return nil, err
+	}
+	for i, g := range list {
+		// A value for one account's stack must not reach the stack of that name in another account.
+		named, _ := g.stacks(stacks) // assign reports an unknown stack
+		if g.stack == "" || len(named) < 2 {
+			continue
+		}
+		if list[i].meant, err = assembly.InOneAccount(g.stack, named, ""); err != nil {
+			problem := diag.From(err)
+			problem[0].Summary += ", so " + g.from + " can't give it a value by that name"
+			return nil, problem
+		}
 	}
 	return assign(list, stacks)
 }
@@ -98,6 +112,9 @@ func assign(list []given, stacks []*assembly.Stack) (map[string]map[string]strin
 func (g given) stacks(all []*assembly.Stack) ([]*assembly.Stack, *diag.Diagnostic) {
 	if g.stack == "" {
 		return all, nil
+	}
+	if g.meant != nil {
+		return g.meant, nil
 	}
 	var chosen []*assembly.Stack
 	var names []string

@@ -51,9 +51,19 @@ func newPlan(env *environment, global *globalFlags) *cobra.Command {
 "slipway deploy --plan FILE" deploys it from the same cloud assembly without asking. It refuses when a
 record, a template, a parameter or a value of another stack has changed since.
 
-A policy is an expression in CEL, asked for every stack. It sees command, stack {name, account, region},
-outputs, broadened, and changes: {logicalId, type, action, stateful, retain, deletionPolicy, properties,
-changes}. It answers true or false, or lists what offends: changes, reasons, or {logicalId, reason}.
+A policy is an expression in CEL that is evaluated for every stack. True or an empty list allows the
+plan. False refuses it, and so does a list of changes, reasons or {logicalId, reason} objects.
+An unknown field or action is an error. docs/plans.md describes the variables:
+
+  command    "deploy" or "destroy"
+  stack      {name, account, region}
+  changes    [{logicalId, type, action, destructive, speculative, stateful, retain,
+               leftover, deletionPolicy, updateReplacePolicy, properties, changes}]
+             action is "create", "update", "replace", "delete" or "none"
+  outputs    [{name, kind, export, old, new, unknown, withheld}]
+  broadened  [{logicalId, type, allows, to, on, if, holder}]
+
+This policy refuses to delete data:
 
   changes.filter(c, c.stateful && !c.retain && c.action in ["delete", "replace"])`,
 		Example: `  # Plan in one job, deploy after the review in another
@@ -106,6 +116,7 @@ func (env *environment) planFile(ctx context.Context, plane Plane, d desired, c 
 	if file.Account, file.Region, err = plane.Identity(ctx); err != nil {
 		return file, err
 	}
+	file.OnlyAccount = env.scope.account
 	for _, s := range d.stacks {
 		file.Stacks = append(file.Stacks, s.ID)
 		plain, _, err := run.DivideParameters(s.Template, c.parameters[s.ID])

@@ -234,7 +234,7 @@ func TestCtrlCTwiceLeavesAndTheNextDeploySettles(t *testing.T) {
 func TestADeployIsCancelledFromAnotherProcess(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	x := p.begin(slow("deploy")...)
+	x := p.begin(slow("deploy", "--sandbox-speed", "2")...) // another process has to start while B is created
 	x.until("created line/A")
 	var done views.CancelDocument
 	p.slipway(&done, "cancel", "line")

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -28,30 +29,55 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// releasedFile lists what scripts may rely on, a line for each thing.
-const releasedFile = "testdata/released.txt"
+// The command-line surface is listed with one line for each thing that a script can rely on. A file in releasedDir has the
+// lines that one release added, and never changes. unreleasedFile has the lines that were added since the last release.
+const (
+	releasedDir    = "testdata/released"
+	unreleasedFile = "testdata/unreleased.txt"
+)
 
 func TestWhatScriptsRelyOnStays(t *testing.T) {
 	now := slices.Concat(commandLines(t), environmentLines(t), exitLines(), documentLines(), targetLines(t))
 	slices.Sort(now)
 	now = slices.Compact(now)
-	body, err := os.ReadFile(releasedFile)
+	added := now
+	releases, err := os.ReadDir(releasedDir)
+	if err != nil || len(releases) < 2 {
+		t.Fatalf("%s has %d releases: %v", releasedDir, len(releases), err)
+	}
+	for _, release := range releases {
+		var gone []string
+		gone, added = compareLines(linesOf(t, filepath.Join(releasedDir, release.Name())), added)
+		if gone = slices.DeleteFunc(gone, func(line string) bool { return nowGlobal(line, now) }); len(gone) > 0 {
+			t.Fatalf("Released in %s, and removed or changed since:\n  %s\n"+
+				"Scripts rely on these. Keep the old form working beside the new one, as an alias or a hidden flag.",
+				strings.TrimSuffix(release.Name(), ".txt"), strings.Join(gone, "\n  "))
+		}
+	}
+	if *update {
+		if err := os.WriteFile(unreleasedFile, []byte(strings.Join(append(added, ""), "\n")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if gone, unlisted := compareLines(linesOf(t, unreleasedFile), added); len(gone)+len(unlisted) > 0 {
+		t.Errorf("%s is out of date. Added: %q. Removed: %q.\nRun `go test ./cli/command -run %s -update`.", unreleasedFile, unlisted, gone, t.Name())
+	}
+}
+
+// nowGlobal reports whether a line is the flag of a command that still exists, and all commands now have that flag with the same type and
+// default. The line of the command itself is checked on its own.
+func nowGlobal(line string, now []string) bool {
+	command, flag, _ := strings.Cut(line, " --")
+	return strings.HasPrefix(command, "flag ") && slices.Contains(now, "flag slipway --"+flag)
+}
+
+func linesOf(t *testing.T, file string) []string {
+	t.Helper()
+	body, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	gone, added := compareLines(strings.Split(strings.TrimSpace(string(body)), "\n"), now)
-	switch {
-	case len(gone) > 0:
-		t.Fatalf("Released, and gone or changed:\n  %s\n"+
-			"Scripts rely on these: keep the old one working beside the new one, as an alias or a hidden flag. Only what no release\n"+
-			"has had may be taken out of cli/command/%s, by hand.", strings.Join(gone, "\n  "), releasedFile)
-	case *update:
-		if err := os.WriteFile(releasedFile, []byte(strings.Join(now, "\n")+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	case len(added) > 0:
-		t.Errorf("New, and to be kept from now on:\n  %s\n`go test ./cli/command -run %s -update` writes them down.", strings.Join(added, "\n  "), t.Name())
-	}
+	return strings.Split(string(body), "\n")
 }
 
 func compareLines(released, now []string) (gone, added []string) {
@@ -176,6 +202,7 @@ var documents = map[string]struct {
 	"published": {views.PublishedDocument{}, []string{"publish-assets"}},
 	"unused":    {views.UnusedDocument{}, []string{"gc"}},
 	"removed":   {removedDocument{}, []string{"sandbox reset"}},
+	"onboarded": {views.OnboardDocument{}, []string{"onboard"}},
 	"checks":    {views.DoctorDocument{}, []string{"doctor"}},
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},
 	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},

@@ -59,11 +59,11 @@ func TestOutputsComeFromTheReportsOfAPlaneWhoseRecordsAreOutOfReach(t *testing.T
 
 func TestARollbackOfNamedStacksNeedsNoRecords(t *testing.T) {
 	plane := reportingFake{&fakePlane{}, nil}
-	stacks, err := journaled(context.Background(), plane, []string{"web", "api"}, "eu-west-1")
+	stacks, err := scope{region: "eu-west-1"}.journaled(context.Background(), plane, []string{"web", "api"})
 	if err != nil || len(stacks) != 2 || stacks[1].Name != "api" || stacks[1].Region != "eu-west-1" || stacks[1].Account == "" {
 		t.Errorf("%+v, %v", stacks, err)
 	}
-	if _, err := journaled(context.Background(), plane, nil, ""); err == nil || !strings.Contains(err.Error(), "no stack was named") {
+	if _, err := (scope{}).journaled(context.Background(), plane, nil); err == nil || !strings.Contains(err.Error(), "no stack was named") {
 		t.Errorf("%v", err)
 	}
 }

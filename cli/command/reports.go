@@ -139,7 +139,7 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 			return diag.Diagnostics{{Severity: diag.Error, Summary: "the report " + path + " can't be written", Detail: err.Error(), Next: "Name a path that can be written."}}
 		}
 	}
-	r.Command, r.tracing.Version, streams.Told = cmd.CommandPath(), readVersion().Version, r.Problem
+	r.Command, r.tracing.Version, streams.Told = cmd.CommandPath(), releaseName(), r.Problem
 	r.wanted = len(r.files) > 0 || r.collector != nil || r.runner != nil
 	return nil
 }

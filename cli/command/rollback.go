@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -25,7 +26,6 @@ type rollbackFlags struct {
 	RevertFailed bool
 	Force        bool
 	Orphans      []string
-	Account      string
 }
 
 func newRollback(env *environment, global *globalFlags) *cobra.Command {
@@ -52,17 +52,13 @@ the result PARTIAL, and what could not be undone stays in the journal for anothe
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			region := askedRegion(cmd, global)
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				stacks, err := journaled(ctx, plane, args, region)
+				stacks, err := env.scope.journaled(ctx, plane, args)
 				if err != nil {
 					return err
 				}
 				if len(stacks) == 0 {
 					return env.nothingToRollBack(args, f.change.JSON)
-				}
-				for _, s := range stacks {
-					s.Account = cmp.Or(f.Account, s.Account)
 				}
 				return env.change(ctx, plane, nil, stacks, f.change, change{
 					command: runlog.CommandRollback,
@@ -78,21 +74,16 @@ the result PARTIAL, and what could not be undone stays in the journal for anothe
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.RevertFailed, "revert-failed", false, "also take back what failed operations may have changed")
 		fs.StringArrayVar(&f.Orphans, "orphan", nil, "leave the resource with this `LOGICALID` as it is; may be repeated")
-		fs.StringVar(&f.Account, "account", "", "`ID` of the stacks' account, if not yours")
 		fs.BoolVar(&f.Force, "force", false, "give up what can't be undone because a secret is not kept: it stays as it is")
 	})
 	return cmd
 }
 
 // journaled finds the stacks to roll back: the named ones that have a rollback journal, or the only one that has.
-func journaled(ctx context.Context, plane Plane, names []string, region string) ([]*assembly.Stack, error) {
-	account, _, err := plane.Identity(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
 	can := plane.Capabilities()
 	if can.Reports != nil {
-		return named(ctx, plane, names, region)
+		return s.named(ctx, plane, names)
 	}
 	if can.SettleDead != nil {
 		// An interrupted deploy has no journal before it is settled.
@@ -100,86 +91,68 @@ func journaled(ctx context.Context, plane Plane, names []string, region string) 
 			return nil, err
 		}
 	}
-	refs, err := plane.States().ListJournals(ctx)
+	states := statesOf(plane)
+	journals, err := s.list(ctx, states, states.ListJournals, "")
 	if err != nil {
 		return nil, err
 	}
 	if len(names) == 0 { // a nested stack is rolled back with the one around it
-		refs = slices.DeleteFunc(refs, func(r state.Ref) bool { return state.OutermostStack(r.Stack) != r.Stack })
-	}
-	byName := map[string][]state.Ref{}
-	for _, r := range refs {
-		if region == "" || state.Region(region) == r.Region {
-			byName[r.Stack] = append(byName[r.Stack], r)
+		journals = slices.DeleteFunc(journals, func(at runlog.StateAddress) bool { return state.OutermostStack(at.Name) != at.Name })
+		if slices.ContainsFunc(journals, func(at runlog.StateAddress) bool { return at.Name != journals[0].Name }) {
+			return nil, severalJournals(identities(journals))
 		}
-	}
-	if len(names) == 0 {
-		if len(byName) > 1 {
-			return nil, severalJournals(refs)
+		if len(journals) == 0 {
+			return nil, nil
 		}
-		for name := range byName {
-			names = append(names, name)
-		}
+		return []*assembly.Stack{stackAt(journals[0].StackRef)}, unambiguous(journals[0].Name, identities(journals))
 	}
 	var stacks []*assembly.Stack
 	for _, name := range names {
-		found := byName[name]
-		switch len(found) {
-		case 0:
-			locked, err := plane.States().LockedRegions(ctx, name)
-			if err != nil {
+		found := slices.DeleteFunc(slices.Clone(journals), func(at runlog.StateAddress) bool { return at.Name != name })
+		if len(found) == 0 { // if the stack is locked, the run reports who works on it
+			if found, err = s.locks(ctx, states, name); err != nil {
 				return nil, err
 			}
-			if len(locked) == 1 && (region == "" || state.Region(region) == locked[0]) {
-				found = []state.Ref{{Stack: name, Region: locked[0]}} // the run looks who works on it
-				break
-			}
-			if _, err := findRecord(ctx, plane.States(), name, region); err != nil {
-				return nil, err
-			}
-			continue // it stands as its last deploy has left it
-		case 1:
-		default:
-			return nil, severalRegions(name, regionsOf(found))
 		}
-		s := &assembly.Stack{ID: name, Name: name, DisplayName: name, Account: account, Region: found[0].Region}
-		if sidecar, _, err := plane.States().LoadSidecar(ctx, name, s.Region); err == nil { // else the run tells what is wrong
-			s.Account = cmp.Or(sidecar.Next.Account, account)
+		if err := cmp.Or(s.oneAccount(ctx, states, name, found), unambiguous(name, identities(found))); err != nil {
+			return nil, err
 		}
-		stacks = append(stacks, s)
+		if len(found) > 0 {
+			stacks = append(stacks, stackAt(found[0].StackRef))
+		} else if _, err := s.find(ctx, states, name); err != nil {
+			return nil, err
+		}
 	}
 	return stacks, nil
 }
 
 // named are the stacks with these names, for a plane whose journals can't be looked at from here: the run looks.
-func named(ctx context.Context, plane Plane, names []string, region string) ([]*assembly.Stack, error) {
-	account, home, err := plane.Identity(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (s scope) named(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
 	if len(names) == 0 {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "no stack was named", Detail: "which stacks can be rolled back is in their records, which callers of a control plane can't read",
 			Next: "Name the stacks.",
 		}}
 	}
-	if region == "" {
-		region = home
-	}
 	var stacks []*assembly.Stack
 	for _, name := range names {
-		stacks = append(stacks, &assembly.Stack{ID: name, Name: name, DisplayName: name, Account: account, Region: region})
+		ref, err := s.guess(ctx, plane, name)
+		if err != nil {
+			return nil, err
+		}
+		stacks = append(stacks, stackAt(ref))
 	}
 	return stacks, nil
 }
 
-func severalJournals(refs []state.Ref) error {
-	var names []string
-	for _, r := range refs {
-		names = append(names, fmt.Sprintf("%s (%s)", r.Stack, r.Region))
+func severalJournals(refs []runlog.StackRef) error {
+	var list []string
+	names := stacknames.Of(refs...)
+	for _, ref := range refs {
+		list = append(list, fmt.Sprintf("%s (%s)", ref.Name, names.Environment(ref)))
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "several stacks can be rolled back", Detail: strings.Join(names, ", "),
+		Severity: diag.Error, Summary: "several stacks can be rolled back", Detail: strings.Join(list, ", "),
 		Next: "Name the ones that you mean.",
 	}}
 }

@@ -109,6 +109,9 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 		return nil, s, err
 	}
 	o.Stacks = order.StacksOf(asm)
+	if err := assignAccount(o, g.Account); err != nil {
+		return nil, s, err
+	}
 	stacks := order.Among(asm, o.Targets()...)
 	if f.VersionSet == "" {
 		o.VersionSet = versionsOf(stacks)
@@ -120,6 +123,29 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 		}
 	}
 	return asm, s, env.annotations(stacks, f.app)
+}
+
+// assignAccount puts the environments that name neither an account nor a role into the account of --account.
+func assignAccount(o *order.Order, account string) error {
+	if account == "" {
+		return nil
+	}
+	targets := o.Targets()
+	for _, t := range targets {
+		where := order.Members(o.Environments, t.Environment)
+		if where["account"] != nil || where["role"] != nil {
+			continue
+		}
+		// The rollout makes this check itself, but only for environments that name no account.
+		for _, other := range targets {
+			if other.Place == t.Place && other.Environment != t.Environment && !t.Placed && !other.Placed {
+				return usage(fmt.Sprintf("the environments %s and %s would have the same stack %s", t.Environment, other.Environment, t.Place.Name),
+					"Say where each of them is with --environments.")
+			}
+		}
+		where["account"] = account
+	}
+	return nil
 }
 
 // values takes the parameters out of the environments, and adds those of the command line.

@@ -141,6 +141,7 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 	app := filepath.Join(t.TempDir(), "cdk.out")
 	synth := newExample(t).slipway("synth", "--output", app)
 	synth.Dir = "../../examples/rollout"
+	synth.Env = append(synth.Env, "CDK_VALIDATION=false") // It takes seconds, and the guestbook's own test runs it.
 	if out, err := synth.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -220,7 +221,9 @@ func (e *example) deployedOnce(p *local.Plane) {
 		e.must(err)
 		recorded := 0
 		for _, stack := range []string{"GuestbookData", "GuestbookWeb"} {
-			rec, _, err := p.States().Load(e.Context(), stack, region)
+			files, err := statesOf(p).Find(e.Context(), runlog.StackRef{Account: account, Region: region, Name: stack})
+			e.must(err)
+			rec, _, err := files.Load(e.Context())
 			e.must(err)
 			recorded += len(rec.Resources)
 		}

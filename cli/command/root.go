@@ -43,7 +43,14 @@ waves of what can make progress now, and shows every step.`,
 			if err := global.choose(cmd.Flags()); err != nil {
 				return err
 			}
-			return global.check(env.getenv)
+			if err := env.applySettings(cmd, global); err != nil {
+				return err
+			}
+			if err := global.check(env.getenv); err != nil {
+				return err
+			}
+			env.scope = scopeOf(cmd, global)
+			return prepareInstallation(cmd, global)
 		},
 	}
 	subcommandsOnly(root)
@@ -65,9 +72,10 @@ waves of what can make progress now, and shows every step.`,
 	add(commandsInspect, newSynth(env, global), newList(env, global), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
 	add(commandsInspect, newDrift(env, global), newScrub(env, global), newDiagnose(env, global), newConsole(env, global))
 	add(commandsLocal, newSandbox(env, global))
-	add(commandsOther, newBootstrap(env, global), newDoctor(env, global), newVersion(env), newSchema(env), newCompletion(env))
+	add(commandsOther, newBootstrap(env, global), newOnboard(env, global), newDoctor(env, global), newVersion(env), newSchema(env), newCompletion(env))
 	takeHabits(root, env.streams)
 	takeReports(root, env)
+	takeStateAccount(root, global)
 	root.SetHelpCommandGroupID(commandsOther)
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.streams.Help(helpText(cmd)) })
 	root.SetUsageFunc(func(cmd *cobra.Command) error { env.streams.Help(helpText(cmd)); return nil })

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -37,7 +38,7 @@ const listedRuns = 500
 // withRun opens the plane for f, with the run that a word means there.
 func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
-		h, err := resolveRun(ctx, plane.Log(), word)
+		h, err := env.scope.resolveRun(ctx, plane.Log(), word)
 		if err != nil {
 			return err
 		}
@@ -47,16 +48,23 @@ func (env *environment) withRun(ctx context.Context, global *globalFlags, word s
 
 // resolveRun finds the run that a word means: its id, the beginning or the end of it, or the name of a stack for the
 // run that is on it now or was the last.
-func resolveRun(ctx context.Context, log runlog.Store, word string) (runlog.Header, error) {
+func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (runlog.Header, error) {
 	h, err := log.Header(ctx, word)
 	if err == nil || !errors.Is(err, runlog.ErrNotFound) {
 		return h, err
 	}
-	of, err := log.ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: word}, Limit: listedRuns})
+	of, err := log.ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Account: s.account, Name: word}, Limit: listedRuns})
 	if err != nil {
 		return h, fmt.Errorf("listing the runs of stack %s: %w", word, err)
 	}
 	if of = changes(of); len(of) > 0 {
+		// --region may only be there to find the control plane, so it narrows the search only if the stack has runs in that region.
+		if inRegion := slices.DeleteFunc(slices.Clone(of), func(h runlog.Header) bool { return !s.has(h.Stack) }); len(inRegion) > 0 {
+			of = inRegion
+		}
+		if names := stacknames.OfRuns(of); names.SeveralAccounts() {
+			return h, unambiguous(word, names.Named(word))
+		}
 		for _, h := range of {
 			if h.Status != runlog.StatusClosed && h.Status != runlog.StatusNew {
 				return h, nil
@@ -86,7 +94,7 @@ func resolveRun(ctx context.Context, log runlog.Store, word string) (runlog.Head
 	case 0:
 		return runlog.Header{}, diag.Diagnostics{{
 			Severity: diag.Error, Summary: fmt.Sprintf("no run %q", word),
-			Detail: "there is no run with that id, and no run of a stack with that name",
+			Detail: "there is no run with that id, and no run of a stack with that name" + scope{account: s.account}.String(),
 			Next:   "`slipway runs list` shows the runs.",
 		}}
 	}
@@ -123,7 +131,7 @@ func firstBegunFirst(list []runlog.Header) {
 		if a.StartedAt.IsZero() != b.StartedAt.IsZero() {
 			return b.StartedAt.Compare(a.StartedAt)
 		}
-		return cmp.Or(a.StartedAt.Compare(b.StartedAt), strings.Compare(a.Stack.Name, b.Stack.Name))
+		return cmp.Or(a.StartedAt.Compare(b.StartedAt), strings.Compare(a.Stack.Name, b.Stack.Name), strings.Compare(a.Stack.String(), b.Stack.String()))
 	})
 	copy(list, inFamilies(list))
 }
@@ -175,7 +183,7 @@ func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 	e := views.NewRunEntry(h)
 	firstBegunFirst(children)
 	for _, c := range children {
-		e.Stacks = append(e.Stacks, c.Stack.Name)
+		e.AddStack(c.Stack)
 	}
 	if h.Status != runlog.StatusClosed {
 		e.Counts = runlog.Counts{}

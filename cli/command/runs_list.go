@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -59,6 +60,10 @@ what was done to one stack, and with --all every run: those of single stacks and
 					of := children[h.RunID]
 					if h.Kind == runlog.KindStack {
 						of = []runlog.Header{h}
+					}
+					inAccount := func(h runlog.Header) bool { return h.Stack.Account == env.scope.account }
+					if env.scope.account != "" && !slices.ContainsFunc(of, inAccount) {
+						continue
 					}
 					entries = append(entries, runEntry(h, of))
 				}

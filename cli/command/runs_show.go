@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -26,7 +27,7 @@ to go on. RUN is the id of a run, its beginning or end, or the name of a stack f
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withRun(ctx, global, args[0], func(plane Plane, h runlog.Header) error {
-				doc, err := describeRun(ctx, plane.Log(), h)
+				doc, err := describeRun(ctx, plane.Log(), h, env.home)
 				if err != nil {
 					return err
 				}
@@ -43,7 +44,7 @@ to go on. RUN is the id of a run, its beginning or end, or the name of a stack f
 }
 
 // describeRun reads a run, the runs of its stacks and all their operations.
-func describeRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.RunDetailDocument, error) {
+func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home diagnosis.Home) (views.RunDetailDocument, error) {
 	stacks, err := []runlog.Header{h}, error(nil)
 	if h.Kind == runlog.KindStack {
 		if stacks, err = withNested(ctx, log, h); err != nil {
@@ -59,7 +60,7 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.
 	}
 	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}, Next: nextStep(h)}
 	if h.Cancelled() {
-		doc.Next = strings.Join(waysOn(h, stacks, ""), "\n")
+		doc.Next = strings.Join(waysOn(h, stacks, home, ""), "\n")
 	}
 	for _, s := range stacks {
 		// A list may lag, a header does not.

@@ -3,10 +3,12 @@ package command
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -29,7 +31,12 @@ RUN is the id of a run, its beginning or end, or the name of a stack for what is
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withRun(ctx, global, args[0], func(plane Plane, h runlog.Header) error {
+				family, err := plane.Log().ListRuns(ctx, runlog.Filter{Root: h.RunID})
+				if err != nil {
+					return fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
+				}
 				follower, view := env.follower(plane, "Run "+h.RunID, views.Expectation{})
+				views.SetStacks(view, stacknames.OfRuns(family))
 				root, err := watch(ctx, plane, follower, h.RunID)
 				if err != nil {
 					if errors.Is(context.Cause(ctx), errInterrupted) {

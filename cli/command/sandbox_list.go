@@ -20,7 +20,7 @@ func newSandboxList(env *environment, global *globalFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()
 			return env.withSimulation(ctx, global, func(sim *plane.Simulation) error {
-				list, err := sim.List(ctx, sandbox.Filter{})
+				list, err := sim.List(ctx, sandbox.Filter{Account: global.Account})
 				if err != nil {
 					return err
 				}

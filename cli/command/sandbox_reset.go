@@ -25,6 +25,9 @@ events. The next deploy makes everything afresh. While another command works in 
 		Example: `  slipway sandbox reset --yes`,
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("account") {
+				return usage("sandbox reset removes all accounts, so it does not take --account", "`slipway destroy --all --local --account ID` removes one account's stacks.")
+			}
 			ctx := cmd.Context()
 			return env.withSimulation(ctx, global, func(sim *plane.Simulation) error {
 				if !yes {

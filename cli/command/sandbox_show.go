@@ -30,7 +30,7 @@ func newSandboxShow(env *environment, global *globalFlags) *cobra.Command {
 			ctx := cmd.Context()
 			return env.withSimulation(ctx, global, func(sim *plane.Simulation) error {
 				region := askedRegion(cmd, global)
-				list, err := sim.List(ctx, sandbox.Filter{Region: region, Type: args[0], Identifier: args[1]})
+				list, err := sim.List(ctx, sandbox.Filter{Account: global.Account, Region: region, Type: args[0], Identifier: args[1]})
 				if err != nil {
 					return err
 				}
@@ -48,7 +48,7 @@ func newSandboxShow(env *environment, global *globalFlags) *cobra.Command {
 						Severity: diag.Error,
 						Summary:  fmt.Sprintf("%d resources are called %q in the simulated AWS", len(list), args[1]),
 						Detail:   "an identifier is unique in one account and region only",
-						Next:     "Say which region with --region; `slipway sandbox list --json` shows all.",
+						Next:     "Say which with --account or --region; `slipway sandbox list --json` shows all.",
 					}}
 				}
 			})

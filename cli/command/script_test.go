@@ -77,6 +77,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: *update,
+		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"follow": followAdvice},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("AWS_REGION", "")
 			e.Setenv("HOME", e.WorkDir)

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -21,7 +20,7 @@ type scrubFlags struct {
 }
 
 func newScrub(env *environment, global *globalFlags) *cobra.Command {
-	f := &scrubFlags{}
+	f := &scrubFlags{selection: selectionFlags{otherAccounts: true}}
 	cmd := &cobra.Command{
 		Use:   "scrub [STACK…]",
 		Short: "Take secrets out of old records",
@@ -41,9 +40,6 @@ versions of the objects stay in a versioned bucket: change every secret that was
 				d, err := env.desired(ctx, plane, args, *global, f.app, f.selection, f.values)
 				if err != nil {
 					return err
-				}
-				for _, s := range d.stacks {
-					s.Account = cmp.Or(s.Account, f.Account)
 				}
 				t, found := taskCall{command: tasks.Scrub, asm: d.asm, stacks: d.stacks, parameters: d.parameters}, false
 				err = changeRecords(ctx, env, plane, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {

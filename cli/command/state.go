@@ -27,7 +27,7 @@ func newState(env *environment, global *globalFlags) *cobra.Command {
 func (env *environment) editRecord(cmd *cobra.Command, global *globalFlags, stack string, t taskCall, f taskFlags, question string) error {
 	ctx := cmd.Context()
 	return env.withPlane(ctx, global, func(plane Plane) (err error) {
-		if t.stacks, err = recordedStacks(ctx, plane, []string{stack}, askedRegion(cmd, global), f.Account); err != nil {
+		if t.stacks, err = env.scope.recordedStacks(ctx, plane, []string{stack}); err != nil {
 			return err
 		}
 		return changeRecords(ctx, env, plane, t, f, question, views.Edits)

@@ -24,7 +24,7 @@ finds names and values below, and "q" or an empty line leaves. Each MEMBER leads
 		Args:              argumentsBetween(1, limits.Depth),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := env.pull(cmd, global, args[0], f.Account)
+			body, err := env.pull(cmd, global, args[0])
 			if err != nil {
 				return err
 			}

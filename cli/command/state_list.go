@@ -22,14 +22,16 @@ func newStateList(env *environment, global *globalFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				refs, err := plane.States().List(ctx)
+				states := statesOf(plane)
+				refs, err := scope{account: env.scope.account, stateAccount: env.scope.stateAccount}.list(ctx, states, states.List, "")
 				if err != nil {
 					return err
 				}
 				entries := []views.StateEntry{}
 				for _, ref := range refs {
-					e := views.StateEntry{Stack: ref.Stack, Region: ref.Region}
-					rec, _, err := plane.States().Load(ctx, ref.Stack, ref.Region)
+					files := states.Of(ref)
+					e := views.StateEntry{Stack: ref.Name, Account: ref.Account, Region: ref.Region, StatePrefix: files.Prefix()}
+					rec, _, err := files.Load(ctx)
 					var newer *state.VersionError
 					switch {
 					case err == nil:
@@ -44,7 +46,7 @@ func newStateList(env *environment, global *globalFlags) *cobra.Command {
 					default:
 						return err
 					}
-					lock, err := plane.States().ReadLock(ctx, ref.Stack, ref.Region)
+					lock, err := files.ReadLock(ctx)
 					switch {
 					case err == nil && lock.Unreadable:
 						e.LockedBy = "an unreadable lock"

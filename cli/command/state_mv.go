@@ -12,7 +12,9 @@ func newStateMove(env *environment, global *globalFlags) *cobra.Command {
 		Use:   "mv STACK FROM TO",
 		Short: "Give a resource another logical ID in its record",
 		Long: `Mv renames a resource in the record of its stack, so that the next deploy keeps it under the logical ID that the
-app has for it now. Nothing in AWS is touched. A nested stack is named PARENT~LOGICALID.`,
+app has for it now. Nothing in AWS is touched. A nested stack is named PARENT~LOGICALID.
+
+FROM may also be the physical ID of an old resource that awaits deletion.`,
 		Example: `  slipway state mv guestbook-data TableCD117FA1 Entries3E0F8A2B --local
   slipway state mv guestbook-data TableCD117FA1 Entries3E0F8A2B --yes --json`,
 		Args:              argumentsBetween(3, 3),

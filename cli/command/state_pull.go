@@ -21,7 +21,7 @@ stack's instance id, which tells the names that its next resources will have: ke
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := env.pull(cmd, global, args[0], f.Account)
+			body, err := env.pull(cmd, global, args[0])
 			if err != nil {
 				return err
 			}
@@ -33,15 +33,18 @@ stack's instance id, which tells the names that its next resources will have: ke
 }
 
 // pull reads a record. Only where that is out of reach does it take a run, whose report is one more copy of it.
-func (env *environment) pull(cmd *cobra.Command, global *globalFlags, stack, account string) (body []byte, err error) {
+func (env *environment) pull(cmd *cobra.Command, global *globalFlags, stack string) (body []byte, err error) {
 	ctx := cmd.Context()
 	err = env.withPlane(ctx, global, func(plane Plane) error {
-		stacks, err := recordedStacks(ctx, plane, []string{stack}, askedRegion(cmd, global), account)
-		if err != nil {
+		if plane.Capabilities().Reports == nil {
+			files, err := env.scope.find(ctx, statesOf(plane), stack)
+			if err == nil {
+				body, err = files.Stored(ctx)
+			}
 			return err
 		}
-		if plane.Capabilities().Reports == nil {
-			body, err = plane.States().Stored(ctx, stack, stacks[0].Region)
+		stacks, err := env.scope.recordedStacks(ctx, plane, []string{stack})
+		if err != nil {
 			return err
 		}
 		out, err := runTask[tasks.PullReport](ctx, env, plane, taskCall{command: tasks.StatePull, input: tasks.PullInput{Stack: stack}, stacks: stacks})

@@ -11,7 +11,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/tasks"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -45,7 +44,11 @@ drops an export that is imported.`,
 				return err
 			}
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				t.input, t.stacks = tasks.PushInput{Stack: args[0], Record: body}, []*assembly.Stack{stackAt(ctx, plane, ref, f.Account)}
+				within := env.scope
+				within.region, t.input = ref.Region, tasks.PushInput{Stack: args[0], Record: body}
+				if t.stacks, err = within.recordedOrNew(ctx, plane, ref.Stack); err != nil {
+					return err
+				}
 				return changeRecords(ctx, env, plane, t, *f, "Replace the record?", views.Edits)
 			})
 		},

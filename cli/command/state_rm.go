@@ -15,6 +15,7 @@ func newStateRemove(env *environment, global *globalFlags) *cobra.Command {
 		Short: "Forget resources, or a whole stack",
 		Long: `Rm takes resources out of the record of a stack, or without a LOGICALID removes the record, with those of its
 nested stacks. Nothing in AWS is touched. The next deploy makes anew what the app still has.
+Name an old resource that awaits deletion by its physical ID.
 
 Without --force it keeps a record that is damaged, protected, or left by a failed deploy, or whose exports are imported.`,
 		Example: `  # Have a queue made again that somebody has deleted

@@ -24,20 +24,20 @@ its next resources will have. Don't restore a record from this. STACK is the sta
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			region := askedRegion(cmd, global)
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				ref, err := findRecord(ctx, plane.States(), args[0], region)
+				states := statesOf(plane)
+				files, err := env.scope.find(ctx, states, args[0])
 				if err != nil {
 					return err
 				}
 				if asJSON {
-					body, err := storedRecord(ctx, plane.States(), ref)
+					body, err := files.Stored(ctx)
 					if err != nil {
 						return err
 					}
 					return views.WriteStored(env.streams.Out, withheld(body))
 				}
-				rec, _, warnings, err := plane.States().LoadLenient(ctx, ref.Stack, ref.Region)
+				rec, _, warnings, err := files.LoadLenient(ctx)
 				if err != nil {
 					return err
 				}
@@ -47,7 +47,10 @@ its next resources will have. Don't restore a record from this. STACK is the sta
 					r := rec.Resources[id]
 					list = append(list, views.RecordResource{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID, ProvisionedBy: r.ProvisionedBy})
 				}
-				entry := views.StateEntry{Stack: ref.Stack, Region: ref.Region, LastModified: time.UnixMilli(rec.LastModified).UTC()}
+				entry := views.StateEntry{Stack: files.Name, Region: files.Region, LastModified: time.UnixMilli(rec.LastModified).UTC()}
+				if files.Account != states.Account() || env.scope.account != "" {
+					entry.Account, entry.StatePrefix = files.Account, files.Prefix()
+				}
 				env.streams.Record(entry, list, rec.Outputs)
 				return nil
 			})

@@ -59,7 +59,7 @@ STACK it prints that stack's template.`,
 					return err
 				}
 				opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true}
-				stacks, err := env.chooseStacks(asm, args, opts)
+				stacks, err := env.chooseStacks(ctx, plane, asm, args, opts)
 				if err != nil {
 					return err
 				}

@@ -28,7 +28,6 @@ type taskFlags struct {
 	Yes         bool
 	DryRun      bool
 	WaitForLock time.Duration
-	Account     string
 	JSON        bool
 }
 
@@ -43,9 +42,6 @@ func (f *taskFlags) register(cmd *cobra.Command) {
 
 // registerReading is register for a command that changes nothing.
 func (f *taskFlags) registerReading(cmd *cobra.Command) {
-	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.StringVar(&f.Account, "account", "", "`ID` of the stacks' account, if not yours")
-	})
 	jsonFlag(cmd, &f.JSON, "print one JSON document")
 }
 
@@ -80,6 +76,10 @@ func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCa
 	asked, err := format.Marshal(t.input)
 	if err != nil {
 		return out, fmt.Errorf("encoding the input of %s: %w", t.command, err)
+	}
+	t.options.StateAccount = env.scope.stateAccount
+	if t.asm != nil {
+		t.options.Tags = env.settings.tags
 	}
 	t.options.Task = &request.Task{Input: asked, Templates: t.asm != nil, DryRun: t.dryRun, Seen: t.seen}
 	if t.options.StateFormat, err = state.ParseFormat(env.getenv(state.FormatVariable)); err != nil {
@@ -186,29 +186,37 @@ func (env *environment) confirm(ctx context.Context, question string) error {
 
 // recordedStacks are deployed stacks by their names, without an app. For a nested one it is the outermost stack around it: that is what
 // a policy allows, and whose lock a deploy takes.
-func recordedStacks(ctx context.Context, plane Plane, wanted []string, region, account string) ([]*assembly.Stack, error) {
+func (s scope) recordedStacks(ctx context.Context, plane Plane, wanted []string) ([]*assembly.Stack, error) {
 	var stacks []*assembly.Stack
 	for _, name := range wanted {
-		ref := state.Ref{Stack: state.OutermostStack(name), Region: region}
-		if slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return s.Name == ref.Stack }) {
+		outermost := state.OutermostStack(name)
+		if slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return s.Name == outermost }) {
 			continue
 		}
-		if plane.Capabilities().Reports == nil { // else the run looks
-			found, err := findRecord(ctx, plane.States(), name, region)
-			if err != nil {
-				return nil, err
-			}
-			ref.Region = cmp.Or(found.Region, region)
+		ref, err := s.recorded(ctx, plane, name)
+		if err != nil {
+			return nil, err
 		}
-		stacks = append(stacks, stackAt(ctx, plane, ref, account))
+		ref.Name = outermost
+		stacks = append(stacks, stackAt(ref))
 	}
 	return stacks, nil
 }
 
-// stackAt is the stack of a record. Without an account it is in the one that its sidecar names, where that can be read.
-func stackAt(ctx context.Context, plane Plane, ref state.Ref, account string) *assembly.Stack {
-	if sidecar, _, err := plane.States().LoadSidecar(ctx, ref.Stack, ref.Region); err == nil {
-		account = cmp.Or(account, sidecar.Next.Account)
+// recorded returns the deployed stack with a name. With a control plane it is the run that finds out whether the stack exists.
+func (s scope) recorded(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
+	if plane.Capabilities().Reports != nil {
+		return s.guess(ctx, plane, state.OutermostStack(name))
 	}
-	return &assembly.Stack{ID: ref.Stack, Name: ref.Stack, DisplayName: ref.Stack, Account: account, Region: ref.Region}
+	files, err := s.find(ctx, statesOf(plane), name)
+	return runlog.StackRef{Account: files.Account, Region: cmp.Or(files.Region, s.region), Name: name}, err
+}
+
+// recordedOrNew is recordedStacks for one stack that need not have state.
+func (s scope) recordedOrNew(ctx context.Context, plane Plane, name string) ([]*assembly.Stack, error) {
+	stacks, err := s.recordedStacks(ctx, plane, []string{name})
+	if errors.Is(err, errNoState) {
+		return []*assembly.Stack{stackAt(runlog.StackRef{Account: s.account, Region: s.region, Name: state.OutermostStack(name)})}, nil
+	}
+	return stacks, err
 }

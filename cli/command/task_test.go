@@ -3,12 +3,12 @@ package command
 import (
 	"context"
 	"errors"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -85,7 +85,7 @@ func changeLive(ctx context.Context, service provider.Provider, r *state.Resourc
 	}
 	call := service.Delete
 	if change != nil {
-		call, req.Previous, req.Properties = service.Update, found.Properties, maps.Clone(found.Properties)
+		call, req.Previous, req.Properties = service.Update, found.Properties, format.Clone(found.Properties)
 		if code := r.Properties["Code"]; code != nil { // which is never read
 			req.Properties["Code"] = code
 		}
@@ -131,7 +131,7 @@ func TestBadInputChangesNoRecord(t *testing.T) {
 		"events prune a/b -y":                    "there can be no stack",
 		"events prune App --keep -1":             "negative",
 		"events prune App --all --keep 1":        "excludes",
-		"events prune App --json --older-than x": "invalid duration",
+		"events prune App --json --older-than x": "must be a duration",
 		"gc --runs --older-than 1":               "at least 2 days",
 	} {
 		k.does(command+" --json", exitFailed, says, `"error": {`)

@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -27,7 +28,7 @@ func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[strin
 		}
 		list[i].ShowValue = false
 		for _, s := range stacks {
-			if s.Name != d.Stack {
+			if s.Name != d.Stack || !mayBeIn(s, d.Account, stacks) {
 				continue
 			}
 			t := templates[s.ID]
@@ -53,6 +54,12 @@ func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[strin
 		}
 	}
 	return list
+}
+
+// mayBeIn reports whether a stack can be the one of its name in an account. An empty account is any.
+func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
+	named := func(other *assembly.Stack) bool { return other.Name == s.Name && other.Account == account }
+	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)
 }
 
 // written is what stands at the place of a problem, "" where that can't be told.

@@ -1,16 +1,20 @@
 package command
 
 import (
+	"cmp"
 	"runtime"
-	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	built "github.com/slipway-cdk/slipway/internal/version"
 )
 
-// release is the version that `make build` links in; "" in a binary that was built without it.
+// release replaces the version number if it is set by the linker, as `make build VERSION=…` does.
 var release string
+
+// releaseName identifies this build to a control plane and in traces.
+func releaseName() string { return cmp.Or(release, built.Read().Release()) }
 
 // version describes the binary, from what the build and the Go toolchain have recorded in it.
 type version struct {
@@ -21,43 +25,34 @@ type version struct {
 	Platform string `json:"platform"`
 }
 
-func readVersion() version {
-	v := version{Version: "(devel)", Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return v
+func versionOf(b built.Build) version {
+	return version{
+		Version: cmp.Or(release, built.Number), Revision: b.Commit, Modified: b.Modified,
+		Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
 	}
-	if info.Main.Version != "" {
-		v.Version = info.Main.Version
+}
+
+func versionLine(b built.Build) string {
+	v, commit := versionOf(b), cmp.Or(b.ShortCommit(), "not recorded")
+	if b.Modified {
+		commit += " with changes"
 	}
-	for _, s := range info.Settings {
-		switch s.Key {
-		case "vcs.revision":
-			v.Revision = s.Value
-		case "vcs.modified":
-			v.Modified = s.Value == "true"
-		}
-	}
-	if release != "" {
-		v.Version = release
-	}
-	return v
+	return "slipway " + v.Version + " (commit " + commit + ", " + v.Go + ", " + v.Platform + ")"
 }
 
 func newVersion(env *environment) *cobra.Command {
 	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "version",
-		Short: "Print the version",
+		Short: "Print the version number and the commit",
 		Example: `  slipway version
   slipway version --json`,
 		Args: noArguments,
 		RunE: func(*cobra.Command, []string) error {
-			v := readVersion()
 			if asJSON {
-				return views.WriteJSON(env.streams.Out, v)
+				return views.WriteJSON(env.streams.Out, versionOf(built.Read()))
 			}
-			env.streams.Text("slipway %s (%s, %s)", v.Version, v.Go, v.Platform)
+			env.streams.Text("%s", versionLine(built.Read()))
 			return nil
 		},
 	}

@@ -11,7 +11,12 @@ import (
 
 // redeploy deploys now and after every change of the app's files. What fails is told, and the next change is waited for.
 func (env *environment) redeploy(ctx context.Context, f deployFlags, global globalFlags, deploy func(context.Context) error) error {
-	files, err := synth.Sources(synth.Options{App: f.app.App, Output: f.app.Output})
+	opts := synth.Options{App: f.app.App, Output: f.app.Output, Notice: func(text string) { env.streams.Notice("%s", text) }}
+	_, ready, err := synth.FindApp(opts)
+	if err != nil {
+		return err
+	}
+	files, err := synth.Sources(opts)
 	if err != nil {
 		return err
 	}
@@ -26,6 +31,10 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 		}}
 	}
 	defer changes.Close() //nolint:errcheck // nothing is lost with it
+	own := newOwnOutput(changes.Pending, env.streams)
+	if !ready {
+		env.ownOutput = own
+	}
 	for {
 		if err := deploy(ctx); err != nil {
 			if ctx.Err() != nil {
@@ -40,6 +49,7 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 		if err != nil {
 			return err
 		}
+		own.edited[changed] = true
 		env.streams.Notice("%s has changed.", changed)
 	}
 }

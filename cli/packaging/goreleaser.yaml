@@ -7,13 +7,11 @@ builds:
   - main: ./cli/slipway
     targets: [linux_amd64, linux_arm64, darwin_amd64, darwin_arm64, windows_amd64]
     env: [CGO_ENABLED=0]
-    flags: [-trimpath, "-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l"]
-    tags: [lambda.norpc]
+    flags: [-trimpath, -buildvcs=true]
     ldflags: ["-s -w -X github.com/slipway-cdk/slipway/cli/command.release={{ .Env.VERSION }}"]
 
 snapshot:
-  # The version of a package begins with a digit.
-  version_template: '{{ if eq (slice .Env.VERSION 0 1) "v" }}{{ slice .Env.VERSION 1 }}{{ else }}0.0.0-{{ .Env.VERSION }}{{ end }}'
+  version_template: "{{ .Env.PACKAGE_VERSION }}"
 
 archives:
   - formats: [tar.gz]

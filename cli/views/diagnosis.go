@@ -49,6 +49,7 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	part("construct", c.ConstructPath)
 	part("source", c.Source)
 	part("where", words(" ", words("/", c.Stack, c.LogicalID), c.Type, c.Property))
+	part("account", c.Account)
 	if c.Said != nil {
 		part("answer", words(": ", c.Said.Code, c.Said.Message))
 		part("request", c.Said.RequestID)

@@ -4,32 +4,146 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/drift"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // driftValueWidth is how many columns of a value are shown without --verbose.
 const driftValueWidth = 200
 
-// Drift prints how resources differ from their baselines.
-func (s *Streams) Drift(w io.Writer, r tasks.DriftReport) {
+// driftNames is how many resources of a group are named without --verbose.
+const driftNames = 3
+
+// Drift prints how resources differ from their baselines, and what was not compared.
+func (s *Streams) Drift(w io.Writer, r tasks.DriftReport) { s.DriftAmong(w, r) }
+
+// DriftAmong is Drift for a command on the stacks asked, which may include some that were not checked.
+func (s *Streams) DriftAmong(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
+	s.drift(w, r, asked, s.Verbose)
+}
+
+// DriftToAccept is DriftAmong with the values that --accept adds to the baselines.
+func (s *Streams) DriftToAccept(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
+	s.drift(w, r, asked, true)
+}
+
+func (s *Streams) drift(w io.Writer, r tasks.DriftReport, asked []runlog.StackRef, recordable bool) {
 	limit := driftValueWidth
 	if s.Verbose {
 		limit = 0
 	}
+	var refs []runlog.StackRef
 	for _, stack := range r.Stacks {
-		fmt.Fprintln(w, Clean(fmt.Sprintf("%s (%s): %s", stack.Stack, stack.Region, stack.Summary())))
+		refs = append(refs, runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: stack.Stack})
+	}
+	among := stacknames.Of(slices.Concat(refs, asked)...)
+	for i, stack := range r.Stacks {
+		fmt.Fprintln(w, Clean(fmt.Sprintf("%s (%s): %s", stack.Stack, among.Environment(refs[i]), stack.Summary())))
 		for _, f := range stack.Resources {
 			fmt.Fprintln(w, Clean(fmt.Sprintf("  %-9s  %s  %s  %s", f.Status, f.LogicalID, f.Type, cmp.Or(f.Reason, f.PhysicalID))))
 			for _, d := range f.Differences {
-				fmt.Fprintf(w, "    %s\n", Clean(d.Path))
-				if d.Expected != nil {
-					fmt.Fprintf(w, "      - %s\n", value(d.Expected, limit))
-				}
-				if d.Actual != nil {
-					fmt.Fprintf(w, "      + %s\n", value(d.Actual, limit))
-				}
+				printDifference(w, d, limit)
 			}
 		}
+		rest := stack.NotCompared
+		if recordable {
+			rest = printRecordable(w, rest, limit)
+		}
+		s.printNotCompared(w, rest)
+	}
+}
+
+func printDifference(w io.Writer, d drift.Difference, limit int) {
+	fmt.Fprintf(w, "    %s\n", Clean(d.Path))
+	if d.Expected != nil {
+		fmt.Fprintf(w, "      - %s\n", value(d.Expected, limit))
+	}
+	if d.Actual != nil {
+		fmt.Fprintf(w, "      + %s\n", value(d.Actual, limit))
+	}
+}
+
+// printRecordable prints the live values of the properties that a baseline lacks, and returns the entries without those properties.
+func printRecordable(w io.Writer, entries []tasks.NotCompared, limit int) (rest []tasks.NotCompared) {
+	for _, n := range entries {
+		if n.Recordable() {
+			label := "not in the baseline"
+			if n.Recorded {
+				label = "recorded"
+			}
+			fmt.Fprintln(w, Clean(fmt.Sprintf("  %-9s  %s  %s", label, n.LogicalID, n.Type)))
+		}
+		var others []drift.Gap
+		for _, g := range n.Properties {
+			if g.Recordable {
+				printDifference(w, drift.Difference{Path: g.Property, Actual: g.Actual}, limit)
+			} else {
+				others = append(others, g)
+			}
+		}
+		if n.Properties = others; len(others) > 0 {
+			rest = append(rest, n)
+		}
+	}
+	return rest
+}
+
+// printNotCompared prints one line for each resource type and reason. Resources with the same properties share the line.
+func (s *Streams) printNotCompared(w io.Writer, entries []tasks.NotCompared) {
+	type group struct{ typeName, properties, reason string }
+	var groups []group
+	ids := map[group][]string{}
+	for _, n := range entries {
+		byReason := map[string][]string{}
+		for _, g := range n.Properties {
+			byReason[g.Reason] = append(byReason[g.Reason], g.Property)
+		}
+		for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+			g := group{n.Type, strings.Join(byReason[reason], ", "), reason}
+			if ids[g] == nil {
+				groups = append(groups, g)
+			}
+			ids[g] = append(ids[g], n.LogicalID)
+		}
+	}
+	if len(groups) > 0 {
+		fmt.Fprintln(w, "  Not compared:")
+	}
+	for _, g := range groups {
+		named := strings.Join(ids[g], ", ")
+		if more := len(ids[g]) - driftNames; more > 0 && !s.Verbose {
+			named = fmt.Sprintf("%s and %d more", strings.Join(ids[g][:driftNames], ", "), more)
+		}
+		fmt.Fprintln(w, Clean(fmt.Sprintf("    %s  %s  %s (%s)", named, g.typeName, g.properties, g.reason)))
+	}
+}
+
+// DriftAdvice says what to do about the findings of a report.
+func (s *Streams) DriftAdvice(r tasks.DriftReport) {
+	var modified, recordable bool
+	for _, stack := range r.Stacks {
+		modified = modified || stack.Count(tasks.Modified) > 0
+		recordable = recordable || slices.ContainsFunc(stack.NotCompared, tasks.NotCompared.Recordable)
+		var deleted []string
+		for _, f := range stack.Resources {
+			if f.Status == tasks.Deleted {
+				deleted = append(deleted, f.LogicalID)
+			}
+		}
+		if len(deleted) > 0 {
+			s.Notice("To recreate what was deleted, run `%s` and deploy again.", Clean(stack.ForgetCommand(deleted...)))
+		}
+	}
+	if modified {
+		s.Notice("For modified resources, --revert restores the baseline and --accept keeps the changes.")
+	}
+	if recordable {
+		s.Notice("--accept records the properties that are not in the baseline, so that they are compared from then on.")
 	}
 }

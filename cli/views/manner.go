@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/internal/timeleft"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -12,6 +13,17 @@ import (
 type ProgressView interface {
 	Renderer
 	Failures() []runlog.Event
+}
+
+// SetStacks tells a view from Progress which stacks its run is known to have, before the first event. The view learns of others from
+// their events.
+func SetStacks(view ProgressView, known *stacknames.Set) {
+	switch v := view.(type) {
+	case *Live:
+		v.p.names = known
+	case *Plain:
+		v.p.names = known
+	}
 }
 
 // Progress is the view of a run that fits Err: drawn in place or in lines, quiet or verbose. left tells how long the run will still take.

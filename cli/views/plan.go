@@ -46,6 +46,9 @@ func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) PlanCo
 	if n := len(list) - len(shown); n > 0 {
 		p.line(plural(n, "stack") + " without changes" + p.dim(" (--verbose names them)"))
 	}
+	if loss := RisksOf(list).lossWarning(); loss != "" {
+		p.line(p.red(loss))
+	}
 	counts := CountPlan(list)
 	label := "Plan: "
 	if style == Detail {
@@ -80,7 +83,10 @@ func (p planPrinter) stack(v plan.StackView) {
 	var headings [][]string
 	actions := map[string]diff.Action{}
 	for _, c := range v.Changes {
-		if actions[c.LogicalID] = c.Action; c.Action != diff.ActionNone || c.RecordOnly {
+		if c.Leftover == "" {
+			actions[c.LogicalID] = c.Action
+		}
+		if c.Action != diff.ActionNone || c.RecordOnly {
 			changes, headings = append(changes, c), append(headings, p.heading(c))
 		}
 	}
@@ -159,22 +165,39 @@ func (p planPrinter) heading(c diff.Change) []string {
 	notes := ""
 	note := func(s string) { notes += "  " + p.dim("("+s+")") }
 	if c.Adopted {
-		note("adopted: a rollback has left it in AWS")
+		note("taken back: an earlier run left it in AWS")
+	} else if c.TakesOver != "" {
+		note("takes over from " + Clean(c.TakesOver) + ", which is not deleted")
+	} else if c.SharedWith != "" {
+		note("shared with " + Clean(c.SharedWith) + ", no call to AWS")
 	} else if c.RecordOnly {
 		note("policies or dependencies only, no call to AWS")
+	}
+	if c.Leftover != "" {
+		note("no longer in use: " + Clean(c.Leftover))
+	}
+	if len(c.RebuiltIndexes) > 0 {
+		note("deletes and rebuilds the index " + Clean(strings.Join(c.RebuiltIndexes, ", ")))
+	}
+	if c.MayReplace {
+		note("may replace: its handler decides")
 	}
 	if c.Speculative {
 		note("only if its new value differs")
 	}
-	switch gone := c.Action == diff.ActionReplace || c.Action == diff.ActionDelete; {
+	switch {
+	case c.HeldBy != "":
+		note("stays in AWS: held by " + Clean(c.HeldBy))
 	case c.Retain && c.Action == diff.ActionReplace:
 		note("the old one stays in AWS: UpdateReplacePolicy")
+	case c.Retain && c.Leftover != "":
+		note("stays in AWS: UpdateReplacePolicy")
 	case c.Retain:
 		note("stays in AWS: DeletionPolicy")
 	case c.Action == diff.ActionDelete && diff.Retained(c.DeletionPolicy):
 		note("its DeletionPolicy would keep it in AWS; a simulated account keeps nothing")
-	case gone && c.Stateful:
-		notes += "  " + p.red("(it holds data)")
+	case deletesData(c):
+		notes += "  " + p.dataLoss(c)
 	}
 	if c.DeleteFirst {
 		note("the old one is deleted before the new one is created")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -23,10 +24,11 @@ type progress struct {
 	done     map[opKey]int // attempts that have ended, so that a late start is not shown
 	failures []runlog.Event
 	stacks   map[string]int // expected operations by stack, from the plan that was shown
+	names    *stacknames.Set
 }
 
 type runProgress struct {
-	stack        string
+	stack        runlog.StackRef
 	total, ended int
 	deployment   bool
 	rollingBack  bool
@@ -45,12 +47,13 @@ type flight struct {
 	since   time.Time
 }
 
-// Expectation is what the shown plan lets a renderer expect: operations by stack name.
+// Expectation is what the shown plan lets a renderer expect: operations by the stack's key in the plan's stacknames.Set.
 type Expectation map[string]int
 
 func newProgress(expect Expectation) *progress {
 	p := &progress{
 		expected: expect,
+		names:    &stacknames.Set{},
 		runs:     map[string]*runProgress{},
 		inFlight: map[opKey]*flight{},
 		done:     map[opKey]int{},
@@ -65,7 +68,7 @@ func newProgress(expect Expectation) *progress {
 func (p *progress) run(e runlog.Event) *runProgress {
 	r := p.runs[e.RunID]
 	if r == nil {
-		r = &runProgress{stack: e.Stack}
+		r = &runProgress{stack: stacknames.OfEvent(e)}
 		p.runs[e.RunID] = r
 	}
 	switch e.Type {
@@ -90,6 +93,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	if p.started.IsZero() {
 		p.started = e.Time
 	}
+	p.names.Add(stacknames.OfEvent(e))
 	r := p.run(e)
 	switch e.Type {
 	case runlog.RunStarted:
@@ -98,8 +102,8 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		}
 	case runlog.Planned:
 		r.total = e.Total
-		delete(p.stacks, r.stack)
-		return line{at: e.Time, tone: toneQuiet, verb: "planned", name: "stack " + stackName(e), detail: plural(e.Total, "operation") + ", run " + Clean(e.RunID)}, p.verbose && !r.deployment
+		delete(p.stacks, p.plannedAs(r.stack))
+		return line{at: e.Time, tone: toneQuiet, verb: "planned", name: "stack " + p.stackName(e), detail: plural(e.Total, "operation") + ", run " + Clean(e.RunID)}, p.verbose && !r.deployment
 	case runlog.OpStarted, runlog.AssetStarted:
 		p.start(e)
 		return p.opLine(e, toneQuiet, present(e.Action)), p.verbose
@@ -129,9 +133,9 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneQuiet, "retained"), true
 	case runlog.RollbackStarted:
 		r.rollingBack = true
-		return line{at: e.Time, tone: toneWarn, verb: "rolling back", name: stackName(e), detail: Clean(e.Message)}, true
+		return line{at: e.Time, tone: toneWarn, verb: "rolling back", name: p.stackName(e), detail: Clean(e.Message)}, true
 	case runlog.WaitingForLock, runlog.RunningMacros:
-		return line{at: e.Time, tone: toneWarn, verb: "waiting", name: "stack " + stackName(e), detail: Clean(e.Message)}, true
+		return line{at: e.Time, tone: toneWarn, verb: "waiting", name: "stack " + p.stackName(e), detail: Clean(e.Message)}, true
 	case runlog.Warned:
 		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(e.Message)}, true
 	case runlog.StackFinished:
@@ -223,7 +227,10 @@ func (p *progress) rollingBack() bool {
 
 // name is how an operation is called: "stack/LogicalID", or the asset's name.
 func (p *progress) name(e runlog.Event) string {
-	stack := cmp.Or(e.Stack, p.run(e).stack)
+	if stack, ok := stacknames.OfOperation(e.Subject()); ok {
+		return Clean(p.names.Label(stack))
+	}
+	stack := cmp.Or(p.names.Label(stacknames.OfEvent(e)), p.names.Label(p.run(e).stack))
 	switch {
 	case e.LogicalID == "":
 		return Clean(stack)
@@ -236,14 +243,14 @@ func (p *progress) name(e runlog.Event) string {
 
 // label is name with the construct's path in place of the logical ID, where that is known.
 func (p *progress) label(e runlog.Event) string {
-	if _, planned := p.expected[e.Stack]; p.oneStack && planned && e.LogicalID != "" {
+	if _, planned := p.expected[p.plannedAs(stacknames.OfEvent(e))]; p.oneStack && planned && e.LogicalID != "" {
 		return Clean(e.Label(e.LogicalID))
 	}
 	if e.ConstructPath == "" {
 		return p.name(e)
 	}
 	first, _, _ := strings.Cut(e.ConstructPath, "/")
-	return Clean(first + "/" + e.Label(e.LogicalID))
+	return Clean(words("/", p.names.Account(stacknames.OfEvent(e)), first, e.Label(e.LogicalID)))
 }
 
 func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
@@ -264,7 +271,7 @@ func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 }
 
 func (p *progress) finished(e runlog.Event) line {
-	l := line{at: e.Time, tone: toneGood, verb: runlog.Ending(e.Result, e.Failure), name: "stack " + stackName(e)}
+	l := line{at: e.Time, tone: toneGood, verb: runlog.Ending(e.Result, e.Failure), name: "stack " + p.stackName(e)}
 	switch e.Result {
 	case runlog.ResultFailed:
 		l.tone = toneBad
@@ -290,7 +297,20 @@ func (p *progress) finished(e runlog.Event) line {
 // never is the duration in the last event of a run that has no start.
 const never = math.MaxInt64 / int64(time.Millisecond)
 
-func stackName(e runlog.Event) string { return Clean(cmp.Or(e.Stack, e.LogicalID)) }
+func (p *progress) stackName(e runlog.Event) string {
+	return Clean(cmp.Or(p.names.Label(stacknames.OfEvent(e)), e.LogicalID))
+}
+
+// plannedAs returns a stack's key in the Expectation. The events of a control plane of release 0.2.0 have no account, but there the region
+// tells stacks of one name apart.
+func (p *progress) plannedAs(stack runlog.StackRef) string {
+	for _, known := range p.names.Named(stack.Name) {
+		if stack.Account == "" && known.Region == stack.Region {
+			stack = known
+		}
+	}
+	return p.names.Key(stack)
+}
 
 // ErrorText writes a failed operation's error on one line: "AccessDenied: message".
 func ErrorText(err *runlog.OpError) string {

@@ -18,8 +18,12 @@ func (s *Streams) Ask(ctx context.Context, question string) (bool, error) {
 
 func isYes(line string) bool { return strings.EqualFold(line, "y") || strings.EqualFold(line, "yes") }
 
-// Approve is Ask about plans: "d" shows them with all values and new permissions, and asks again.
+// Approve is Ask about plans: "d" shows them with all values and new permissions, and asks again. The question starts with the number of
+// stateful resources that are deleted, because the plan may have gone to a file or scrolled away.
 func (s *Streams) Approve(ctx context.Context, question string, plans []plan.StackView) (bool, error) {
+	if lost := RisksOf(plans).losses(); len(lost) > 0 {
+		question = plural(len(lost), "stateful resource") + " will be deleted. " + question
+	}
 	line, err := s.ask(ctx, question+" [y/N] (d: details)", len(question))
 	if !strings.EqualFold(line, "d") && !strings.EqualFold(line, "details") {
 		return isYes(line), err

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/rehearsal"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // namedAtMost is how many resources of a list are named before the rest is counted.
@@ -15,9 +17,13 @@ const namedAtMost = 4
 
 // Rehearsal prints how a deploy would go.
 func (s *Streams) Rehearsal(r rehearsal.Rehearsal) {
+	among := &stacknames.Set{}
+	for _, stack := range r.Stacks {
+		among.Add(runlog.StackRef{Account: stack.Account, Name: stack.Stack})
+	}
 	for _, stack := range r.Stacks {
 		if len(stack.Steps)+len(stack.NotBegun) > 0 || stack.Outcome == rehearsal.NotCompared {
-			s.rehearsedStack(stack)
+			s.rehearsedStack(stack, among)
 		}
 	}
 	if len(r.SlowestPath) == 0 {
@@ -25,7 +31,7 @@ func (s *Streams) Rehearsal(r rehearsal.Rehearsal) {
 		return
 	}
 	s.Text("The slowest path:")
-	s.steps(r.SlowestPath, len(r.Stacks) > 1)
+	s.steps(r.SlowestPath, len(r.Stacks) > 1, among)
 	s.Text("")
 	s.Text("About %s; %s where AWS is slow throughout.", predicted(r.Seconds), predicted(r.SlowSeconds))
 }
@@ -39,8 +45,9 @@ var rehearsedOutcomes = map[string]string{
 	rehearsal.RolledBack:  "would be rolled back",
 }
 
-func (s *Streams) rehearsedStack(stack rehearsal.Stack) {
-	s.Text("%s (%s) %s", stack.Stack, stack.Region, rehearsedOutcomes[stack.Outcome])
+func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *stacknames.Set) {
+	where := among.Environment(runlog.StackRef{Account: stack.Account, Region: stack.Region})
+	s.Text("%s (%s) %s", stack.Stack, where, rehearsedOutcomes[stack.Outcome])
 	var rows [][]string
 	for rest := stack.Steps; len(rest) > 0; {
 		first, end, ids := rest[0], 0.0, []string{}
@@ -62,7 +69,7 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack) {
 	}
 	if len(stack.Rollback) > 0 {
 		s.Text("The rollback:")
-		s.steps(stack.Rollback, false)
+		s.steps(stack.Rollback, false, among)
 	}
 	for _, lost := range stack.Irreversible {
 		s.Text("%s does not come back as it was: %s.", lost.LogicalID, lost.Reason)
@@ -70,12 +77,12 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack) {
 	s.Text("")
 }
 
-func (s *Streams) steps(list []rehearsal.Step, withStack bool) {
+func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *stacknames.Set) {
 	var rows [][]string
 	for _, step := range list {
 		name, action := step.LogicalID, string(step.Action)
 		if withStack {
-			name = step.Stack + "/" + name
+			name = among.Label(runlog.StackRef{Account: step.Account, Name: step.Stack}) + "/" + name
 		}
 		if step.Action == plan.ActionForget {
 			action = "retain"

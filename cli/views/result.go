@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -26,6 +27,7 @@ type ErrorDocument struct {
 type RunDocument struct {
 	RunID      string         `json:"runId"`
 	Stack      string         `json:"stack"`
+	Account    string         `json:"account,omitempty"`
 	Region     string         `json:"region"`
 	Command    runlog.Command `json:"command"`
 	Result     runlog.Result  `json:"result"`
@@ -41,7 +43,7 @@ type RunDocument struct {
 // ResultDocument is what deploy and destroy print with --json.
 type ResultDocument struct {
 	Result runlog.Result `json:"result"`
-	// Runs has the run of each stack, in dependency order.
+	// Runs has the run of each stack, in dependency order. A stack whose cleanup waited for other stacks has a second run.
 	Runs []RunDocument `json:"runs"`
 	// Cancelled: the result is FAILED because somebody has cancelled the run.
 	Cancelled bool `json:"cancelled,omitempty"`
@@ -63,10 +65,12 @@ type FailureDocument struct {
 // DiffDocument is what diff prints with --json.
 type DiffDocument struct {
 	Differences bool `json:"differences"`
-	// PermissionsBroadened: something is allowed that was not allowed before; Stacks tell what.
-	PermissionsBroadened bool             `json:"permissionsBroadened"`
-	Stacks               []plan.StackView `json:"stacks"`
-	Diagnostics          diag.Diagnostics `json:"diagnostics,omitempty"`
+	// PermissionsBroadened is true if a change may allow more than before, or a stack could not be compared.
+	PermissionsBroadened bool `json:"permissionsBroadened"`
+	// Destructive is true if a resource may be deleted, replaced or orphaned.
+	Destructive bool             `json:"destructive"`
+	Stacks      []plan.StackView `json:"stacks"`
+	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 }
 
 // Outcome is one stack's run as it ended.
@@ -75,11 +79,20 @@ type Outcome struct {
 	Outputs map[string]any
 }
 
+// StacksOf returns the stacks of some runs.
+func StacksOf(list []Outcome) *stacknames.Set {
+	stacks := &stacknames.Set{}
+	for _, o := range list {
+		stacks.Add(o.Header.Stack)
+	}
+	return stacks
+}
+
 // NewRunDocument describes a run from its header.
 func NewRunDocument(o Outcome) RunDocument {
 	h := o.Header
 	d := RunDocument{
-		RunID: h.RunID, Stack: h.Stack.Name, Region: h.Stack.Region, Command: h.Command, Result: h.Result,
+		RunID: h.RunID, Stack: h.Stack.Name, Account: h.Stack.Account, Region: h.Stack.Region, Command: h.Command, Result: h.Result,
 		Waves: h.Waves, DurationMs: Duration(h).Milliseconds(), Counts: h.Counts, Outputs: o.Outputs, Cancelled: h.Cancelled(),
 	}
 	if d.Outputs == nil {
@@ -122,7 +135,10 @@ func Duration(h runlog.Header) time.Duration {
 }
 
 // Failures repeats failed operations on Err, so that they need not be looked for among the finished lines.
-func (s *Streams) Failures(list []runlog.Event) {
+func (s *Streams) Failures(list []runlog.Event) { s.FailuresAmong(list, &stacknames.Set{}) }
+
+// FailuresAmong is Failures for a run whose stacks may be in several accounts.
+func (s *Streams) FailuresAmong(list []runlog.Event, stacks *stacknames.Set) {
 	if len(list) == 0 {
 		return
 	}
@@ -131,7 +147,7 @@ func (s *Streams) Failures(list []runlog.Event) {
 	for _, e := range list {
 		name := Clean(e.LogicalID)
 		if e.Stack != "" && e.Type == runlog.OpFail {
-			name = Clean(e.Stack) + "/" + name
+			name = Clean(stacks.Label(stacknames.OfEvent(e))) + "/" + name
 		}
 		s.Err.say("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+words("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
@@ -159,23 +175,29 @@ func errorLines(err *runlog.OpError) string {
 func (s *Streams) Result(root runlog.Header, list []Outcome) {
 	p := s.Out.palette()
 	var total runlog.Counts
+	stacks := StacksOf(list)
 	if len(list) > 0 && !s.Quiet {
 		_, _ = fmt.Fprintln(s.Out)
 	}
+	listed := map[runlog.StackRef]bool{}
 	for _, o := range list {
-		h := o.Header
-		total = addCounts(total, h.Counts)
-		line := p.bold("Stack "+stackTitle(h.Stack.Name)) + " " + p.dim("("+Clean(h.Stack.Region)+")") + "  " + endingWord(p, h)
+		h, title := o.Header, "Stack "
+		cleanup := listed[h.Stack] // a stack has a second run if its cleanup waited for other stacks
+		if cleanup {
+			title = "Cleanup of stack "
+		}
+		listed[h.Stack], total = true, addCounts(total, h.Counts)
+		line := p.bold(title+stackTitle(h.Stack.Name)) + " " + p.dim("("+Clean(stacks.Environment(h.Stack))+")") + "  " + endingWord(p, h)
 		if !h.Failure.NotBegun() {
 			line += " in " + Elapsed(Duration(h)) + ": " + CountsLine(h.Counts)
 		}
 		s.Out.say(line, tailHang)
-		if h.Command == runlog.CommandDeploy {
+		if h.Command == runlog.CommandDeploy && !cleanup {
 			writeOutputs(s.Out, o.Outputs)
 		}
 	}
 	if len(list) > 1 {
-		s.Out.say(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(list), "stack")), endingWord(p, root), Elapsed(Duration(root)), CountsLine(total)), tailHang)
+		s.Out.say(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(Duration(root)), CountsLine(total)), tailHang)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -15,9 +16,12 @@ type RunEntry struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
 	// Stacks are the names of the stacks that it is about.
-	Stacks []string      `json:"stacks"`
-	Region string        `json:"region,omitempty"`
-	Status runlog.Status `json:"status"`
+	Stacks []string `json:"stacks"`
+	// Account is the account of these stacks, if they have only one. Accounts lists the account of each of them.
+	Account  string        `json:"account,omitempty"`
+	Accounts []string      `json:"accounts,omitempty"`
+	Region   string        `json:"region,omitempty"`
+	Status   runlog.Status `json:"status"`
 	// Result is empty while the run goes on.
 	Result     runlog.Result  `json:"result,omitempty"`
 	CreatedAt  time.Time      `json:"createdAt"`
@@ -27,6 +31,25 @@ type RunEntry struct {
 	Error      *ErrorDocument `json:"error,omitempty"`
 	// Cancelled: the result is FAILED because somebody has cancelled the run.
 	Cancelled bool `json:"cancelled,omitempty"`
+
+	stacks []runlog.StackRef
+}
+
+// AddStack adds a stack that the run is about.
+func (e *RunEntry) AddStack(stack runlog.StackRef) {
+	e.Stacks, e.Accounts, e.stacks = append(e.Stacks, stack.Name), append(e.Accounts, stack.Account), append(e.stacks, stack)
+	if e.Account = stack.Account; slices.ContainsFunc(e.Accounts, func(account string) bool { return account != stack.Account }) {
+		e.Account = ""
+	}
+}
+
+// labels lists the run's stacks for people.
+func (e RunEntry) labels(among *stacknames.Set) string {
+	labels := slices.Clone(e.Stacks)
+	for i, stack := range e.stacks {
+		labels[i] = among.Label(stack)
+	}
+	return strings.Join(labels, ", ")
 }
 
 // ended is as much of a header as tells how the run has ended.
@@ -71,7 +94,7 @@ type StackRunDocument struct {
 func NewStackRunDocument(h runlog.Header, ops []runlog.Op) StackRunDocument {
 	d := StackRunDocument{RunEntry: NewRunEntry(h), Phase: h.Phase, Operations: []OperationDocument{}}
 	if h.Stack.Name != "" {
-		d.Stacks = []string{h.Stack.Name}
+		d.AddStack(h.Stack)
 	}
 	ops = slices.Clone(ops)
 	slices.SortStableFunc(ops, func(a, b runlog.Op) int {
@@ -154,13 +177,18 @@ func (s *Streams) RunTable(list []RunEntry) {
 		s.Notice("No run is recorded here.")
 		return
 	}
+	var stacks []runlog.StackRef
+	for _, e := range list {
+		stacks = append(stacks, e.stacks...)
+	}
 	var rows [][]string
+	among := stacknames.Of(stacks...)
 	for _, e := range list {
 		took := "-"
 		if !e.FinishedAt.IsZero() && !e.StartedAt.IsZero() {
 			took = Elapsed(e.FinishedAt.Sub(e.StartedAt))
 		}
-		rows = append(rows, []string{e.RunID, string(e.Command), strings.Join(e.Stacks, ", "), moment(e.CreatedAt), took, stateOf(e), CountsLine(e.Counts)})
+		rows = append(rows, []string{e.RunID, string(e.Command), e.labels(among), moment(e.CreatedAt), took, stateOf(e), CountsLine(e.Counts)})
 	}
 	s.table([]string{"run", "command", "stacks", "asked for", "took", "state", "changes"}, rows)
 }
@@ -170,9 +198,11 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
 	s.Out.say(fmt.Sprintf("%s  %s, asked for %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, moment(d.CreatedAt), s.state(d.RunEntry)), 2)
 	s.cause(d.RunEntry, "")
+	among := stacknames.Of(d.stacks...)
 	for _, r := range d.Runs {
 		if r.RunID != d.RunID {
-			_, _ = fmt.Fprintf(s.Out, "\n%s (%s)  %s: %s\n", p.bold("Stack "+stackTitle(strings.Join(r.Stacks, ", "))), Clean(r.Region), s.state(r.RunEntry), CountsLine(r.Counts))
+			where := among.Environment(runlog.StackRef{Account: r.Account, Region: r.Region})
+			_, _ = fmt.Fprintf(s.Out, "\n%s (%s)  %s: %s\n", p.bold("Stack "+stackTitle(strings.Join(r.Stacks, ", "))), Clean(where), s.state(r.RunEntry), CountsLine(r.Counts))
 			_, _ = fmt.Fprintf(s.Out, "  %s\n", p.dim("run "+Clean(r.RunID)))
 			s.cause(r.RunEntry, "  ")
 		}

@@ -25,6 +25,22 @@ func (s *Streams) table(header []string, rows [][]string) {
 	}
 }
 
+// tableWithAccounts prints a table that has a column "region". If the rows are in several accounts, it puts a column "account" before it.
+func (s *Streams) tableWithAccounts(header []string, rows [][]string, account func(row int) string) {
+	accounts := map[string]bool{}
+	for i := range rows {
+		accounts[account(i)] = true
+	}
+	if delete(accounts, ""); len(accounts) > 1 {
+		column := slices.Index(header, "region")
+		header = slices.Insert(header, column, "account")
+		for i := range rows {
+			rows[i] = slices.Insert(rows[i], column, account(i))
+		}
+	}
+	s.table(header, rows)
+}
+
 // StackEntry is one stack in the output of list and synth.
 type StackEntry struct {
 	ID          string   `json:"id"`
@@ -60,8 +76,11 @@ func orAny(s string) string {
 
 // StateEntry is one stack record in the output of state list.
 type StateEntry struct {
-	Stack        string    `json:"stack"`
-	Region       string    `json:"region"`
+	Stack   string `json:"stack"`
+	Account string `json:"account,omitempty"`
+	Region  string `json:"region"`
+	// StatePrefix is the first part of the state's key, which cdkd takes as --state-prefix.
+	StatePrefix  string    `json:"statePrefix,omitempty"`
 	Resources    int       `json:"resources"`
 	LastModified time.Time `json:"lastModified"`
 	// LockedBy is who works on the stack now, "" when nobody does.
@@ -93,7 +112,7 @@ func (s *Streams) StateTable(list []StateEntry) {
 		}
 		rows = append(rows, []string{e.Stack, e.Region, n, moment(e.LastModified), lock})
 	}
-	s.table([]string{"stack", "region", "resources", "last modified", "locked by"}, rows)
+	s.tableWithAccounts([]string{"stack", "region", "resources", "last modified", "locked by"}, rows, func(i int) string { return list[i].Account })
 }
 
 func moment(t time.Time) string {
@@ -109,7 +128,10 @@ type RecordResource struct{ LogicalID, Type, PhysicalID, ProvisionedBy string }
 // Record prints a stack record without its property values; --json shows those.
 func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[string]any) {
 	p := s.Out.palette()
-	_, _ = fmt.Fprintf(s.Out, "%s (%s), last modified %s\n", p.bold("Stack "+Clean(e.Stack)), Clean(e.Region), moment(e.LastModified))
+	_, _ = fmt.Fprintf(s.Out, "%s (%s), last modified %s\n", p.bold("Stack "+Clean(e.Stack)), Clean(words(", ", e.Account, e.Region)), moment(e.LastModified))
+	if e.StatePrefix != "" {
+		_, _ = fmt.Fprintf(s.Out, "State prefix: %s\n", Clean(e.StatePrefix))
+	}
 	var rows [][]string
 	for _, r := range resources {
 		by := r.ProvisionedBy
@@ -146,7 +168,7 @@ func (s *Streams) SandboxTable(list []SandboxEntry) {
 	for _, e := range list {
 		rows = append(rows, []string{e.Type, e.Identifier, e.Region})
 	}
-	s.table([]string{"type", "identifier", "region"}, rows)
+	s.tableWithAccounts([]string{"type", "identifier", "region"}, rows, func(i int) string { return list[i].Account })
 }
 
 // EventEntry is an event in the output of events: logicalId is always there, empty for what concerns the
@@ -206,7 +228,7 @@ func within(stack string, e runlog.Event) string {
 	return strings.TrimSuffix(strings.ReplaceAll(way, "~", "/")+"/"+e.LogicalID, "/")
 }
 
-// RunHeading prints which run follows and how it ended.
+// RunHeading prints which run follows and how it ended. It shows the stack's account if the header has one.
 func (s *Streams) RunHeading(h runlog.Header) {
 	p := s.Out.palette()
 	result := "still " + string(h.Status)
@@ -215,7 +237,7 @@ func (s *Streams) RunHeading(h runlog.Header) {
 	}
 	stack := Clean(h.Stack.Name)
 	if h.Stack.Region != "" {
-		stack += " (" + Clean(h.Stack.Region) + ")"
+		stack += " (" + Clean(words(", ", h.Stack.Account, h.Stack.Region)) + ")"
 	}
 	s.Out.say(fmt.Sprintf("%s  %s of %s, %s: %s", p.bold("Run "+Clean(h.RunID)), h.Command, stack, moment(h.CreatedAt), result), 2)
 }

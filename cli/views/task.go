@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/retention"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -25,8 +26,12 @@ type TaskDocument[R any] struct {
 
 // Edits lists changes of records, and reports whether there are any.
 func Edits(w io.Writer, r tasks.EditReport) bool {
+	var among stacknames.Set
 	for _, e := range r.Edits {
-		where := diag.Diagnostic{Stack: e.Stack, LogicalID: e.LogicalID}.Where()
+		among.Add(runlog.StackRef{Account: e.Account, Name: e.Stack})
+	}
+	for _, e := range r.Edits {
+		where := diag.Diagnostic{Stack: among.Label(runlog.StackRef{Account: e.Account, Name: e.Stack}), LogicalID: e.LogicalID}.Where()
 		parts := slices.DeleteFunc([]string{pad(e.Action, len(tasks.Forgotten)), where, e.Type, e.PhysicalID, e.Detail()}, func(s string) bool { return s == "" })
 		fmt.Fprintln(w, Clean(strings.Join(parts, "  ")))
 	}

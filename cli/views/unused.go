@@ -2,9 +2,11 @@ package views
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/retention"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
@@ -17,13 +19,19 @@ type UnusedDocument struct {
 	// Published is how many assets there are, or were, in all, and Records how many records were read.
 	Published int `json:"published"`
 	Records   int `json:"records"`
+	// Unrecorded are the keys of the states whose assets are not recorded. If there is one, no asset is listed.
+	Unrecorded []string `json:"unrecorded,omitempty"`
+	// Uncertain are the keys of files that describe a retained resource without its assets. Older assets are kept for it.
+	Uncertain []string `json:"uncertain,omitempty"`
+	// Withheld is the number of assets that are kept only for these two reasons.
+	Withheld int `json:"withheld,omitempty"`
 	// Old is what was found with --runs.
 	Old *retention.Found `json:"old,omitempty"`
 }
 
 // NewUnused is the document of a search.
 func NewUnused(f unused.Found) UnusedDocument {
-	doc := UnusedDocument{Unused: []unused.Asset{}, Published: f.Published, Records: f.Documents}
+	doc := UnusedDocument{Unused: []unused.Asset{}, Published: f.Published, Records: f.Documents, Unrecorded: f.Unrecorded, Uncertain: f.Uncertain, Withheld: f.Withheld}
 	for _, a := range f.Unused {
 		doc.Unused = append(doc.Unused, a)
 		doc.Bytes += a.Size
@@ -46,4 +54,24 @@ func (s *Streams) Unused(doc UnusedDocument, age time.Duration) {
 	}
 }
 
-func days(d time.Duration) string { return fmt.Sprintf("%d days", int(d.Hours()/24)) }
+func days(d time.Duration) string { return fmt.Sprintf("%.6g days", d.Hours()/24) }
+
+// WithheldAssets explains why gc keeps assets that nothing is known to need.
+func WithheldAssets(doc UnusedDocument) diag.Diagnostics {
+	var warnings diag.Diagnostics
+	if doc.Withheld > 0 && len(doc.Unrecorded) > 0 {
+		warnings = append(warnings, diag.Diagnostic{
+			Severity: diag.Warning, Summary: "all assets are kept, because some stacks have not recorded which ones they use",
+			Detail: "cdkd, an earlier release or a state command last wrote " + strings.Join(doc.Unrecorded, ", "),
+			Next:   "Deploy each of these stacks with this release, then run gc again. A deploy without changes is enough.",
+		})
+	}
+	if len(doc.Uncertain) > 0 {
+		warnings = append(warnings, diag.Diagnostic{
+			Severity: diag.Warning, Summary: "older assets are kept for retained resources whose assets are not known",
+			Detail: "these files describe the resources: " + strings.Join(doc.Uncertain, ", "),
+			Next:   "Assets that were published after the resources were retained are not affected.",
+		})
+	}
+	return warnings
+}

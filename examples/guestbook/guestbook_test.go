@@ -37,14 +37,14 @@ func TestGuestbook(t *testing.T) {
 		}
 		apptest.Template(t, s)
 	}
-	t.Run("settings change the web stack alone", func(t *testing.T) { testSettings(t, asm) })
+	// The CDK's own validation is most of a synthesis, and it has passed above. Slipway validates the variants when it deploys them.
+	t.Setenv("CDK_VALIDATION", "false")
+	changed := mustSynthesize(t, settings(taken)...)
+	t.Run("settings change the web stack alone", func(t *testing.T) { testSettings(t, asm, changed) })
+	t.Run("a failing resource in the middle", func(t *testing.T) { testFailingResource(t, asm, changed) })
 }
 
-func testSettings(t *testing.T, before *assembly.Assembly) {
-	after, err := apptest.Synthesize(t, "message=Hello, world", "visibility=90", "route=/notes", "archive=true", "queue=inbox")
-	if err != nil {
-		t.Fatal(err)
-	}
+func testSettings(t *testing.T, before, after *assembly.Assembly) {
 	if !bytes.Equal(before.Stacks[0].Template, after.Stacks[0].Template) {
 		t.Error("the data stack changed")
 	}

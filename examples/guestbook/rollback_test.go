@@ -132,7 +132,7 @@ func creations(p *local.Plane) int {
 // settings differ from the defaults in the middle of the web stack: its queue gets a name, a dead-letter queue, and
 // the function and its routes change with it.
 func settings(queue string) []string {
-	return []string{"message=Hello", "visibility=90", "route=/notes", "archive=true", "queue=" + queue}
+	return []string{"message=Hello, world", "visibility=90", "route=/notes", "archive=true", "queue=" + queue}
 }
 
 func mustSynthesize(t *testing.T, context ...string) *assembly.Assembly {
@@ -144,8 +144,8 @@ func mustSynthesize(t *testing.T, context ...string) *assembly.Assembly {
 	return asm
 }
 
-func TestAFailingResourceInTheMiddle(t *testing.T) {
-	good, bad, fixed := mustSynthesize(t), mustSynthesize(t, settings(taken)...), mustSynthesize(t, settings("letters")...)
+func testFailingResource(t *testing.T, good, bad *assembly.Assembly) {
+	fixed := mustSynthesize(t, settings("letters")...)
 	t.Run("is rolled back to what was before", func(t *testing.T) { testRolledBack(t, good, bad) })
 	t.Run("of a first deploy leaves nothing", func(t *testing.T) { testFirstDeploy(t, bad) })
 	t.Run("without rollback is gone on with", func(t *testing.T) { testGoneOn(t, bad, fixed) })

@@ -2,7 +2,9 @@
 // provided.al2023 runtime starts on arm64. The archives of one source tree and one Go release are the same
 // byte for byte, on every machine: a function is deployed again only when it has changed.
 //
+//	go run ./functions/pack -out dist                      every function
 //	go run ./functions/pack -out dist planner provisioner
+//	go run ./functions/pack -out DIR -emulated             for the emulators on this machine
 package main
 
 import (
@@ -23,12 +25,27 @@ import (
 // entryTime is the time of every entry: the earliest that a zip archive can hold.
 var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 
+// functions are the names of all functions, which are their directories.
+var functions = []string{"janitor", "planner", "provisioner", "publisher", "rollout", "trigger"}
+
+// packer says how functions are built and where their archives go.
+type packer struct {
+	out, arch string
+	emulated  bool
+}
+
 func main() {
-	out := flag.String("out", "dist", "directory for the archives")
-	arch := flag.String("arch", "arm64", "GOARCH of the functions")
+	var p packer
+	flag.StringVar(&p.out, "out", "dist", "directory for the archives")
+	flag.StringVar(&p.arch, "arch", "arm64", "GOARCH of the functions")
+	flag.BoolVar(&p.emulated, "emulated", false, "build for this machine with the default flags, so that the tests' compilation is reused")
 	flag.Parse()
-	for _, name := range flag.Args() {
-		if err := pack(name, *arch, *out); err != nil {
+	names := flag.Args()
+	if len(names) == 0 {
+		names = functions
+	}
+	for _, name := range names {
+		if err := p.pack(name); err != nil {
 			fmt.Fprintf(os.Stderr, "packing %s: %v\n", name, err)
 			os.Exit(1)
 		}
@@ -44,18 +61,27 @@ func tagsOf(name string) string {
 	return "lambda.norpc"
 }
 
-func pack(name, arch, out string) error {
+// command returns the command that builds a function into a file.
+func (p packer) command(name, file string) *exec.Cmd {
+	// The version control stamp would make an archive differ for every commit.
+	build := exec.Command("go", "build", "-buildvcs=false", "-tags", tagsOf(name), "-ldflags", "-s -w -buildid=", "-o", file)
+	if !p.emulated {
+		// Inlining stays on: without it the schema tables of the AWS SDK become code that the linker must keep.
+		build.Args = append(build.Args, "-trimpath")
+		build.Env = append(os.Environ(), "GOOS=linux", "GOARCH="+p.arch, "CGO_ENABLED=0")
+	}
+	build.Args = append(build.Args, "./functions/"+name)
+	return build
+}
+
+func (p packer) pack(name string) error {
 	dir, err := os.MkdirTemp("", "slipway-pack-*")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
 	bootstrap := filepath.Join(dir, "bootstrap")
-	// The version control stamp would make an archive differ for every commit. Libraries are not inlined: that of AWS is a quarter
-	// smaller so.
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", tagsOf(name),
-		"-gcflags=all=-l", "-gcflags=std=", "-gcflags=github.com/slipway-cdk/...=", "-ldflags", "-s -w -buildid=", "-o", bootstrap, "./functions/"+name)
-	build.Env = append(os.Environ(), "GOOS=linux", "GOARCH="+arch, "CGO_ENABLED=0")
+	build := p.command(name, bootstrap)
 	build.Stdout, build.Stderr = os.Stderr, os.Stderr
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("building it: %w", err)
@@ -64,17 +90,21 @@ func pack(name, arch, out string) error {
 	if err != nil {
 		return err
 	}
+	level := flate.BestCompression
+	if p.emulated {
+		level = flate.BestSpeed
+	}
 	var archive bytes.Buffer
-	if err := archiveOf(&archive, binary); err != nil {
+	if err := archiveOf(&archive, binary, level); err != nil {
 		return fmt.Errorf("archiving it: %w", err)
 	}
 	if err := small(archive.Len()); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(out, 0o755); err != nil {
+	if err := os.MkdirAll(p.out, 0o755); err != nil {
 		return err
 	}
-	file := filepath.Join(out, name+".zip")
+	file := filepath.Join(p.out, name+".zip")
 	// A reader sees the old archive or the new one, never half of one.
 	if err := os.WriteFile(file+".tmp", archive.Bytes(), 0o644); err != nil {
 		return err
@@ -87,9 +117,9 @@ func pack(name, arch, out string) error {
 	return nil
 }
 
-// largest is the largest that an archive may be, in bytes: what is larger takes longer to start, and has linked
-// something that a function does not need.
-const largest = 15_000_000
+// largest is Lambda's quota for an archive that is uploaded directly, in bytes
+// (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html).
+const largest = 50_000_000
 
 func small(n int) error {
 	if n < largest {
@@ -100,10 +130,10 @@ func small(n int) error {
 
 func megabytes(n int) float64 { return float64(n) / 1e6 }
 
-// archiveOf writes the archive of a bootstrap binary.
-func archiveOf(w io.Writer, binary []byte) error {
+// archiveOf writes the archive of a bootstrap binary, at a compression level of package flate.
+func archiveOf(w io.Writer, binary []byte, level int) error {
 	z := zip.NewWriter(w)
-	z.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) { return flate.NewWriter(w, flate.BestCompression) })
+	z.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) { return flate.NewWriter(w, level) })
 	header := &zip.FileHeader{Name: "bootstrap", Method: zip.Deflate, Modified: entryTime}
 	header.SetMode(0o755)
 	entry, err := z.CreateHeader(header)

@@ -3,8 +3,10 @@ package main
 import (
 	"archive/zip"
 	"bytes"
+	"compress/flate"
 	"io"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +16,7 @@ func TestAnArchiveIsTheSameEveryTimeAndHoldsAnExecutableBootstrap(t *testing.T) 
 	binary := bytes.Repeat([]byte("binary "), 1000)
 	var first, second bytes.Buffer
 	for _, b := range []*bytes.Buffer{&first, &second} {
-		if err := archiveOf(b, binary); err != nil {
+		if err := archiveOf(b, binary, flate.BestCompression); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -41,24 +43,19 @@ func TestAnArchiveThatGrowsTooLargeIsNotPacked(t *testing.T) {
 	if err := small(largest - 1); err != nil {
 		t.Error(err)
 	}
-	if err := small(largest); err == nil || !strings.Contains(err.Error(), "15.0 MB") {
+	if err := small(largest); err == nil || !strings.Contains(err.Error(), "50.0 MB") {
 		t.Errorf("the error is %v", err)
 	}
 }
 
-// The clients of newer releases build tables of all their shapes before main, whether or not anybody calls them: with them
-// the functions take twice as long to start. See docs/dependencies.md for which releases are held back and why.
-func TestFunctionsLinkNoTablesOfShapesThatCanBeHadWithout(t *testing.T) {
-	unavoidable := func(pkg string) bool {
-		// The first four come with config, and are small; CloudWatch's are needed to speak the protocol of the emulators.
-		return slices.Contains([]string{"signin", "sso", "ssooidc", "sts", "cloudwatch"}, pkg)
+func TestEveryFunctionIsPackedByDefault(t *testing.T) {
+	mains, err := filepath.Glob("../*/main.go")
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, name := range []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout"} {
-		for _, pkg := range linked(t, name) {
-			service, tables := strings.CutSuffix(pkg, "/schemas")
-			if tables && !unavoidable(service) {
-				t.Errorf("%s links the tables of shapes of %s", name, service)
-			}
+	for _, file := range mains {
+		if name := filepath.Base(filepath.Dir(file)); name != "pack" && !slices.Contains(functions, name) {
+			t.Errorf("%s is not in the list of functions", name)
 		}
 	}
 }

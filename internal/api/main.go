@@ -1,8 +1,8 @@
-// Command api compares the exported names of this module's packages with those of the release, and exits with 1
-// when code that uses the release would not compile any more. Additions pass.
+// Command api compares the exported names of this module's packages with those of every release. It exits with 1
+// if code that was written for a release would no longer compile. Additions pass.
 //
-//	go run ./internal/api                                  compare the checkout with the release
-//	go run ./internal/api -dir CHECKOUT -write FILE        write down the names of another checkout
+//	go run ./internal/api                                  compare the checkout with the releases
+//	go run ./internal/api -dir CHECKOUT -write FILE        record the names of a checkout
 //
 // What can't be imported from outside does not count: main packages and internal ones. When it fails:
 //
@@ -11,23 +11,21 @@
 //   - An interface needs another method: put it into an interface of its own, and ask for that one where it is used.
 //   - A constant called "…Version" may change its value, others may not.
 //
-// For a newer release, put its commit here:
-//
-//	git worktree add --detach .cache/released 2baf932
-//	go run ./internal/api -dir .cache/released -write internal/api/released.bin
-//	git worktree remove .cache/released
+// Each release has a file in released/, which is written from a checkout of that release and never changes.
 package main
 
 import (
 	"bytes"
-	_ "embed"
+	"embed"
 	"encoding/gob"
 	"errors"
 	"flag"
 	"fmt"
 	"go/token"
 	"go/types"
+	"io/fs"
 	"os"
+	"path"
 	"slices"
 	"strings"
 
@@ -36,10 +34,10 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// released holds the packages of the release as write has written them.
+// released has one file for each release, named for its version, in the format of write.
 //
-//go:embed released.bin
-var released []byte
+//go:embed released/*.bin
+var released embed.FS
 
 func main() {
 	dir := flag.String("dir", ".", "`checkout` whose packages are meant")
@@ -52,27 +50,50 @@ func main() {
 }
 
 func run(dir, into string) error {
+	if into != "" {
+		return record(dir, into)
+	}
+	files, err := fs.Glob(released, "released/*.bin")
+	failed := []error{err}
+	for _, file := range files {
+		failed = append(failed, compare(dir, file))
+	}
+	return errors.Join(failed...)
+}
+
+func record(dir, into string) error {
 	now, err := load(dir)
 	if err != nil {
 		return err
 	}
-	if into != "" {
-		body, err := write(now)
-		if err != nil {
-			return err
-		}
-		return os.WriteFile(into, body, 0o644)
-	}
-	before, err := read(released)
+	body, err := write(now)
 	if err != nil {
 		return err
 	}
+	return os.WriteFile(into, body, 0o644)
+}
+
+// compare checks the packages in dir against one release. It loads them itself, because breaks adds names to them.
+func compare(dir, file string) error {
+	version := strings.TrimSuffix(path.Base(file), ".bin")
+	now, err := load(dir)
+	if err != nil {
+		return err
+	}
+	body, err := released.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	before, err := read(body)
+	if err != nil {
+		return fmt.Errorf("release %s: %w", version, err)
+	}
 	if broken := breaks(before, now); len(broken) > 0 {
 		return fmt.Errorf(`%s
-What is written for the release must compile: leave a deprecated alias or wrapper where a name has moved or changed, and
-put what an interface is to have more into an interface of its own. docs/compatibility.md tells more.`, strings.Join(broken, "\n"))
+Code that was written for %s must still compile. Leave a deprecated alias or wrapper where a name has moved or changed, and
+put new methods into a new interface. See docs/compatibility.md.`, strings.Join(broken, "\n"), version)
 	}
-	fmt.Printf("The exported names of %d released packages are there, and fit.\n", len(before))
+	fmt.Printf("The exported names of the %d packages of %s are compatible.\n", len(before), version)
 	return nil
 }
 

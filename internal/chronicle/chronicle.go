@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -84,6 +85,28 @@ func New(runID string) *Chronicle {
 // Run finds a run; nil where there is none.
 func (c *Chronicle) Run(id string) *Run { return c.byID[id] }
 
+// Stacks returns the stacks of the runs whose headers have been read, and the skipped ones whose accounts are known.
+func (c *Chronicle) Stacks() *stacknames.Set {
+	stacks := &stacknames.Set{}
+	for _, r := range c.Runs {
+		stacks.Add(r.Stack)
+	}
+	for _, op := range c.Runs[0].Ops {
+		if stack, ok := stacknames.OfOperation(op.ID); ok {
+			stacks.Add(stack)
+		}
+	}
+	return stacks
+}
+
+// name returns what people call an operation's resource. A stack whose name occurs twice in its deployment is "account/region/name".
+func (op *Op) name() string {
+	if stack, ok := stacknames.OfOperation(op.ID); ok {
+		return stack.String()
+	}
+	return op.Label(op.LogicalID)
+}
+
 func (c *Chronicle) include(runID string) {
 	if c.byID[runID] == nil {
 		c.byID[runID] = &Run{Header: runlog.Header{RunID: runID}, byID: map[string]*Op{}, position: position{seen: map[string]bool{}}}
@@ -118,7 +141,8 @@ func (c *Chronicle) add(r *Run, e runlog.Event) {
 		r.PlanRun = cmp.Or(r.PlanRun, e.Outline.PlanRun)
 		for _, planned := range e.Outline.Operations {
 			op := c.changed(r, planned.ID)
-			op.PlannedOp, op.Name = planned, planned.Label(planned.LogicalID)
+			op.PlannedOp = planned
+			op.Name = op.name()
 		}
 	}
 	if e.Outline = nil; e.Type != runlog.PlannedMore {
@@ -146,7 +170,7 @@ func (op *Op) take(e runlog.Event, status Status) {
 	}
 	op.LogicalID, op.Type, op.Action = e.LogicalID, e.ResourceType, e.Action
 	op.Origin, op.PhysicalID, op.Child = cmp.Or(e.Origin, op.Origin), cmp.Or(e.PhysicalID, op.PhysicalID), cmp.Or(e.ChildRun, op.Child)
-	op.Name, op.Status, op.Attempt, op.Message = op.Label(op.LogicalID), status, max(op.Attempt, e.Attempt), e.Message
+	op.Name, op.Status, op.Attempt, op.Message = op.name(), status, max(op.Attempt, e.Attempt), e.Message
 	if status != Running { // while it is tried again the last refusal is of interest
 		op.Error = e.Error
 	}

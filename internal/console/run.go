@@ -118,9 +118,14 @@ func (s *Server) changes(n *news, w *watchedRun, since int) {
 	if top := w.Runs[0]; s.can.Reports != nil && top.Kind == runlog.KindDeployment {
 		n.Link = s.can.Reports.Link(top.RunID, top.Command)
 	}
+	names := w.Stacks()
 	for _, run := range w.Runs {
 		if run.Status != "" {
-			n.Runs = append(n.Runs, headingOf(run))
+			h := headingOf(run)
+			if names.SeveralAccounts() {
+				h.Label = names.Label(run.Stack)
+			}
+			n.Runs = append(n.Runs, h)
 		}
 		for _, op := range run.Ops {
 			if op.Revision <= since {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/chronicle"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -25,12 +26,14 @@ type heading struct {
 	Command  runlog.Command  `json:"command"`
 	Standing string          `json:"standing"`
 	Stack    runlog.StackRef `json:"stack"`
-	Owner    string          `json:"owner"`
-	Start    int64           `json:"start"`
-	Opened   int64           `json:"opened,omitempty"`
-	End      int64           `json:"end,omitempty"`
-	Counts   runlog.Counts   `json:"counts"`
-	Failure  *runlog.Failure `json:"failure,omitempty"`
+	// Label is the stack's name with its account, if the runs that are shown together are in several accounts.
+	Label   string          `json:"label,omitempty"`
+	Owner   string          `json:"owner"`
+	Start   int64           `json:"start"`
+	Opened  int64           `json:"opened,omitempty"`
+	End     int64           `json:"end,omitempty"`
+	Counts  runlog.Counts   `json:"counts"`
+	Failure *runlog.Failure `json:"failure,omitempty"`
 	// Stacks, in a list, are those of a deployment.
 	Stacks []string `json:"stacks,omitempty"`
 }
@@ -61,9 +64,9 @@ func (s *Server) runsAmong(ctx context.Context, limit int) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
-	stacks := map[string][]string{}
+	stacks, names := map[string][]string{}, stacknames.OfRuns(headers)
 	for _, h := range headers {
-		stacks[h.Parent] = append(stacks[h.Parent], h.Stack.Name)
+		stacks[h.Parent] = append(stacks[h.Parent], names.Label(h.Stack))
 	}
 	list := []heading{}
 	for _, h := range headers {

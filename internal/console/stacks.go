@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/chronicle"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -114,12 +116,16 @@ func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 		return nil, err
 	}
 	list, seen := []recorded{}, map[runlog.StackRef]bool{}
+	var names stacknames.Set
+	for _, run := range runs {
+		names.Add(run.Stack)
+	}
 	for _, run := range runs {
 		if seen[run.Stack] {
 			continue
 		}
 		seen[run.Stack] = true
-		stack := run.Stack.Name
+		stack := names.Label(run.Stack)
 		rec, note, err := s.record(ctx, run.Header)
 		if err != nil {
 			return nil, err
@@ -144,7 +150,11 @@ func (s *Server) record(ctx context.Context, h runlog.Header) (rec *state.Record
 		outputs, err := s.can.Reports.Outputs(ctx, h.RunID)
 		return &state.Record{Outputs: outputs}, "Callers of a control plane get only the outputs of their own runs. --direct reads records.", err
 	}
-	rec, _, warnings, err := s.plane.States().LoadLenient(ctx, h.Stack.Name, h.Stack.Region)
+	files, err := stackstate.New(s.plane.States(), s.plane.Log()).Find(ctx, h.Stack)
+	if err != nil {
+		return nil, "", err
+	}
+	rec, _, warnings, err := files.LoadLenient(ctx)
 	if state.IsNotFound(err) {
 		return &state.Record{}, "The stack has no record.", nil
 	}

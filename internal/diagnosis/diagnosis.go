@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/chronicle"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Report is what is wrong with a run.
@@ -40,6 +40,8 @@ type Cause struct {
 	RunID     string `json:"runId"`
 	Operation string `json:"operation,omitempty"`
 	Stack     string `json:"stack,omitempty"`
+	// Account is the stack's account, if the run has stacks in several.
+	Account   string `json:"account,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
 	Type      string `json:"type,omitempty"`
 	construct.Origin
@@ -73,11 +75,17 @@ type Reader struct {
 	Simulated bool
 	// Checkout has the app's source files, if the reader has them.
 	Checkout fs.FS
+	// Home is where commands with Flags look for a stack.
+	Home Home
+
+	// stacks are those of the run that is being diagnosed.
+	stacks stacknames.Set
 }
 
 // Diagnose makes the report of a run.
 func (to Reader) Diagnose(c *chronicle.Chronicle) Report {
 	top := c.Runs[0]
+	to.stacks = *c.Stacks()
 	report := Report{RunID: top.RunID, Command: top.Command, Standing: top.Standing(), Causes: []Cause{}}
 	// Inner runs first: that a stack has failed is no news where it is known why.
 	explained := map[string]bool{}
@@ -96,6 +104,9 @@ func (to Reader) Diagnose(c *chronicle.Chronicle) Report {
 		if len(found) > 0 || explained[r.RunID] {
 			explained[r.RunID], explained[cmp.Or(r.Parent, r.RunID)] = true, true
 		}
+		for i := range found {
+			found[i].Account = cmp.Or(found[i].Account, to.stacks.Account(r.Stack))
+		}
 		report.Causes = append(report.Causes, found...)
 	}
 	slices.SortStableFunc(report.Causes, func(a, b Cause) int { return cmp.Or(a.doubt()-b.doubt(), a.Time.Compare(b.Time)) })
@@ -103,7 +114,7 @@ func (to Reader) Diagnose(c *chronicle.Chronicle) Report {
 		report.Causes[i].Source = to.Source(cause.Origin)
 	}
 	for _, r := range c.Runs {
-		if text := aftermath(r); text != "" {
+		if text := aftermath(r, to.stacks.Label(r.Stack)); text != "" {
 			report.Aftermath = append(report.Aftermath, text)
 		}
 	}
@@ -126,7 +137,7 @@ func (to Reader) failure(top, r *chronicle.Run, op *chronicle.Op) Cause {
 	case op.End == 0:
 		verb = "still trying to"
 	case op.Phase == string(plan.PhaseRollback):
-		verb, next = "the rollback could not", to.slipway("rollback", state.OutermostStack(r.Stack.Name))
+		verb, next = "the rollback could not", to.onState("rollback", r.Stack)
 	}
 	if top.Result == "" && !top.Abandoned {
 		next = to.slipway("runs", "watch", top.RunID)
@@ -145,13 +156,16 @@ func (to Reader) refusals(r *chronicle.Run) (found []Cause) {
 			continue
 		}
 		h := r.Header
-		h.Stack.Name = cmp.Or(d.Stack, h.Stack.Name)
+		h.Stack.Name, h.Stack.Account = cmp.Or(d.Stack, h.Stack.Name), cmp.Or(d.Account, h.Stack.Account)
 		c := Cause{
-			Kind: "refused", Summary: d.Summary, Time: r.FinishedAt, RunID: r.RunID, Stack: h.Stack.Name, LogicalID: d.LogicalID,
+			Kind: "refused", Summary: d.Summary, Time: r.FinishedAt, RunID: r.RunID, Stack: h.Stack.Name, Account: d.Account, LogicalID: d.LogicalID,
 			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{to.again(h)},
 		}
 		if strings.Contains(d.Next, "--wait-for-lock") && d.LogicalID == "" && !strings.Contains(d.Next, "new plan") {
 			c.Kind, c.Commands = "locked", []string{to.again(h, "--wait-for-lock", "10m")}
+		}
+		if missingStorage.MatchString(d.Summary) {
+			c.Kind, c.Commands = kindAssetStorage, append(commandsIn(d.Next), c.Commands...)
 		}
 		found = append(found, c)
 	}
@@ -180,7 +194,7 @@ func (to Reader) ending(r *chronicle.Run) []Cause {
 	}
 	if r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed" && len(r.Ops) > 0 {
 		c.Advice = "Deploy again to go on, or else roll back what was done."
-		c.Commands = append(c.Commands, to.slipway("rollback", state.OutermostStack(r.Stack.Name)))
+		c.Commands = append(c.Commands, to.onState("rollback", r.Stack))
 	}
 	return []Cause{c}
 }
@@ -199,7 +213,7 @@ func leftBehind(r *chronicle.Run) string {
 }
 
 // aftermath tells what a run that has not succeeded has left, "" where there is nothing to tell.
-func aftermath(r *chronicle.Run) string {
+func aftermath(r *chronicle.Run, stack string) string {
 	if r.Result == "" || r.Result == runlog.ResultSucceeded {
 		return ""
 	}
@@ -217,7 +231,7 @@ func aftermath(r *chronicle.Run) string {
 			done++
 		}
 	}
-	text := fmt.Sprintf("%s: %d done, %d skipped", r.Stack.Name, done, len(skipped))
+	text := fmt.Sprintf("%s: %d done, %d skipped", stack, done, len(skipped))
 	switch {
 	case r.Kind == runlog.KindDeployment && len(skipped) > 0:
 		return "Not begun: " + strings.Join(skipped, ", ") + "."

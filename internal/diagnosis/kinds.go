@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/chronicle"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // finding is what a refusal means. Unlike the engine it may go by the words of a message: it is advice, and shown beside them.
@@ -44,6 +43,9 @@ var (
 
 func (to Reader) explain(r *chronicle.Run, op *chronicle.Op) finding {
 	e, region := op.Error, r.Stack.Region
+	if f, ok := assetStorage(e.Message); ok && op.Action == string(plan.ActionPublish) {
+		return f
+	}
 	usual, known := byKind[e.Kind]
 	f := finding{kind: usual.kind, why: usual.why, advice: usual.advice}
 	switch {
@@ -61,7 +63,7 @@ func (to Reader) explain(r *chronicle.Run, op *chronicle.Op) finding {
 	case e.Kind != provider.KindThrottled && (quota.MatchString(e.Code) || quota.MatchString(e.Message)), quotaOfThrottled(e.Message):
 		return finding{"quota", "a quota of the account is used up", "Remove what is not needed, or ask for more in Service Quotas.", to.quotas(region, op.Type)}
 	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
-		f.commands = []string{to.slipway("drift", state.OutermostStack(r.Stack.Name))}
+		f.commands = []string{to.onState("drift", r.Stack)}
 	case !known:
 		return finding{kind: "failed", why: "the call has failed", advice: "Go by the message; AWS Support can look up a request's id."}
 	}

@@ -14,6 +14,9 @@ var grants = map[string][]string{
 	"AWS::IAM::Role":          {"ManagedPolicyArns", "Policies"},
 }
 
+// itemLists are the lists whose items can be resources of their own, and are added and removed one by one.
+var itemLists = []string{"Groups", "ManagedPolicyArns", "Policies", "SecurityGroupEgress", "SecurityGroupIngress", "Subscription"}
+
 // attaching are the types that are items in a list of another resource, with the properties that name it.
 var attaching = map[string][]string{
 	"AWS::EC2::SecurityGroupEgress":  {"GroupId"},
@@ -23,12 +26,17 @@ var attaching = map[string][]string{
 	"AWS::IAM::Policy":               {"Groups", "Roles", "Users"},
 	"AWS::IAM::RolePolicy":           {"RoleName"},
 	"AWS::IAM::UserPolicy":           {"UserName"},
+	"AWS::IAM::UserToGroupAddition":  {"Users"},
 	"AWS::SNS::Subscription":         {"TopicArn"},
 }
 
-// AttachedTo lists the physical IDs of what a resource is an item of, in whichever stack that is.
+// AttachedTo lists the physical IDs of the resources that r is an item of, or sets a property of. They can be in any stack.
 func AttachedTo(r *state.Resource) (ids []string) {
-	for _, name := range attaching[r.ResourceType] {
+	names := attaching[r.ResourceType]
+	if known, ok := setters[r.ResourceType]; ok {
+		names = []string{known.target}
+	}
+	for _, name := range names {
 		list, _ := r.Properties[name].([]any)
 		for _, holder := range append(slices.Clip(list), r.Properties[name]) {
 			if id, ok := holder.(string); ok {
@@ -39,9 +47,14 @@ func AttachedTo(r *state.Resource) (ids []string) {
 	return ids
 }
 
-// MayBeAttached reports whether a difference is in a list that may hold resources of other stacks.
-func MayBeAttached(d Difference) bool {
-	return slices.Contains([]string{"ManagedPolicyArns", "Policies", "SecurityGroupEgress", "SecurityGroupIngress", "Subscription"}, d.Path)
+// MayBeAttached reports whether a resource of another stack can explain the live value of a property.
+func MayBeAttached(property string) bool {
+	for _, known := range setters {
+		if slices.Contains(known.sets, property) {
+			return true
+		}
+	}
+	return slices.Contains(itemLists, property)
 }
 
 // Own is a live model without the items that are resources themselves.
@@ -63,7 +76,7 @@ func (s Subject) attached(name string, v any) (own any, others []any) {
 	sent, _ := s.Properties[name].([]any)
 	return slices.DeleteFunc(slices.Clone(list), func(item any) bool {
 		theirs := slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool { return standsFor(item, r) }) &&
-			!slices.ContainsFunc(sent, func(declared any) bool { return text(asFarAs(declared, item)) == text(declared) })
+			!slices.ContainsFunc(sent, func(declared any) bool { return covers(declared, item) })
 		if theirs {
 			others = append(others, item)
 		}
@@ -71,11 +84,14 @@ func (s Subject) attached(name string, v any) (own any, others []any) {
 	}), others
 }
 
-// standsFor reports whether an item is the id of a resource, or has nothing but properties of it.
+// standsFor reports whether a list item is the work of a resource. The item is then the resource's ID, the group that it adds users to,
+// a managed policy that a custom resource names, or an object with nothing but properties of the resource.
 func standsFor(item any, r *state.Resource) bool {
 	members, ok := item.(map[string]any)
 	if !ok {
-		return item == r.PhysicalID
+		id, _ := item.(string)
+		return item == r.PhysicalID || r.ResourceType == "AWS::IAM::UserToGroupAddition" && item == r.Properties["GroupName"] ||
+			isCustom(r) && strings.Contains(id, ":policy/") && strings.Contains(text(r.Properties), id)
 	}
 	shared := 0
 	for name, member := range members {

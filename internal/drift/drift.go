@@ -1,8 +1,12 @@
-// Package drift compares a live resource with its baseline: what was read of it after it was last deployed or, where that has nothing
-// to say, what was sent. It is pure, and is given live models whose secrets are masked.
+// Package drift compares a live resource with its baseline, and maintains that baseline. It does no I/O, and the live models that it
+// receives have their secrets redacted.
 //
-// Compared are the tags, what grants access, and the properties that the template gives or the baseline has a value for. A deploy reads no
-// more than it needs, so that a baseline lacks a property does not say that the resource did.
+// The baseline is the model that was read after the resource was created. An update moves it only for the properties that the update
+// changes, and `drift --accept` moves it for the rest. Where the baseline lacks a property that the template sets, the template's value
+// takes its place.
+//
+// A property that neither has was either unset or not read. Baselines of cdkd, of imports and of older releases do not say which, so a
+// live value for such a property is reported as not compared. In a complete baseline (state.Resource.Baseline) it is drift.
 package drift
 
 import (
@@ -43,36 +47,139 @@ type Subject struct {
 	// Dependents are the resources of its stack that depend on it, and those of others that are AttachedTo it.
 	// What they have done to it since is no drift.
 	Dependents []*state.Resource
+	// Unread are the properties that the live model lacks, or has only in part, each with the reason.
+	Unread map[string]string
 }
+
+// Gap is a property that was not compared.
+type Gap struct {
+	Property string `json:"property"`
+	Reason   string `json:"reason"`
+	// Recordable is true if `drift --accept` adds the property to the baseline, so that it is compared from then on.
+	Recordable bool `json:"recordable,omitempty"`
+	// Actual is the live value of a recordable property.
+	Actual any `json:"actual,omitempty"`
+}
+
+// NotRead is the reason for a property that the provider does not read.
+const NotRead = "not read unless the template sets it"
 
 func (s Subject) shape() shape {
 	t, _ := schema.Lookup(s.ResourceType)
 	return shape{cmp.Or(t, &schema.Type{})}
 }
 
-// Compare lists the differences, by path.
-func (s Subject) Compare(live map[string]any) []Difference {
-	var found []Difference
-	t, all := s.shape(), map[string]any{}
-	maps.Copy(all, live)
-	maps.Copy(all, s.ObservedProperties)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		path := []string{name}
-		before, _ := s.attached(name, s.ObservedProperties[name])
-		own, _ := s.attached(name, live[name])
-		sent, was, now := t.plain(path, s.Properties[name]), t.plain(path, before), t.plain(path, own)
-		_, observed := s.ObservedProperties[name]
-		switch {
-		case s.scaled(name), s.asSent(name, own):
-		case !observed && sent != nil:
-			found = differences(found, name, sent, asFarAs(sent, now))
-		case t.isTags(path) && s.ObservedProperties != nil:
-			found = differences(found, name, orEmpty(was), orEmpty(now))
-		case sent != nil, slices.Contains(grants[s.ResourceType], name), was != nil && now != nil && !slices.Contains(t.CreateOnly, name):
-			found = differences(found, name, was, now)
+// Compare returns the differences from the baseline, sorted by path, and the properties that could not be compared.
+func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
+	_, unrecorded := s.Baseline()
+	names := slices.Concat(keys(live, s.ObservedProperties, s.Properties), unrecorded, slices.Collect(maps.Keys(s.Unread)))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		differing, gap := s.compare(name, live)
+		if len(differing) > 0 {
+			if by := s.setBy(name); by != "" {
+				differing, gap = nil, Gap{Reason: "set by " + by}
+			}
+		}
+		found = append(found, differing...)
+		if gap.Reason = cmp.Or(gap.Reason, s.hidden(name)); gap.Reason != "" {
+			gap.Property = name
+			gaps = append(gaps, gap)
 		}
 	}
-	return found
+	return found, gaps
+}
+
+// compare compares one property. The gap has no reason if the property was compared.
+func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
+	t, path := s.shape(), []string{name}
+	before, _ := s.attached(name, s.ObservedProperties[name])
+	own, _ := s.attached(name, live[name])
+	before = s.withAdjustedIndexes(name, before, own)
+	sent, was, now := t.plain(path, s.withAdjustedIndexes(name, s.Properties[name], own)), t.plain(path, before), t.plain(path, own)
+	_, observed := s.ObservedProperties[name]
+	_, returned := live[name]
+	switch {
+	case t.ignored(path), s.scaled(name) && sent == nil:
+		return nil, Gap{}
+	case s.scaled(name):
+		return nil, Gap{Reason: "set by auto scaling"}
+	case s.minorUpgrade(name, live):
+		return nil, Gap{Reason: "set by automatic minor version upgrades"}
+	case s.Unread[name] != "" && (sent == nil || !returned):
+		return nil, Gap{Reason: s.Unread[name]}
+	case s.Unread[name] != "":
+		return differences(nil, name, sent, asFarAs(sent, now)), Gap{Reason: s.Unread[name]}
+	case s.asSent(name, own), sent != nil && off(sent) && !observed && !returned:
+		return nil, Gap{}
+	case sent != nil && !observed && !returned:
+		return nil, Gap{Reason: "not returned by AWS"}
+	case sent != nil && !observed:
+		return differences(nil, name, sent, asFarAs(sent, now)), Gap{}
+	case t.isTags(path) && (sent != nil || was != nil || s.knownUnset(name)):
+		return differences(nil, name, orEmpty(was), orEmpty(now)), Gap{}
+	case sent != nil, slices.Contains(grants[s.ResourceType], name):
+		return differences(nil, name, was, now), Gap{}
+	case slices.Contains(t.CreateOnly, name):
+		return nil, Gap{}
+	case was == nil:
+		return s.added(name, now)
+	case now == nil:
+		return s.removed(name, was)
+	}
+	return differences(nil, name, was, now), Gap{}
+}
+
+// added compares a property that neither the template nor the baseline has.
+func (s Subject) added(name string, now any) ([]Difference, Gap) {
+	if _, unread := s.Baseline(); off(now) && !slices.Contains(unread, name) {
+		return nil, Gap{}
+	}
+	if by := s.setBy(name); by != "" {
+		return nil, Gap{Reason: "set by " + by}
+	}
+	if by := s.mayBeAddedBy(name); by != "" {
+		return nil, Gap{Reason: "may be set by " + by}
+	}
+	if s.ObservedProperties == nil && !s.knownUnset(name) && redacted(s.Properties) {
+		return nil, Gap{Reason: "secret values"} // Without a baseline, nothing says where AWS echoes a secret.
+	}
+	if !s.knownUnset(name) {
+		return nil, Gap{Reason: "not in the baseline", Recordable: true, Actual: now}
+	}
+	return []Difference{{Path: name, Actual: now}}, Gap{}
+}
+
+// removed compares a property that only the baseline has. Providers leave out some properties that the template does not set, and
+// another tool's baseline has properties of its own. So a missing property is drift only where the provider is known to read it.
+func (s Subject) removed(name string, was any) ([]Difference, Gap) {
+	switch complete, _ := s.Baseline(); {
+	case !complete, off(was):
+		return nil, Gap{}
+	case slices.Contains(s.AlsoRead(), name), s.ResourceType == "AWS::S3::Bucket":
+		return []Difference{{Path: name, Expected: was}}, Gap{}
+	}
+	return nil, Gap{Reason: "not returned by AWS"}
+}
+
+// hidden returns why a part of the template's value for a property can't be compared, or "" if all of it can.
+func (s Subject) hidden(name string) string {
+	switch sent := s.Properties[name]; {
+	case text(without([]string{name}, sent, s.shape().IsWriteOnly)) != text(without(nil, sent, func([]string) bool { return false })):
+		return "write-only values"
+	case sent != nil && redacted(s.ResolvedProperties()[name]):
+		return "secret values"
+	}
+	return ""
+}
+
+// off reports whether a value says no more than that a feature is turned off. AWS returns false for some features that were never set,
+// and a bucket's versioning or acceleration can only be suspended once it was enabled.
+func off(v any) bool {
+	if object, ok := v.(map[string]any); ok {
+		return len(object) > 0 && !slices.ContainsFunc(keys(object), func(name string) bool { return object[name] != "Suspended" && !off(object[name]) })
+	}
+	return v == nil || v == false || v == "false"
 }
 
 // asSent reports whether a property is exactly what the template says. That is never drift: the baseline may have been read too early,
@@ -82,6 +189,18 @@ func (s Subject) asSent(name string, live any) bool {
 	sent := t.plain(path, s.Properties[name])
 	return sent != nil && text(sent) == text(t.plain(path, live))
 }
+
+// same reports whether two values of a property mean the same.
+func (s shape) same(name string, a, b any) bool {
+	return text(s.plain([]string{name}, a)) == text(s.plain([]string{name}, b))
+}
+
+// satisfies reports whether a live value has everything that was sent. AWS may have filled in more.
+func (s shape) satisfies(path []string, sent, live any) bool {
+	return covers(s.plain(path, sent), s.plain(path, live))
+}
+
+func covers(sent, live any) bool { return text(asFarAs(sent, live)) == text(sent) }
 
 func orEmpty(v any) any {
 	if v == nil {
@@ -125,7 +244,7 @@ func asFarAs(sent, live any) any {
 	case []any:
 		items, _ := live.([]any)
 		lacks := func(want any) bool {
-			return !slices.ContainsFunc(items, func(item any) bool { return text(asFarAs(want, item)) == text(want) })
+			return !slices.ContainsFunc(items, func(item any) bool { return covers(want, item) })
 		}
 		if len(items) == len(sent) && !slices.ContainsFunc(sent, lacks) {
 			return sent
@@ -136,10 +255,17 @@ func asFarAs(sent, live any) any {
 
 // scaled reports whether a property is left to automatic scaling.
 func (s Subject) scaled(name string) bool {
+	if name == "WarmThroughput" && s.isTable() {
+		return true // DynamoDB raises it as the table grows, and nobody can lower it.
+	}
 	if !slices.Contains([]string{"DesiredCount", "DesiredCapacity", "ProvisionedThroughput", "ProvisionedConcurrencyConfig"}, name) {
 		return false
 	}
-	return s.Properties[name] == nil || slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool {
+	return s.Properties[name] == nil || s.hasAutoScaling()
+}
+
+func (s Subject) hasAutoScaling() bool {
+	return slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool {
 		return slices.Contains([]string{"AWS::ApplicationAutoScaling::ScalableTarget", "AWS::AutoScaling::ScalingPolicy", "AWS::AutoScaling::ScheduledAction"}, r.ResourceType)
 	})
 }

@@ -62,7 +62,7 @@ func TestWhatCountsAsDrift(t *testing.T) {
 		"without a baseline, as sent": {"Lambda::Function", `"Timeout":3,"Description":"{{resolve:ssm:a}}","LoggingConfig":{"LogFormat":"JSON"}`, "-", `"Timeout":4,"MemorySize":128,"Description":"d","LoggingConfig":{"LogFormat":"JSON","LogGroup":"g"}`, "Timeout"},
 	} {
 		s, live := subject(t, c.typeName, c.sent, c.observed), parsed(t, c.live)
-		found := s.Compare(live)
+		found, _ := s.Compare(live)
 		var paths []string
 		for _, d := range found {
 			paths = append(paths, d.Path)
@@ -70,8 +70,9 @@ func TestWhatCountsAsDrift(t *testing.T) {
 		if got := strings.Join(paths, " "); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
-		if s.ObservedProperties = s.Accepted(live, Properties(found)); len(s.Compare(live)) > 0 {
-			t.Errorf("%s: once accepted there still is %v", name, s.Compare(live))
+		s.Resource = s.Accepted(live, Properties(found))
+		if left, _ := s.Compare(live); len(left) > 0 {
+			t.Errorf("%s: once accepted there still is %v", name, left)
 		}
 	}
 }
@@ -85,7 +86,8 @@ func TestARevertChangesWhatHasDriftedAndNoMore(t *testing.T) {
 		"what was scaled stays":         {"ECS::Service", `"DesiredCount":1,"TaskDefinition":"a"`, "=", `"DesiredCount":5,"TaskDefinition":"b"`, `"DesiredCount":5,"TaskDefinition":"a"`},
 	} {
 		s, live := subject(t, c.typeName, c.sent, c.observed), parsed(t, c.live)
-		drifted := Properties(s.Compare(live))
+		found, _ := s.Compare(live)
+		drifted := Properties(found)
 		u := s.Revert(live, drifted)
 		if len(drifted) != 1 || text(u.Desired) != text(parsed(t, c.desired)) {
 			t.Fatalf("%s: for %v is desired %v", name, drifted, u.Desired)

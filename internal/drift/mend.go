@@ -7,18 +7,51 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Accepted is the baseline with the live values of some properties. The rest stays as whichever tool has read it.
-func (s Subject) Accepted(live map[string]any, properties []string) map[string]any {
-	if s.ObservedProperties == nil {
-		return live
+// Accepted returns the resource with the live values of some properties in its baseline. The rest of the baseline stays as it is.
+func (s Subject) Accepted(live map[string]any, properties []string) *state.Resource {
+	accepted, baseline := *s.Resource, maps.Clone(s.ObservedProperties)
+	if baseline == nil {
+		baseline = maps.Clone(live)
 	}
-	out := maps.Clone(s.ObservedProperties)
 	for _, name := range properties {
-		put(out, name, live[name])
+		put(baseline, name, live[name])
 	}
-	return out
+	complete, unread := s.Baseline()
+	accepted.SetBaseline(baseline, complete, unread)
+	return &accepted
+}
+
+// Completed returns the resource with a complete baseline, which has the live values of the recordable gaps. Drift stays drift.
+func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
+	completed, baseline := *s.Resource, map[string]any{}
+	complete, _ := s.Baseline()
+	for name, was := range s.ObservedProperties {
+		// A value that only another tool reads would count as removed from now on.
+		_, returned := live[name]
+		foreign := !complete && !returned && s.Properties[name] == nil && s.Unread[name] == "" && !s.knownUnset(name)
+		if !foreign || off(s.shape().plain([]string{name}, was)) {
+			baseline[name] = was
+		}
+	}
+	for name, now := range live {
+		_, recorded := baseline[name]
+		if sent := s.Properties[name]; !recorded && (sent == nil && !s.knownUnset(name) && off(now) || s.asSent(name, now)) {
+			baseline[name] = now
+		}
+	}
+	var unread []string
+	for _, gap := range gaps {
+		if gap.Recordable {
+			put(baseline, gap.Property, live[gap.Property])
+		} else if s.Unread[gap.Property] != "" && !s.knownUnset(gap.Property) {
+			unread = append(unread, gap.Property)
+		}
+	}
+	completed.SetBaseline(baseline, true, unread)
+	return &completed
 }
 
 // Update is what a provider is asked to take drift back.
@@ -42,7 +75,7 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 	}
 	u.Previous = maps.Clone(u.Desired)
 	for _, name := range properties {
-		want := s.baseline(name)
+		want := s.withAdjustedIndexes(name, s.baseline(name), t.settable([]string{name}, live[name]))
 		if _, others := s.attached(name, live[name]); len(others) > 0 {
 			own, _ := want.([]any)
 			want = slices.Concat(own, others)

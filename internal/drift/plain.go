@@ -20,8 +20,8 @@ var managed = lazy.Regexp(`^(Creat(ion|ed?)(Date|Time|Timestamp|At)|Last(Modifie
 // identifier is an ARN, or an id as EC2 makes them.
 var identifier = lazy.Regexp(`^(arn:|[a-z]+-[0-9a-f]{8,17}$)`)
 
-// foreignTag begins the keys of the tags that AWS and the tools put on resources.
-var foreignTag = lazy.Regexp(`^(aws|slipway|cdkd):`)
+// foreignTag begins the keys of the tags that AWS and the tools put on resources. An ECS capacity provider tags its Auto Scaling group.
+var foreignTag = lazy.Regexp(`^((aws|slipway|cdkd):|AmazonECSManaged$)`)
 
 // shape reads values by the schema of their type.
 type shape struct{ *schema.Type }
@@ -30,6 +30,11 @@ func below(path []string, name string) []string { return append(slices.Clip(path
 
 func (s shape) isTags(path []string) bool {
 	return len(path) == 1 && (path[0] == "Tags" || path[0] == s.TagProperty)
+}
+
+// isReplica reports whether a path leads to a replica of a global table.
+func (s shape) isReplica(path []string) bool {
+	return s.Name == "AWS::DynamoDB::GlobalTable" && len(path) == 2 && path[0] == "Replicas"
 }
 
 // ignored reports whether a member says nothing of how the resource was set up, or can't be read.
@@ -76,6 +81,9 @@ func (s shape) plain(path []string, v any) any {
 func (s shape) plainObject(path []string, v map[string]any) any {
 	out := map[string]any{}
 	for name, member := range v {
+		if s.isReplica(path) && off(member) {
+			continue // A deploy doesn't read the features that the template leaves out, and drift detection reads them as off.
+		}
 		if member = s.plain(below(path, name), member); member != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {
 			out[name] = member
 		}

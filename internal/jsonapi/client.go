@@ -22,7 +22,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
-	"github.com/aws/aws-sdk-go-v2/aws/protocol/restjson"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/smithy-go"
@@ -136,7 +135,9 @@ func answer(response *smithyhttp.Response) (Doc, error) {
 	}
 	text := func(name string) string { s, _ := At(out, name).(string); return s }
 	code := cmp.Or(response.Header.Get("X-Amzn-Errortype"), text("__type"), text("code"), "UnknownError")
-	return nil, &smithy.GenericAPIError{Code: restjson.SanitizeErrorCode(code), Message: text("message")}
+	// A code may come as "namespace#Code:detail" (https://smithy.io/2.0/aws/protocols/aws-restjson1-protocol.html).
+	code, _, _ = strings.Cut(code, ":")
+	return nil, &smithy.GenericAPIError{Code: code[strings.IndexByte(code, '#')+1:], Message: text("message")}
 }
 
 // All returns the items at a path of all pages of an answer.

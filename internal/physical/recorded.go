@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/slot"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -49,7 +50,7 @@ func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, mis
 }
 
 // Keys tell resources of an account apart, whoever has recorded them and by which route: two records that share a key are of one
-// resource. A custom resource has none, since its handler may call all the same.
+// resource. A custom resource has none, since its handler may call all the same, and neither has a slot that may have several holders.
 func Keys(region string, r *state.Resource) []string {
 	if provider.IsCustom(r.ResourceType) {
 		return nil
@@ -63,14 +64,16 @@ func Keys(region string, r *state.Resource) []string {
 	}
 	prefix := r.ResourceType + " " + state.Region(region) + " "
 	var keys []string
-	if r.ResourceType == "AWS::IAM::Policy" {
-		for _, kind := range []string{"Roles", "Users", "Groups"} {
-			holders, _ := r.Properties[kind].([]any)
-			for _, holder := range holders {
-				keys = append(keys, prefix+kind+" "+Text(holder)+" "+Text(r.Properties["PolicyName"]))
-			}
+	for _, s := range slot.Of(state.Region(region), r.ResourceType, r.Properties) {
+		if s.Shared {
+			return nil
 		}
-		return keys
+		if !s.Secret {
+			keys = append(keys, s.Key)
+		}
+	}
+	if r.ResourceType == "AWS::IAM::Policy" {
+		return keys // its physical ID is only its name, which many roles may use
 	}
 	t, known := schema.Lookup(r.ResourceType)
 	if !known || len(t.PrimaryIdentifier) == 0 {

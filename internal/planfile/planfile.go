@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -31,6 +32,8 @@ type File struct {
 	// Account and Region are where stacks go that name none.
 	Account string `json:"account"`
 	Region  string `json:"region"`
+	// OnlyAccount is the --account that the plan was made with. It takes the place of Account for stacks that name none.
+	OnlyAccount string `json:"onlyAccount,omitempty"`
 	// Simulated says that it is a plan for the simulated AWS.
 	Simulated bool `json:"simulated,omitempty"`
 	// Assembly is the directory of the cloud assembly, and Stacks are the artifact IDs of the stacks to deploy.
@@ -86,6 +89,20 @@ func (f File) For(account, region string, simulated bool) error {
 	}}
 }
 
+// Within refuses a plan that has a stack outside the given account. An empty account allows all.
+func (f File) Within(account string) error {
+	for _, v := range f.Plan {
+		if account != "" && v.Account != account {
+			return diag.Diagnostics{{
+				Severity: diag.Error, Stack: v.Stack, Summary: "the plan has stack " + v.Stack + " in account " + v.Account,
+				Detail: "this command is limited to account " + account,
+				Next:   "Leave out --account and SLIPWAY_ACCOUNT, or make a new plan for that account.",
+			}}
+		}
+	}
+	return nil
+}
+
 // Holds refuses where the plan that is made now is another one, or comes from something else.
 func (f File) Holds(now []plan.StackView) error {
 	key := func(v plan.StackView) string { return v.Account + " " + v.Region + " " + v.Stack }
@@ -94,8 +111,12 @@ func (f File) Holds(now []plan.StackView) error {
 		saved[key(v)] = v
 	}
 	var diags diag.Diagnostics
+	names := stacknames.OfPlans(f.Plan)
 	refuse := func(v plan.StackView, id, why string) {
-		diags = append(diags, diag.Diagnostic{Severity: diag.Error, Stack: v.Stack, LogicalID: id, Summary: "the plan no longer holds", Detail: why, Next: planAgain})
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Error, Stack: v.Stack, Account: names.Account(stacknames.Planned(v)), LogicalID: id,
+			Summary: "the plan no longer holds", Detail: why, Next: planAgain,
+		})
 	}
 	for _, v := range now {
 		was, planned := saved[key(v)]
@@ -133,16 +154,16 @@ func moved(was, is plan.Basis) string {
 
 // otherChange finds the first resource of which something else would become than the plan says.
 func otherChange(was, is []diff.Change) (id, why string) {
-	actions := map[string][2]diff.Action{}
+	actions, key := map[[2]string][2]diff.Action{}, func(c diff.Change) [2]string { return [2]string{c.LogicalID, c.Leftover} }
 	for i, changes := range [][]diff.Change{was, is} {
 		for _, c := range changes {
-			both := actions[c.LogicalID]
+			both := actions[key(c)]
 			both[i] = c.Action
-			actions[c.LogicalID] = both
+			actions[key(c)] = both
 		}
 	}
 	for _, c := range slices.Concat(is, was) {
-		if both := actions[c.LogicalID]; both[0] != both[1] {
+		if both := actions[key(c)]; both[0] != both[1] {
 			return c.LogicalID, fmt.Sprintf("its action is %s, and the plan says %s", cmp.Or(both[1], diff.ActionNone), cmp.Or(both[0], diff.ActionNone))
 		}
 	}

@@ -1,11 +1,10 @@
-// Package planpolicy asks policies in CEL what they have against the plan of a stack. The engine is handed Judge, so that only programs
-// which plan link the language.
+// Package planpolicy checks policies written in CEL and evaluates them on the plan of a stack. The engine is handed Judge, so that only
+// programs which plan link the language.
 package planpolicy
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"strings"
 
@@ -16,8 +15,6 @@ import (
 	"cel.dev/cel-go/common/types/traits"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
@@ -27,10 +24,7 @@ const (
 	changeCost = 10_000
 )
 
-// unknown stands for a value that the deploy decides.
-const unknown = "(known after deploy)"
-
-// Check says why a policy can't be asked, as diag.Diagnostics.
+// Check returns the syntax and type errors of a policy, as diag.Diagnostics.
 func Check(p plan.Policy) error {
 	if _, err := compile(p, 0); err != nil {
 		return diag.Diagnostics{unusable(p, err)}
@@ -38,7 +32,7 @@ func Check(p plan.Policy) error {
 	return nil
 }
 
-// Judge is a plan.Judge. A policy that comes to no answer allows nothing.
+// Judge is a plan.Judge. An error in a policy refuses the plan.
 func Judge(ctx context.Context, policies []plan.Policy, view plan.StackView, properties map[string]map[string]any) diag.Diagnostics {
 	input, err := variables(view, properties)
 	if err != nil {
@@ -56,12 +50,17 @@ func Judge(ctx context.Context, policies []plan.Policy, view plan.StackView, pro
 }
 
 func unusable(p plan.Policy, err error) diag.Diagnostic {
-	return diag.Diagnostic{
+	d := diag.Diagnostic{
 		Severity: diag.Error, Summary: "the policy " + p.Name + " can't be used", Detail: err.Error(),
-		Next: "Correct it: `slipway plan --help` tells what it sees, and has(c.properties.Name) whether a property is there.",
+		Next: "Correct the expression. `slipway plan --help` lists its variables, and has(c.properties.Name) tests whether a property is set.",
 	}
+	if wrong, ok := errors.AsType[*typeError](err); ok && wrong.corrected != "" {
+		d.Next = "If this is what you meant, replace the expression with:\n" + wrong.corrected
+	}
+	return d
 }
 
+// compile parses and checks a policy. CEL sees the items of the lists as dynamic values, and typeCheck checks how they are used.
 func compile(p plan.Policy, changes int) (cel.Program, error) {
 	list := cel.ListType(cel.DynType)
 	env, err := cel.NewEnv(
@@ -74,6 +73,9 @@ func compile(p plan.Policy, changes int) (cel.Program, error) {
 	tree, issues := env.CompileSource(common.NewStringSource(p.CEL, p.Name))
 	if err := issues.Err(); err != nil {
 		return nil, err
+	}
+	if mistakes := typeCheck(tree.NativeRep()); len(mistakes) > 0 {
+		return nil, newTypeError(env, p, tree.NativeRep(), mistakes)
 	}
 	return env.Program(tree, cel.CostLimit(uint64(baseCost+changeCost*changes)), cel.InterruptCheckFrequency(100))
 }
@@ -92,7 +94,7 @@ func ask(ctx context.Context, p plan.Policy, input map[string]any, changes int) 
 	}
 	list, ok := answer.(traits.Lister)
 	if !ok {
-		return nil, errors.New("its answer is neither true, false nor a list")
+		return nil, errors.New("its result is neither true, false nor a list")
 	}
 	var diags diag.Diagnostics
 	for each := list.Iterator(); each.HasNext() == types.True; {
@@ -101,7 +103,7 @@ func ask(ctx context.Context, p plan.Policy, input map[string]any, changes int) 
 	return diags, nil
 }
 
-// objection reads an item of an answer: a reason, a change, or an object with logicalId and reason.
+// objection reads an item of a result: a reason, a change, or an object with logicalId and reason.
 func objection(p plan.Policy, item ref.Val) diag.Diagnostic {
 	d := diag.Diagnostic{Severity: diag.Error, Summary: "the policy " + p.Name + " does not allow this", Next: "Change the app, or ask whoever keeps the policy."}
 	d.Detail, _ = item.Value().(string)
@@ -113,44 +115,4 @@ func objection(p plan.Policy, item ref.Val) diag.Diagnostic {
 		d.LogicalID, d.Detail = member("logicalId"), cmp.Or(member("reason"), strings.TrimSpace(member("action")+" "+member("type")))
 	}
 	return d
-}
-
-// variables are what a policy sees. A change has every member, so that none has to be asked for.
-func variables(view plan.StackView, properties map[string]map[string]any) (input map[string]any, err error) {
-	changes := []any{}
-	for _, c := range view.Changes {
-		changes = append(changes, map[string]any{
-			"logicalId": c.LogicalID, "type": c.Type, "action": c.Action, "stateful": c.Stateful, "retain": c.Retain,
-			"deletionPolicy": c.DeletionPolicy, "changes": append([]diff.PropertyChange{}, c.Changes...), "properties": known(properties[c.LogicalID]),
-		})
-	}
-	body, err := json.Marshal(map[string]any{
-		"command": view.Command, "stack": map[string]string{"name": view.Stack, "account": view.Account, "region": view.Region},
-		"changes": changes, "outputs": append([]diff.OutputChange{}, view.Outputs...), "broadened": append([]diff.Broadening{}, view.Broadened...),
-	})
-	if err == nil {
-		err = json.Unmarshal(body, &input)
-	}
-	return input, err
-}
-
-// known is a value with a text in place of what is not known yet.
-func known(v any) any {
-	switch v := v.(type) {
-	case intrinsic.Unknown:
-		return unknown
-	case []any:
-		out := []any{}
-		for _, item := range v {
-			out = append(out, known(item))
-		}
-		return out
-	case map[string]any:
-		out := map[string]any{}
-		for name, member := range v {
-			out[name] = known(member)
-		}
-		return out
-	}
-	return v
 }

@@ -32,15 +32,21 @@ type Comparison struct {
 
 // Compare sets the events of the runs of the stacks beside what was predicted. ok is false where they tell of none of its steps.
 func (r Rehearsal) Compare(events []runlog.Event) (c Comparison, ok bool) {
-	steps := map[[4]string]Step{}
+	steps := map[[5]string]Step{}
 	for _, s := range r.Stacks {
 		for _, step := range s.Steps {
-			steps[[4]string{s.Stack, s.Region, step.LogicalID, string(step.Action)}] = step
+			steps[[5]string{s.Account, s.Stack, s.Region, step.LogicalID, string(step.Action)}] = step
 		}
 	}
 	var first, last time.Time
 	for _, e := range events {
-		step, predicted := steps[[4]string{e.Stack, e.Region, e.LogicalID, e.Action}]
+		step, predicted := steps[[5]string{e.Account, e.Stack, e.Region, e.LogicalID, e.Action}]
+		// Events and rehearsals of release 0.2.0 have no account.
+		for _, s := range r.Stacks {
+			if !predicted && (e.Account == "" || s.Account == "") {
+				step, predicted = steps[[5]string{s.Account, e.Stack, e.Region, e.LogicalID, e.Action}]
+			}
+		}
 		if !predicted || e.Type != runlog.OpDone || e.ChildRun != "" {
 			continue
 		}

@@ -31,7 +31,7 @@ type played struct {
 func newPlayer(in Input, failing resource, slow bool) *player {
 	p := &player{Input: in, failing: failing, slow: slow, stacks: map[string]*played{}}
 	for _, v := range in.Plan {
-		p.stacks[keyOf(v.Stack, v.Region)] = &played{StackView: v, outcome: NotBegun}
+		p.stacks[keyOf(v)] = &played{StackView: v, outcome: NotBegun}
 	}
 	return p
 }
@@ -44,11 +44,12 @@ func (p *player) deployment() []*timed {
 		if v.Nested != nil {
 			continue
 		}
-		op := plan.Operation{ID: keyOf(v.Stack, v.Region), Phase: plan.PhaseForward}
+		op := plan.Operation{ID: keyOf(v), Phase: plan.PhaseForward}
 		for _, name := range v.Outline.After {
 			op.DependsOn = append(op.DependsOn, before[name]...)
 		}
-		ops, before[v.Stack] = append(ops, op), append(before[v.Stack], op.ID)
+		// A dependency is a name, or "account/region/name" if the name occurs twice.
+		ops, before[v.Stack], before[op.ID] = append(ops, op), append(before[v.Stack], op.ID), []string{op.ID}
 	}
 	return schedule(ops, min(cmp.Or(p.Options.Stacks, request.StacksAtOnce), p.width()), func(op plan.Operation) (time.Duration, bool) {
 		return p.deploy(p.stacks[op.ID])
@@ -62,13 +63,13 @@ func (p *player) inner(s *played, op plan.Operation) *played {
 	if op.ID != op.LogicalID && op.Undoes != op.LogicalID {
 		return nil
 	}
-	return p.stacks[keyOf(state.NestedStackName(s.Stack, op.LogicalID), s.Region)]
+	return p.stacks[keyOf(plan.StackView{Account: s.Account, Region: s.Region, Stack: state.NestedStackName(s.Stack, op.LogicalID)})]
 }
 
 // deploy plays one stack, and its rollback.
 func (p *player) deploy(s *played) (took time.Duration, failed bool) {
 	s.done = schedule(s.Outline.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
-		if p.failing == (resource{keyOf(s.Stack, s.Region), op.LogicalID}) {
+		if p.failing == (resource{keyOf(s.StackView), op.LogicalID}) {
 			return p.takes(s, op), true
 		}
 		if inner := p.inner(s, op); inner != nil {
@@ -169,7 +170,7 @@ func (p *player) path(s *played) (steps []Step) {
 func (s *played) steps(list []*timed, from time.Duration) (steps []Step) {
 	for _, t := range list {
 		steps = append(steps, Step{
-			Stack: s.Stack, LogicalID: t.LogicalID, Type: t.Type, Action: t.Action, Wave: t.wave,
+			Stack: s.Stack, Account: s.Account, LogicalID: t.LogicalID, Type: t.Type, Action: t.Action, Wave: t.wave,
 			Start: (from + t.start).Seconds(), Seconds: (t.end - t.start).Seconds(), Fails: t.failed,
 		})
 	}
@@ -178,7 +179,10 @@ func (s *played) steps(list []*timed, from time.Duration) (steps []Step) {
 }
 
 func (s *played) told() Stack {
-	out := Stack{Stack: s.Stack, Region: s.Region, Outcome: s.outcome, Steps: s.steps(s.done, s.start), Rollback: s.steps(s.undone, s.back), Irreversible: s.irreversible}
+	out := Stack{
+		Stack: s.Stack, Account: s.Account, Region: s.Region, Outcome: s.outcome,
+		Steps: s.steps(s.done, s.start), Rollback: s.steps(s.undone, s.back), Irreversible: s.irreversible,
+	}
 	seen := map[string]bool{}
 	for _, t := range s.done {
 		seen[t.LogicalID] = true

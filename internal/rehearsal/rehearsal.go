@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -34,8 +35,9 @@ type Rehearsal struct {
 
 // Stack is how the deploy of one stack would go.
 type Stack struct {
-	Stack  string `json:"stack"`
-	Region string `json:"region"`
+	Stack   string `json:"stack"`
+	Account string `json:"account,omitempty"`
+	Region  string `json:"region"`
 	// Outcome is deployed, not begun, not compared, left behind, failed or rolled back.
 	Outcome string `json:"outcome"`
 	// Steps are those that begin, by wave, and Rollback those that undo them.
@@ -60,6 +62,7 @@ const (
 // Step is one operation on a resource.
 type Step struct {
 	Stack     string      `json:"stack"`
+	Account   string      `json:"account,omitempty"`
 	LogicalID string      `json:"logicalId"`
 	Type      string      `json:"type"`
 	Action    plan.Action `json:"action"`
@@ -81,7 +84,7 @@ type Input struct {
 	Plan    []plan.StackView
 	Options request.Options
 	Latency Latency
-	// FailAt is the resource that is to fail: "ID" or "STACK/ID"; "" is none.
+	// FailAt is the resource that is to fail: "ID", "STACK/ID" or "ACCOUNT/STACK/ID"; "" is none.
 	FailAt string
 }
 
@@ -109,7 +112,7 @@ func Play(in Input) (Rehearsal, error) {
 		r.SlowestPath = append(r.SlowestPath, p.path(p.stacks[t.ID])...)
 	}
 	for _, v := range in.Plan {
-		r.Stacks = append(r.Stacks, p.stacks[keyOf(v.Stack, v.Region)].told())
+		r.Stacks = append(r.Stacks, p.stacks[keyOf(v)].told())
 	}
 	return r, nil
 }
@@ -117,16 +120,21 @@ func Play(in Input) (Rehearsal, error) {
 // resource is one of a stack, by the key of that.
 type resource struct{ stack, id string }
 
-func keyOf(stack, region string) string { return stack + " " + region }
+func keyOf(v plan.StackView) string { return stacknames.Planned(v).String() }
 
 // failing finds the resource that FailAt means.
 func (in Input) failing() (resource, error) {
 	var found []resource
 	var names []string
+	among := stacknames.OfPlans(in.Plan)
 	for _, v := range in.Plan {
-		id := strings.TrimPrefix(in.FailAt, v.Stack+"/")
+		label := among.Label(stacknames.Planned(v))
+		id, labelled := strings.CutPrefix(in.FailAt, label+"/")
+		if !labelled {
+			id = strings.TrimPrefix(id, v.Stack+"/")
+		}
 		if slices.ContainsFunc(v.Outline.Operations, func(op plan.Operation) bool { return op.LogicalID == id }) {
-			found, names = append(found, resource{keyOf(v.Stack, v.Region), id}), append(names, v.Stack+"/"+id)
+			found, names = append(found, resource{keyOf(v), id}), append(names, label+"/"+id)
 		}
 	}
 	d := diag.Diagnostic{Severity: diag.Error, LogicalID: in.FailAt}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/drift"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -19,7 +20,7 @@ const (
 
 // DriftInput is that of all three.
 type DriftInput struct {
-	// SkipAbsent passes over stacks that have no record.
+	// SkipAbsent passes over stacks that have no state, and over those of an account for which there are no credentials.
 	SkipAbsent bool `json:"skipAbsent,omitempty"`
 	// Approved, when there are any, are the fingerprints of the only findings that may be accepted or reverted.
 	Approved []string `json:"approved,omitempty"`
@@ -33,12 +34,35 @@ type DriftReport struct {
 
 // DriftStack is one stack of a report.
 type DriftStack struct {
-	Stack  string `json:"stack"`
-	Region string `json:"region"`
+	Stack   string `json:"stack"`
+	Account string `json:"account,omitempty"`
+	Region  string `json:"region"`
 	// InSync counts the resources without drift.
 	InSync int `json:"inSync"`
 	// Resources are all others.
 	Resources []Finding `json:"resources"`
+	// NotCompared are the resources that were read, but of which some properties were not compared.
+	NotCompared []NotCompared `json:"notCompared,omitempty"`
+}
+
+// NotCompared lists the properties of one resource that were not compared.
+type NotCompared struct {
+	LogicalID  string      `json:"logicalId"`
+	Type       string      `json:"type"`
+	Properties []drift.Gap `json:"properties"`
+	// Recorded is true if --accept has added the recordable properties to the baseline.
+	Recorded bool `json:"recorded,omitempty"`
+}
+
+// Recordable reports whether --accept would add any of the properties to the baseline.
+func (n NotCompared) Recordable() bool {
+	return slices.ContainsFunc(n.Properties, func(g drift.Gap) bool { return g.Recordable })
+}
+
+// Fingerprint identifies the values that --accept would record. It leaves out the other properties, whose reasons can quote a request ID.
+func (n NotCompared) Fingerprint() string {
+	n.Properties = slices.DeleteFunc(slices.Clone(n.Properties), func(g drift.Gap) bool { return !g.Recordable })
+	return fingerprint(n)
 }
 
 // What is found of a resource, and what is done about it.
@@ -64,8 +88,10 @@ type Finding struct {
 }
 
 // Fingerprint tells a finding from any other, also from a later one of the same resource.
-func (f Finding) Fingerprint() string {
-	body, _ := json.Marshal(f) // it has come from JSON
+func (f Finding) Fingerprint() string { return fingerprint(f) }
+
+func fingerprint(v any) string {
+	body, _ := json.Marshal(v) // it has come from JSON
 	return fmt.Sprintf("%x", sha256.Sum256(body))
 }
 
@@ -77,6 +103,16 @@ func (s DriftStack) Count(statuses ...string) (n int) {
 		}
 	}
 	return n
+}
+
+// ForgetCommand returns the command that removes deleted resources from the stack's state, so that the next deploy recreates them. It
+// names the account and the region, because stacks elsewhere can have the same name.
+func (s DriftStack) ForgetCommand(logicalIDs ...string) string {
+	command := "slipway state rm " + s.Stack + " " + strings.Join(logicalIDs, " ") + " --region " + s.Region
+	if s.Account != "" {
+		command += " --account " + s.Account
+	}
+	return command
 }
 
 // Summary is the stack in a line.

@@ -34,6 +34,7 @@ type EditReport struct {
 type Edit struct {
 	Action     string `json:"action"`
 	Stack      string `json:"stack"`
+	Account    string `json:"account,omitempty"`
 	LogicalID  string `json:"logicalId,omitempty"`
 	Type       string `json:"type,omitempty"`
 	PhysicalID string `json:"physicalId,omitempty"`

@@ -54,7 +54,7 @@ func New(log Log, plans []plan.StackView) *Forecast {
 		f.blind = f.blind || v.Undecided != ""
 		for _, c := range v.Changes {
 			if kept := c.Retain && c.Action == diff.ActionDelete; c.Action != diff.ActionNone && !c.Speculative && !kept {
-				f.await(Operation{Stack: v.Stack, Region: v.Region, LogicalID: c.LogicalID, Type: c.Type, Action: string(c.Action)}, time.Time{})
+				f.await(Operation{Stack: v.Stack, Account: v.Account, Region: v.Region, LogicalID: c.LogicalID, Type: c.Type, Action: string(c.Action)}, time.Time{})
 			}
 		}
 	}
@@ -72,6 +72,11 @@ func (f *Forecast) await(op Operation, began time.Time) {
 // Events takes the run's new events.
 func (f *Forecast) Events(list []runlog.Event) {
 	for _, e := range list {
+		for stack := range f.asked {
+			if e.Account == "" && stack.Name == e.Stack && stack.Region == e.Region {
+				e.Account = stack.Account // a control plane of release 0.2.0 leaves it out
+			}
+		}
 		switch op := operationOf(e); e.Type {
 		case runlog.Planned, runlog.PlannedMore:
 			if f.blind && e.Stack != "" && e.Outline != nil {

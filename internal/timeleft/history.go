@@ -26,13 +26,15 @@ const (
 )
 
 // Operation is one thing that a run does to a resource.
-type Operation struct{ Stack, Region, LogicalID, Type, Action string }
+type Operation struct{ Stack, Account, Region, LogicalID, Type, Action string }
 
 func operationOf(e runlog.Event) Operation {
-	return Operation{Stack: e.Stack, Region: e.Region, LogicalID: e.LogicalID, Type: e.ResourceType, Action: e.Action}
+	return Operation{Stack: e.Stack, Account: e.Account, Region: e.Region, LogicalID: e.LogicalID, Type: e.ResourceType, Action: e.Action}
 }
 
-func (o Operation) stack() runlog.StackRef { return runlog.StackRef{Name: o.Stack, Region: o.Region} }
+func (o Operation) stack() runlog.StackRef {
+	return runlog.StackRef{Account: o.Account, Region: o.Region, Name: o.Stack}
+}
 
 // kind stands for the same action on any resource of that type in the stack.
 func (o Operation) kind() Operation {
@@ -79,7 +81,11 @@ func history(ctx context.Context, log Log, stack runlog.StackRef) (runs []timing
 		if err != nil {
 			break
 		}
-		if runs = append(runs, timingsOf(slices.Clone(events))); len(runs) == readRuns {
+		events = slices.Clone(events)
+		for i := range events {
+			events[i].Account = stack.Account // events of release 0.2.0 have none
+		}
+		if runs = append(runs, timingsOf(events)); len(runs) == readRuns {
 			break
 		}
 	}

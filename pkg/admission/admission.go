@@ -40,6 +40,8 @@ type Desk struct {
 	Region  string
 	// Limits bound archives; the zero value is upload.DefaultLimits.
 	Limits upload.Limits
+	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
+	OwnStorage bool
 }
 
 var _ run.Admission = (*Desk)(nil)
@@ -184,6 +186,7 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
 		return run.Request{}, refusal("the submission says not what to plan", "", "")
 	}
+	a.account = s.Account
 	return a.submitted(ctx, s, sub)
 }
 
@@ -324,16 +327,19 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	if len(stacks) == 0 {
 		return run.Request{}, refusal("the submission is about no stack", "", "")
 	}
-	desk := submit.Desk{Engine: d.Engine, Account: cmp.Or(a.account, d.Account), Region: region, RunID: a.runID}
+	roles := map[string]*run.Role{}
+	desk := submit.Desk{
+		Engine: d.Engine, Account: cmp.Or(a.account, d.Account), Region: region, RunID: a.runID,
+		Accounts: &submit.Accounts{ByStack: roles}, OwnStorage: d.OwnStorage,
+	}
 	var denied diag.Diagnostics
-	roles := make([]*run.Role, len(stacks))
-	for i, s := range stacks {
+	for _, s := range stacks {
 		if why := illegal(desk.Place(s)); why != "" {
 			return run.Request{}, refusal("the submission names a stack that can't be", clip(s.Name)+": "+why, "Synthesize the app again.")
 		}
 		var no *diag.Diagnostic
 		ask := Ask{Who: a.place.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
-		if roles[i], no = a.policy.Decide(ask); no != nil {
+		if roles[s.ID], no = a.policy.Decide(ask); no != nil {
 			denied = append(denied, *no)
 		}
 	}
@@ -346,8 +352,5 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 		return req, err
 	}
 	req.From = a.ref.Key
-	for i := range req.Stacks {
-		req.Stacks[i].Role = roles[i]
-	}
 	return req, nil
 }

@@ -26,6 +26,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/cfn"
+	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -123,6 +125,7 @@ func guarded(o run.Options) map[string]bool {
 		"force":                   o.Force,
 		"recreateVia":             len(o.RecreateVia) > 0,
 		"noRollback":              o.NoRollback,
+		"stateAccount":            o.StateAccount != "",
 	}
 }
 
@@ -246,6 +249,17 @@ type Ask struct {
 	Own string
 }
 
+// migrated returns the name of the CloudFormation stack that a migration would take over and delete. For other commands it returns the
+// stack's own name.
+func (a Ask) migrated() string {
+	var in tasks.HandoverInput
+	// The run refuses input that can't be decoded.
+	if a.Command != tasks.Migrate || a.Options.Task == nil || strictly(a.Options.Task.Input, &in) != nil || in.Name == "" {
+		return a.Stack.Name
+	}
+	return cfn.Name(in.Name)
+}
+
 // Decide returns the role under which an ask is granted, nil for the control plane's own permissions, or what refuses
 // it. The refusal names what is missing, and nothing of rules that are for others.
 func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
@@ -258,6 +272,7 @@ func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
 		lacks  string
 	}{
 		{func(r Rule) bool { return matches(r.Stacks, a.Stack.Name) }, "none of your rules is for stack " + a.Stack.Name},
+		{func(r Rule) bool { return matches(r.Stacks, a.migrated()) }, "none of your rules for it is also for the CloudFormation stack " + clip(a.migrated())},
 		{func(r Rule) bool { return r.allowsCommand(a) }, "none of your rules for the stack allows " + doing(a)},
 		{func(r Rule) bool { return r.allowsAccount(a) }, "none of your rules for it allows account " + a.Stack.Account},
 		{func(r Rule) bool { return len(r.Regions) == 0 || matches(r.Regions, a.Stack.Region) }, "none of your rules for it allows region " + a.Stack.Region},

@@ -68,6 +68,9 @@ type Submission struct {
 	Caller string `json:"caller,omitempty"`
 	// Region is where environment-agnostic stacks go; "" is the control plane's own.
 	Region string `json:"region,omitempty"`
+	// Account is where the stacks of the archive go that name no account; "" is the control plane's own. A control plane of release 0.2.0
+	// refuses this key, so it is sent only when it is needed.
+	Account string `json:"account,omitempty"`
 	// Role is an execution role to choose among those that the policy allows.
 	Role string `json:"role,omitempty"`
 	// Parameters are values by the id of a stack and the name of a parameter. Sealed are those of NoEcho parameters, the

@@ -51,8 +51,13 @@ type Stack struct {
 	// Constructs tells where in the app the resources come from; nil where the metadata does not.
 	Constructs *construct.Tree `json:",omitempty"`
 
+	// AccountAssigned is true if Account was set by Assembly.AssignAccount. The manifest then names none.
+	AccountAssigned bool `json:",omitempty"`
+
 	// deps are the stacks behind DependsOn.
 	deps []*Stack
+	// stage is the construct path of the innermost Stage around the stack.
+	stage string
 }
 
 // Dependencies returns the stacks that s depends on directly, as Read found them.

@@ -64,6 +64,7 @@ type artifactProperties struct {
 	File string `json:"file"`
 	// Nested assembly.
 	DirectoryName string `json:"directoryName"`
+	DisplayName   string `json:"displayName"`
 }
 
 type metadataEntry struct {

@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -99,6 +100,9 @@ func (r *reader) directory(dir, idPrefix string) ([]*Stack, error) {
 			nested, err := r.directory(sub, idPrefix+a.Key+"/")
 			if err != nil {
 				return nil, err
+			}
+			for _, s := range nested {
+				s.stage = cmp.Or(s.stage, a.Value.Properties.DisplayName, strings.TrimPrefix(a.Key, "assembly-"))
 			}
 			stacks[a.Key] = nested
 			all = append(all, nested...)

@@ -2,6 +2,7 @@ package assembly
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 
@@ -13,18 +14,28 @@ import (
 
 // SelectOptions say how Select chooses.
 type SelectOptions struct {
-	// All takes every stack; patterns must then be empty.
+	// All takes every stack; patterns can then only exclude.
 	All bool
 	// Exclusively takes what the patterns name and nothing else.
 	Exclusively bool
 	// Dependents adds, instead of what the chosen stacks depend on, the stacks that depend on them. A destroy
 	// needs this: an export in use can't be deleted.
 	Dependents bool
+	// Account limits the selection to the stacks of one account, and to those that name none. It is an error if a pattern then matches
+	// nothing. With OtherAccounts, Account only chooses among the stacks that share a name.
+	Account       string
+	OtherAccounts bool
+	// Unambiguous makes it an error if a literal name matches stacks of several accounts. Home is the account of stacks that name none.
+	Unambiguous bool
+	Home        string
 }
 
 // Select chooses stacks by physical name, construct path ("Prod/Web") or artifact id, or by a glob over any
 // of these ("Prod/*", "**/Web"). Without a pattern the only stack is meant. The result is in the order of
 // asm.Stacks; added are those of it that no pattern named, present because of a dependency.
+//
+// A pattern that begins with "!" excludes the stacks that it matches, also as dependencies. If all patterns exclude, the other stacks are
+// selected.
 //
 // Errors are diag.Diagnostics: no stack at all, several stacks and no pattern, a pattern that matches
 // nothing (with the nearest name).
@@ -37,16 +48,27 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 			Next:     "Define a stack in the app, and check the context that decides about it.",
 		}}
 	}
+	eligible := asm.Stacks
+	if !opts.OtherAccounts {
+		eligible = opts.inAccount(eligible)
+	}
+	if len(eligible) == 0 {
+		return nil, nil, opts.elsewhere("the app has no stack in account "+opts.Account, asm.Stacks)
+	}
+	patterns, excluded, err := exclusions(asm, patterns)
+	if err != nil {
+		return nil, nil, err
+	}
 	named := map[*Stack]bool{}
 	switch {
 	case opts.All && len(patterns) > 0:
 		return nil, nil, diag.Errorf("stacks were named together with --all", strings.Join(patterns, ", "))
-	case opts.All:
-		for _, s := range asm.Stacks {
+	case opts.All, len(patterns) == 0 && len(excluded) > 0:
+		for _, s := range eligible {
 			named[s] = true
 		}
 	case len(patterns) == 0:
-		if len(asm.Stacks) > 1 {
+		if len(eligible) > 1 {
 			return nil, nil, diag.Diagnostics{{
 				Severity: diag.Error,
 				Summary:  "the app has several stacks, and none was named",
@@ -54,11 +76,14 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 				Next:     "Name one or more of them, or give --all.",
 			}}
 		}
-		named[asm.Stacks[0]] = true
+		named[eligible[0]] = true
 	default:
 		var ds diag.Diagnostics
 		for _, p := range patterns {
 			found, err := match(asm, p)
+			if err == nil {
+				found, err = opts.narrow(p, found)
+			}
 			if err != nil {
 				ds = append(ds, diag.From(err)...)
 			}
@@ -72,6 +97,15 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	}
 
 	chosen := map[*Stack]bool{}
+	for _, s := range excluded {
+		delete(named, s)
+		chosen[s] = true // so that the search for dependencies stops at it
+	}
+	if len(named) == 0 {
+		return nil, nil, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "every selected stack is excluded", Detail: "the app has " + listing(asm), Next: "Name the stacks that you mean.",
+		}}
+	}
 	for s := range named {
 		chosen[s] = true
 	}
@@ -84,8 +118,8 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 			spread(s, next, chosen)
 		}
 	}
-	for _, s := range asm.Stacks {
-		if chosen[s] {
+	for _, s := range eligible {
+		if chosen[s] && !slices.Contains(excluded, s) {
 			selected = append(selected, s)
 			if !named[s] {
 				added = append(added, s)
@@ -93,6 +127,27 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 		}
 	}
 	return selected, added, nil
+}
+
+// exclusions returns the patterns that select, and the stacks that the other patterns exclude. An exclusion that matches nothing is an
+// error, because a typo would otherwise select the stack that it was meant to protect.
+func exclusions(asm *Assembly, patterns []string) (selecting []string, excluded []*Stack, err error) {
+	for _, p := range patterns {
+		rest, excludes := strings.CutPrefix(p, "!")
+		if !excludes {
+			selecting = append(selecting, p)
+			continue
+		}
+		found, err := match(asm, rest)
+		if err != nil {
+			return nil, nil, diag.Diagnostics{{
+				Severity: diag.Error, Summary: fmt.Sprintf("%q excludes no stack", p), Detail: "the app has " + listing(asm),
+				Next: "Correct the pattern. '!Prod/**' excludes the stacks of the Stage Prod.",
+			}}
+		}
+		excluded = append(excluded, found...)
+	}
+	return selecting, excluded, nil
 }
 
 // match returns the stacks that one pattern means. A literal name is tried before a glob, so that a stack

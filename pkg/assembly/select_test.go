@@ -33,6 +33,10 @@ func TestSelect(t *testing.T) {
 		{"by glob across levels", []string{"**"}, SelectOptions{}, "Base Prod-Network prod-web Tools", ""},
 		{"by several patterns, in order of deployment", []string{"Tools", "Base"}, SelectOptions{}, "Base Tools", ""},
 		{"all", nil, SelectOptions{All: true}, "Base Prod-Network prod-web Tools", ""},
+		{"all but one", []string{"!Tools"}, SelectOptions{}, "Base Prod-Network prod-web", ""},
+		{"--all without a Stage", []string{"!Prod/**"}, SelectOptions{All: true}, "Base Tools", ""},
+		{"an excluded stack is not added as a dependency", []string{"!Base", "prod-web"}, SelectOptions{}, "Prod-Network prod-web", "Prod-Network"},
+		{"an excluded stack is not added as a dependent", []string{"Base", "!Prod/Network"}, SelectOptions{Dependents: true}, "Base", ""},
 		{"with dependents", []string{"Base"}, SelectOptions{Dependents: true}, "Base Prod-Network prod-web", "Prod-Network prod-web"},
 		{"with dependents, exclusively", []string{"Base"}, SelectOptions{Dependents: true, Exclusively: true}, "Base", ""},
 	}

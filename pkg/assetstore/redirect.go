@@ -55,7 +55,7 @@ func NewRedirect(assets []assembly.Asset, account, region string, to Storage) Re
 				name, target = loc.Repository, to.Repository
 			}
 			m := bootstrapped().FindStringSubmatch(name)
-			if m == nil || m[2] != account+"-"+region || slices.ContainsFunc(r.rules, func(have rule) bool { return have.prefix == m[1] }) {
+			if m == nil || name == target || m[2] != account+"-"+region || slices.ContainsFunc(r.rules, func(have rule) bool { return have.prefix == m[1] }) {
 				continue
 			}
 			r.rules = append(r.rules, rule{prefix: m[1], to: target, name: regexp.MustCompile(
@@ -159,6 +159,6 @@ var whole = lazy.Regexp(`^(?:[0-9]{12}|\$\{AWS::AccountId\})-[a-z]{2,8}(?:-[a-z]
 func unfollowed(where string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the template refers to the storage of CDK's bootstrap in a way that can't be redirected", Detail: "near " + where,
-		Next: "Refer to assets by what their constructs give, or pass --use-cdk-bootstrap-assets.",
+		Next: "Refer to assets by what their constructs give, or use the CDK's storage: pass --use-cdk-bootstrap-assets with --direct, or give a control plane the parameter AssetStorage=cdk.",
 	}}
 }

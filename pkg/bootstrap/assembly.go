@@ -8,9 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -22,43 +22,51 @@ const stackName = "SlipwayControlPlane"
 func StackName(plane string) string { return named(stackName, plane) }
 
 func named(stack, plane string) string {
-	if plane == "" || plane == controlplane.DefaultName {
+	if plane == "" || plane == descriptor.DefaultName {
 		return stack
 	}
 	return stack + "-" + plane
 }
 
-// FindAssembly finds the assembly of the control plane: the directory that is named, else "control-plane" beside the
-// program, where a release has it, else infra/cdk.out of a source tree, where `make synth` writes it.
+// ErrNoAssembly is wrapped by the error of FindAssembly when no directory is named and none of the usual ones has the assembly.
+var ErrNoAssembly = errors.New("no assembly was found")
+
+// FindAssembly reads the assembly of the control plane from the named directory. Without a name it looks in "control-plane"
+// beside the program, where a package has it, and then in infra/cdk.out of workDir, where `make synth` writes it.
 func FindAssembly(named, program, workDir string) (*assembly.Assembly, error) {
-	candidates := []string{named}
-	if named == "" {
-		if target, err := filepath.EvalSymlinks(program); err == nil {
-			program = target // what is on the PATH may be a link
-		}
-		candidates = []string{filepath.Join(filepath.Dir(program), "control-plane"), filepath.Join(workDir, "infra", "cdk.out")}
+	if named != "" {
+		return readAssembly(named)
 	}
-	for _, dir := range candidates {
-		if _, err := os.Stat(filepath.Join(dir, "manifest.json")); errors.Is(err, os.ErrNotExist) && named == "" {
-			continue
-		}
-		asm, err := assembly.Read(dir)
-		if err != nil {
-			return nil, fmt.Errorf("reading the assembly of the control plane in %s: %w", dir, err)
-		}
-		if len(asm.Stacks) != 1 || asm.Stacks[0].Name != stackName {
-			return nil, diag.Diagnostics{{
-				Severity: diag.Error, Summary: dir + " is not the assembly of the control plane",
-				Detail: "it does not have the one stack " + stackName, Next: "`make synth` makes it from the sources, in infra/cdk.out.",
-			}}
-		}
+	if target, err := filepath.EvalSymlinks(program); err == nil {
+		program = target // what is on the PATH may be a link
+	}
+	packaged, synthesized := filepath.Join(filepath.Dir(program), "control-plane"), filepath.Join(workDir, "infra", "cdk.out")
+	if _, err := os.Stat(filepath.Join(packaged, "manifest.json")); !errors.Is(err, os.ErrNotExist) {
+		return readAssembly(packaged)
+	}
+	// Many projects have a CDK app of their own in infra/. Its assembly is not an error.
+	if asm, err := readAssembly(synthesized); err == nil {
 		return asm, nil
 	}
-	return nil, diag.Diagnostics{{
+	return nil, fmt.Errorf("%w: %w", ErrNoAssembly, diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the assembly of the control plane is not here",
-		Detail: fmt.Sprintf("it is neither in %s nor in %s", candidates[0], candidates[1]),
-		Next:   "Name it with --assembly; `make synth` makes it from the sources, in infra/cdk.out.",
-	}}
+		Detail: fmt.Sprintf("it is neither in %s nor in %s", packaged, synthesized),
+		Next:   "Name it with --assembly; `make synth` builds it from the source, in infra/cdk.out.",
+	}})
+}
+
+func readAssembly(dir string) (*assembly.Assembly, error) {
+	asm, err := assembly.Read(dir)
+	if err != nil {
+		return nil, fmt.Errorf("reading the assembly of the control plane in %s: %w", dir, err)
+	}
+	if len(asm.Stacks) != 1 || asm.Stacks[0].Name != stackName {
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Summary: dir + " is not the assembly of the control plane",
+			Detail: "it does not have the one stack " + stackName, Next: "`make synth` builds it from the source, in infra/cdk.out.",
+		}}
+	}
+	return asm, nil
 }
 
 // Redirect makes the stack take its functions from a bucket, in place of the one of CDK's bootstrap.

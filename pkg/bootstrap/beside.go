@@ -7,15 +7,17 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // planeOf is the control plane that a stack is the stack of, by StackName.
 func planeOf(stack string) (plane string, ok bool) {
 	if stack == stackName {
-		return controlplane.DefaultName, true
+		return descriptor.DefaultName, true
 	}
 	plane, ok = strings.CutPrefix(stack, stackName+"-")
 	return plane, ok && plane != ""
@@ -28,15 +30,24 @@ func Own(stack string) bool {
 	return plane || stack == roleStackName || strings.HasPrefix(stack, roleStackName+"-")
 }
 
+// ownStacks lists the stacks of the state bucket's own account. A control plane in another account shares nothing with them.
+func ownStacks(ctx context.Context, states *state.Store) ([]runlog.StateAddress, error) {
+	bucket := stackstate.New(states, nil)
+	if bucket.Account() == "" {
+		return bucket.List(ctx)
+	}
+	return bucket.ListAccount(ctx, bucket.Account())
+}
+
 // Others names the other control planes of a region whose stacks the state bucket has records of, in order.
 func Others(ctx context.Context, states *state.Store, plane, region string) ([]string, error) {
-	refs, err := states.List(ctx)
+	refs, err := ownStacks(ctx, states)
 	if err != nil {
 		return nil, fmt.Errorf("looking for other control planes: %w", err)
 	}
 	var others []string
 	for _, r := range refs {
-		if other, ok := planeOf(r.Stack); ok && r.Region == region && r.Stack != StackName(plane) {
+		if other, ok := planeOf(r.Name); ok && r.Region == region && r.Name != StackName(plane) {
 			others = append(others, other)
 		}
 	}
@@ -57,14 +68,14 @@ func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, asse
 // CheckRegion refuses a control plane whose name another region has already: the functions' roles are named by the stack,
 // and the names of roles are one for all regions of an account. One that stands in the region is never refused.
 func CheckRegion(ctx context.Context, states *state.Store, plane, region string) error {
-	refs, err := states.List(ctx)
+	refs, err := ownStacks(ctx, states)
 	if err != nil {
 		return fmt.Errorf("looking for control planes of this name: %w", err)
 	}
 	elsewhere := ""
 	for _, r := range refs {
 		switch {
-		case r.Stack != StackName(plane):
+		case r.Name != StackName(plane):
 		case r.Region == region:
 			return nil
 		default:

@@ -40,6 +40,10 @@ func TestTheAssemblyIsTheNamedOneOrTheReleasesOrTheSources(t *testing.T) {
 	if _, err := FindAssembly("", program, work); err == nil || !strings.Contains(err.Error(), "not here") {
 		t.Errorf("without an assembly the error is %v", err)
 	}
+	assemblyIn(t, filepath.Join(work, "infra", "cdk.out"), "TheUsersOwnApp")
+	if _, err := FindAssembly("", program, work); !errors.Is(err, ErrNoAssembly) {
+		t.Errorf("beside the user's own app the error is %v", err)
+	}
 	assemblyIn(t, filepath.Join(work, "infra", "cdk.out"), stackName)
 	if asm, err := FindAssembly("", program, work); err != nil || !strings.Contains(asm.Dir, "src") {
 		t.Errorf("the sources' is not found: %v", err)

@@ -106,7 +106,8 @@ func TestWhatMakingTheStateBucketNeedsIsWhatIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, text, _ := strings.Cut(string(docs), "```json\n")
+	_, text, _ := strings.Cut(string(docs), "## Permissions\n")
+	_, text, _ = strings.Cut(text, "```json\n")
 	text, _, _ = strings.Cut(text, "```")
 	if documented, err := iampolicy.Parse([]byte(text)); err != nil || !reflect.DeepEqual(documented, needed) {
 		t.Errorf("docs/direct.md has %v (%v), want %v", documented, err, needed)

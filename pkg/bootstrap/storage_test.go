@@ -15,10 +15,17 @@ import (
 )
 
 // willing answers every call, and counts those that make a repository.
-type willing struct{ repositories int }
+type willing struct {
+	repositories int
+	// deleted: the repository does not exist.
+	deleted bool
+}
 
 func (w *willing) RoundTrip(r *http.Request) (*http.Response, error) {
-	body := ""
+	body, status := "", http.StatusOK
+	if w.deleted && strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DescribeRepositories") {
+		body, status = `{"__type":"RepositoryNotFoundException"}`, http.StatusBadRequest
+	}
 	if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateRepository") {
 		w.repositories++
 		b, err := io.ReadAll(r.Body)
@@ -30,7 +37,7 @@ func (w *willing) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		body = "{}"
 	}
-	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body)), Request: r, ProtoMajor: 1, ProtoMinor: 1}, nil
+	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body)), Request: r, ProtoMajor: 1, ProtoMinor: 1}, nil
 }
 
 func TestStorageForAssetsIsMadeOnceAndNamedLast(t *testing.T) {
@@ -44,6 +51,10 @@ func TestStorageForAssetsIsMadeOnceAndNamedLast(t *testing.T) {
 		if err != nil || got != want || aw.repositories != 1 {
 			t.Fatalf("%+v, %d repositories: %v", got, aw.repositories, err)
 		}
+	}
+	aw.deleted = true
+	if _, err := MakeStorage(t.Context(), cfg, objects, "111122223333", "eu-west-1", now); err != nil || aw.repositories != 2 {
+		t.Errorf("a deleted repository is not recreated: %v", err)
 	}
 	if name, err := MarkedBucket(t.Context(), objects, "eu-west-1"); err != nil || name != want.Bucket {
 		t.Errorf("the marker names %s: %v", name, err)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
-	cc "github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -162,8 +161,13 @@ func TestAnotherAccountIsRefusedWithoutACall(t *testing.T) {
 	p, s := plane(t, nil)
 	_, zonesErr := p.Engine.Facts.Zones(t.Context(), "222222222222", "eu-west-1")
 	_, ssmErr := p.Engine.Facts.SSMParameter(t.Context(), "222222222222", "eu-west-1", "/ami")
-	_, ccErr := (&Accounts{Base: aws.Config{Region: "eu-west-1"}, Own: "111111111111"}).cloudControl("222222222222", "eu-west-1").
-		GetResource(t.Context(), &cc.GetResourceInput{TypeName: aws.String("AWS::SQS::Queue"), Identifier: aws.String("q")})
+	cloudControl, _, err := p.Engine.Providers.For("AWS::Athena::WorkGroup", provider.RouteCloudControl, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, ccErr := cloudControl.Read(t.Context(), provider.Request{
+		Type: "AWS::Athena::WorkGroup", PhysicalID: "q", Account: "222222222222", Region: "eu-west-1",
+	})
 	for _, err := range []error{zonesErr, ssmErr, ccErr} {
 		if err == nil || !strings.Contains(err.Error(), "222222222222") || !strings.Contains(err.Error(), "111111111111") {
 			t.Errorf("error is %v", err)
@@ -174,7 +178,7 @@ func TestAnotherAccountIsRefusedWithoutACall(t *testing.T) {
 	}
 }
 
-func TestCloudControlIsAskedInTheStacksRegionByOneClient(t *testing.T) {
+func TestCloudControlIsAskedInTheStacksRegion(t *testing.T) {
 	p, s := plane(t, map[string]reply{"cloudcontrolapi.ap-south-1.amazonaws.com CloudApiService.GetResource": {200, nil,
 		`{"TypeName":"AWS::Athena::WorkGroup","ResourceDescription":{"Identifier":"q","Properties":"{\"Name\":\"q\"}"}}`}})
 	prov, route, err := p.Engine.Providers.For("AWS::Athena::WorkGroup", "", nil)
@@ -187,10 +191,6 @@ func TestCloudControlIsAskedInTheStacksRegionByOneClient(t *testing.T) {
 	}
 	if len(s.asked) != 1 {
 		t.Errorf("calls are %v", s.asked)
-	}
-	a := &Accounts{Own: "1"}
-	if a.cloudControl("1", "r") != a.cloudControl("1", "r") || a.cloudControl("1", "r") == a.cloudControl("1", "s") {
-		t.Error("there is not one client for each account and region")
 	}
 }
 
@@ -248,7 +248,7 @@ func TestAssetsGoToTheBucketsRegionIfTheAccountOwnsIt(t *testing.T) {
 		"PUT assets.s3.us-west-2.amazonaws.com/new.zip" + owned:  {200, nil, ""},
 		"HEAD foreign.s3.eu-west-1.amazonaws.com/" + owned:       {403, west, ""},
 	}}
-	b := &assetBuckets{aws: &Accounts{Base: s.config(), Own: "111111111111"}}
+	b := (&Accounts{Base: s.config(), Own: "111111111111"}).AssetBuckets()
 	ctx := context.Background()
 	for key, want := range map[string]bool{"new.zip": false, "old.zip": true} {
 		if got, err := b.Exists(ctx, "assets", key); err != nil || got != want {
@@ -264,7 +264,7 @@ func TestAssetsGoToTheBucketsRegionIfTheAccountOwnsIt(t *testing.T) {
 	if _, err := b.Exists(ctx, "foreign", "k"); err == nil {
 		t.Error("a bucket of another account was looked into")
 	}
-	if err := b.Put(ctx, "assets", "k", nil, maxAsset+1); err == nil {
+	if err := b.Put(ctx, "assets", "k", nil, 5<<30+1); err == nil {
 		t.Error("an asset that is too large was accepted")
 	}
 }

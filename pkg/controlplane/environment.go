@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -38,6 +39,8 @@ const (
 	PlaneNameVariable = "PLANE_NAME"
 	// ResponsesRoleVariable is the ARN of the role whose sessions sign the URLs for the responses of custom resources.
 	ResponsesRoleVariable = "RESPONSES_ROLE_ARN"
+	// AssetStorageVariable is "slipway" if assets go to Slipway's own storage. Otherwise they go to that of the CDK's bootstrap.
+	AssetStorageVariable = "ASSET_STORAGE"
 	// StateFormatVariable is the version that the records of new stacks get, where a deploy names none.
 	StateFormatVariable = state.FormatVariable
 )
@@ -61,6 +64,8 @@ type Environment struct {
 	JournalRetention time.Duration
 	// StateFormat is the version that the records of new stacks get; 0 is the newest that suits them.
 	StateFormat int
+	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
+	OwnStorage bool
 	// FunctionName and LogStream are set by Lambda. The log stream has the name of nobody else's.
 	FunctionName string
 	LogStream    string
@@ -72,7 +77,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 		StateBucket: get(StateBucketVariable), StateBucketRegion: get(StateBucketRegionVariable), TableName: get(TableNameVariable),
 		VaultKey: get(VaultKeyVariable), UploadsBucket: get(UploadsBucketVariable), ResponsesRole: get(ResponsesRoleVariable),
 		JournalRetention: journalDays * 24 * time.Hour, RolloutStateMachine: get(RolloutStateMachineVariable),
-		EventBus:     get(EventBusVariable),
+		EventBus: get(EventBusVariable), OwnStorage: get(AssetStorageVariable) == descriptor.OwnStorage,
 		FunctionName: get("AWS_LAMBDA_FUNCTION_NAME"), LogStream: get("AWS_LAMBDA_LOG_STREAM_NAME"),
 	}
 	var errs []error

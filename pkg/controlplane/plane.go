@@ -11,6 +11,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
+	"github.com/slipway-cdk/slipway/internal/accounts"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/macro"
@@ -40,10 +41,15 @@ func ForAssets(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, er
 	return p, nil
 }
 
+// ownRoleMacros is what to do where a stack has no execution role and the planner's own may not run macros: it has no
+// permission for them, because whoever may ask for a change set may have any macro of the account run.
+const ownRoleMacros = "Name an execution role for the stack in the control plane's policy, and allow it cloudformation:CreateChangeSet, DescribeChangeSet, GetTemplate and DeleteStack on stack/cdkd-macro-expand-*, and CreateChangeSet on transform/*: the functions' own roles may not run macros."
+
 func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, *Accounts) {
 	p := Stores(cfg, env, logger)
 	e, aws := p.Engine, &Accounts{Base: cfg, Own: env.Account(), Clock: p.clock}
 	e.Assets = &asset.Publisher{Bucket: aws.AssetBuckets()}
+	e.AssetTargets = accounts.NewAssetStorage(aws, env.OwnStorage)
 	e.Facts, e.Roles, e.Secrets = aws.Facts(), aws, aws.Secrets()
 	e.Macros = aws.Macros(macro.Bucket{Client: p.bucket, Name: env.StateBucket}, p.clock, ownRoleMacros)
 	p.admitUploads(cfg, aws)
@@ -69,7 +75,7 @@ func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 		env: env, bucket: bucket, log: log, clock: clk, machine: machine,
 		Engine: &run.Engine{
 			Objects: files, Log: log, Clock: clk, Holder: holder(env), Logger: logger,
-			States:      &state.Store{Objects: files, Clock: clk},
+			States:      &state.Store{Objects: files, Clock: clk, Account: env.Account()},
 			StateFormat: env.StateFormat,
 			Vault:       vault,
 			Executions:  machine,

@@ -1,7 +1,6 @@
 package controlplane
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/internal/retention"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -49,20 +49,17 @@ func (p *Plane) checkDrift(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	refs, err := p.Engine.States.List(ctx)
+	refs, err := stackstate.New(p.Engine.States, p.Engine.Log).List(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var answer scheduled
 	var failures []error
 	for _, ref := range refs {
-		stack := run.StackRequest{StackRef: runlog.StackRef{Account: p.env.Account(), Region: ref.Region, Name: ref.Stack}, DisplayName: ref.Stack}
-		if state.OutermostStack(ref.Stack) != ref.Stack || ref.Region == "" {
+		if state.OutermostStack(ref.Name) != ref.Name || ref.Region == "" {
 			continue
 		}
-		if sidecar, _, err := p.Engine.States.LoadSidecar(ctx, ref.Stack, ref.Region); err == nil { // else the run tells what is wrong
-			stack.Account = cmp.Or(sidecar.Next.Account, stack.Account)
-		}
+		stack := run.StackRequest{StackRef: ref.StackRef, DisplayName: ref.Name}
 		var allowed bool
 		if stack.Role, allowed = policy.Scheduled(stack.StackRef, p.env.Account()); allowed {
 			id, err := p.startDrift(ctx, stack)
@@ -75,7 +72,7 @@ func (p *Plane) checkDrift(ctx context.Context) ([]byte, error) {
 
 func (p *Plane) startDrift(ctx context.Context, stack run.StackRequest) (string, error) {
 	now := p.clock.Now().UTC()
-	id := state.DeploymentRunID(now.Truncate(driftPeriod), crc32.ChecksumIEEE([]byte(p.env.RunStateMachine.String()+"/"+stack.Region+"/"+stack.Name)))
+	id := state.DeploymentRunID(now.Truncate(driftPeriod), crc32.ChecksumIEEE([]byte(p.env.RunStateMachine.String()+"/"+stack.String())))
 	h, err := p.Engine.Submit(ctx, run.Request{
 		Version: run.RequestVersion, RunID: id, Command: tasks.Drift, Caller: "schedule", Region: stack.Region, CreatedAt: now, Stacks: []run.StackRequest{stack},
 	})

@@ -14,7 +14,9 @@ func (p *Plane) admitUploads(cfg aws.Config, accounts *Accounts) {
 		return
 	}
 	bucket := s3.NewClient(cfg, "")
-	desk := &admission.Desk{Engine: p.Engine, Bucket: bucket, Name: p.env.UploadsBucket, Account: p.env.Account(), Region: cfg.Region}
+	desk := &admission.Desk{
+		Engine: p.Engine, Bucket: bucket, Name: p.env.UploadsBucket, Account: p.env.Account(), Region: cfg.Region, OwnStorage: p.env.OwnStorage,
+	}
 	p.Engine.Admission = desk
 	p.Engine.Uploads = &admission.Publisher{Desk: desk, Bucket: accounts.AssetBuckets(), Registry: accounts.Registry()}
 	p.Engine.Reports = &admission.Reports{API: bucket, Bucket: p.env.UploadsBucket, Account: p.env.Account()}

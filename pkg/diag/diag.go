@@ -24,11 +24,13 @@ const (
 
 // Diagnostic is one problem and its place.
 type Diagnostic struct {
-	Severity  Severity `json:"severity"`
-	Summary   string   `json:"summary"`
-	Detail    string   `json:"detail,omitempty"`
-	Stack     string   `json:"stack,omitempty"`
-	LogicalID string   `json:"logicalId,omitempty"`
+	Severity Severity `json:"severity"`
+	Summary  string   `json:"summary"`
+	Detail   string   `json:"detail,omitempty"`
+	Stack    string   `json:"stack,omitempty"`
+	// Account is the stack's account, where the name alone may not identify the stack.
+	Account   string `json:"account,omitempty"`
+	LogicalID string `json:"logicalId,omitempty"`
 	// Path is the position inside the resource or the document, dotted: "Properties.Tags.0.Key".
 	Path string `json:"path,omitempty"`
 	// Next is one sentence that says what to do about it.
@@ -67,6 +69,9 @@ func (d Diagnostic) Where() string {
 	}
 	if d.Path != "" {
 		parts = append(parts, d.Path)
+	}
+	if d.Account != "" {
+		parts = append(parts, "(account "+d.Account+")")
 	}
 	return strings.Join(parts, " ")
 }

@@ -25,7 +25,13 @@ func TestWhatAChangeAllowsBeyondTheRecord(t *testing.T) {
 		{"one statement less", "AWS::IAM::Policy", document(`[` + read + `,` + write + `]`), document(read), nil},
 		{"a Deny that goes", "AWS::S3::BucketPolicy", document(`[` + denied + `]`), document(`[]`), []Broadening{{Allows: "no longer denied: not: s3:GetObject", To: "AWS: *", On: "*"}}},
 		{"a Deny that goes with its resource", "AWS::S3::BucketPolicy", document(`[` + denied + `]`), ``, []Broadening{{Allows: "no longer denied: not: s3:GetObject", To: "AWS: *", On: "*"}}},
-		{"a Deny that comes", "AWS::S3::BucketPolicy", document(`[]`), document(`[` + denied + `]`), nil},
+		{"a new Deny", "AWS::S3::BucketPolicy", document(`[]`), document(`[{"Effect":"Deny","Action":"s3:*"}]`), nil},
+		{"a new Deny with an exception, as in the CDK", "AWS::S3::BucketPolicy", document(`[]`), document(`[` + denied + `]`),
+			[]Broadening{{Allows: "new Deny with an exception: not: s3:GetObject", To: "AWS: *", On: "*"}}},
+		{"only the new holders are named", "AWS::IAM::Policy", `{"Roles":["a"],"PolicyDocument":{"Statement":` + read + `}}`, `{"Roles":["a","b"],"Users":["a"],"PolicyDocument":{"Statement":` + read + `}}`,
+			[]Broadening{{Allows: "s3:GetObject", On: "*", Holder: "Roles: b, Users: a"}}},
+		{"a removed permissions boundary", "AWS::IAM::User", `{"PermissionsBoundary":"arn:p"}`, `{}`, []Broadening{{Allows: "no longer limited by permissions boundary arn:p"}}},
+		{"a port as text", "AWS::EC2::SecurityGroupIngress", `{"IpProtocol":"tcp","FromPort":22}`, `{"IpProtocol":"tcp","FromPort":"22"}`, nil},
 		{"who may take a role, and its managed policies", "AWS::IAM::Role", ``,
 			`{"AssumeRolePolicyDocument":{"Statement":[{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":"lambda.amazonaws.com"},"Condition":{"StringEquals":{"a":"b"}}}]},"ManagedPolicyArns":["arn:p"]}`,
 			[]Broadening{{Allows: "sts:AssumeRole", To: "Service: lambda.amazonaws.com", If: "StringEquals: a: b"}, {Allows: "policy arn:p"}}},
@@ -36,7 +42,8 @@ func TestWhatAChangeAllowsBeyondTheRecord(t *testing.T) {
 		{"a way in", "AWS::EC2::SecurityGroup", `{"SecurityGroupEgress":[]}`, `{"SecurityGroupEgress":[],"SecurityGroupIngress":[{"IpProtocol":"tcp","FromPort":80,"ToPort":443,"CidrIp":"0.0.0.0/0"}]}`,
 			[]Broadening{{Allows: "ingress tcp 80-443", To: "0.0.0.0/0"}}},
 		{"a rule of its own", "AWS::EC2::SecurityGroupIngress", ``, `{"IpProtocol":"tcp","FromPort":22,"ToPort":22,"SourceSecurityGroupId":"sg-1"}`, []Broadening{{Allows: "ingress tcp 22", To: "sg-1"}}},
-		{"a group that lets nothing out", "AWS::EC2::SecurityGroup", ``, `{"SecurityGroupEgress":[{"IpProtocol":"icmp","FromPort":252,"ToPort":86,"CidrIp":"255.255.255.255/32"}]}`, nil},
+		{"the rule that lets nothing out, as in the CDK", "AWS::EC2::SecurityGroup", ``, `{"SecurityGroupEgress":[{"IpProtocol":"icmp","FromPort":252,"ToPort":86,"CidrIp":"255.255.255.255/32"}]}`,
+			[]Broadening{{Allows: "egress icmp 252-86", To: "255.255.255.255/32"}}},
 		{"a queue", "AWS::SQS::Queue", ``, `{"QueueName":"q"}`, nil},
 	} {
 		properties := func(text string) (p map[string]any) {
@@ -65,5 +72,52 @@ func TestWhatAChangeAllowsBeyondTheRecord(t *testing.T) {
 	later := map[string]map[string]any{"A": {"ManagedPolicyArns": []any{intrinsic.Unknown{Refs: []string{"P"}}}}}
 	if got := Broadened([]Change{{LogicalID: "A", Type: "AWS::IAM::User", Action: ActionCreate}}, nil, later); len(got) != 1 || got[0].Allows != "policy (known after deploy: P)" {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestGrantsThatCannotBeComparedCount(t *testing.T) {
+	trusting := func(principal string) map[string]any {
+		return map[string]any{"AssumeRolePolicyDocument": map[string]any{"Statement": map[string]any{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": principal}}}
+	}
+	secret, other := PropertyChange{Old: Mask, New: Mask}, PropertyChange{Path: "Description", New: "d"}
+	for _, c := range []struct {
+		name       string
+		properties map[string]any
+		change     PropertyChange
+		want       string
+	}{
+		{"a secret principal changes", trusting(Mask), secret, "sts:AssumeRole"},
+		{"a secret principal stays", trusting(Mask), other, ""},
+		{"a secret document changes", map[string]any{"AssumeRolePolicyDocument": Mask}, secret, "not compared: AssumeRolePolicyDocument"},
+		{"a secret document stays", map[string]any{"AssumeRolePolicyDocument": Mask}, other, ""},
+		{"a dynamic reference is resolved again", trusting("{{resolve:ssm:trusted}}"), other, "sts:AssumeRole"},
+	} {
+		rec := &state.Record{Resources: map[string]*state.Resource{"A": {ResourceType: "AWS::IAM::Role", Properties: c.properties}}}
+		change := Change{LogicalID: "A", Type: "AWS::IAM::Role", Action: ActionUpdate, Changes: []PropertyChange{c.change}}
+		got := ""
+		if found := Broadened([]Change{change}, rec, map[string]map[string]any{"A": c.properties}); len(found) > 0 {
+			got = found[0].Allows
+		}
+		if got != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestDeletingAnOldResourceLiftsNoDenyOfItsReplacement(t *testing.T) {
+	denying := map[string]any{"PolicyDocument": map[string]any{"Statement": map[string]any{"Effect": "Deny", "Action": "*"}}}
+	rec := &state.Record{Resources: map[string]*state.Resource{"A": {ResourceType: "AWS::IAM::ManagedPolicy", Properties: denying}}}
+	if found := Broadened([]Change{{LogicalID: "A", Type: "AWS::IAM::ManagedPolicy", Action: ActionDelete, Leftover: "old"}}, rec, map[string]map[string]any{"A": denying}); found != nil {
+		t.Errorf("%+v", found)
+	}
+}
+
+func TestADenyEndsWhenAnotherResourceTakesOverItsSlot(t *testing.T) {
+	denying := map[string]any{"PolicyDocument": map[string]any{"Statement": map[string]any{"Effect": "Deny", "Action": "*"}}}
+	rec := &state.Record{Resources: map[string]*state.Resource{"A": {ResourceType: "AWS::S3::BucketPolicy", Properties: denying}}}
+	for heldBy, want := range map[string]int{"": 0, "B": 1} {
+		if found := Broadened([]Change{{LogicalID: "A", Action: ActionDelete, Retain: true, HeldBy: heldBy}}, rec, nil); len(found) != want {
+			t.Errorf("held by %q: %+v, want %d", heldBy, found, want)
+		}
 	}
 }

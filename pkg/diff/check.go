@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -17,13 +18,18 @@ import (
 // attributes that are read of them, and that nothing depends on itself. Values that only the deploy knows are
 // accepted anywhere.
 func Check(in Input) diag.Diagnostics {
-	diags := cycles(Graph(in))
+	g := Graph(in)
+	diags := cycles(g)
 	scope := intrinsic.Scope{}
 	if in.Scope != nil {
 		scope = *in.Scope
 	}
 	scope.Template, scope.Conditions, scope.Resources, scope.Stated = in.Template, in.Conditions, nil, true
 	resolver := intrinsic.NewResolver(&scope)
+	resolved, exceeded := resolveAll(in, g, resolver)
+	if exceeded != nil {
+		return append(diags, exceeded...)
+	}
 	blocks := newNetworks(&in)
 	for _, r := range in.live() {
 		t := in.lookup(r.Type)
@@ -31,11 +37,8 @@ func Check(in Input) diag.Diagnostics {
 			diags = append(diags, unknownType(r))
 			continue
 		}
-		properties, err := resolver.ResolveProperties(r.Properties, "Properties")
-		if err != nil {
-			diags = append(diags, diag.From(intrinsic.InResource(err, r.LogicalID))...)
-			properties = r.Properties // the rest is checked as it is written
-		}
+		properties := resolved[r.LogicalID].properties
+		diags = append(diags, resolved[r.LogicalID].problems...)
 		blocks.add(r, properties)
 		options := schema.Options{Lenient: true, Opaque: opaque}
 		for _, p := range schema.Validate(t, properties, options) {
@@ -63,7 +66,9 @@ func Check(in Input) diag.Diagnostics {
 		}{{o.Value, ".Value"}, {o.ExportName, ".Export.Name"}} {
 			// A value that waits for a resource is no error here, so what is wrong is wrong for good.
 			if _, err := resolver.Resolve(expr.value, "Outputs."+name+expr.path); err != nil {
-				diags = append(diags, diag.From(err)...)
+				if diags = append(diags, diag.From(err)...); budget.Exceeded(diag.From(err)) != nil {
+					return diags
+				}
 			}
 		}
 	}
@@ -74,6 +79,39 @@ func Check(in Input) diag.Diagnostics {
 		}
 	}
 	return diags
+}
+
+// resolution is the properties of a resource as they are checked. If they can't be resolved, they are checked as they are written.
+type resolution struct {
+	properties map[string]any
+	problems   diag.Diagnostics
+}
+
+// resolveAll resolves the live resources in dependency order, so that the resolver can follow a value that grows from one resource
+// to the next. It stops at the first exceeded limit, and returns that instead.
+func resolveAll(in Input, g *graph.Graph, resolver *intrinsic.Resolver) (resolved map[string]resolution, exceeded diag.Diagnostics) {
+	order, err := g.TopologicalOrder()
+	if err != nil {
+		order = nil // the cycle is reported, and any order will do
+		for _, r := range in.live() {
+			order = append(order, r.LogicalID)
+		}
+	}
+	resolved = make(map[string]resolution, len(order))
+	for _, id := range order {
+		written := in.Template.Resources[id].Properties
+		properties, err := resolver.ResolveProperties(written, "Properties")
+		if err == nil {
+			resolved[id] = resolution{properties: properties}
+			continue
+		}
+		problems := diag.From(intrinsic.InResource(err, id))
+		if budget.Exceeded(problems) != nil {
+			return nil, problems
+		}
+		resolved[id] = resolution{properties: written, problems: problems}
+	}
+	return resolved, nil
 }
 
 func opaque(v any) bool {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -21,8 +22,8 @@ import (
 // itself, and so on. An update spreads only to what reads a changed property of it through Fn::GetAtt.
 // DependsOn spreads nothing.
 //
-// The diagnostics are errors of values that can't be resolved, replacements that must fail, and cycles, for
-// which there is no result. O(size of the properties) plus the graph.
+// The diagnostics are errors of values that can't be resolved, replacements that must fail, exceeded limits and cycles.
+// For the last two there is no result. O(size of the properties) plus the graph.
 func Compute(in Input) (Result, diag.Diagnostics) {
 	g := Graph(in)
 	order, err := g.TopologicalOrder()
@@ -32,7 +33,10 @@ func Compute(in Input) (Result, diag.Diagnostics) {
 	d := newDiffer(in)
 	d.diags = CheckStackTags(in.StackTags)
 	for _, id := range order {
-		d.visit(in.Template.Resources[id])
+		before := len(d.diags)
+		if d.visit(in.Template.Resources[id]); budget.Exceeded(d.diags[before:]) != nil {
+			return Result{}, d.diags
+		}
 	}
 	d.finish()
 	return d.result, d.diags
@@ -135,6 +139,10 @@ func (d *differ) visit(r *template.Resource) {
 	}
 	if change.Action == ActionReplace {
 		d.replacement(&change, was)
+	}
+	if change.Action == ActionUpdate {
+		d.tableUpdate(&change, was.Properties, desired)
+		d.diags = append(d.diags, updateWarnings(change, was.Properties, desired)...)
 	}
 	if change.Action == ActionNone && !change.RecordOnly {
 		change.RecordOnly = recordDiffers(was, change, deps)
@@ -395,7 +403,7 @@ func (d *differ) finish() {
 			}
 			d.result.Changes = append(d.result.Changes, Change{
 				LogicalID: id, Type: was.ResourceType, Action: ActionDelete, Retain: Retained(was.DeletionPolicy),
-				Stateful:       stateful(d.in.lookup(was.ResourceType), was.ResourceType, was.Properties),
+				Stateful:       stateful(d.in.lookup(was.ResourceType), was.ResourceType),
 				DeletionPolicy: DeletionPolicy(was), UpdateReplacePolicy: was.UpdateReplacePolicy,
 			})
 		}

@@ -33,12 +33,26 @@ type Change struct {
 	Speculative bool `json:"speculative,omitempty"`
 	// Retain: the resource leaves the record and stays in AWS (DeletionPolicy, UpdateReplacePolicy).
 	Retain bool `json:"retain,omitempty"`
-	// Adopted: the resource is in AWS since a rollback has left it there, and is taken back into the record.
+	// Adopted is true if the stack takes back a resource that a rollback or an earlier replacement left in AWS.
 	Adopted bool `json:"adopted,omitempty"`
+	// Leftover is the physical ID of a resource that the stack no longer uses and that this change deletes or retains: the old resource
+	// of an earlier replacement, what a failed create left, or an orphan. The logical ID may have another change too.
+	Leftover string `json:"leftover,omitempty"`
+	// MayReplace is true for the update of a custom resource. If its handler returns another physical ID, the old one is deleted.
+	MayReplace bool `json:"mayReplace,omitempty"`
 	// Stateful: replacing or deleting the deployed resource loses data.
 	Stateful bool `json:"stateful,omitempty"`
+	// RebuiltIndexes names the global secondary indexes that the update of a DynamoDB table deletes and creates again. The planner
+	// asks for consent to that.
+	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
 	// DeleteFirst: a replacement whose two halves can't coexist: the old one goes before the new one comes.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
+	// TakesOver names the resource that occupied the same slot until now, such as the policy of a queue under its previous logical ID.
+	// SharedWith names one that goes on holding the same slot, such as an identical security group rule. Nothing is created in either case.
+	TakesOver  string `json:"takesOver,omitempty"`
+	SharedWith string `json:"sharedWith,omitempty"`
+	// HeldBy names the resource that holds the slot of the removed or replaced one from now on. Nothing is deleted, and Retain is true.
+	HeldBy string `json:"heldBy,omitempty"`
 	// DeletionPolicy and UpdateReplacePolicy are those that apply: the record's for a deletion, the template's
 	// for everything else. "" when none is stated.
 	DeletionPolicy      string `json:"deletionPolicy,omitempty"`

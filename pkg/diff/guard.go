@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -23,18 +24,15 @@ func StatefulReplacements(changes []Change) []Change {
 	return out
 }
 
-// stateful reports whether deleting a deployed resource loses data: what the schema says, and the types that
-// cdkd adds. A log group that keeps nothing for a set time counts as disposable there.
-func stateful(t *schema.Type, typ string, properties map[string]any) bool {
+// stateful reports whether deleting a deployed resource loses data: what the schema says, and the types that cdkd adds.
+func stateful(t *schema.Type, typ string) bool {
 	switch typ {
-	case "AWS::Logs::LogGroup":
-		days, ok := text(properties["RetentionInDays"])
-		return ok && days != "0"
 	case "AWS::RDS::DBInstance", "AWS::RDS::DBCluster", "AWS::DocDB::DBInstance", "AWS::DocDB::DBCluster",
 		"AWS::Neptune::DBInstance", "AWS::Neptune::DBCluster", "AWS::DynamoDB::Table", "AWS::DynamoDB::GlobalTable",
 		"AWS::EFS::FileSystem", "AWS::FSx::FileSystem", "AWS::S3::Bucket", "AWS::ECR::Repository", "AWS::EC2::Volume",
 		"AWS::Kinesis::Stream", "AWS::Elasticsearch::Domain", "AWS::OpenSearchService::Domain", "AWS::Cognito::UserPool",
-		"AWS::SecretsManager::Secret", "AWS::SSM::Parameter", "AWS::Glue::Database", "AWS::Glue::Table", "AWS::CloudFront::Distribution":
+		"AWS::SecretsManager::Secret", "AWS::SSM::Parameter", "AWS::Glue::Database", "AWS::Glue::Table", "AWS::CloudFront::Distribution",
+		"AWS::Logs::LogGroup":
 		return true
 	}
 	return t != nil && t.Stateful
@@ -44,7 +42,7 @@ func stateful(t *schema.Type, typ string, properties map[string]any) bool {
 // the two halves can stand side by side.
 func (d *differ) replacement(c *Change, was *state.Resource) {
 	oldType := d.in.lookup(was.ResourceType)
-	c.Stateful = stateful(oldType, was.ResourceType, was.Properties)
+	c.Stateful = stateful(oldType, was.ResourceType)
 	c.Retain = c.UpdateReplacePolicy == "Retain"
 	if c.OldType != "" {
 		return
@@ -93,7 +91,8 @@ func forcing(changes []PropertyChange) []string {
 }
 
 // renames refuses a new resource that takes the fixed name of one of the same type that leaves the template:
-// most likely its logical id has changed. The new one is created first, and AWS would refuse it.
+// most likely its logical id has changed. The new one is created first, and AWS would refuse it. A resource that
+// occupies a slot is not refused, because the planner lets it take over from the old one.
 func (d *differ) renames() diag.Diagnostics {
 	leaving := map[string][]string{} // by type and fixed name
 	keys := map[string][]string{}
@@ -118,7 +117,7 @@ func (d *differ) renames() diag.Diagnostics {
 	}
 	var diags diag.Diagnostics
 	for _, c := range d.result.Changes {
-		if c.Action != ActionCreate {
+		if c.Action != ActionCreate || len(slot.Of("", c.Type, d.result.Desired[c.LogicalID])) > 0 {
 			continue
 		}
 		key := identityOf(c.Type)
@@ -190,6 +189,10 @@ func identity(t *schema.Type) []string {
 	if t.Name == "AWS::EC2::Subnet" {
 		// Subnets don't overlap (https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html).
 		return []string{"CidrBlock", "VpcId"}
+	}
+	if t.Name == "AWS::Glue::Table" {
+		// The name is usually inside TableInput. The database alone does not identify a table.
+		return []string{"Name", "DatabaseName", "CatalogId"}
 	}
 	settable := func(path string) bool { return t.Properties[path] != nil && !t.IsReadOnly([]string{path}) }
 	var key []string
@@ -273,7 +276,7 @@ func arnFields(arn string) []string {
 // Stateful reports whether deleting a recorded resource loses data.
 func Stateful(r *state.Resource) bool {
 	t, _ := schema.Lookup(r.ResourceType)
-	return stateful(t, r.ResourceType, r.Properties)
+	return stateful(t, r.ResourceType)
 }
 
 // Coexist reports whether two recorded resources of one logical id can stand side by side: their type allows it

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -98,6 +99,17 @@ func (o *outputs) warn(name, summary, detail string) {
 	})
 }
 
+// unresolved warns that a part of an output can't be resolved. An exceeded limit keeps its own words, so that the planner can
+// recognize it and refuse the deploy.
+func (o *outputs) unresolved(name, what string, err error) {
+	if exceeded := budget.Exceeded(diag.From(err)); exceeded != nil {
+		exceeded[0].Severity = diag.Warning
+		o.set.Diagnostics = append(o.set.Diagnostics, exceeded[0])
+		return
+	}
+	o.warn(name, what+" can't be resolved", strings.ReplaceAll(diag.From(err).Error(), "\n", "; "))
+}
+
 func (o *outputs) value(out *template.Output) {
 	v, marks, err := o.resolver.ResolveMarked(out.Value, "Outputs."+out.Name+".Value")
 	if err == nil {
@@ -107,7 +119,7 @@ func (o *outputs) value(out *template.Output) {
 	}
 	if err != nil {
 		o.set.Failed = append(o.set.Failed, out.Name)
-		o.warn(out.Name, "the output "+out.Name+" can't be resolved", strings.ReplaceAll(diag.From(err).Error(), "\n", "; "))
+		o.unresolved(out.Name, "the output "+out.Name, err)
 		return
 	}
 	for _, m := range marks {
@@ -133,7 +145,7 @@ func (o *outputs) export(out *template.Output) {
 	path := "Outputs." + out.Name + ".Export.Name"
 	v, marks, err := o.resolver.ResolveMarked(out.ExportName, path)
 	if err != nil {
-		o.warn(out.Name, "the export name of "+out.Name+" can't be resolved", strings.ReplaceAll(diag.From(err).Error(), "\n", "; "))
+		o.unresolved(out.Name, "the export name of "+out.Name, err)
 		return
 	}
 	if kept := o.unnamable(marks); kept != "" {

@@ -54,11 +54,8 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 		warning := diag.Diagnostic{
 			Severity: diag.Warning, LogicalID: c.LogicalID,
 			Summary: fmt.Sprintf("%s looks like %s under another logical ID", c.LogicalID, old),
-			Detail:  fmt.Sprintf("both are %s with the same properties; %s is created and %s deleted", c.Type, c.LogicalID, old),
+			Detail:  fmt.Sprintf("both are %s with the same properties; %s is created and %s %s", c.Type, c.LogicalID, old, d.removal(old)),
 			Next:    fmt.Sprintf("If it is meant to be the same resource, run `slipway refactor` first, or keep the logical ID %s.", old),
-		}
-		if stateful(d.in.lookup(c.Type), c.Type, d.in.Record.Resources[old].Properties) {
-			warning.Detail += ", with its data"
 		}
 		diags = append(diags, warning)
 	}
@@ -69,6 +66,19 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 		})
 	}
 	return diags
+}
+
+// removal says what happens to a resource that leaves the template.
+func (d *differ) removal(id string) string {
+	switch was := d.in.Record.Resources[id]; {
+	case Retained(was.DeletionPolicy):
+		return "stays in AWS, outside the stack"
+	case !stateful(d.in.lookup(was.ResourceType), was.ResourceType):
+		return "deleted"
+	case DeletionPolicy(was) == "Snapshot":
+		return "deleted after a final snapshot"
+	}
+	return "deleted, with its data"
 }
 
 // mostWarnings: who moves a whole stack needs no list of it.

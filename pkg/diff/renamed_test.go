@@ -59,3 +59,17 @@ func TestARenameThatIsRefusedIsNotPointedOutAsWell(t *testing.T) {
 		t.Errorf("%v", diags)
 	}
 }
+
+func TestTheWarningOfARenameFollowsTheDeletionPolicy(t *testing.T) {
+	for policy, want := range map[string]string{
+		"Delete": "Old deleted, with its data", "Snapshot": "Old deleted after a final snapshot",
+		"Retain": "Old stays in AWS, outside the stack", "RetainExceptOnCreate": "Old stays in AWS, outside the stack",
+	} {
+		volume := `{"Type":"AWS::EC2::Volume","DeletionPolicy":"` + policy + `","Properties":{"AvailabilityZone":"eu-west-1a","Size":1}}`
+		in := resources(t, `{"New":`+volume+`}`)
+		in.Record, _ = deploy(resources(t, `{"Old":`+volume+`}`))
+		if _, diags := Compute(in); len(diags) != 1 || !strings.HasSuffix(diags[0].Detail, want) {
+			t.Errorf("%s: %v, want %q", policy, diags, want)
+		}
+	}
+}

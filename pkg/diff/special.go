@@ -36,6 +36,14 @@ func special(t *schema.Type, path []string, old, desired map[string]any) (verdic
 			return schema.ReplaceNever, true
 		}
 		return "", false
+	case "AWS::RDS::DBInstance/DBSnapshotIdentifier", "AWS::RDS::DBInstance/DBClusterSnapshotIdentifier", "AWS::RDS::DBInstance/RestoreTime",
+		"AWS::RDS::DBInstance/SourceDBInstanceAutomatedBackupsArn", "AWS::RDS::DBInstance/SourceDbiResourceId":
+		// Another source to restore from means another database, and CloudFormation's handler replaces the instance (ImmutabilityHelper
+		// in https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
+		if source, known := text(desired[path[0]]); known && source != "" {
+			return schema.ReplaceAlways, true
+		}
+		return "", false
 	case "AWS::Lambda::Function/DurableConfig":
 		// "You can only enable durable execution when creating a function"
 		// (https://docs.aws.amazon.com/lambda/latest/dg/durable-configuration.html).

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Traits are what a resource is recognised by under another logical ID or in another stack, the most telling first: its fixed name; its
@@ -27,4 +28,24 @@ func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 		traits[0] = typeName + name
 	}
 	return traits
+}
+
+// Conclusive reports whether a shared trait is evidence that a deployed resource and a wanted one are the same. rank is the index of the
+// trait in Traits, and the policies are those of the wanted resource. A custom name always is evidence. Other traits are not if the
+// policies differ, and equal properties are not if there are none besides tags: any two buckets with the CDK's defaults look alike.
+func Conclusive(rank int, deployed *state.Resource, deletionPolicy, updateReplacePolicy string) bool {
+	typeName := deployed.ResourceType
+	switch {
+	case rank == 0:
+		return true
+	case !samePolicy(typeName, deployed.DeletionPolicy, deletionPolicy) || !samePolicy(typeName, deployed.UpdateReplacePolicy, updateReplacePolicy):
+		return false
+	case rank == 1:
+		return true
+	}
+	untagged := maps.Clone(deployed.Properties)
+	if t, known := schema.Lookup(typeName); known {
+		delete(untagged, t.TagProperty)
+	}
+	return len(untagged) > 0
 }

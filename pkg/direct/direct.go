@@ -1,6 +1,7 @@
 package direct
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,11 +13,11 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/internal/accounts"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
@@ -48,6 +49,13 @@ type Options struct {
 	Dir string
 	// ControlPlane is the name of the control plane whose key is used where there is one; "" is the default name.
 	ControlPlane string
+	// ControlPlaneRegion is that control plane's region; "" is the region of Config.
+	ControlPlaneRegion string
+	// Roles are the ARNs of the roles for single accounts, by account. Profiles are the names of AWS profiles, by account; LoadProfile reads
+	// one. Either takes the place of Role in its account. The caller's own account needs no profile, so one for it is ignored.
+	Roles       map[string]string
+	Profiles    map[string]string
+	LoadProfile func(ctx context.Context, name string) (aws.Config, error)
 	// Role is the ARN of the role that the stacks' resources are made under; "" is for the caller's own credentials. The state
 	// bucket is the caller's matter either way.
 	Role   string
@@ -67,10 +75,12 @@ type Plane struct {
 	*inprocess.Plane
 
 	cfg      aws.Config
-	accounts *controlplane.Accounts
+	accounts *accounts.Accounts
 	plane    string
-	bucket   *statebucket.Store
-	presence *presence
+	// planeRegion is where the control plane is looked for.
+	planeRegion string
+	bucket      *statebucket.Store
+	presence    *presence
 	// behind is the bucket as this process writes the records of its runs to it.
 	behind *behind.Store
 }
@@ -102,27 +112,27 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 		return nil, err
 	}
 	clk := clock.Real{}
-	p := &Plane{cfg: cfg, plane: opts.ControlPlane, bucket: bucket}
+	p := &Plane{cfg: cfg, plane: opts.ControlPlane, planeRegion: cmp.Or(opts.ControlPlaneRegion, cfg.Region), bucket: bucket}
 	p.presence = &presence{process: process, objects: p.bucket, clock: clk, logger: logger}
-	accounts := &controlplane.Accounts{Base: p.presence.guard(cfg), Own: account, Clock: clk, Direct: true}
-	p.accounts = accounts
+	clients := &accounts.Accounts{Base: p.presence.guard(cfg), Own: account, Clock: clk, Direct: true}
+	p.accounts = clients
 	engine := p.engine(clk, logger)
-	engine.States.Prefix = opts.Bucket.Prefix
-	engine.Providers = wrapped(accounts.Providers(clk, responses{plane: p}), opts.WrapProvider)
+	engine.States.Prefix, engine.States.Account = opts.Bucket.Prefix, account
+	engine.Providers = wrapped(clients.Providers(clk, responses{plane: p}), opts.WrapProvider)
+	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
+	engine.AssetTargets = storage
 	engine.Assets = &asset.Publisher{
 		Commands: true,
-		Bucket:   asset.AtMost(asset.Uploads, accounts.AssetBuckets()), Images: &image.Publisher{Registry: accounts.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
+		Bucket:   asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
-	engine.Facts = accounts.Facts()
-	engine.Roles = accounts
-	engine.Macros = accounts.Macros(templates{plane: p}, clk, "")
-	engine.Secrets = accounts.Secrets()
+	engine.Facts = clients.Facts()
+	engine.Roles = clients
+	engine.Macros = clients.Macros(templates{plane: p}, clk, "")
+	engine.Secrets = clients.Secrets()
 	p.Plane = p.carrying(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.handingOver(opts.Carrier), !opts.CDKStorage
-	p.RolloutDir, p.Accounts = filepath.Join(opts.Dir, "rollouts"), accounts.Config
-	if opts.Role != "" {
-		p.Role = &run.Role{ARN: opts.Role}
-	}
+	p.RolloutDir, p.Accounts = filepath.Join(opts.Dir, "rollouts"), clients.Config
+	p.useCredentials(opts)
 	if err := p.Start(); err != nil {
 		return nil, errors.Join(err, process.Close())
 	}

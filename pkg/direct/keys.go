@@ -7,7 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -22,9 +22,9 @@ func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, err := controlplane.ReadDescriptor(ctx, ssm.NewFromConfig(p.cfg), p.plane)
+	d, err := descriptor.Read(ctx, ssm.NewFromConfig(p.cfg, func(o *ssm.Options) { o.Region = p.planeRegion }), p.plane)
 	switch {
-	case errors.Is(err, controlplane.ErrNoPlane):
+	case errors.Is(err, descriptor.ErrNoPlane):
 	case err != nil:
 		return nil, err
 	case d.StateBucket == found.Name && d.VaultKey != "":

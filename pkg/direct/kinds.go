@@ -2,11 +2,13 @@ package direct
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Kind says how this process writes and reads an object of the state bucket, and to which run or stack that belongs: it goes on while the
@@ -37,7 +39,15 @@ func Kind(key string) (k behind.Kind, of string) {
 	if k, of := objects.Kind(key); k != behind.Shared {
 		return k, of
 	}
-	return ofStack(strings.Split(key, "/"))
+	parts, account := strings.Split(key, "/"), ""
+	if at := slices.Index(parts, state.AccountsFolder); at >= 0 && at+1 < len(parts) {
+		account = parts[at+1] + ":"
+		parts = slices.Delete(parts, at, at+2)
+	}
+	if k, of = ofStack(parts); of != "" {
+		of = account + of
+	}
+	return k, of
 }
 
 // ofStack tells the files of a stack by the last parts of their keys: stack, region, file.

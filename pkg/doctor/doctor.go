@@ -1,7 +1,7 @@
 // Package doctor looks whether an account is fit for Slipway: whose the credentials are, the state bucket, the control
 // plane and its release, what the caller may do, what the execution roles lack for their stacks, and whether the control plane's own
 // resources are as they were deployed.
-// It changes nothing.
+// It also checks the asset storage, and the other accounts of the admission policy. It changes nothing.
 package doctor
 
 import (
@@ -18,8 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -50,6 +50,8 @@ type Patient struct {
 	Bucket statebucket.Choice
 	// Plane is the name of the control plane; Release the release of this program.
 	Plane, Release string
+	// Qualifier is the bootstrap qualifier in the names of the CDK's asset storage; "" is the default.
+	Qualifier string
 	// Providers read the control plane's resources.
 	Providers func(account string) *provider.Registry
 }
@@ -60,6 +62,8 @@ type examination struct {
 	account string
 	arn     string
 	userID  string // the caller's aws:userid
+	// cdkStorageOnly says that a control plane exists and does not use Slipway's own asset storage.
+	cdkStorageOnly bool
 }
 
 func (x *examination) say(name string, v Verdict, detail, next string) {
@@ -75,8 +79,13 @@ func Examine(ctx context.Context, p Patient) []Check {
 	bucket, found := x.stateBucket(ctx)
 	plane, has := x.controlPlane(ctx)
 	x.permissions(ctx, bucket, found, plane, has)
+	var objects objectstore.Store
+	if found {
+		objects = &store.Store{Client: store.NewClient(x.Config, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner}
+	}
+	x.cdkStorageOnly = has && plane.AssetStorage != descriptor.OwnStorage
+	x.ownStorage(ctx, objects)
 	if found && has {
-		objects := &store.Store{Client: store.NewClient(x.Config, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner}
 		x.executionRoles(ctx, objects)
 		x.drift(ctx, objects, plane)
 	}
@@ -152,11 +161,11 @@ func (x *examination) setting(name string, err error, ok bool, good, bad string)
 	}
 }
 
-func (x *examination) controlPlane(ctx context.Context) (controlplane.Descriptor, bool) {
+func (x *examination) controlPlane(ctx context.Context) (descriptor.Descriptor, bool) {
 	const name = "control plane"
-	d, err := controlplane.ReadDescriptor(ctx, ssm.NewFromConfig(x.Config), x.Plane)
+	d, err := descriptor.Read(ctx, ssm.NewFromConfig(x.Config), x.Plane)
 	switch {
-	case errors.Is(err, controlplane.ErrNoPlane):
+	case errors.Is(err, descriptor.ErrNoPlane):
 		x.say(name, Warning, "there is none named "+x.Plane+" in this account and region", "Install it with `slipway bootstrap`, or deploy with --direct.")
 		return d, false
 	case err != nil:
@@ -176,7 +185,7 @@ func (x *examination) controlPlane(ctx context.Context) (controlplane.Descriptor
 }
 
 // drift reads every resource of the control plane's own stack, and compares it with its record.
-func (x *examination) drift(ctx context.Context, objects objectstore.Store, d controlplane.Descriptor) {
+func (x *examination) drift(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
 	const name = "control plane: resources"
 	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix}
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), d.Region)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/grants"
@@ -20,50 +22,49 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // executionRole is the name of the checks here.
 const executionRole = "execution role"
 
-// executionRoles holds the roles that the control plane's policy has stacks worked on under against what these stacks are made of.
+// executionRoles checks the roles that the admission policy names against the resources of their stacks, and then the other
+// accounts that those roles are in.
 func (x *examination) executionRoles(ctx context.Context, objects objectstore.Store) {
 	policy, err := admission.ReadPolicy(ctx, objects)
 	if err != nil {
-		x.say(executionRole, Unknown, err.Error(), "")
+		x.say(executionRole, Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
 		return
 	}
-	stacks, err := deployed(ctx, &state.Store{Objects: objects, Prefix: x.Bucket.Prefix})
+	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix, Account: x.account}
+	stacks, err := deployed(ctx, stackstate.New(states, nil))
 	if err != nil {
-		x.say(executionRole, Unknown, "what the stacks are made of can't be read: "+err.Error(), "")
-		return
+		x.say(executionRole, Unknown, "the state of the stacks can't be read, so the roles are checked without it: "+err.Error(), "")
 	}
-	under := map[string][]grants.Resource{}
-	for _, role := range policy.RolesFor("", "") {
-		under[role] = nil
-	}
-	for _, s := range stacks {
-		for _, role := range policy.RolesFor(s.StackName, s.Region) {
-			under[role] = append(under[role], resources(s)...)
+	for _, role := range slices.Sorted(slices.Values(policy.RolesFor("", ""))) {
+		if accountOf(role) == x.account {
+			x.executionRole(ctx, role, resourcesUnder(policy, stacks, role))
 		}
 	}
-	for _, role := range slices.Sorted(maps.Keys(under)) {
-		x.executionRole(ctx, role, under[role])
-	}
+	x.otherAccounts(ctx, policy, stacks, x.plannerPolicies(ctx, states))
 }
 
-// executionRole judges one role by the resources of the stacks that may be worked on under it; by what its policies let stacks be made
-// of while there are none.
+// resourcesUnder returns the resources of the stacks that the policy may deploy under a role.
+func resourcesUnder(policy admission.Policy, stacks []deployedStack, role string) []grants.Resource {
+	var all []grants.Resource
+	for _, s := range stacks {
+		if s.account == accountOf(role) && slices.Contains(policy.RolesFor(s.StackName, s.Region), role) {
+			all = append(all, resources(s.Record)...)
+		}
+	}
+	return all
+}
+
+// executionRole judges a role of the caller's account by the resources of its stacks. While there are none, it judges the role by
+// the resources that its policies allow.
 func (x *examination) executionRole(ctx context.Context, role string, deployed []grants.Resource) {
-	session := grants.Session{Role: role, Region: x.Config.Region}
-	if parts := strings.SplitN(role, ":", 6); len(parts) == 6 {
-		session.Account = parts[4]
-	}
-	if session.Account != x.account {
-		x.say(executionRole, Unknown, role+" is of another account, whose IAM can't be read from here", "Compare its policies with docs/self-hosting.md.")
-		return
-	}
-	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), role[strings.LastIndexByte(role, '/')+1:])
+	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
 	case errors.Is(err, attached.ErrNoRole):
 		x.say(executionRole, Failed, role+" does not exist, and "+admission.PolicyKey+" names it", "Make the role, or name another one there.")
@@ -73,7 +74,60 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 			"Ask for iam:GetRole, ListRolePolicies, GetRolePolicy, ListAttachedRolePolicies, GetPolicy and GetPolicyVersion.")
 		return
 	}
-	x.judge(role, found.Grants, session, deployed)
+	x.judge(role, found.Grants, grants.Session{Role: role, Account: x.account, Region: x.Config.Region}, deployed)
+}
+
+// roleFromInside judges a role of another account. cfg has the role's own credentials, which may or may not read IAM.
+func (x *examination) roleFromInside(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
+	found, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), path.Base(role))
+	if err = errors.Join(err, found.Unread); err != nil {
+		x.say(name, Unknown, "the policies of "+role+" could not be checked: "+err.Error(), checkFromInside(role))
+		return
+	}
+	x.judge(role, found.Grants, grants.Session{Role: role, Account: accountOf(role), Region: region}, deployed)
+	x.publishing(name, role, found.Grants, region)
+}
+
+// Proposal is an execution role as it will be after onboarding.
+type Proposal struct {
+	ARN    string
+	Inline iampolicy.Document
+	// Policies are the ARNs of its managed policies, and Boundary is the ARN of its permissions boundary, if it has one.
+	Policies []string
+	Boundary string
+	// Region and Qualifier name the asset storage that it must be able to publish to.
+	Region, Qualifier string
+}
+
+// ProposedRole reports what a role would lack, before the role is created or changed. cfg has credentials of the role's account.
+func ProposedRole(ctx context.Context, cfg aws.Config, p Proposal) []Check {
+	x := &examination{Patient: Patient{Config: cfg, Qualifier: p.Qualifier}, account: accountOf(p.ARN)}
+	g := iampolicy.Grants{Policies: append(x.managed(ctx, p.Policies...), p.Inline)}
+	if p.Boundary != "" {
+		if read := x.managed(ctx, p.Boundary); len(read) > 0 {
+			g.Boundary = &read[0]
+		}
+	}
+	if len(x.checks) == 0 {
+		x.judge(p.ARN, g, grants.Session{Role: p.ARN, Account: x.account, Region: p.Region}, nil)
+		x.publishing(executionRole, p.ARN, g, p.Region)
+	}
+	return x.checks
+}
+
+// managed reads managed policies, and reports each one that it can't read.
+func (x *examination) managed(ctx context.Context, policies ...string) []iampolicy.Document {
+	client := iam.NewFromConfig(x.Config)
+	var documents []iampolicy.Document
+	for _, p := range policies {
+		d, err := attached.Managed(ctx, client, p)
+		if err != nil {
+			x.say(executionRole, Unknown, "what policy "+p+" allows can't be read: "+err.Error(), "Check its ARN, and ask for iam:GetPolicy and iam:GetPolicyVersion.")
+			continue
+		}
+		documents = append(documents, d)
+	}
+	return documents
 }
 
 // judge says what the grants of a role, or policies for one, lack.
@@ -107,15 +161,7 @@ func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string
 		}
 		return x.checks
 	}
-	var g iampolicy.Grants
-	for _, p := range policies {
-		d, err := attached.Managed(ctx, client, p)
-		if err != nil {
-			x.say(executionRole, Unknown, "what policy "+p+" allows can't be read: "+err.Error(), "Check its ARN, and ask for iam:GetPolicy and iam:GetPolicyVersion.")
-			continue
-		}
-		g.Policies = append(g.Policies, d)
-	}
+	g := iampolicy.Grants{Policies: x.managed(ctx, policies...)}
 	if len(x.checks) == 0 {
 		x.judge("a role with "+strings.Join(policies, ", "), g, grants.Session{Role: arn, Account: account, Region: cfg.Region}, nil)
 	}
@@ -130,28 +176,34 @@ func (x *examination) lacks(role string, v Verdict, about string, lacks []grants
 	}
 }
 
-// deployed reads the records of all stacks but those of control planes, which are not worked on under an execution role.
-func deployed(ctx context.Context, states *state.Store) ([]*state.Record, error) {
-	refs, err := states.List(ctx)
+// deployedStack is the state of a stack, and the account that the stack is in.
+type deployedStack struct {
+	*state.Record
+	account string
+}
+
+// deployed reads the state of the stacks of all accounts. It leaves out the stacks of control planes, which have no execution role.
+func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, error) {
+	refs, err := bucket.List(ctx)
 	if err != nil {
 		return nil, err
 	}
-	refs = slices.DeleteFunc(refs, func(r state.Ref) bool { return bootstrap.Own(r.Stack) })
-	records := make([]*state.Record, len(refs))
+	refs = slices.DeleteFunc(refs, func(r runlog.StateAddress) bool { return r.Account == bucket.Account() && bootstrap.Own(r.Name) })
+	records := make([]deployedStack, len(refs))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(16)
 	for i, r := range refs {
 		group.Go(func() error {
-			rec, _, err := states.Load(ctx, r.Stack, r.Region)
+			rec, _, err := bucket.Of(r).Load(ctx)
 			if err != nil && !state.IsNotFound(err) { // it may have gone since
-				return fmt.Errorf("stack %s in %s: %w", r.Stack, r.Region, err)
+				return fmt.Errorf("stack %s in account %s, region %s: %w", r.Name, r.Account, r.Region, err)
 			}
-			records[i] = rec
+			records[i] = deployedStack{rec, r.Account}
 			return nil
 		})
 	}
 	err = group.Wait()
-	return slices.DeleteFunc(records, func(r *state.Record) bool { return r == nil }), err
+	return slices.DeleteFunc(records, func(s deployedStack) bool { return s.Record == nil }), err
 }
 
 // resources are those of a record.

@@ -38,9 +38,7 @@ func TestWhatExecutionRolesLackIsNamed(t *testing.T) {
 		}
 		save(t, states, name)
 	}
-	policy.Rules = append(policy.Rules,
-		admission.Rule{Principals: []string{"*"}, Stacks: []string{"Slipway*"}, Roles: []admission.Role{{ARN: role("all")}}},
-		admission.Rule{Principals: []string{"*"}, Stacks: []string{"all"}, Accounts: []string{"444455556666"}, Roles: []admission.Role{{ARN: "arn:aws:iam::444455556666:role/there"}}})
+	policy.Rules = append(policy.Rules, admission.Rule{Principals: []string{"*"}, Stacks: []string{"Slipway*"}, Roles: []admission.Role{{ARN: role("all")}}})
 	save(t, states, "SlipwayControlPlane")
 	text, err := json.Marshal(policy)
 	if err != nil {
@@ -62,7 +60,6 @@ func TestWhatExecutionRolesLackIsNamed(t *testing.T) {
 		{role("hidden"), Unknown, hidden, nil},
 		{role("new"), Warning, "ssm:GetParameter for ", []string{"ssm:GetParameter", "sqs:TagQueue"}},
 		{role("untagged"), Warning, "may not sqs:TagQueue for AWS::SQS::Queue", []string{"sqs:TagQueue"}},
-		{"arn:aws:iam::444455556666:role/there", Unknown, "another account", nil},
 	}
 	if len(x.checks) != len(want) {
 		t.Fatalf("%d checks: %+v", len(x.checks), x.checks)

@@ -8,7 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -16,12 +16,12 @@ import (
 
 // permissions asks IAM whether the caller may do what a deploy through the control plane needs; where there is none, what
 // --direct needs of the state bucket. A caller who may not ask is tried out by reading.
-func (x *examination) permissions(ctx context.Context, bucket statebucket.Found, found bool, plane controlplane.Descriptor, has bool) {
+func (x *examination) permissions(ctx context.Context, bucket statebucket.Found, found bool, plane descriptor.Descriptor, has bool) {
 	const name = "permissions"
 	var needed []iampolicy.Statement
 	switch {
 	case has:
-		needed = controlplane.CallerPolicy(plane.Scope(x.Plane)).Statement
+		needed = descriptor.CallerPolicy(plane.Scope(x.Plane)).Statement
 	case found:
 		arn := "arn:" + partition(x.arn) + ":s3:::" + bucket.Name
 		needed = []iampolicy.Statement{

@@ -15,7 +15,7 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
 venv=$here/.venv
-packages=${PACKAGES:-"./pkg/objectstore/s3/... ./pkg/lookup/cloud ./pkg/upload ./pkg/runlog/objects ./examples/guestbook ./pkg/bootstrap ./pkg/runlog/dynamo/... ./pkg/controlplane/... ./pkg/provider/conformance ./pkg/provider/custom ./pkg/provider/oracle ./pkg/macro ./pkg/emulators/leastprivilege ./pkg/emulators/interop ./pkg/emulators/endtoend"}
+packages=${PACKAGES:-"./pkg/objectstore/s3/... ./pkg/lookup/cloud ./pkg/upload ./pkg/runlog/objects ./examples/guestbook ./pkg/bootstrap ./internal/onboarding ./pkg/runlog/dynamo/... ./pkg/controlplane/... ./pkg/provider/conformance ./pkg/provider/custom ./pkg/provider/oracle ./pkg/macro ./pkg/emulators/leastprivilege ./pkg/emulators/interop ./pkg/emulators/endtoend"}
 [ $# -gt 0 ] || set -- ministack moto
 [ -z "${CDKD:-}" ] || CDKD=$(cd "$(dirname "$CDKD")" && pwd)/$(basename "$CDKD")
 
@@ -46,7 +46,9 @@ start() {
 	bridge=$!
 	case $1 in
 	ministack)
-		GATEWAY_PORT=$2 BIND_HOST=127.0.0.1 LOG_LEVEL=WARNING TMPDIR=$work SFN_WAIT_SCALE=0.1 SLIPWAY_BRIDGE=http://127.0.0.1:$3 \
+		# Its IoT and SFTP servers ignore BIND_HOST and would listen on all interfaces.
+		GATEWAY_PORT=$2 BIND_HOST=127.0.0.1 IOT_MTLS_ENABLED=0 SFTP_ENABLED=0 \
+			LOG_LEVEL=WARNING TMPDIR=$work SFN_WAIT_SCALE=0.1 SLIPWAY_BRIDGE=http://127.0.0.1:$3 \
 			"$venv/bin/python" "$here/bridge/launch_ministack.py" >"$work/$1.log" 2>&1 &
 		;;
 	moto)
@@ -104,13 +106,7 @@ case $packages in
 	export NODE_PATH="$root/.cache/sdk/node_modules"
 	(
 		cd "$root"
-		names=
-		for f in functions/*/; do
-			name=$(basename "$f")
-			[ "$name" = pack ] || names="$names $name"
-		done
-		# shellcheck disable=SC2086 # a list of words
-		go run ./functions/pack -arch "$(go env GOARCH)" -out "$work/dist" $names
+		go run ./functions/pack -emulated -out "$work/dist"
 		go build -o "$work/guestbook" ./examples/guestbook
 		go build -o "$work/customs" ./examples/customs
 		go build -ldflags "-X main.release=emulated" -o "$work/infra" ./infra
@@ -148,7 +144,7 @@ for name in "$@"; do
 		SLIPWAY_TEST_ENDPOINT=http://127.0.0.1:$port SLIPWAY_TEST_EMULATOR=$name SLIPWAY_TEST_REPORT=$work/report \
 			SLIPWAY_TEST_SERIAL=$serial SLIPWAY_TEST_BRIDGE=http://127.0.0.1:$bridge_port \
 			SLIPWAY_TEST_PLANE=$work/plane SLIPWAY_TEST_GUESTBOOK=$work/guestbook SLIPWAY_TEST_CUSTOMS=$work/customs SLIPWAY_TEST_COSTS=$work/costs \
-			SLIPWAY_TEST_PROGRAM=$work/slipway SLIPWAY_TEST_CALLS=$work/calls AWS_EC2_METADATA_DISABLED=true go test -count=1 -timeout 60m -tags emulators ${GO_TEST_ARGS:-} $packages
+			SLIPWAY_TEST_PROGRAM=$work/slipway SLIPWAY_TEST_CALLS=$work/calls AWS_EC2_METADATA_DISABLED=true go test -count=1 -timeout 60m -vet=off -tags emulators,lambda.norpc ${GO_TEST_ARGS:-} $packages
 	); then
 		stop
 	else

@@ -19,6 +19,9 @@ import (
 // settled is for how long nothing may change before a change is told of: editors and compilers write many files at once.
 const settled = 300 * time.Millisecond
 
+// delivered is how long the operating system may take to report a change that has already happened.
+const delivered = 100 * time.Millisecond
+
 // Files are files below a directory: those that a pattern of Include names, or that are in a directory which one names, without
 // those of Exclude. Patterns are globs over paths from Root, with slashes; "**" is any number of directories.
 type Files struct {
@@ -103,32 +106,41 @@ func (w *Watcher) add(dir string) error {
 // Next waits until files have changed and no other one does for a moment. It returns the path of one of them, from Root, or the
 // name of Root where there are too many.
 func (w *Watcher) Next(ctx context.Context) (string, error) {
-	var changed string
-	quiet := time.NewTimer(time.Hour)
-	quiet.Stop()
-	defer quiet.Stop()
+	changed, err := w.collect(ctx, nil)
+	if err != nil {
+		return "", err
+	}
+	return changed[len(changed)-1], nil
+}
+
+// Pending returns the paths of the files that have changed since the last call of Next or Pending. It does not wait for a change.
+func (w *Watcher) Pending(ctx context.Context) ([]string, error) {
+	changed, err := w.collect(ctx, time.After(delivered))
+	slices.Sort(changed)
+	return slices.Compact(changed), err
+}
+
+// collect returns the paths of changes in their order, once none has followed for a moment. Without a change it returns at the timeout.
+func (w *Watcher) collect(ctx context.Context, timeout <-chan time.Time) (changed []string, err error) {
 	for {
+		var path string
 		select {
 		case <-ctx.Done():
-			return "", context.Cause(ctx)
-		case <-quiet.C:
+			return nil, context.Cause(ctx)
+		case <-timeout:
 			return changed, nil
 		case err := <-w.events.Errors:
 			if !errors.Is(err, fsnotify.ErrEventOverflow) {
-				return "", fmt.Errorf("watching %s: %w", w.files.Root, err)
+				return nil, fmt.Errorf("watching %s: %w", w.files.Root, err)
 			}
-			// Too many files have changed to be told one by one.
-			changed = filepath.Base(w.files.Root)
-			quiet.Reset(settled)
+			path = filepath.Base(w.files.Root) // too many files have changed to be reported one by one
 		case event := <-w.events.Events:
-			path, err := w.changed(event)
-			if err != nil {
-				return "", err
+			if path, err = w.changed(event); err != nil {
+				return nil, err
 			}
-			if path != "" {
-				changed = path
-				quiet.Reset(settled)
-			}
+		}
+		if path != "" {
+			changed, timeout = append(changed, path), time.After(settled)
 		}
 	}
 }

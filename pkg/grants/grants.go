@@ -1,6 +1,6 @@
 // Package grants tells what the policies of an execution role lack: which actions the resources of its stacks need that they do not
-// allow. It looks at identity-based policies and the permissions boundary. Organization policies, and those of resources, are not in
-// the room.
+// allow. It looks at identity-based policies and the permissions boundary. Organization policies, and those of resources, are not
+// considered.
 //
 // IAM's own simulator (iam:SimulatePrincipalPolicy) is not asked. It answers for resources that have a name, and says "denied" of
 // "web-*" when it is asked without one, while a policy is to be judged before there are resources, and before there is a role. It

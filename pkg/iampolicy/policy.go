@@ -2,7 +2,7 @@
 // identity-based policies of one principal: a matching Deny wins, then a matching Allow, else the call is denied
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic.html). Grants adds the principal's
 // permissions boundary, and says what an action may before there is a request. Resource policies, organizations and sessions are
-// not in the room.
+// not considered.
 //
 // Subpackage calls tells which actions and resources a request to AWS is, so that the policies of a program can be
 // held against what it does.

@@ -138,7 +138,7 @@ func refusal(ctx context.Context, at Place, err error) error {
 	}
 	switch {
 	case has(transport.NameUnknownErrorCode) || refused.StatusCode == http.StatusNotFound:
-		d.Next = "Make the repository " + at.Repository + ": `cdk bootstrap` does, for the CDK's own."
+		d.Next = "Create the repository " + at.Repository + ". `slipway onboard --assets-only` and `cdk bootstrap` create the one that CDK apps use by default."
 	case refused.StatusCode == http.StatusUnauthorized || refused.StatusCode == http.StatusForbidden:
 		d.Next = "Whoever publishes needs ecr:GetAuthorizationToken, and on the repository ecr:BatchGetImage, BatchCheckLayerAvailability, InitiateLayerUpload, UploadLayerPart, CompleteLayerUpload and PutImage."
 	default:

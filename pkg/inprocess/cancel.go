@@ -3,6 +3,7 @@ package inprocess
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -14,7 +15,23 @@ func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	if err := p.Engine.Cancel(ctx, runID, by); err != nil {
 		return err
 	}
-	return p.settleDead(ctx)
+	if err := p.settleDead(ctx); err != nil {
+		return err
+	}
+	return p.stranded(ctx, runID)
+}
+
+// stranded returns an error if nothing carries an open run and this process can't recover it.
+func (p *Plane) stranded(ctx context.Context, runID string) error {
+	cannot := p.recoverable(ctx, runID)
+	if cannot == nil {
+		return nil
+	}
+	dead, err := p.Engine.Dead(ctx)
+	if err != nil || !slices.ContainsFunc(dead, func(h runlog.Header) bool { return h.RunID == runID }) {
+		return err
+	}
+	return cannot
 }
 
 // attend waits for the end of a run that another process carries, and settles it when that process ends first.
@@ -31,6 +48,9 @@ func (p *Plane) attend(ctx context.Context, runID string) error {
 			// It may be another run's process that is gone: the deployment's that has not come to start this one.
 			if running, err := p.Running(ctx, h.Execution); err == nil && !running {
 				if err := p.settleDead(ctx); err != nil {
+					return err
+				}
+				if err := p.stranded(ctx, runID); err != nil {
 					return err
 				}
 			}

@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/asl"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -45,6 +47,9 @@ func (p *Plane) settleDead(ctx context.Context) error {
 			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
 		}
 		if x.Machine != rolloutMachine { // a rollout is resumed, not settled
+			if p.postponed(ctx, of.RunID) {
+				continue
+			}
 			if err := p.settle(ctx, of.RunID); err != nil {
 				return err
 			}
@@ -59,6 +64,9 @@ func (p *Plane) settleDead(ctx context.Context) error {
 	// What is left are runs that are not closed and whose execution nobody has: their process has ended between asking for the run
 	// and starting it.
 	for _, h := range dead {
+		if p.postponed(ctx, h.RunID) {
+			continue
+		}
 		if err := p.settle(ctx, h.RunID); err != nil {
 			return err
 		}
@@ -67,6 +75,42 @@ func (p *Plane) settleDead(ctx context.Context) error {
 		p.looked.Store(began.UnixNano())
 	}
 	return unlooked
+}
+
+// postponed reports whether a dead run is left to a process that has credentials for its accounts.
+func (p *Plane) postponed(ctx context.Context, runID string) bool {
+	err := p.recoverable(ctx, runID)
+	if err != nil {
+		p.logger().WarnContext(ctx, "an interrupted run is left to another process", "run", runID, "error", err)
+	}
+	return err != nil
+}
+
+// recoverable returns an error if a run has used a profile for an account in which this process has no credentials. Recovery asks AWS
+// for the outcome of the run's operations. Without credentials it would lose track of the resources that they have created.
+func (p *Plane) recoverable(ctx context.Context, runID string) error {
+	if p.Engine.Roles == nil {
+		return nil
+	}
+	req, err := p.Engine.Request(ctx, runID)
+	changes := slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, req.Command)
+	if err != nil || !changes {
+		return nil //nolint:nilerr // the recovery reports a request that can't be read
+	}
+	for _, s := range req.Stacks {
+		if s.Role != nil || s.Account == p.Account {
+			continue
+		}
+		problem, err := p.Engine.Roles.Check(s.Acting(ctx, runID), s.Account)
+		if err != nil {
+			return fmt.Errorf("checking the credentials for account %s: %w", s.Account, err)
+		}
+		if problem != nil {
+			problem.Stack, problem.Summary = s.Name, "run "+runID+" was interrupted, and can't be recovered here: "+problem.Summary
+			return diag.Diagnostics{*problem}
+		}
+	}
+	return nil
 }
 
 // lookedAt is when all runs were last known to be alive or settled.

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/planpolicy"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -48,6 +49,8 @@ type Plane struct {
 	Holder          Holder
 	// Role is what AWS is called under for all stacks; nil: the process's own credentials.
 	Role *run.Role
+	// Roles take the place of Role in single accounts, as in submit.Accounts.
+	Roles map[string]string
 	// OwnStorage has assets go to the storage that the state bucket names, where it names one.
 	OwnStorage bool
 	// Announce, when set, makes this process known to others before it asks for a run: one whose process nobody knows is taken for
@@ -138,7 +141,10 @@ func (p *Plane) History(ctx context.Context, runID string) ([]asl.Event, error) 
 
 // Submit stores the templates and the request of a deployment run and starts its execution.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
-	desk := submission.Desk{Engine: p.Engine, Account: p.Account, Region: p.Region, Holder: p.Holder.Name(), Role: p.Role, OwnStorage: p.OwnStorage}
+	desk := submission.Desk{
+		Engine: p.Engine, Account: p.Account, Region: p.Region, Holder: p.Holder.Name(), OwnStorage: p.OwnStorage,
+		Role: p.Role, Accounts: &submission.Accounts{Roles: p.Roles},
+	}
 	var before errgroup.Group
 	if p.Announce != nil {
 		before.Go(func() error { return p.Announce(ctx) })
@@ -146,7 +152,10 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.Glances && sub.PlanRun == "" {
 		for _, s := range stacks {
 			before.Go(func() error {
-				ahead.Wait(p.Engine.States.AheadOfPlan(ctx, s.Name, desk.Place(s).Region))
+				// This guesses the address. A stack that an earlier release stored is read when it is planned.
+				at := runlog.StateAddress{StackRef: desk.Place(s)}
+				at.AccountPrefix = at.Account != p.Account
+				ahead.Wait(stackstate.New(p.States(), p.Log()).Of(at).AheadOfPlan(ctx))
 				return nil
 			})
 		}

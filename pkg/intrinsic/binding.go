@@ -1,6 +1,8 @@
 package intrinsic
 
 import (
+	"encoding/json"
+	"fmt"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -48,6 +50,30 @@ func mentions(key, identifier string) bool {
 // text fills the identifiers into a text: ${X} is replaced by the item as it is, &{X} by its letters and digits.
 // What has been filled in is not looked at again.
 func (b bindings) text(s string) string { return b.fill(s, func(v string) string { return v }) }
+
+// length is the length of a text with its identifiers filled in. It counts the whole item for &{X} too, which has to be read.
+func (b bindings) length(s string) int {
+	n := len(s)
+	for len(b.values) > 0 {
+		i := strings.IndexAny(s, "$&")
+		if i < 0 {
+			break
+		}
+		s = s[i+1:]
+		if name, ok := b.identifierAt(s); ok {
+			n += len(b.values[name]) - len("${}") - len(name)
+		}
+	}
+	return n
+}
+
+// text fills the identifiers into a text, once it has counted the result.
+func (x *expansion) text(s, path string, b bindings) (string, error) {
+	if err := x.grow(b.length(s), path); err != nil {
+		return "", err
+	}
+	return b.text(s), nil
+}
 
 // sub fills the identifiers into the body of Fn::Sub, where an item may not begin a placeholder of its own.
 func (b bindings) sub(s string) string {
@@ -104,13 +130,14 @@ func alphanumeric(s string) string {
 // substitute copies a value with the identifiers filled into its texts, its keys and its Refs, and expands the loops
 // inside of it.
 func (x *expansion) substitute(v any, path string, b bindings) (any, error) {
-	if err := x.grow(valueSize, path); err != nil {
+	if err := x.grow(valueSize+max(0, len(path)-longPath), path); err != nil {
 		return nil, err
 	}
 	switch v := v.(type) {
 	case string:
-		s := b.text(v)
-		return s, x.grow(len(s), path)
+		return x.text(v, path, b)
+	case json.Number:
+		return v, x.grow(len(v), path)
 	case []any:
 		out := make([]any, len(v))
 		for i, e := range v {
@@ -121,6 +148,10 @@ func (x *expansion) substitute(v any, path string, b bindings) (any, error) {
 		}
 		return out, nil
 	case map[string]any:
+		if x.objects++; x.objects > maxObjects {
+			return nil, x.stop(path, "the loops make the template too large", fmt.Sprintf("they produce more than %d objects", maxObjects),
+				"Split the stack, or shorten the collections.")
+		}
 		if name, arg, ok := template.Intrinsic(v); ok && !isLoop(name) {
 			return x.substituteFunction(name, arg, child(path, name), b)
 		}
@@ -142,15 +173,15 @@ func (x *expansion) substituteObject(m map[string]any, path string, b bindings) 
 			}
 			continue
 		}
-		key := b.text(k)
+		key, err := x.text(k, here, b)
+		if err != nil {
+			return nil, err
+		}
 		if _, double := out.members[key]; double {
 			return nil, x.collision(here, key)
 		}
 		v, err := x.substitute(m[k], here, b.below(k))
 		if err != nil {
-			return nil, err
-		}
-		if err := x.grow(len(key), here); err != nil {
 			return nil, err
 		}
 		out.members[key] = v
@@ -161,6 +192,9 @@ func (x *expansion) substituteObject(m map[string]any, path string, b bindings) 
 }
 
 func (x *expansion) substituteFunction(name string, arg any, path string, b bindings) (any, error) {
+	if err := x.grow(len(name), path); err != nil {
+		return nil, err
+	}
 	v, err := x.substitute(arg, path, b)
 	if err != nil {
 		return nil, err
@@ -168,7 +202,7 @@ func (x *expansion) substituteFunction(name string, arg any, path string, b bind
 	switch name {
 	case "Ref":
 		if target, written := v.(string); written && b.has(target) {
-			return b.values[target], nil
+			return b.values[target], x.grow(len(b.values[target]), path)
 		}
 	case "Fn::Sub":
 		// The body again: an item may not begin a placeholder of its own.

@@ -3,6 +3,7 @@ package intrinsic
 import (
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -12,7 +13,7 @@ import (
 // evaluated
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/conditions-section-structure.html).
 func EvaluateConditions(t *template.Template, params map[string]any, pseudo Pseudo) (map[string]bool, diag.Diagnostics) {
-	c := newConditions(t, &Scope{Template: t, Parameters: params, Pseudo: pseudo})
+	c := newConditions(t, &Scope{Template: t, Parameters: params, Pseudo: pseudo}, new(budget.Work))
 	for _, name := range sortedKeys(t.Conditions) {
 		c.named(name, "Conditions."+name)
 	}
@@ -33,9 +34,9 @@ type conditions struct {
 	stack []string       // the conditions being evaluated, outermost first
 }
 
-func newConditions(t *template.Template, scope *Scope) *conditions {
+func newConditions(t *template.Template, scope *Scope, work *budget.Work) *conditions {
 	c := &conditions{exprs: t.Conditions, done: map[string]any{}}
-	c.e = &evaluation{scope: scope, place: inConditions, condition: c.named}
+	c.e = &evaluation{scope: scope, place: inConditions, condition: c.named, work: work}
 	return c
 }
 
@@ -46,6 +47,9 @@ func (c *conditions) named(name, path string) any {
 	expr, ok := c.exprs[name]
 	if !ok {
 		return c.e.fail(path, "unknown condition "+name, c.e.suggest(name, sortedKeys(c.exprs)))
+	}
+	if !c.e.spend(len(c.stack), path) { // for the search below, which also bounds the depth of the recursion
+		return failed{}
 	}
 	for i, outer := range c.stack {
 		if outer == name {

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"sort"
 	"strconv"
+	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -40,14 +42,22 @@ type evaluation struct {
 	// found there.
 	stating int
 	known   map[string]any
+	// statedBefore holds the stated attributes that earlier evaluations of the same resolver have found.
+	statedBefore *sync.Map
 	// marking, when set, marks the values that are made from secrets.
 	marking *marking
 	// needs, when set, collects the facts that are missing instead of reporting them.
 	needs *collector
+	// work counts the work of the whole pass over the template, of which this evaluation is a part.
+	work *budget.Work
+	// size is the size of what value has returned last. For a value with unknown parts it is a lower bound.
+	size budget.Size
+	// stopped is set once a limit is exceeded and reported.
+	stopped bool
 }
 
 func (r *Resolver) evaluation(p place) *evaluation {
-	e := &evaluation{scope: r.scope, place: p}
+	e := &evaluation{scope: r.scope, place: p, work: r.work, statedBefore: r.stated}
 	e.condition = func(name, path string) any {
 		v, ok := r.scope.Conditions[name]
 		if !ok {
@@ -67,6 +77,14 @@ func conditionNames(s *Scope) []string {
 }
 
 func (e *evaluation) suggest(name string, candidates []string) string {
+	// Comparing two names takes the product of their lengths. If this uses up the work, the next step reports it.
+	cost := 0
+	for _, c := range candidates {
+		cost += budget.PerValue + len(c)*min(len(name), longPath)
+	}
+	if e.stopped || !e.work.Spend(cost) {
+		return ""
+	}
 	sort.Strings(candidates)
 	if best := template.Closest(name, candidates); best != "" {
 		return "did you mean " + best + "?"
@@ -76,7 +94,10 @@ func (e *evaluation) suggest(name string, candidates []string) string {
 
 // fail reports a problem and returns failed.
 func (e *evaluation) fail(path, summary, detail string) any {
-	e.diags = append(e.diags, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, Path: path})
+	if !e.stopped {
+		e.diags = append(e.diags, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, Path: path})
+		e.spend(perDiagnostic+len(summary)+len(detail), path)
+	}
 	return failed{}
 }
 
@@ -84,8 +105,18 @@ func (e *evaluation) failf(path, summary, format string, args ...any) any {
 	return e.fail(path, summary, fmt.Sprintf(format, args...))
 }
 
-// value resolves any value.
+// whole resolves a value that the caller keeps, such as the properties of a resource, and counts its text as work.
+func (e *evaluation) whole(v any, path string) any {
+	out := e.value(v, path)
+	e.spend(e.size.Bytes, path)
+	return out
+}
+
+// value resolves any value, and leaves the size of the result in e.size.
 func (e *evaluation) value(v any, path string) any {
+	if !e.spend(budget.PerValue+max(0, len(path)-longPath), path) {
+		return failed{}
+	}
 	switch v := v.(type) {
 	case map[string]any:
 		if name, arg, ok := e.intrinsic(v); ok {
@@ -93,28 +124,49 @@ func (e *evaluation) value(v any, path string) any {
 		}
 		return e.object(v, path)
 	case []any:
-		out := make([]any, 0, len(v))
-		for i, x := range v {
-			e.marking.item(len(out))
-			if x = e.value(x, item(path, i)); x != (NoValue{}) {
-				out = append(out, x)
-			}
-			e.marking.leave()
-		}
-		return out
+		return e.list(v, path)
+	}
+	e.size = budget.Measure(v)
+	// Measuring reads a string, which is much faster than computing one.
+	if !e.admit(e.size, path) || !e.spend(e.size.Bytes/8, path) {
+		return failed{}
 	}
 	return v
+}
+
+func (e *evaluation) list(items []any, path string) any {
+	out := make([]any, 0, len(items))
+	size := budget.Size{Values: 1}
+	for i, x := range items {
+		e.marking.item(len(out))
+		x = e.value(x, item(path, i))
+		e.marking.leave()
+		if x == (NoValue{}) {
+			continue
+		}
+		if size.Add(e.size); !e.admit(size, path) {
+			return failed{}
+		}
+		out = append(out, x)
+	}
+	e.size = size
+	return out
 }
 
 func (e *evaluation) object(m map[string]any, path string) any {
 	out := make(map[string]any, len(m))
 	var kept []string // where their order shows
+	size := budget.Size{Values: 1}
 	for _, k := range template.Keys(m) {
 		e.marking.key(k)
 		x := e.value(m[k], child(path, k))
 		e.marking.leave()
 		if x == (NoValue{}) {
 			continue
+		}
+		size.Bytes += len(k)
+		if size.Add(e.size); !e.admit(size, path) {
+			return failed{}
 		}
 		out[k] = x
 		if e.document {
@@ -124,6 +176,7 @@ func (e *evaluation) object(m map[string]any, path string) any {
 	if kept != nil {
 		template.KeepOrder(out, m, kept)
 	}
+	e.size = size
 	return out
 }
 
@@ -142,8 +195,21 @@ func (e *evaluation) intrinsic(m map[string]any) (string, any, bool) {
 
 type function func(e *evaluation, arg any, path string) any
 
-// function evaluates one intrinsic function.
+// function evaluates one intrinsic function, and holds its result to the limits.
 func (e *evaluation) function(name string, arg any, path string) any {
+	out := e.call(name, arg, path)
+	if s, ok := out.(sized); ok {
+		out, e.size = s.value, s.size
+	} else {
+		e.size = budget.Measure(out)
+	}
+	if !e.admit(e.size, path) || !e.spend(e.size.Total(), path) {
+		return failed{}
+	}
+	return out
+}
+
+func (e *evaluation) call(name string, arg any, path string) any {
 	f := functions[e.place][name]
 	switch {
 	case f != nil:

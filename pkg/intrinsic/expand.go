@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -18,6 +19,8 @@ const (
 	// CloudFormation's own bound, 1 MB of JSON, is not ours; without any, a few nested loops fill every memory.
 	MaxExpandedBytes = 64 << 20
 	valueSize        = 64
+	// maxObjects is how many objects loops may produce. A small object takes five times valueSize in memory.
+	maxObjects = 400_000
 )
 
 // Expand evaluates what AWS::LanguageExtensions adds to the language and what has to be known before there are
@@ -34,7 +37,7 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 	if !t.Unexpanded {
 		return t, nil
 	}
-	x := &expansion{source: t, scope: &Scope{Template: t, Parameters: params, Pseudo: pseudo}, loops: map[string]string{}}
+	x := &expansion{source: t, resolver: NewResolver(&Scope{Template: t, Parameters: params, Pseudo: pseudo}), loops: map[string]string{}}
 	root := make(map[string]any, len(t.Document))
 	for k, v := range t.Document {
 		root[k] = v
@@ -69,19 +72,26 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 // expansion is one call of Expand.
 type expansion struct {
 	source *template.Template
-	scope  *Scope
-	diags  diag.Diagnostics
+	// resolver evaluates all collections and computed names, so that their work adds up.
+	resolver *Resolver
+	diags    diag.Diagnostics
+	// exceeded is set once an evaluation has exceeded a limit. Nothing more is evaluated then.
+	exceeded bool
 	// conditions evaluates the expanded Conditions; nil while they are being expanded.
 	conditions *conditions
 	// loops holds where each loop stands, by its name.
 	loops map[string]string
 	size  int // of what loops have produced, in bytes
+	// objects counts the objects that loops have produced.
+	objects int
 }
 
 // expanded is an object after the expansion of its loops.
 type expanded struct {
 	members map[string]any
 	order   []string
+	// resources is set if the object is the Resources section.
+	resources bool
 }
 
 func (x *expansion) fail(path, summary, detail, next string) {
@@ -91,7 +101,7 @@ func (x *expansion) fail(path, summary, detail, next string) {
 func (x *expansion) prepareConditions(section any) {
 	t := *x.source
 	t.Conditions, _ = section.(map[string]any)
-	x.conditions = newConditions(&t, x.scope)
+	x.conditions = newConditions(&t, x.resolver.scope, x.resolver.work)
 }
 
 // section expands the loops among the members of a section, each at its place, and applies one to every member.
@@ -107,6 +117,11 @@ func (x *expansion) section(name string, m map[string]any, order []string, one f
 			if v, err = x.propertyLoops(v, path, b); err != nil {
 				return out, err
 			}
+		}
+		// Its evaluation would refuse such a value too, but only after it has been copied and validated.
+		if !budget.Measure(v).Fits() {
+			x.diags = append(x.diags, budget.TooLarge(path))
+			return out, errStopped
 		}
 		out.members[key] = one(v, path)
 	}
@@ -242,19 +257,24 @@ func (x *expansion) computeName(v any, path string) any {
 
 // evaluate resolves a value that must be known before there is any resource. ok is false when it has failed.
 func (x *expansion) evaluate(v any, path string) (any, bool) {
+	if x.exceeded {
+		return nil, false
+	}
 	if hidden := x.noEcho(v); hidden != "" {
 		x.fail(path, "a name can't be made of the NoEcho parameter "+hidden, "names are shown and recorded", "Use a parameter that may be seen.")
 		return nil, false
 	}
-	e := NewResolver(x.scope).evaluation(inExpansion)
+	e := x.resolver.evaluation(inExpansion)
 	if c := x.conditions; c != nil {
 		e.condition = func(name, path string) any {
 			out := c.named(name, path)
 			e.diags, c.e.diags = append(e.diags, c.e.diags...), nil
+			e.stopped = e.stopped || c.e.stopped
 			return out
 		}
 	}
-	out := e.value(v, path)
+	out := e.whole(v, path)
+	x.exceeded = e.stopped
 	if err := e.diags.Err(); err != nil {
 		x.diags = append(x.diags, e.diags...)
 		return nil, false

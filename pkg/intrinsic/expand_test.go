@@ -275,7 +275,7 @@ func TestEndlessLoopsAreStopped(t *testing.T) {
 		return `"Resources": {"R": {"Type": "AWS::SNS::Topic"}, ` + s + `}`
 	}
 	cases := map[string]string{
-		"that produce too much":         nest(`"Fn::ForEach::L5": ["X5", ` + items(200) + `, {"R${X1}${X2}${X3}${X4}${X5}": {"Type": "AWS::SNS::Topic"}}]`),
+		"that produce too much":         nest(`"Fn::ForEach::L5": ["X5", ` + items(200) + `, {"R${X1}${X2}${X3}${X4}${X5}": {"Type": "AWS::SNS::Topic", "Metadata": {"Text": "` + strings.Repeat("x", 6000) + `"}}}]`),
 		"that produce nothing":          nest(`"Fn::ForEach::L5": ["X5", [], {"R${X5}": {"Type": "AWS::SNS::Topic"}}]`),
 		"that copy a long text":         `"Resources": {"Fn::ForEach::L": ["X", ` + items(1000) + `, {"R${X}": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "${X}` + strings.Repeat("long ", 20_000) + `"}}}]}`,
 		"with many unclosed identifier": `"Resources": {"Fn::ForEach::L": ["X", ` + items(1000) + `, {"R${X}": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "` + strings.Repeat("${", 50_000) + `}"}}}]}`,

@@ -37,33 +37,34 @@ func (e *evaluation) findInMap(arg any, path string) any {
 			return e.fail(item(path, 3), "the fourth argument is an object with a DefaultValue", "found "+kindOf(list[3]))
 		}
 	}
-	v, problem, detail := e.lookupMapping(names)
+	v, problem, missing, among := e.lookupMapping(names)
 	if problem == "" {
 		return e.value(v, path)
 	}
 	if hasFallback {
 		return e.value(fallback, child(item(path, 3), "DefaultValue"))
 	}
-	return e.fail(path, problem, detail)
+	return e.fail(path, problem, e.suggest(missing, sortedKeys(among)))
 }
 
-func (e *evaluation) lookupMapping(names [3]string) (v any, problem, detail string) {
+// lookupMapping finds a value in the mappings. If there is none, it says which name is missing from which object.
+func (e *evaluation) lookupMapping(names [3]string) (v any, problem, missing string, among map[string]any) {
 	var mappings map[string]any
 	if e.scope.Template != nil {
 		mappings = e.scope.Template.Mappings
 	}
 	top, ok := mappings[names[0]].(map[string]any)
 	if !ok {
-		return nil, "unknown mapping", e.suggest(names[0], sortedKeys(mappings))
+		return nil, "unknown mapping", names[0], mappings
 	}
 	second, ok := top[names[1]].(map[string]any)
 	if !ok {
-		return nil, "the mapping " + names[0] + " has no such top-level key", e.suggest(names[1], sortedKeys(top))
+		return nil, "the mapping " + names[0] + " has no such top-level key", names[1], top
 	}
 	if v, ok = second[names[2]]; !ok {
-		return nil, "the mapping " + names[0] + " has no such second-level key", e.suggest(names[2], sortedKeys(second))
+		return nil, "the mapping " + names[0] + " has no such second-level key", names[2], second
 	}
-	return v, "", ""
+	return v, "", "", nil
 }
 
 // getAZs evaluates Fn::GetAZs: the zones of a region, of the stack's own for ""

@@ -22,10 +22,12 @@ func (e *evaluation) ifElse(arg any, path string) any {
 	if !ok {
 		return chosen
 	}
+	branch := 2
 	if yes {
-		return e.value(list[1], item(path, 1))
+		branch = 1
 	}
-	return e.value(list[2], item(path, 2))
+	v := e.value(list[branch], item(path, branch))
+	return sized{v, e.size}
 }
 
 // namedCondition evaluates {"Condition": name}.

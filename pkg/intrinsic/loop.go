@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -21,7 +22,7 @@ var identifierName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 // members expands the loops among the members of an object that stands at path. The order is that given, with what a
 // loop produces in its place: by item of the collection, then by key.
 func (x *expansion) members(m map[string]any, order []string, path string, b bindings) (expanded, error) {
-	out := expanded{members: make(map[string]any, len(m))}
+	out := expanded{members: make(map[string]any, len(m)), resources: path == "Resources"}
 	for _, key := range order {
 		here := child(path, key)
 		if isLoop(key) {
@@ -53,6 +54,10 @@ func (x *expansion) loop(key string, v any, path string, b bindings, into *expan
 	if err := x.named(key, path, b); err != nil {
 		return err
 	}
+	// Starting a loop is work even if its collection is empty.
+	if err := x.grow(2*valueSize, path); err != nil {
+		return err
+	}
 	l, err := x.readLoop(v, path, b)
 	if err != nil {
 		return err
@@ -74,7 +79,10 @@ func (x *expansion) loop(key string, v any, path string, b bindings, into *expan
 			if !mentions(k, l.identifier) {
 				return x.stop(here, "the loop's key does not hold its identifier", "${"+l.identifier+"} or &{"+l.identifier+"} makes the keys different", "")
 			}
-			name := inner.text(k)
+			name, err := x.text(k, here, inner)
+			if err != nil {
+				return err
+			}
 			if _, double := into.members[name]; double {
 				return x.collision(here, name)
 			}
@@ -84,8 +92,9 @@ func (x *expansion) loop(key string, v any, path string, b bindings, into *expan
 			}
 			into.members[name] = body
 			into.order = append(into.order, name)
-			if err := x.grow(len(name), here); err != nil {
-				return err
+			if into.resources && len(into.order) > limits.Resources {
+				return x.stop(here, "the template has too many resources", fmt.Sprintf("its loops produce more than the limit of %d", limits.Resources),
+					"Split the stack, or shorten the collections.")
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -40,6 +41,9 @@ func (r *Resolver) marking() *marking {
 
 // importedSecrets names the secrets of other stacks that a value reads. Their names may be computed, so only an evaluation tells.
 func (r *Resolver) importedSecrets(v any) (names []string) {
+	if !mayImport(v) {
+		return nil // this is asked for every level of an expression, and each evaluation counts against the limit
+	}
 	note := func(name string) bool {
 		if Foreign(name) && r.scope.Secret(name) {
 			names = append(names, name)
@@ -48,6 +52,21 @@ func (r *Resolver) importedSecrets(v any) (names []string) {
 	}
 	_, _ = r.resolve(v, "", &marking{inside: true, origins: Origins{Secret: note}}) // the value's own evaluation tells what is wrong
 	return names
+}
+
+// mayImport reports whether an expression has a function that can read another stack. A mapping can hold such a function.
+func mayImport(v any) bool {
+	switch v := v.(type) {
+	case []any:
+		return slices.ContainsFunc(v, mayImport)
+	case map[string]any:
+		for key, x := range v {
+			if key == "Fn::ImportValue" || key == "Fn::GetStackOutput" || key == "Fn::FindInMap" || mayImport(x) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // marking notes which functions have read a secret. All its methods may be called on nil, which notes nothing.
@@ -92,7 +111,7 @@ func (m *marking) refers(v any) bool {
 }
 
 // mark describes what an expression has come to.
-func (m *marking) mark(expression any) {
+func (m *marking) mark(expression any) Mark {
 	mark := m.origins.Of(expression)
 	for _, name := range mark.Secrets {
 		if id, _, attribute := strings.Cut(name, "."); attribute && !Foreign(name) {
@@ -102,6 +121,7 @@ func (m *marking) mark(expression any) {
 	}
 	mark.Path, mark.Waits = slices.Clone(m.at), distinct(mark.Waits)
 	m.marks = append(m.marks, mark)
+	return mark
 }
 
 // marked evaluates a function, and marks its value where that is made from a secret. An Fn::If is no more than the branch that
@@ -123,7 +143,11 @@ func (e *evaluation) marked(expression any, name string, arg any, path string) a
 	out := e.function(name, arg, path)
 	m.inside = false
 	if m.read {
-		m.mark(expression)
+		// The origin is serialized for its digest, and it can hold all mappings. This also reports a limit that was exceeded
+		// while the origin was resolved.
+		if size := budget.Measure(m.mark(expression).Origin); !e.admit(size, path) || !e.spend(size.Total(), path) {
+			return failed{}
+		}
 	}
 	return out
 }

@@ -22,7 +22,7 @@ type Needs struct {
 // parameters are template.SSMParameters' matter.
 //
 // An export or an output whose name depends on a resource, which may not exist yet, is an error: CloudFormation
-// does not allow it either. Problems of other kinds are left for Resolve to report.
+// does not allow it either. So is a value that exceeds a limit. Problems of other kinds are left for Resolve to report.
 func Needed(scope *Scope) (Needs, diag.Diagnostics) {
 	c := &collector{}
 	e := NewResolver(scope).evaluation(inProperties)
@@ -34,17 +34,25 @@ func Needed(scope *Scope) (Needs, diag.Diagnostics) {
 		}
 		r := t.Resources[id]
 		c.logicalID = id
-		e.value(r.Properties, "Properties")
-		e.value(r.Metadata, "Metadata")
-		e.value(r.UpdatePolicy, "UpdatePolicy")
-		e.value(r.CreationPolicy, "CreationPolicy")
+		e.diags = nil
+		e.whole(r.Properties, "Properties")
+		e.whole(r.Metadata, "Metadata")
+		e.whole(r.UpdatePolicy, "UpdatePolicy")
+		e.whole(r.CreationPolicy, "CreationPolicy")
+		if e.stopped {
+			return Needs{}, diag.From(InResource(e.diags, id))
+		}
 	}
 	c.logicalID = ""
 	for _, name := range sortedKeys(t.Outputs) {
 		o := t.Outputs[name]
 		if o.Condition == "" || scope.Conditions[o.Condition] {
-			e.value(o.Value, "Outputs."+name+".Value")
-			e.value(o.ExportName, "Outputs."+name+".Export.Name")
+			e.diags = nil
+			e.whole(o.Value, "Outputs."+name+".Value")
+			e.whole(o.ExportName, "Outputs."+name+".Export.Name")
+		}
+		if e.stopped {
+			return Needs{}, e.diags
 		}
 	}
 	return c.result(), c.diags

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -122,6 +123,11 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	if problem != nil {
 		return problem
 	}
+	if attr == "Ipv6CidrBlocks" {
+		if blocks, ok := e.ipv6Blocks(name, r); ok {
+			return blocks
+		}
+	}
 	v, ok := Attribute(e.scope, r, attr)
 	if !ok {
 		detail := "it is not recorded and can't be derived"
@@ -147,6 +153,9 @@ func (e *evaluation) stated(name, attr string, otherwise any) any {
 	if v, found := e.known[key]; found {
 		return v
 	}
+	if v, found := e.statedBefore.Load(key); found && !e.document {
+		return v
+	}
 	if e.known == nil {
 		e.known = map[string]any{}
 	}
@@ -156,6 +165,10 @@ func (e *evaluation) stated(name, attr string, otherwise any) any {
 	if v := aside.value(declared.Properties[attr], ""); v != (NoValue{}) {
 		if _, stop := blocked(v); !stop {
 			e.known[key] = v
+			if !e.document {
+				// Later resources start from this value, so a chain of any length is followed if it is resolved in order.
+				e.statedBefore.Store(key, v)
+			}
 		}
 	}
 	return e.known[key]
@@ -178,22 +191,39 @@ func (e *evaluation) sub(arg any, path string) any {
 	if !ok {
 		return e.fail(path, "Fn::Sub takes a string, or a list of a string and a map", "found "+kindOf(arg))
 	}
+	if !e.spend(len(body), path) {
+		return failed{}
+	}
 	parts, err := template.ParseSub(body)
 	if err != nil {
 		return e.fail(path, "malformed Fn::Sub", err.Error())
 	}
-	values := map[string]any{}
+	values := map[string]sized{}
+	var all budget.Size
 	for _, k := range template.Keys(vars) {
-		values[k] = e.value(vars[k], child(item(path, 1), k))
+		v := e.value(vars[k], child(item(path, 1), k))
+		values[k] = sized{v, e.size}
+		if all.Add(e.size); !e.admit(all, path) {
+			return failed{}
+		}
 	}
-	var out strings.Builder
+	texts, length := make([]string, 0, len(parts)), 0
 	var operands []any
 	for _, part := range parts {
 		if part.Name == "" {
-			out.WriteString(part.Text)
+			texts, length = append(texts, part.Text), length+len(part.Text)
 			continue
 		}
-		v := e.placeholder(part, values, path)
+		filled, own := values[part.Name]
+		if !own {
+			filled.value = e.placeholder(part, path)
+			filled.size = budget.Measure(filled.value)
+		}
+		length += filled.size.Bytes
+		if !e.admit(budget.Text(length), path) || !e.spend(budget.PerValue*filled.size.Values, path) {
+			return failed{}
+		}
+		v := filled.value
 		if _, stop := blocked(v); stop {
 			operands = append(operands, v)
 			continue
@@ -203,18 +233,16 @@ func (e *evaluation) sub(arg any, path string) any {
 			operands = append(operands, e.fail(path, "the value of ${"+part.Name+"} is not text", "found "+kindOf(v)))
 			continue
 		}
-		out.WriteString(s)
+		texts = append(texts, s)
 	}
 	if b, stop := blocked(operands...); stop {
-		return b
+		return atLeast(length, b)
 	}
-	return out.String()
+	return strings.Join(texts, "")
 }
 
-func (e *evaluation) placeholder(part template.SubPart, vars map[string]any, path string) any {
-	if v, own := vars[part.Name]; own {
-		return v
-	}
+// placeholder evaluates a placeholder that is not one of the variables of its Fn::Sub.
+func (e *evaluation) placeholder(part template.SubPart, path string) any {
 	if part.Attribute == "" {
 		return e.named(part.Name, path)
 	}

@@ -5,7 +5,9 @@ package intrinsic
 import (
 	"errors"
 	"fmt"
+	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -75,20 +77,28 @@ type Scope struct {
 	Schema func(typ string) (*schema.Type, bool)
 }
 
-// Resolver resolves values in one scope. It keeps no state between calls and may be used concurrently as
-// long as nobody changes the scope.
+// Resolver resolves values in one scope. It may be used concurrently as long as nobody changes the scope.
+//
+// No value may be larger than limits.Value, and all calls of one resolver together may not do more work than
+// limits.Evaluation. Create a resolver for each pass over a template.
 type Resolver struct {
 	scope *Scope
+	work  *budget.Work
+	// stated holds the attributes that Scope.Stated has given a value, by "LogicalID.Attribute".
+	stated *sync.Map
 }
 
 // NewResolver returns a resolver for the scope, which it does not change.
-func NewResolver(scope *Scope) *Resolver { return &Resolver{scope: scope} }
+func NewResolver(scope *Scope) *Resolver {
+	return &Resolver{scope: scope, work: new(budget.Work), stated: new(sync.Map)}
+}
 
 // Resolve replaces every intrinsic function in a value. What depends on something that does not exist yet
 // becomes Unknown at its place; its known siblings stay. A value that is AWS::NoValue becomes NoValue. The
 // path ("Properties.Role") is where the value stands and starts the path of every problem.
 //
 // The error is diag.Diagnostics with all problems found, not just the first. Values are not quoted in it.
+// An exceeded limit ends the evaluation, and is the last of them.
 // Dynamic references ({{resolve:…}}) are text here and stay as they are. The input is not changed; parts of
 // it without functions may be shared with the result.
 func (r *Resolver) Resolve(v any, path string) (any, error) { return r.resolve(v, path, nil) }
@@ -106,7 +116,7 @@ func (r *Resolver) ResolveMarked(v any, path string) (any, []Mark, error) {
 func (r *Resolver) resolve(v any, path string, m *marking) (any, error) {
 	e := r.evaluation(inProperties)
 	e.marking = m
-	out := e.value(v, path)
+	out := e.whole(v, path)
 	if err := e.diags.Err(); err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -30,12 +31,18 @@ func CheckRules(t *template.Template, params map[string]any, pseudo Pseudo, fact
 		maps.Copy(known, f)
 	}
 	var ds diag.Diagnostics
+	scope, work := &Scope{Template: t, Parameters: params, Pseudo: pseudo}, new(budget.Work)
 	for _, name := range sortedKeys(t.Rules) {
 		rule, ok := t.Rules[name].(map[string]any)
 		if !ok || unboundSSM(t, rule, params) {
 			continue
 		}
-		ds = append(ds, checkRule(t, name, rule, params, pseudo, known)...)
+		e := newConditions(t, scope, work).e
+		e.place, e.facts = inRules, known
+		e.checkRule(name, rule)
+		if ds = append(ds, e.diags...); e.stopped {
+			break
+		}
 	}
 	return ds
 }
@@ -52,14 +59,11 @@ func unboundSSM(t *template.Template, rule map[string]any, params map[string]any
 	return found
 }
 
-func checkRule(t *template.Template, name string, rule map[string]any, params map[string]any, pseudo Pseudo, facts map[string]any) diag.Diagnostics {
-	c := newConditions(t, &Scope{Template: t, Parameters: params, Pseudo: pseudo})
-	e := c.e
-	e.place, e.facts = inRules, facts
+func (e *evaluation) checkRule(name string, rule map[string]any) {
 	path := "Rules." + name
 	if cond, ok := rule["RuleCondition"]; ok {
 		if applies, _ := e.boolean(cond, child(path, "RuleCondition")).(bool); !applies {
-			return e.diags
+			return
 		}
 	}
 	assertions, _ := rule["Assertions"].([]any)
@@ -71,7 +75,6 @@ func checkRule(t *template.Template, name string, rule map[string]any, params ma
 			e.fail(at, "the rule "+name+" is not satisfied", description)
 		}
 	}
-	return e.diags
 }
 
 // texts evaluates a list of strings.
@@ -159,8 +162,9 @@ func (e *evaluation) eachMemberIn(arg any, path string) any {
 	if bad2 != nil {
 		return bad2
 	}
+	slices.Sort(allowed) // searching the list for each value would take the product of their lengths
 	for _, x := range values {
-		if !slices.Contains(allowed, x) {
+		if _, found := slices.BinarySearch(allowed, x); !found {
 			return false
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -26,16 +27,19 @@ func (e *evaluation) join(arg any, path string) any {
 	if !ok {
 		return failed{}
 	}
-	delimiter, values := e.value(list[0], item(path, 0)), e.value(list[1], item(path, 1))
+	delimiter := e.value(list[0], item(path, 0))
+	between := e.size.Bytes
+	values := e.value(list[1], item(path, 1))
+	items, isList := values.([]any)
+	length := e.size.Bytes + between*max(0, len(items)-1)
 	if b, stop := blocked(delimiter, values); stop {
-		return b
+		return atLeast(length, b)
 	}
 	sep, ok := text(delimiter)
 	if !ok {
 		return e.fail(item(path, 0), "the delimiter is not a string", "found "+kindOf(delimiter))
 	}
-	items, ok := values.([]any)
-	if !ok {
+	if !isList {
 		return e.fail(item(path, 1), "Fn::Join joins a list", "found "+kindOf(values))
 	}
 	texts := make([]string, len(items))
@@ -43,6 +47,9 @@ func (e *evaluation) join(arg any, path string) any {
 		if texts[i], ok = text(v); !ok {
 			return e.fail(item(item(path, 1), i), "an item to join is not a string", "found "+kindOf(v))
 		}
+	}
+	if !e.admit(budget.Text(length), path) {
+		return failed{}
 	}
 	return strings.Join(texts, sep)
 }
@@ -65,6 +72,10 @@ func (e *evaluation) split(arg any, path string) any {
 	s, ok := text(source)
 	if !ok {
 		return e.fail(item(path, 1), "Fn::Split splits a string", "found "+kindOf(source))
+	}
+	cuts := strings.Count(s, sep)
+	if !e.admit(budget.Size{Bytes: len(s) - cuts*len(sep), Values: cuts + 2}, path) {
+		return failed{}
 	}
 	parts := strings.Split(s, sep)
 	out := make([]any, len(parts))
@@ -115,12 +126,16 @@ func (e *evaluation) selectItem(arg any, path string) any {
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/intrinsic-function-reference-base64.html).
 func (e *evaluation) base64(arg any, path string) any {
 	v := e.value(arg, path)
+	length := base64.StdEncoding.EncodedLen(e.size.Bytes)
 	if b, stop := blocked(v); stop {
-		return b
+		return atLeast(length, b)
 	}
 	s, ok := text(v)
 	if !ok {
 		return e.fail(path, "Fn::Base64 encodes a string", "found "+kindOf(v))
+	}
+	if !e.admit(budget.Text(length), path) {
+		return failed{}
 	}
 	return base64.StdEncoding.EncodeToString([]byte(s))
 }
@@ -146,13 +161,17 @@ func (e *evaluation) toJSONString(arg any, path string) any {
 	e.document = true
 	v := e.value(arg, path)
 	e.document = inside
+	length := e.size.Bytes + escapes(v) // without the punctuation, which is less than budget.PerValue for each value
 	if b, stop := blocked(v); stop {
-		return b
+		return atLeast(length, b)
 	}
 	switch v.(type) {
 	case map[string]any, []any:
 	default:
 		return e.fail(path, "Fn::ToJsonString takes an object or a list", "found "+kindOf(v))
+	}
+	if !e.admit(budget.Text(length), path) {
+		return failed{}
 	}
 	text, err := template.EncodeValue(v)
 	if err != nil {

@@ -19,4 +19,14 @@ const (
 	Nested = 8
 	// Resources is how many resources a template may declare. CloudFormation takes 500.
 	Resources = 12_000
+	// Value is the largest value that a template may evaluate to, in bytes: the result of a function, an output, or all
+	// properties of one resource. Every string, number, list and object in it counts 32 bytes in addition to its text.
+	// CloudFormation accepts 1 MB for a whole template.
+	Value = 16 << 20
+	// Evaluation is the most work that one pass over a template may do, in bytes. It adds up the sizes of all values that
+	// are computed, including intermediate results.
+	Evaluation = 128 << 20
+	// NestedValues is how large the properties and outputs of all stacks nested in one stack may be together, in bytes and
+	// counted like Value. CloudFormation accepts 2,500 resources in such a hierarchy.
+	NestedValues = 64 << 20
 )

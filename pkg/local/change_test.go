@@ -41,14 +41,11 @@ var changes = map[string][]kinds{
 	"fixed-names":     {{7, 0, 0, 0}, {0, 0, 7, 0}, {0, 0, 7, 0}},
 	"custom-resource": {{7, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
 	// New code, a new path of the route, and a permission, which can only be replaced.
-	"http-api":   {{8, 0, 0, 0}, {0, 2, 1, 0}, {0, 2, 1, 0}},
-	"workflow":   {{10, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
-	"two-stacks": {{5, 0, 0, 0}, {0, 1, 0, 0}},
+	"http-api": {{8, 0, 0, 0}, {0, 2, 1, 0}, {0, 2, 1, 0}},
+	"workflow": {{10, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
+	// Going back drops an export together with its last import.
+	"two-stacks": {{5, 0, 0, 0}, {0, 1, 0, 0}, {0, 1, 0, 0}},
 }
-
-// noWayBack names the assemblies whose first version can't follow their last: it takes away an export that the
-// other stack imports until it is deployed itself, which CloudFormation refuses as well.
-var noWayBack = map[string]string{"two-stacks": "the export TwoData:ExportsOutputRefBucket can't go in one deploy with its last use"}
 
 func TestGeneratedAssembliesChangeAsTheirVersionsSay(t *testing.T) {
 	specs := must(gen.Assemblies(t.TempDir()))(t)
@@ -58,10 +55,6 @@ func TestGeneratedAssembliesChangeAsTheirVersionsSay(t *testing.T) {
 		}
 		t.Run(spec.Name, func(t *testing.T) {
 			versions, want := upAndDown(spec.Versions), changes[spec.Name]
-			refusal, oneWay := noWayBack[spec.Name]
-			if oneWay {
-				versions = versions[:spec.Versions]
-			}
 			if len(want) != len(versions) {
 				t.Fatalf("the kinds of %d deploys are stated, %d are made", len(want), len(versions))
 			}
@@ -88,12 +81,6 @@ func TestGeneratedAssembliesChangeAsTheirVersionsSay(t *testing.T) {
 				}
 				sound(t, p, asm, where)
 				unchanged(t, p, asm, where)
-			}
-			if oneWay {
-				h := submit(t, p, variant(t, spec.Name, 1), run.Submission{Command: runlog.CommandDeploy})
-				if got := story(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(got, refusal) {
-					t.Errorf("going back: %s", got)
-				}
 			}
 			destroyAll(t, p, asm)
 		})

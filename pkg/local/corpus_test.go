@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -26,6 +27,7 @@ func TestRealAssembliesDeployRedeployAndDestroy(t *testing.T) {
 	if len(dirs) == 0 {
 		t.Skip("the corpus of real assemblies is not here: " + corpus)
 	}
+	dirs = sample.Of(t, dirs)
 	t.Logf("%-72s %5s %7s %8s  %s", "assembly", "made", "checked", "time", "outcome")
 	deployed := 0
 	for _, dir := range dirs {
@@ -56,7 +58,7 @@ func TestGeneratedAssembliesDeployRedeployAndDestroy(t *testing.T) {
 	if len(specs) < 30 {
 		t.Fatalf("%d assemblies were generated, at least 30 are wanted", len(specs))
 	}
-	for _, spec := range specs {
+	for _, spec := range sample.Of(t, specs) {
 		t.Run(spec.Name, func(t *testing.T) {
 			r := roundTrip(t, spec.Dir)
 			if r.problem != "" {

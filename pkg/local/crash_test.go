@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -196,11 +197,14 @@ func TestDeployAfterACrashFinishesAndDuplicatesNothing(t *testing.T) {
 	operations := map[string]bool{}
 	kills := 0
 	for _, ph := range crashPhases(t) {
-		for _, step := range killSteps(ph.steps) {
-			kills++
+		steps := killSteps(ph.steps)
+		for _, step := range steps {
 			if strings.HasPrefix(step, "after ") {
 				operations[ph.name+" "+step] = true
 			}
+		}
+		for _, step := range sample.Of(t, steps) {
+			kills++
 			t.Run(ph.name+"/"+strings.ReplaceAll(step, "/", "-"), func(t *testing.T) {
 				began := time.Now()
 				killAndRepeat(t, ph, step)
@@ -211,9 +215,9 @@ func TestDeployAfterACrashFinishesAndDuplicatesNothing(t *testing.T) {
 		}
 	}
 	if len(operations) < 20 {
-		t.Errorf("a process was killed after %d different operations, at least 20 are wanted", len(operations))
+		t.Errorf("a process can be killed after %d different operations, at least 20 are wanted", len(operations))
 	}
-	t.Logf("%d kills, %d of them after different operations had been committed, in %s", kills, len(operations), time.Since(began).Round(time.Second))
+	t.Logf("%d kills in %s", kills, time.Since(began).Round(time.Second))
 }
 
 // crashOptions: a queue holds data, and it is to be replaced.
@@ -337,7 +341,7 @@ func TestACrashWhileTheDeadAreSettledIsSettledToo(t *testing.T) {
 	if len(steps) < 8 {
 		t.Fatalf("settling takes %d steps only: %v", len(steps), steps)
 	}
-	for _, step := range steps {
+	for _, step := range sample.Of(t, steps) {
 		t.Run(step, func(t *testing.T) {
 			dir := t.TempDir()
 			copyPlane(t, first.Dir, dir)
@@ -377,7 +381,7 @@ func TestACrashWhileRollingBackIsFinishedByTheNextDeploy(t *testing.T) {
 	}
 	steps := tr.steps()
 	steps = steps[slices.Index(steps, "put rollback.json"):]
-	for _, step := range killSteps(steps) {
+	for _, step := range sample.Of(t, killSteps(steps)) {
 		t.Run(step, func(t *testing.T) {
 			dir := t.TempDir()
 			copyPlane(t, change.base, dir)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -74,7 +75,7 @@ func refusals(t *testing.T, p *Plane, asm *assembly.Assembly, command runlog.Com
 }
 
 func TestWhatRefersToSomethingNewIsDeployedChangedAndDestroyed(t *testing.T) {
-	seeds := uint64(24)
+	seeds := uint64(sample.Count(t, 24))
 	if testing.Short() {
 		seeds = 4
 	}

@@ -254,8 +254,10 @@ func TestWithoutRollbackTheNextDeployResumes(t *testing.T) {
 }
 
 func TestPassingFaultsAreRetried(t *testing.T) {
+	t.Parallel() // It mostly waits.
 	for _, kind := range []provider.Kind{provider.KindThrottled, provider.KindUnavailable, provider.KindConflict} {
 		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
 			f := &faults{}
 			f.set(func(step string, nth int) *provider.Error {
 				if nth > 2 || strings.HasPrefix(step, "read ") || strings.HasPrefix(step, "poll ") {
@@ -285,10 +287,12 @@ func TestPassingFaultsAreRetried(t *testing.T) {
 }
 
 func TestLastingFaultsFail(t *testing.T) {
+	t.Parallel() // It mostly waits.
 	for kind, tries := range map[provider.Kind]int{
 		provider.KindAccessDenied: 1, provider.KindInvalid: 1, provider.KindAlreadyExists: 1, provider.KindFailed: 1, provider.KindThrottled: 12,
 	} {
 		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
 			f := &faults{}
 			f.on("create Queue", kind)
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
@@ -26,6 +27,17 @@ const (
 	// in flight.
 	killSpeed = "10"
 )
+
+// buildProgram builds the command line. Without the AWS clients and debug information it links in a fraction of the time.
+func buildProgram(t *testing.T) string {
+	t.Helper()
+	binary := filepath.Join(t.TempDir(), "slipway")
+	build := exec.Command("go", "build", "-tags", "localonly", "-ldflags", "-s -w", "-o", binary, "github.com/slipway-cdk/slipway/cli/slipway")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("building the command: %v\n%s", err, out)
+	}
+	return binary
+}
 
 // victim is a `slipway deploy --local` that is to be killed.
 type victim struct {
@@ -120,15 +132,11 @@ func (v victim) kill(t *testing.T, step int, moment time.Duration) bool {
 // TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext kills the command as people run it, with SIGKILL, while a slow
 // sandbox works on its requests, and deploys again. Only moments with an intent open count.
 func TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext(t *testing.T) {
-	kills, seed := fromEnvironment(t, killsVariable, defaultKills), fromEnvironment(t, killSeedVariable, int(time.Now().UnixNano()))
+	kills, seed := fromEnvironment(t, killsVariable, sample.Count(t, defaultKills)), fromEnvironment(t, killSeedVariable, int(time.Now().UnixNano()))
 	chance := rand.New(rand.NewPCG(uint64(seed), 1))
 	t.Logf("%s=%d %s=%d", killsVariable, kills, killSeedVariable, seed)
 
-	binary := filepath.Join(t.TempDir(), "slipway")
-	build := exec.Command("go", "build", "-o", binary, "github.com/slipway-cdk/slipway/cli")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building the command: %v\n%s", err, out)
-	}
+	binary := buildProgram(t)
 	phases := crashPhases(t)[:2] // the first deploy, and a change
 	last := map[string]int{}
 	for _, ph := range phases {

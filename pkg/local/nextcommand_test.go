@@ -41,10 +41,7 @@ func TestWhateverIsTypedAfterAKillLeavesThingsInOrder(t *testing.T) {
 	kills, seed := fromEnvironment(t, killsVariable, defaultKills), fromEnvironment(t, killSeedVariable, int(time.Now().UnixNano()))
 	chance := rand.New(rand.NewPCG(uint64(seed), 2))
 	t.Logf("%s=%d %s=%d", killsVariable, kills, killSeedVariable, seed)
-	binary := filepath.Join(t.TempDir(), "slipway")
-	if out, err := exec.Command("go", "build", "-o", binary, "github.com/slipway-cdk/slipway/cli").CombinedOutput(); err != nil {
-		t.Fatalf("building the command: %v\n%s", err, out)
-	}
+	binary := buildProgram(t)
 	phases := crashPhases(t)[:2] // the first deploy, and a change
 	for n := 0; n < kills; {
 		ph := phases[chance.IntN(len(phases))]

@@ -129,7 +129,7 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 	clk := folderClock{Scaled: clock.Scaled{Speed: simulated.WaitSpeed()}, time: p.time}
 	p.engine = &run.Engine{
 		Objects: store, Log: &carried.Log{Store: log, Memory: &carried.Memory{}, Clock: clock.Real{}}, Clock: clk, Outside: clock.Real{}, Logger: opts.Logger,
-		States:    &state.Store{Objects: store, Clock: clk},
+		States:    &state.Store{Objects: store, Clock: clk, Account: p.account},
 		Providers: providers(endpoint, clk, opts.WrapProvider),
 		Assets: &asset.Publisher{Bucket: bucket{asset.LocalBucket{Dir: filepath.Join(opts.Dir, localdir.Assets)}, opts.Dir}, Missing: asset.SkipMissing, Commands: true,
 			Images: &image.Publisher{

@@ -28,7 +28,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The first release. testdata/releases/make.sh tells what it has left behind.
+// firstRelease is the commit of release 0.1.0. The script testdata/releases/make.sh describes its data. The data of later releases
+// is in internal/releases.
 const firstRelease = "2baf932"
 
 // unpacked returns a directory with what a release has left.

@@ -101,6 +101,7 @@ func comparable(t *testing.T, body []byte) object {
 	delete(rec, "lastModified")
 	for _, r := range rec["resources"].(object) {
 		delete(r.(object), "observedProperties")
+		delete(r.(object), "slipwayBaseline") // It describes observedProperties.
 		delete(r.(object), "attributes")
 	}
 	return rec

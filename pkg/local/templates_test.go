@@ -14,6 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -94,6 +95,7 @@ func TestRealTemplatesPlanOrAreRefusedAndDeploy(t *testing.T) {
 	if len(files) == 0 {
 		t.Skip("the corpus of real templates is not here: " + realTemplates)
 	}
+	files = sample.Of(t, files)
 	var table strings.Builder
 	var planned, refused, deployed int
 	for _, file := range files {

@@ -63,6 +63,8 @@ type Leftover struct {
 	// DeleteFirst: it goes before its resource is made anew, not with the cleanup after that: a creation that failed has
 	// left it, or it has the name that the next one is to get.
 	DeleteFirst bool
+	// Retain is true if it is only forgotten, and stays in AWS.
+	Retain bool
 }
 
 // Build turns changes into operations.
@@ -90,7 +92,7 @@ func deletedFirst(ops []Operation, leftovers []Leftover) (first []Operation, res
 		i := slices.IndexFunc(ops, func(op Operation) bool {
 			return op.LogicalID == l.LogicalID && (op.Action == ActionCreate || op.Action == ActionReplace)
 		})
-		if !l.DeleteFirst || i < 0 {
+		if !l.DeleteFirst || i < 0 || l.Retain {
 			rest = append(rest, l)
 			continue
 		}
@@ -185,6 +187,9 @@ func cleanup(in Input) []Operation {
 		op := Operation{
 			ID: l.LogicalID + OldSuffix, Action: ActionDelete, LogicalID: l.LogicalID, Type: l.Type,
 			Policy: l.Policy, PhysicalID: l.PhysicalID,
+		}
+		if l.Retain {
+			op.Action, op.Retain = ActionForget, true
 		}
 		if c.has(op.ID) {
 			op.ID = fmt.Sprintf("%s.%d%s", l.LogicalID, i+1, OldSuffix)

@@ -253,11 +253,18 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 			}
 		}
 	case nestedStack(was): // what has changed in it its own journal tells
+	case recordsEqual(current, was) && Unrestorable(was) != "":
+		settle(EntryReverted, "its state is unchanged; if the deploy has changed the secret in "+Unrestorable(was)+", the resource keeps the new value")
+		return
 	case recordsEqual(current, was):
 		settle(EntryReverted, "the record is as it was")
 		return
 	case reflect.DeepEqual(current.Properties, was.Properties):
 		undone.Action = ActionRecord
+	}
+	if old == oldMakesWay && current.UpdateReplacePolicy == "Retain" && diff.Stateful(current) {
+		settle(EntryLost, "the old resource is gone, and the replacement has its name and the UpdateReplacePolicy Retain")
+		return
 	}
 	needsValues := undone.Action == ActionUpdate || undone.Action == ActionReplace && old != oldLives
 	if path := Unrestorable(was); needsValues && path != "" && r.in.Force {
@@ -350,7 +357,8 @@ func (r *replay) id(logicalID string) string {
 func (r *replay) undo(segment int, undone Undone, policy string, old oldHalf, reason string) {
 	id := r.id(undone.LogicalID)
 	of := strings.TrimSuffix(id, UndoSuffix)
-	ops := takeBack(Operation{ID: of, Action: undone.Action, LogicalID: undone.LogicalID, Type: undone.Type, Policy: policy}, id, old)
+	ops := takeBack(Operation{ID: of, Action: undone.Action, LogicalID: undone.LogicalID, Type: undone.Type, Policy: policy}, id, old,
+		r.now[undone.LogicalID].UpdateReplacePolicy)
 	if len(ops) == 2 {
 		ops[1].PhysicalID, ops[1].Type = undone.PhysicalID, r.now[undone.LogicalID].ResourceType
 	}

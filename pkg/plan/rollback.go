@@ -17,6 +17,8 @@ type Outcome struct {
 	Gone bool
 	// Stateful: what was replaced held data.
 	Stateful bool
+	// UpdateReplacePolicy is that of a replacement's new resource.
+	UpdateReplacePolicy string
 }
 
 // BuildRollback plans the undoing of what a run has done: every forward operation that has changed
@@ -28,9 +30,9 @@ type Outcome struct {
 //     forgotten. RetainExceptOnCreate deletes it
 //     (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
 //   - An updated one is updated back, a changed record is changed back.
-//   - Of a replaced one the new half is deleted and the old half, which cleanup has not reached, is taken up
-//     again. Where the old half is gone it is made again from its record; its data is lost, and Irreversible
-//     says so.
+//   - A replaced one switches back to the old resource, which the cleanup has not reached. The replacement is removed under its
+//     UpdateReplacePolicy, as CloudFormation does (measured for https://github.com/go-to-k/cdkd/issues/2598). If the old resource
+//     is gone, it is recreated from its state. Its data is lost, and Irreversible says so.
 //   - A deletion can't be undone. It is listed in Irreversible.
 //
 // A failed update that is marked as touched is undone as well, as CloudFormation does. Assets and stacks are
@@ -73,7 +75,7 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			undo.Irreversible = append(undo.Irreversible, emptied(op.ID, op.LogicalID))
 		}
 		undos = append(undos, &undoing{
-			node: op.ID, ops: takeBack(op, op.ID+UndoSuffix, old), spared: !o.Succeeded && !o.Gone,
+			node: op.ID, ops: takeBack(op, op.ID+UndoSuffix, old, o.UpdateReplacePolicy), spared: !o.Succeeded && !o.Gone,
 		})
 	}
 	undo.Operations = arrange(undos, order)
@@ -111,8 +113,8 @@ const (
 )
 
 // takeBack returns the operation that undoes another one, and after it the removal of a new half that has to stand
-// until the old one is made again.
-func takeBack(op Operation, id string, old oldHalf) []Operation {
+// until the old one is made again. replacePolicy is the UpdateReplacePolicy of a replacement.
+func takeBack(op Operation, id string, old oldHalf, replacePolicy string) []Operation {
 	back := Operation{
 		ID: id, Kind: KindResource, Action: op.Action, Phase: PhaseRollback,
 		LogicalID: op.LogicalID, Type: op.Type, Undoes: op.ID, Policy: op.Policy,
@@ -129,14 +131,22 @@ func takeBack(op Operation, id string, old oldHalf) []Operation {
 	case old == oldMakesWay:
 		back.DeleteFirst = true
 	case old == oldGone:
-		removal := back
-		removal.ID, removal.Action, removal.Undoes, removal.Policy = id+OldSuffix, ActionDelete, "", ""
+		removal := removing(back, replacePolicy)
+		removal.ID, removal.Undoes = id+OldSuffix, ""
 		return []Operation{back, removal}
 	default:
-		// The new half has never been in use by anybody but this run: it goes whatever the policies say.
-		back.Action, back.Policy = ActionDelete, ""
+		back = removing(back, replacePolicy)
 	}
 	return []Operation{back}
+}
+
+// removing turns an operation into the removal of a replacement that is rolled back.
+func removing(op Operation, replacePolicy string) Operation {
+	op.Action, op.Policy = ActionDelete, replacePolicy
+	if replacePolicy == "Retain" {
+		op.Action, op.Retain = ActionForget, true
+	}
+	return op
 }
 
 // undoing is the taking back of one operation.

@@ -43,7 +43,10 @@ type Error struct {
 	// was lost, or it was too busy to give one. The same step under the same token finds out; under another token it
 	// could be done twice. A failure that the service has recorded for the token is not of this kind.
 	Undecided bool
-	Err       error
+	// NoEffect is true if the operation is known to have changed nothing, in this attempt or an earlier one. The next attempt then
+	// starts afresh, and a rollback has nothing to undo. False means that it is not known.
+	NoEffect bool
+	Err      error
 }
 
 // Error implements error: "code: message".

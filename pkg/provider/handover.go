@@ -25,11 +25,12 @@ var sharedIDs = map[string][]string{
 	"AutoScaling":            {"AutoScalingGroup"},
 	"CertificateManager":     {"Certificate"},
 	"CloudFront":             {"Function"},
-	"EC2":                    {"Instance", "Volume"},
+	"EC2":                    {"Instance", "Subnet", "Volume"},
 	"ECS":                    {"TaskDefinition"},
 	"EFS":                    {"FileSystem"},
 	"ElastiCache":            {"CacheCluster", "ReplicationGroup"},
 	"ElasticLoadBalancingV2": {"LoadBalancer", "TargetGroup"},
 	"RDS":                    {"DBCluster", "DBInstance"},
 	"Route53":                {"HostedZone"},
+	"S3":                     {"Bucket"},
 }

@@ -57,6 +57,9 @@ type Request struct {
 	Repeat bool
 	// Undoing: the operation is part of a rollback. What AWS can't take back, such as a size that has grown, stays then.
 	Undoing bool
+	// Former is set in the rollback of an update that added properties. It has their live values from before that update, and nil
+	// for one that was unset. A property that was not read is absent.
+	Former map[string]any
 	// Wait says how far a create or an update is followed before it is done.
 	Wait WaitMode
 	// UpdatePolicy and CreationPolicy are those of the template, resolved, where the type's provider follows them.
@@ -73,6 +76,9 @@ type Request struct {
 	NameEnd string
 	// WantAttributes names the attributes that the template reads of this resource.
 	WantAttributes []string
+	// AlsoRead names properties that a Read returns in full although the request does not give them. A provider otherwise skips
+	// the properties that need an API call of their own.
+	AlsoRead []string
 	// Release is closed once others wait for the step to return: what goes on by itself answers with a handle then. nil is never.
 	Release <-chan struct{}
 }
@@ -124,6 +130,8 @@ type Progress struct {
 	Effective map[string]any
 	// Observed is the live model after the step, the later drift baseline. nil when it was not read.
 	Observed map[string]any
+	// Unread names the properties that the provider skipped when it read Observed.
+	Unread []string
 	// NoEcho: the attributes are secret. They reach other resources of the same run through its vault, and are recorded
 	// as "***".
 	NoEcho bool
@@ -144,6 +152,8 @@ type Snapshot struct {
 	PhysicalID string
 	Properties map[string]any
 	Attributes map[string]any
+	// Unread names the properties that the provider skipped. The resource may have a value for them.
+	Unread []string
 }
 
 // Provider makes resources of some types exist.

@@ -16,8 +16,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -34,7 +34,7 @@ func Open(ctx context.Context, cfg aws.Config, name string) (*Plane, error) {
 	if cfg.Region == "" {
 		return nil, ErrNowhere
 	}
-	d, err := controlplane.ReadDescriptor(ctx, ssm.NewFromConfig(cfg), name)
+	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func Open(ctx context.Context, cfg aws.Config, name string) (*Plane, error) {
 }
 
 // Connect connects to the control plane of a descriptor as a caller. It calls nothing.
-func Connect(cfg aws.Config, d controlplane.Descriptor, who string) *Plane {
+func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	region := cfg.Region
 	cfg = cfg.Copy()
 	cfg.Region = d.Region
@@ -99,7 +99,7 @@ func (m *machine) StartExecution(ctx context.Context, name string, input []byte)
 
 // consoleLink is where an execution is in the console of AWS, which has another address in each partition
 // (https://docs.aws.amazon.com/general/latest/gr/rande.html). Where the address is not known it is "".
-func consoleLink(d controlplane.Descriptor, execution string) string {
+func consoleLink(d descriptor.Descriptor, execution string) string {
 	host, ok := map[string]string{
 		"aws": "console.aws.amazon.com", "aws-cn": "console.amazonaws.cn", "aws-us-gov": "console.amazonaws-us-gov.com",
 	}[d.Partition()]

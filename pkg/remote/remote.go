@@ -141,8 +141,13 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		if !sub.Deploys() {
 			d = admission.Stack{
 				ID: stack.ID, Name: stack.Name, DisplayName: stack.DisplayName, Account: stack.Account, Region: stack.Region,
-				DependsOn: stack.DependsOn, TerminationProtection: stack.TerminationProtection,
+				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,
 			}
+		}
+		// A destroy does not need the key. But a control plane of release 0.2.0 would take the own account's state for this stack's, and
+		// the key makes it refuse.
+		if stack.AccountAssigned && stack.Account != p.Account {
+			s.Account = stack.Account
 		}
 		s.Stacks = append(s.Stacks, d)
 	}

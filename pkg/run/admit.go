@@ -104,7 +104,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	}
 	req.After = after
 	if _, err := e.Submit(ctx, req); err != nil {
-		return step.Step{}, err
+		return admission{e}.refuseUpload(ctx, stands, err)
 	}
 	return open, nil
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -172,7 +173,8 @@ func TestACancellationAtAnyMoment(t *testing.T) {
 			calls := len(s.calls(t))
 			ends := map[string]int{}
 			for k := range calls {
-				if testing.Short() && k%sampled != 0 {
+				// A cancellation before the last call comes too late, which the check below needs.
+				if most(k, "") || k < calls-1 && !sample.Has(t, k, calls) {
 					continue
 				}
 				w, m := s.world(t)

@@ -19,8 +19,8 @@ func (e *Engine) Close(ctx context.Context, in PlannerInput) (Ended, error) {
 		return Ended{}, stranger(h, in.Execution)
 	}
 	if h.Kind == runlog.KindStack && h.Result == "" {
-		ctx = e.States.AheadOfWork(ctx, h.Stack.Name, h.Stack.Region)
-		ctx = e.States.AheadOfEnd(ctx, h.Stack.Region, h.Stack.Name, h.Stack.Region)
+		ctx = e.states().Of(h.State()).AheadOfWork(ctx)
+		ctx = e.states().Of(h.State()).AheadOfEnd(ctx)
 	}
 	if h.Result == "" {
 		if h, err = e.header().conclude(ctx, h); err != nil {

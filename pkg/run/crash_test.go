@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -45,7 +46,7 @@ func breaking(t *testing.T, calls []string, out func(k int, name string) bool, p
 		t.Run(b.name, func(t *testing.T) {
 			t.Parallel()
 			for k, name := range calls {
-				if b.after && !writes(name) || out(k, name) {
+				if b.after && !writes(name) || out(k, name) || !sample.Has(t, k, len(calls)) {
 					continue
 				}
 				b.call = k + 1

@@ -13,13 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/shown"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // deploymentRun is the run of a deployment: over assets, and stacks that have runs of their own.
@@ -37,7 +35,7 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	order := req
 	if req.Options.AssetsOnly {
 		order.Stacks = nil
-		file := planning.File{Version: stored.Version, Plan: deployment.Plan(order, h.Command, nil)}
+		file := planning.File{Version: stored.Version, Plan: deployment.Plan(order, h.Command, nil, nil)}
 		if err := stored.PutOnce(ctx, e.Objects, stored.PlanKey(h.RunID), &file); err != nil {
 			return step.Step{}, err
 		}
@@ -51,15 +49,11 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	if diags.HasErrors() {
 		return e.header().refuse(ctx, h, diags)
 	}
+	req.Slots = planning.SlotHolders(plans)
+	var cleanups map[string][]string
 	if h.Command == runlog.CommandDeploy {
 		req.Again = planning.Again(plans)
-		reads, outputs := planning.Exchanged(plans)
-		if order.Stacks, diags, err = e.exports().FreedFirst(ctx, exports.ReadersAfter(req.Stacks, reads), outputs); err != nil {
-			return step.Step{}, err
-		}
-		if diags.HasErrors() {
-			return e.header().refuse(ctx, h, diags)
-		}
+		order.Stacks, cleanups = exports.Order(req.Stacks, planning.Exchanges(plans))
 	}
 	if h.Command == runlog.CommandDestroy || h.Command == runlog.CommandRollback {
 		// Both look at the records of the whole bucket.
@@ -79,19 +73,29 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 			return e.header().refuse(ctx, h, diags)
 		}
 	}
+	order.Stacks = deployment.ShareKeys(order.Stacks, h.Command, planning.Occupants(plans))
 	children := map[string]string{}
 	var making errgroup.Group
 	making.SetLimit(abreast)
-	for i, s := range req.Stacks {
-		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle()
+	for i, s := range order.Stacks {
+		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle() && s.Displaces == ""
 		id := names.ChildRun(h.RunID, s.Name, s.StackRef)
 		children[names.Stack(s.StackRef)] = id
-		making.Go(func() error { return e.prepare(ctx, h, req, s, id) })
+		own := req
+		own.RunID, own.Root, own.Stacks, own.Assets, own.After = id, h.Root, []request.Stack{s}, nil, ""
+		_, own.DeferCleanup = cleanups[s.ID()]
+		making.Go(func() error {
+			return e.prepare(ctx, own.Versioned(), plans[i], deployment.Displacer(order.Stacks, s) != "")
+		})
 	}
 	if err := making.Wait(); err != nil {
 		return step.Step{}, err
 	}
-	file := planning.File{Version: stored.Version, Plan: deployment.Plan(order, h.Command, children)}
+	file := planning.File{Version: stored.Version, Plan: deployment.Plan(order, h.Command, children, cleanups)}
+	if req.PlanRun == "" { // otherwise the plan has shown them
+		file.Warnings = planning.InCloudFormation(plans)
+	}
+	planning.AwaitDestinations(ctx, file.Plan.Operations, req, plans, children)
 	if err := stored.PutOnce(ctx, e.Objects, stored.PlanKey(h.RunID), &file); err != nil {
 		return step.Step{}, err
 	}
@@ -101,22 +105,24 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 // abreast is how many runs of stacks are prepared at once.
 const abreast = 16
 
-// prepare writes the request of a stack's own run, and then its header.
-func (e deploymentRun) prepare(ctx context.Context, h runlog.Header, req request.Request, s request.Stack, id string) error {
-	req.RunID, req.Root, req.Stacks, req.Assets, req.After = id, h.Root, []request.Stack{s}, nil, ""
-	if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(id), &req); err != nil {
+// prepare writes the request of a stack's own run and that of its deferred cleanup, and then the run's header. moved says that the
+// deployment moves the stack's state. Its cleanup waits for that, and so uses the new address.
+func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned *planning.Stack, moved bool) error {
+	if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(req.RunID), &req); err != nil {
 		return err
 	}
-	ch := runlog.Header{
-		RunID: id, Kind: runlog.KindStack, Command: h.Command, Stack: s.StackRef,
-		Root: h.RunID, Parent: h.RunID, Owner: state.Owner(req.Caller, id),
-		Status: runlog.StatusNew, CreatedAt: e.Clock.Now().UTC(),
+	if req.DeferCleanup {
+		s, second := req.Stacks[0], req
+		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
+		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = deployment.CleanupRun(req.Root, s.StackRef), []request.Stack{s}, false, true
+		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", req.PlanRun, planned.Unfinished(), nil
+		second = second.Versioned()
+		if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(second.RunID), &second); err != nil {
+			return err
+		}
 	}
-	ch.Execution = names.Execution(ch)
-	if _, err := e.Log.CreateRun(ctx, ch); err != nil && !errors.Is(err, runlog.ErrExists) {
-		return fmt.Errorf("creating the run of stack %s: %w", s.Name, err)
-	}
-	return nil
+	_, err := deployment.CreateRun(ctx, e.Log, req, e.Clock.Now())
+	return err
 }
 
 // openPlan carries out a plan run: it stores the redacted plans and closes. Nothing else is written.
@@ -132,14 +138,7 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	if diags = append(diags, more...); diags.HasErrors() {
 		return e.header().refuse(ctx, h, diags)
 	}
-	views := shown.Views{Bindings: map[string]shown.Binding{}}
-	for i, p := range plans {
-		views.Views = append(views.Views, p.View)
-		for _, child := range p.Children {
-			views.Views = append(views.Views, child.View)
-		}
-		views.Bindings[names.Stack(req.Stacks[i].StackRef)] = p.Binding
-	}
+	views := planning.Shown(req, plans)
 	if err := stored.PutOnce(ctx, e.Objects, stored.ViewsKey(h.RunID), &views); err != nil {
 		return step.Step{}, err
 	}
@@ -225,8 +224,15 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 	if err != nil {
 		return err
 	}
+	var children []string
 	for _, s := range req.Stacks {
-		child, err := e.runs().Header(ctx, names.ChildRun(h.RunID, s.Name, s.StackRef))
+		children = append(children, names.ChildRun(h.RunID, s.Name, s.StackRef))
+		if h.Status == runlog.StatusSettling && h.Command == runlog.CommandDeploy { // a live deployment starts a cleanup as it creates it
+			children = append(children, deployment.CleanupRun(h.RunID, s.StackRef))
+		}
+	}
+	for _, id := range children {
+		child, err := e.runs().Header(ctx, id)
 		switch {
 		case errors.Is(err, runlog.ErrNotFound):
 			continue // the deployment has not come that far

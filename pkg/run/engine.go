@@ -9,11 +9,13 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
@@ -37,6 +39,8 @@ type Engine struct {
 	Facts     Facts
 	// Roles checks the stacks' roles; nil where stacks have none.
 	Roles acting.Roles
+	// AssetTargets checks that the buckets and repositories of assets exist; nil where publishing creates them.
+	AssetTargets asset.TargetChecker
 	// Macros runs template macros; nil where there is no AWS to run them.
 	Macros Macros
 	// Judge asks policies; without it a run that has some is refused.
@@ -110,8 +114,13 @@ func ExecutionName(subject string, command runlog.Command, runID string) string 
 	return execution.Name(subject, command, runID)
 }
 
-// Submit stores a deployment's request and header. The caller then starts the execution that the header names.
+// Submit stores a deployment's request and header. The caller then starts the execution that the header names. The error is a
+// diag.Diagnostics if a stack's identity is invalid or occurs twice.
 func (e *Engine) Submit(ctx context.Context, req request.Request) (runlog.Header, error) {
+	req, err := deployment.Identify(ctx, e.states(), req)
+	if err != nil {
+		return runlog.Header{}, err
+	}
 	if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(req.RunID), &req); err != nil {
 		return runlog.Header{}, err
 	}

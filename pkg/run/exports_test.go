@@ -79,10 +79,9 @@ func TestAnExportThatIsImportedDoesNotVanish(t *testing.T) {
 		{name: "Consumer", template: resources(object{"C": queue(object{})}), dependsOn: []string{"Producer"}},
 	}}
 	w.cloud.forget()
-	w.failed(w.finish(w.submitApp(together)), says("in one deploy"), calls())
-	// A consumer that gives the import up in the same deployment goes first.
-	together.stacks[1].dependsOn = nil
-	w.succeeded(w.finish(w.submitApp(together)), exported(0))
+	// The consumer comes after the producer, so the export goes in a second run of the producer.
+	h = w.succeeded(w.finish(w.submitApp(together)), exported(0), calls("update C"))
+	same(w, "counts", counts{Updated: 1, Unchanged: 1}, h.Counts)
 }
 
 func TestWhoGivesAnImportUpGoesFirstWhereverItStands(t *testing.T) {

@@ -231,7 +231,7 @@ func (e headers) aheadOfUnlock(ctx context.Context, h runlog.Header) context.Con
 	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
 		return ctx
 	}
-	return ahead.Read(ctx, e.Objects, lock.ArrivalKey(h.RunID), e.States.LockKey(h.Stack.Name, h.Stack.Region))
+	return ahead.Read(ctx, e.Objects, lock.ArrivalKey(h.RunID), e.states().Of(h.State()).LockKey())
 }
 
 // unlock releases the lock of a closed stack run, if it still is this run's, and wakes who waits for the run.
@@ -246,7 +246,10 @@ func (e headers) unlock(ctx context.Context, h runlog.Header) error {
 	if err := e.queue().desk().Leave(ctx, lock.Of(h)); err != nil {
 		return err
 	}
-	lock, err := e.States.Attach(ctx, h.Stack.Name, h.Stack.Region, h.Owner)
+	if err := e.mover().Finish(ctx, h); err != nil {
+		return err
+	}
+	lock, err := e.states().Of(h.State()).Attach(ctx, h.Owner)
 	if errors.Is(err, state.ErrLockLost) {
 		return nil
 	}

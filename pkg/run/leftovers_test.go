@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -12,7 +13,7 @@ func TestLeftoversOfOneNameAreToldApartByTheirType(t *testing.T) {
 	w.deploy(one("A", topic(object{})))
 	w.cloud.script("delete A", script{fails: fails(provider.KindFailed)})
 	// The queue has the name of the topic that can't be removed, and can't be removed either.
-	for i, r := range []object{queue(object{}), topic(object{"DisplayName": "x"}), queue(object{"DelaySeconds": 1})} {
+	for i, r := range []object{queue(object{}), topic(object{"FifoTopic": true}), queue(object{"FifoQueue": true})} {
 		w.cloud.script("create A", script{id: []string{"one-name", "other", "third"}[i]})
 		w.partial(w.deploy(one("A", r)))
 	}
@@ -28,18 +29,25 @@ func TestLeftoversOfOneNameAreToldApartByTheirType(t *testing.T) {
 	}
 	w.cloud.script("delete A", script{})
 	w.cloud.forget()
-	w.succeeded(w.deploy(one("A", queue(object{"DelaySeconds": 1}))))
+	w.succeeded(w.deploy(one("A", queue(object{"FifoQueue": true}))))
 	equal(t, 3, len(w.cloud.steps("delete A")), "%d leftovers were removed")
 	empty(t, w.pending("App"), "%v is still to be removed")
 }
 
-// TestAnOldHalfGoesBeforeItsNameIsTakenBack: a rename whose cleanup was cancelled is taken back. The name is still that of
-// the old half, which has to go first.
+// TestAnOldHalfGoesBeforeItsNameIsTakenBack: a rename whose cleanup was cancelled is reverted. The old resource still has
+// the name, so it is used again, or deleted first if it does not fit.
 func TestAnOldHalfGoesBeforeItsNameIsTakenBack(t *testing.T) {
-	named := func(name string) object { return one("A", topic(object{"TopicName": name})) }
+	named := func(name string) object {
+		name, fifo := strings.CutSuffix(name, " as FIFO")
+		if fifo {
+			return one("A", topic(object{"TopicName": name, "FifoTopic": true}))
+		}
+		return one("A", topic(object{"TopicName": name}))
+	}
 	for name, want := range map[string][]string{
-		"first": {"delete A", "create A", "delete A"}, // its old half, then what is recorded now
-		"third": {"create A", "delete A", "delete A"},
+		"first":         {"delete A"},
+		"first as FIFO": {"delete A", "create A", "delete A"}, // its old half, then what is recorded now
+		"third":         {"create A", "delete A", "delete A"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

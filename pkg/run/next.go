@@ -32,11 +32,12 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 	}
 	ctx = ahead.Read(ctx, e.Objects, append(turn.CancelKeys(h), stored.DecisionKey(in.RunID, in.Decision))...)
 	if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen && in.Decision == h.Decision+1 {
-		soon := e.States.AheadOfWork
-		if cmp.Or(e.Memory, &e.turns).Remembers(in.RunID, h.Decision) {
-			soon = e.States.AheadOfMore
+		files := e.states().Of(h.State())
+		soon := files.AheadOfWork
+		if e.memory().Remembers(in.RunID, h.Decision) {
+			soon = files.AheadOfMore
 		}
-		ctx = soon(ctx, h.Stack.Name, h.Stack.Region)
+		ctx = soon(ctx)
 	}
 	var made turn.Decision
 	switch err := stored.Get(ctx, e.Objects, stored.DecisionKey(in.RunID, in.Decision), &made); {

@@ -125,7 +125,7 @@ func TestAnOldHalfThatNobodyCanReadIsTakenToExistWhereNobodyCanHaveDeletedIt(t *
 		replaces []string
 	}{
 		"it waits for its cleanup": {object{}, false, []string{"delete A"}},
-		"it is retained":           {object{"UpdateReplacePolicy": "Retain"}, true, []string{"delete A"}},
+		"it is retained":           {object{"UpdateReplacePolicy": "Retain"}, true, nil}, // and so is the replacement
 		"neither":                  {object{}, true, []string{"create A", "delete A"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -28,7 +28,7 @@ func (e *Engine) queue() queue { return queue{e} }
 
 // desk is where this engine takes the locks of stacks.
 func (e queue) desk() lock.Desk {
-	return lock.Desk{Objects: e.Objects, States: e.States, Clock: e.Clock, Waits: e.waitsForLock, Settle: e.settlePredecessor}
+	return lock.Desk{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, Settle: e.settlePredecessor}
 }
 
 // waitsForLock reports whether a run still waits for the lock of its stack.
@@ -91,7 +91,7 @@ func (e queue) settleDead(ctx context.Context, h runlog.Header) (ended bool, wai
 // settledFirst has the run settled that holds a stack's lock, if it is dead: only then does the rollback journal tell what
 // there is to undo. While somebody is at work on the stack a rollback is refused, and never finds "nothing to undo".
 func (e queue) settledFirst(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error) {
-	held, err := e.States.ReadLock(ctx, s.Name, s.Region)
+	held, err := e.states().Of(s.State()).ReadLock(ctx)
 	if state.IsNotFound(err) {
 		return nil, nil
 	}
@@ -172,7 +172,7 @@ func (e queue) awaitMacros(ctx context.Context, h runlog.Header, running *macros
 	for _, s := range running.Stacks {
 		ev := events.OfRun(h, 0, runlog.RunningMacros)
 		ev.ID = runlog.EventID(0, "macros."+names.Digest(names.Stack(s))[:8], runlog.RunningMacros, 0)
-		ev.Stack, ev.Region = s.Name, s.Region
+		ev.Stack, ev.Account, ev.Region = s.Name, s.Account, s.Region
 		ev.Message = "CloudFormation runs the macros of its template"
 		e.events().Write(ctx, ev)
 	}

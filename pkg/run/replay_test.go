@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -53,10 +54,24 @@ func halfDone(t *testing.T) (w *world, old object, back so) {
 	w.strays = true // the old half of Kept, as long as there are two
 	old, next := mixed()
 	w.deploy(old)
-	back = w.asNow()
+	back = w.asNowWithOrphan("Kept")
 	w.failed(w.deploy(next, noRollback))
 	w.cloud.forget()
 	return w, old, back
+}
+
+// asNowWithOrphan is asNow for a rollback that retains the replacement of one resource.
+func (w *world) asNowWithOrphan(id string) so {
+	was, live := w.record("App"), w.cloud.exists()
+	return func(w *world, _ runlog.Header) string {
+		is := w.record("App")
+		if len(is.Orphans) != 1 || is.Orphans[0].LogicalID != id {
+			return fmt.Sprintf("the orphans are %v, want the replacement of %s", is.Orphans, id)
+		}
+		want := slices.Sorted(slices.Values(append(slices.Clone(live), is.Orphans[0].Resource.PhysicalID)))
+		is.Orphans = nil
+		return unlike("what exists", want, w.cloud.exists()) + unlike("the record", was, is, exceptUsedNames)
+	}
 }
 
 func TestARollbackReplaysWhatADeployWithoutRollbackHasLeft(t *testing.T) {

@@ -61,7 +61,7 @@ func (w *watched) Zones(ctx context.Context, account, region string) ([]string, 
 func (w *watched) Check(ctx context.Context, account string) (*diag.Diagnostic, error) {
 	w.note(ctx, "check "+account)
 	if w.refused[account] {
-		return &diag.Diagnostic{Severity: diag.Error, Summary: "account " + account + " can't be worked in"}, nil
+		return &diag.Diagnostic{Severity: diag.Error, Summary: "no credentials for account " + account}, nil
 	}
 	return nil, nil
 }

@@ -24,7 +24,7 @@ func TestARollbackPutsEverythingBack(t *testing.T) {
 	w := newWorld(t)
 	old, next := mixed()
 	w.deploy(old)
-	back := w.asNow()
+	back := w.asNowWithOrphan("Kept")
 	h := w.failed(w.deploy(next), because("Bad", ""), back)
 	same(w, "begun rollbacks", 1, len(w.events(h.RunID, runlog.RollbackStarted)))
 	is := w.record("App")

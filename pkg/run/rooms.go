@@ -6,6 +6,9 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/cfn"
+
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/closing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
@@ -28,14 +31,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// states finds the state of stacks.
+func (e *Engine) states() stackstate.Bucket { return stackstate.New(e.States, e.Log) }
+
 // runs reads runs and their executions.
 func (e *Engine) runs() runs.Log {
 	l := runs.Log{Store: e.Log, Executions: e.Executions}
 	if e.Wake != nil {
-		l.Locks = e.States // who is woken may come before the execution has ended
+		l.Locks = new(e.states()) // who is woken may come before the execution has ended
 	}
 	return l
 }
+
+// mover moves the state of other accounts out of the way.
+func (e *Engine) mover() stackstate.Mover { return stackstate.Mover{Bucket: e.states(), Log: e.Log} }
 
 // bellOf wakes those who wait for stacks.
 func bellOf(e *Engine) waking.Bell {
@@ -47,7 +56,7 @@ func (e *Engine) waves() wave.Reader { return wave.Reader{Objects: e.Objects, Ca
 
 // events writes the story of a run.
 func (e *Engine) events() events.Writer {
-	return events.Writer{Log: e.Log, States: e.States, Clock: e.Clock, Logger: e.logger(), Beside: e.Beside}
+	return events.Writer{Log: e.Log, States: e.states(), Clock: e.Clock, Logger: e.logger(), Beside: e.Beside}
 }
 
 // sealing keeps the secrets of runs.
@@ -58,7 +67,7 @@ func (e *Engine) sealing() sealing.Vault {
 // providersOf are those of resources, and the engine's own of nested stacks.
 func providersOf(e *Engine) Providers {
 	return nested.Among(e.Providers, nested.Provider{
-		Objects: e.Objects, States: e.States, Runs: e.runs(), Clock: e.Clock, Vault: e.Vault,
+		Objects: e.Objects, States: e.states(), Runs: e.runs(), Clock: e.Clock, Vault: e.Vault,
 		Settle: func(ctx context.Context, runID string) error {
 			_, err := e.Settle(ctx, runID)
 			return err
@@ -71,7 +80,7 @@ func (e *Engine) live() live.Reader { return live.Reader{Providers: providersOf(
 
 // journal is the rollback journal of stacks.
 func (e *Engine) journal() journal.Journal {
-	return journal.Journal{States: e.States, Clock: e.Clock, Live: e.live(), Waves: e.waves()}
+	return journal.Journal{States: e.states(), Clock: e.Clock, Live: e.live(), Waves: e.waves()}
 }
 
 // macros has macros run.
@@ -80,28 +89,32 @@ func (e *Engine) macros() macros.Runner {
 }
 
 // exports knows who imports what.
-func (e *Engine) exports() exports.Guard { return exports.Guard{Objects: e.Objects, States: e.States} }
+func (e *Engine) exports() exports.Guard {
+	return exports.Guard{Objects: e.Objects, States: e.states()}
+}
 
 // planner plans stacks.
 func (e *Engine) planner() planning.Planner {
+	cloudFormation, _ := e.Macros.(cfn.Connector)
 	return planning.Planner{
-		Objects: e.Objects, States: e.States, Runs: e.runs(), Providers: providersOf(e), Roles: e.Roles,
-		Facts:      facts.Gatherer{Objects: e.Objects, States: e.States, Account: e.Facts, Sealing: e.sealing()},
-		Identities: identity.Finder{States: e.States, StateFormat: e.StateFormat, NewInstance: e.NewInstance},
+		Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: providersOf(e), Roles: e.Roles,
+		Facts:      facts.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Sealing: e.sealing()},
+		Identities: identity.Finder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Orphans:    orphans.Finder{Live: e.live()}, Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
-		Sealing: e.sealing(), SettledFirst: e.queue().settledFirst, Closed: e.Closed, Judge: e.Judge,
+		Sealing: e.sealing(), SettledFirst: e.queue().settledFirst, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
+		CloudFormation: cloudFormation,
 	}
 }
 
 // recorder saves the records of stacks.
 func (e *Engine) recorder() recording.Recorder {
-	return recording.Recorder{Objects: e.Objects, States: e.States, Clock: e.Clock, Runs: e.runs(), Live: e.live(), Waves: e.waves(), Unsaved: e.Unsaved}
+	return recording.Recorder{Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Live: e.live(), Waves: e.waves(), Unsaved: e.Unsaved}
 }
 
 // closer finishes what runs leave.
 func (e *Engine) closer() closing.Closer {
 	return closing.Closer{
-		Objects: e.Objects, States: e.States, Clock: e.Clock, Runs: e.runs(), Sealing: e.sealing(), Journal: e.journal(),
+		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Sealing: e.sealing(), Journal: e.journal(),
 		Recorder: e.recorder(), Reports: e.Reports,
 	}
 }
@@ -109,15 +122,18 @@ func (e *Engine) closer() closing.Closer {
 // worker carries out operations.
 func (e *Engine) worker() operation.Worker {
 	return operation.Worker{
-		Log: e.Log, States: e.States, Clock: e.Clock, Providers: providersOf(e), Sealing: e.sealing(), Events: e.events(), Logger: e.logger(),
+		Log: e.Log, States: e.states(), Clock: e.Clock, Providers: providersOf(e), Sealing: e.sealing(), Events: e.events(), Logger: e.logger(),
 		Holder: e.Holder, AtWork: cmp.Or(e.Work, &e.own), Waves: e.waves(), HolderAlive: e.Executions.HolderAlive, Assets: e.Assets, Uploads: e.Uploads,
 	}
 }
 
+// memory is what this process remembers of its decisions.
+func (e *Engine) memory() *Memory { return cmp.Or(e.Memory, &e.turns) }
+
 // turn begins a decision of a run.
 func (e *Engine) turn(h runlog.Header, decision int) *turn.Turn {
 	t := &turn.Turn{
-		Objects: e.Objects, States: e.States, Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.sealing(),
+		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.sealing(),
 		Header: h, Number: decision,
 	}
 	if t.Tokens = e.Wake != nil; t.Tokens {
@@ -129,7 +145,7 @@ func (e *Engine) turn(h runlog.Header, decision int) *turn.Turn {
 		}
 	}
 	if h.Kind == runlog.KindStack {
-		t.Memory = cmp.Or(e.Memory, &e.turns) // the journal of a deployment has other writers
+		t.Memory = e.memory() // the journal of a deployment has other writers
 	}
 	return t
 }
@@ -141,7 +157,8 @@ func (e *Engine) logger() *slog.Logger {
 	return slog.New(slog.DiscardHandler)
 }
 
-// linger waits in real time where the clock is scaled: what another process does is not sped up by it.
+// linger waits in real time where the clock is scaled: what another process does is not sped up by it, and looking
+// again and again would only fill the run's history.
 func (e *Engine) linger(ctx context.Context, d time.Duration) error {
 	if e.Outside == nil {
 		return nil

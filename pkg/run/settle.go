@@ -6,6 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -23,6 +24,9 @@ func (e *Engine) Settle(ctx context.Context, runID string) (Settled, error) {
 	if err != nil {
 		return Settled{}, err
 	}
+	if h.AccountPrefix, err = e.accountPrefix(ctx, h); err != nil {
+		return Settled{}, err
+	}
 	if h.Result == "" {
 		if h, err = e.header().fence(ctx, h); err != nil {
 			return Settled{}, err
@@ -38,6 +42,19 @@ func (e *Engine) Settle(ctx context.Context, runID string) (Settled, error) {
 		return Settled{RunID: runID, Settled: true}, tasksOf(e).Settle(ctx, h)
 	}
 	return e.work(h).settle(ctx, h)
+}
+
+// accountPrefix returns that field of a run's header. Release 0.2.0 drops it when it fences a dead run, before it refuses the run's
+// request, so the request decides.
+func (e *Engine) accountPrefix(ctx context.Context, h runlog.Header) (bool, error) {
+	if own := e.States.Account; h.AccountPrefix || h.Kind != runlog.KindStack || own == "" || h.Stack.Account == own {
+		return h.AccountPrefix, nil
+	}
+	req, err := e.Request(ctx, h.RunID)
+	if stored.IsAbsent(err) {
+		return false, nil // the run only holds the events of a task
+	}
+	return err == nil && len(req.Stacks) == 1 && req.Stacks[0].AccountPrefix, err
 }
 
 // settled closes a run with its result and frees its lock.
@@ -68,7 +85,7 @@ func (e headers) interrupted(ctx context.Context, h runlog.Header) (Settled, err
 }
 
 // settleAsked settles a run, unless it was another's execution that has died.
-func settleAsked(ctx context.Context, e *Engine, in SettleInput) (Settled, error) {
+func (e *Engine) settleAsked(ctx context.Context, in SettleInput) (Settled, error) {
 	if in.Asked == nil || in.Asked.Dead == "" {
 		return e.Settle(ctx, in.RunID)
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -275,4 +277,31 @@ func TestAProcessSettlesNothingThatItIsStillWorkingOn(t *testing.T) {
 		t.Errorf("after the call: %+v", s)
 	}
 	w.sound(m.runID)
+}
+
+func TestARunWithoutItsLockIsRecoveredWhereItsStateHasMoved(t *testing.T) {
+	const own = "999999999999"
+	w, m := stages()[1].world(t)
+	m.until(m.atItem("Reader"))
+	w.deadHolders["process-1"] = true
+	w.unlock("App")
+	// A run of the bucket's own account moves the stack, and saves its own under the same keys.
+	// Its list of open runs lags, so it does not see the run.
+	w.engine.States.Account, w.states.Account, w.strays = own, own, true
+	ref := runlog.StackRef{Account: own, Region: region, Name: "App"}
+	lagging := &memory.RunLog{}
+	h := must(lagging.CreateRun(t.Context(), runlog.Header{RunID: "mover", Stack: ref, Owner: state.Owner("me", "mover")}))(t)
+	must(w.states.Acquire(t.Context(), "App", region, h.Owner, "deploy"))(t)
+	must(stackstate.Mover{Bucket: stackstate.New(w.states, w.log), Log: lagging}.MakeRoom(t.Context(), h, ref, account))(t)
+	must(w.states.SaveWithSidecar(t.Context(), state.Save{
+		Record: &state.Record{StackName: "App", Region: region, Resources: map[string]*state.Resource{}, Outputs: map[string]any{}},
+		Next:   state.Generation{Account: own},
+	}))(t)
+	m.stop()
+	w.settle(w.engine, m.runID)
+	equal(t, 0, len(w.record("App").Resources), "the stack of the own account has %d resources")
+	moved, _, err := w.states.OfAccount(account).Load(t.Context(), "App", region)
+	if err != nil || moved.Resources["New"] == nil {
+		t.Errorf("the moved state lacks what the run has created: %v", err)
+	}
 }

@@ -42,6 +42,15 @@ func TestAFinalSnapshotIsTakenWhereAPolicyAsksForOne(t *testing.T) {
 		"rollback of a creation": func(w *world, policies object, option func(*run.Options)) runlog.Header {
 			return w.deploy(resources(object{"V": database("a", policies), "Bad": with(topic(object{}), object{"DependsOn": "V"})}), option)
 		},
+		"rollback of a replacement": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+			w.deploy(one("V", database("a", policies)))
+			return w.deploy(resources(object{"V": database("b", policies), "Bad": with(topic(object{}), object{"DependsOn": "V"})}), option)
+		},
+		"replay of a replacement": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+			w.deploy(one("V", database("a", policies)))
+			w.deploy(resources(object{"V": database("b", policies), "Bad": with(topic(object{}), object{"DependsOn": "V"})}), noRollback, keep)
+			return w.rollback(option)
+		},
 		"replay of a creation": func(w *world, policies object, option func(*run.Options)) runlog.Header {
 			w.deploy(resources(object{"V": database("a", policies), "Bad": with(topic(object{}), object{"DependsOn": "V"})}), noRollback)
 			return w.rollback(option)
@@ -56,7 +65,7 @@ func TestAFinalSnapshotIsTakenWhereAPolicyAsksForOne(t *testing.T) {
 	for name, course := range courses {
 		t.Run(name, func(t *testing.T) {
 			policies, against := deletion, with(object{"DeletionPolicy": "Delete"}, replacement) // a database's default is Snapshot
-			if name == "replacement" {
+			if strings.HasSuffix(name, "replacement") {
 				policies, against = replacement, deletion
 			}
 			w := newWorld(t)

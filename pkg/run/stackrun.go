@@ -40,7 +40,15 @@ func (e stackRun) open(ctx context.Context, h runlog.Header, req request.Request
 	case held != nil:
 		return e.header().refuse(ctx, h, diag.Diagnostics{*held})
 	}
-	ctx = e.States.AheadOfPlan(ctx, h.Stack.Name, h.Stack.Region)
+	if occupant := req.Stacks[0].Displaces; occupant != "" {
+		var refused diag.Diagnostics
+		if h, err = e.mover().MakeRoom(ctx, h, h.Stack, occupant); errors.As(err, &refused) {
+			return e.header().refuse(ctx, h, refused)
+		} else if err != nil {
+			return step.Step{}, err
+		}
+	}
+	ctx = e.states().Of(h.State()).AheadOfPlan(ctx)
 	// The lock may have been taken by a late call, for a run that has ended: whoever ended it did not see the lock.
 	now, err := e.runs().Standing(ctx, h.RunID)
 	switch {
@@ -77,12 +85,12 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 		return false, nil
 	}
 	h.StartedAt = e.Clock.Now().UTC()
-	ctx = e.States.AheadOfIdle(ctx, req.Region, h.Stack.Name, h.Stack.Region)
+	ctx = e.states().Of(h.State()).AheadOfIdle(ctx)
 	if !e.queue().desk().Free(ctx, lock.Of(h)) {
 		return false, nil
 	}
-	record, unread := e.States.ETag(ctx, h.Stack.Name, h.Stack.Region)
-	file, diags, unplanned := e.planner().Run(e.States.AheadOfPlan(ctx, h.Stack.Name, h.Stack.Region), h, req)
+	record, unread := e.states().Of(h.State()).ETag(ctx)
+	file, diags, unplanned := e.planner().Run(e.states().Of(h.State()).AheadOfPlan(ctx), h, req)
 	if errors.Join(unread, unplanned) != nil || diags.HasErrors() || !file.Idle() {
 		return false, nil
 	}
@@ -117,9 +125,10 @@ func (e stackRun) abandon(context.Context, runlog.Header) error { return nil }
 
 // settle recovers, folds, and closes one stack's run.
 func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) {
-	lock, err := e.States.Attach(ctx, h.Stack.Name, h.Stack.Region, h.Owner)
+	lock, err := e.states().Of(h.State()).Attach(ctx, h.Owner)
+	lockLost := errors.Is(err, state.ErrLockLost)
 	switch {
-	case errors.Is(err, state.ErrLockLost):
+	case lockLost:
 		// It never had the lock, or somebody forced it: its results still have to be folded, which the
 		// conditional save does safely.
 	case err != nil:
@@ -157,7 +166,7 @@ func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) 
 	if closed, s, err := e.closeDead(ctx, h); closed || err != nil {
 		return s, err
 	}
-	return e.foldDead(ctx, h, file, ops)
+	return e.foldDead(ctx, h, file, ops, lockLost)
 }
 
 // closeDead closes a dead run whose work was done, as the run itself would have: it ends with its true result. Without
@@ -179,12 +188,23 @@ func (e stackRun) closeDead(ctx context.Context, h runlog.Header) (closed bool, 
 }
 
 // foldDead folds the results of a dead run and closes it.
-func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planning.File, ops map[string]runlog.Op) (Settled, error) {
-	l, err := ledger.Load(ctx, e.States, h.Stack)
+func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planning.File, ops map[string]runlog.Op, lockLost bool) (Settled, error) {
+	l, err := ledger.Load(ctx, e.states().Of(h.State()))
 	if err != nil {
 		return Settled{}, err
 	}
+	if lockLost && !h.AccountPrefix {
+		// Without the lock the state may have been moved, and what was loaded may be the state of another account.
+		at, err := e.states().Locate(ctx, h.Stack, h.Stack.Account)
+		if err != nil {
+			return Settled{}, err
+		}
+		if h.AccountPrefix = at.AccountPrefix; h.AccountPrefix {
+			return e.foldDead(ctx, h, file, ops, lockLost)
+		}
+	}
 	file.Identity.Begin(l)
+	file.BeginAssets(l)
 	// Somebody else may have settled the run meanwhile, and others may have worked on the stack since. What was loaded
 	// before they did can't be saved over it; what was loaded after must not be.
 	if now, err := e.runs().Standing(ctx, h.RunID); err != nil || now.Result != "" {
@@ -201,7 +221,7 @@ func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planning.F
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
 	if file.Replay != nil {
-		if _, err := e.journal().Pop(ctx, h.Stack, file.Replay, ops); err != nil {
+		if _, err := e.journal().Pop(ctx, h.State(), file.Replay, ops); err != nil {
 			return Settled{}, err
 		}
 	}

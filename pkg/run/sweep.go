@@ -139,7 +139,7 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 			out.Waiting = append(out.Waiting, h.RunID)
 		}
 	}
-	left := sweeping.Sweeper{States: e.States, Runs: e.runs(), Clock: e.Clock, Desk: e.queue().desk(), Vault: e.Vault, Unlock: e.header().unlock}
+	left := sweeping.Sweeper{States: e.states(), Runs: e.runs(), Clock: e.Clock, Desk: e.queue().desk(), Vault: e.Vault, Unlock: e.header().unlock}
 	failed(left.Locks(ctx))
 	out.Emptied, err = left.Vaults(ctx)
 	failed(err)

@@ -20,5 +20,8 @@ func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskRepor
 // tasksOf carries out tasks.
 func tasksOf(e *Engine) task.Runner {
 	reports, _ := e.Reports.(task.Reports)
-	return task.Runner{Planner: e.planner(), Clock: e.Clock, Events: e.events(), Desk: e.queue().desk(), Reports: reports, Linger: e.linger, Close: e.header().closeHeader}
+	return task.Runner{
+		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Desk: e.queue().desk(), Mover: e.mover(),
+		Reports: reports, Linger: e.linger, Close: e.header().closeHeader,
+	}
 }

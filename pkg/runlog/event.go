@@ -58,6 +58,7 @@ type Event struct {
 	RunID     string    `json:"runId"`
 	Root      string    `json:"root,omitempty"`
 	Stack     string    `json:"stack,omitempty"`
+	Account   string    `json:"account,omitempty"`
 	Region    string    `json:"region,omitempty"`
 	Command   Command   `json:"command,omitempty"`
 	LogicalID string    `json:"logicalId,omitempty"`

@@ -74,7 +74,7 @@ const (
 	KindDeployment Kind = "deployment"
 )
 
-// StackRef names one stack in one account and region.
+// StackRef is the identity of a stack: its account, region and name.
 type StackRef struct {
 	Account string `json:"account"`
 	Region  string `json:"region"`
@@ -109,6 +109,10 @@ type Header struct {
 	Root    string   `json:"root"`  // the deployment run this one belongs to, or RunID itself
 	Parent  string   `json:"parent,omitempty"`
 	Owner   string   `json:"owner"` // the lock owner string of this run
+	// AccountPrefix is that of the stack's StateAddress.
+	AccountPrefix bool `json:"accountPrefix,omitempty"`
+	// Moving lists the stacks of other accounts whose state the run moves to their account's prefix, because it needs their keys.
+	Moving []StackRef `json:"moving,omitempty"`
 
 	Status Status `json:"status"`
 	Result Result `json:"result,omitempty"`
@@ -195,12 +199,18 @@ type Op struct {
 	Doubts int `json:"doubts,omitempty"`
 	// Doubt is the kind of the last of them.
 	Doubt provider.Kind `json:"doubt,omitempty"`
+	// Drifted names the properties that differed from the drift baseline before an update. It is nil if the resource was not read.
+	Drifted []string `json:"drifted,omitzero"`
+	// Former has the live values that the properties which an update adds had before it (provider.Request.Former).
+	Former json.RawMessage `json:"former,omitempty"`
 	// Stage is how far an operation of several calls has come; "" before the first has ended.
 	Stage  string           `json:"stage,omitempty"`
 	Handle *provider.Handle `json:"handle,omitempty"`
 	// NotBefore is the earliest useful moment for the next poll or attempt.
 	NotBefore time.Time `json:"notBefore,omitzero"`
 	Error     *OpError  `json:"error,omitempty"`
+	// NoEffect is true if the operation has failed and is known to have changed nothing (provider.Error.NoEffect).
+	NoEffect bool `json:"noEffect,omitempty"`
 	// Young: the operation has failed, and what it refers to was written so shortly before that the refusal may come from that.
 	Young bool `json:"young,omitempty"`
 	// Failures counts the failed attempts before this one, by kind.

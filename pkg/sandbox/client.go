@@ -46,7 +46,8 @@ func (c *Client) Create(ctx context.Context, typeName, label string, properties 
 }
 
 // Update starts to change a resource; properties are all desired properties, known those that the caller knows the resource
-// by: some services call resources of different owners the same.
+// by: some services call resources of different owners the same. If known is not nil, a property that is the same in both keeps its
+// live value, because the SDK providers send only what the template has changed.
 func (c *Client) Update(ctx context.Context, typeName, identifier string, known, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
 	return e, c.call(ctx, "Update", directInput{Type: typeName, Identifier: identifier, Known: known, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -23,7 +24,7 @@ func TestRealTemplatesDeployTwiceAndLeaveNothing(t *testing.T) {
 	}
 	refused := 0
 	total := 0
-	for _, dir := range dirs {
+	for _, dir := range sample.Of(t, dirs) {
 		files, err := filepath.Glob(filepath.Join(dir, "*.template.json"))
 		if err != nil {
 			t.Fatal(err)

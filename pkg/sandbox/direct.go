@@ -15,7 +15,7 @@ type directInput struct {
 	RequestToken string         `json:"requestToken,omitempty"`
 	// Known are properties that the caller knows the resource by. Some services call resources of different owners the
 	// same: a stage is known by its name and its API.
-	Known map[string]any `json:"known,omitempty"`
+	Known map[string]any `json:"known,omitzero"`
 	// Label is what the caller would call a new resource, for ids that are the caller's choice.
 	Label string               `json:"label,omitempty"`
 	Name  string               `json:"name,omitempty"` // of a snapshot

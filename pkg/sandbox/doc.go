@@ -2,7 +2,7 @@
 // protocol and STS on a loopback port, so that the unchanged AWS clients work against it, and a direct API of its
 // own that stands for those of the services. It behaves as AWS would and is never more permissive.
 //
-// What is in the room, by file:
+// The files have these jobs:
 //
 //   - semantics, without I/O: model.go (paths, patches, create-only and read-only rules), scope.go (partitions,
 //     global services), shapes.go with shapes.txt (identifiers and attributes in AWS's shapes), physical.go (what services call

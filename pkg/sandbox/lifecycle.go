@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/eventual"
@@ -178,6 +180,7 @@ func (o *operation) update() error {
 	default:
 		before = row.model
 		desired = withoutNulls(desired).(map[string]any)
+		o.keepUnchanged(desired, row.model)
 		for _, path := range row.filled {
 			// What AWS chose stays as it is unless the caller chooses otherwise.
 			if v, ok := get(row.model, path); ok && !present(desired, path) {
@@ -230,6 +233,25 @@ func (o *operation) update() error {
 		return err
 	}
 	return o.record(o.identifier, statusSuccess, failure{}, next.model, row.id, due)
+}
+
+// keepUnchanged gives the properties that the caller has not changed their live values. An update through the direct API therefore
+// leaves drift in those properties in place, as the SDK providers do.
+func (o *operation) keepUnchanged(desired, model map[string]any) {
+	if o.known == nil {
+		return
+	}
+	live := settableOf(o.t, model)
+	for name := range o.t.Properties {
+		if !reflect.DeepEqual(o.known[name], o.desired[name]) {
+			continue
+		}
+		if v, ok := live[name]; ok {
+			desired[name] = format.Clone(v)
+		} else if !slices.Contains(o.t.Required, name) && !o.t.IsWriteOnly([]string{name}) && !o.t.IsReadOnly([]string{name}) {
+			delete(desired, name)
+		}
+	}
 }
 
 // reindex replaces the resource's references and adds identities.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 )
 
@@ -94,7 +96,8 @@ func HasReference(v any) bool {
 }
 
 // Resolve replaces every dynamic reference in a value, any number of them in one string. The error is a
-// *ReferenceError for the first one that can't be resolved.
+// *ReferenceError for the first one that can't be resolved, or diag.Diagnostics if a reference is malformed or the
+// result would be larger than limits.Value.
 func (r *Resolver) Resolve(ctx context.Context, in Where, v any) (Resolved, error) {
 	out := Resolved{Secrets: map[string]string{}}
 	refs, diags := intrinsic.DynamicReferences(v, "Properties")
@@ -102,14 +105,22 @@ func (r *Resolver) Resolve(ctx context.Context, in Where, v any) (Resolved, erro
 		return out, err
 	}
 	var pairs []string
+	values := map[string]Parameter{}
+	size := budget.Measure(v)
 	for _, ref := range refs {
-		value, err := r.value(ctx, in, ref)
-		if err != nil {
-			return out, &ReferenceError{Reference: ref.Text, Err: err}
+		value, seen := values[ref.Text]
+		if !seen {
+			var err error
+			if value, err = r.value(ctx, in, ref); err != nil {
+				return out, &ReferenceError{Reference: ref.Text, Err: err}
+			}
+			values[ref.Text], pairs = value, append(pairs, ref.Text, value.Value)
 		}
-		pairs = append(pairs, ref.Text, value.Value)
 		if value.Secure {
 			out.Secrets[value.Value] = ref.Text
+		}
+		if size.Bytes += len(value.Value) - len(ref.Text); !size.Fits() {
+			return out, diag.Diagnostics{budget.TooLarge(ref.Path)}
 		}
 	}
 	if len(pairs) == 0 {

@@ -19,7 +19,7 @@ func (pl *plane) engine(p *process) *run.Engine {
 	e := pl.w.engine(p, pl.p.name)
 	e.Work, e.Together = &pl.work, pl.local
 	if pl.far != nil {
-		files := ahead.Store{Store: once.New(pl.far.For(pl.w.objectsOf(p)), 1<<20, run.WrittenOnce)}
+		files := ahead.Store{Store: once.New(pl.w.access.requestedBy(p, pl.far.For(pl.w.objectsOf(p))), 1<<20, run.WrittenOnce)}
 		e.Objects, e.States.Objects, e.Log = files, files, pl.log
 	}
 	if pl.carried != nil {
@@ -31,18 +31,20 @@ func (pl *plane) engine(p *process) *run.Engine {
 // goOn makes a process go on while it writes the records of its runs, as those of --direct do.
 func (pl *plane) goOn() {
 	pl.writer = pl.w.process(pl.p.name + " writes")
-	pl.writer.machine, pl.writer.prompt = pl, true
+	pl.writer.machine, pl.writer.prompt, pl.writer.writesBehind = pl, true, true
 	pl.adopt(pl.writer)
 	pl.carried = &carried.Memory{}
 	pl.far = behind.New(pl.w.objectsOf(pl.writer), pl.writer, distant.Kind)
 	pl.far.Lost = pl.carried.Lost
-	pl.log = &objects.Store{Objects: pl.far, Clock: pl.writer, Mark: pl.w.marker(pl.p.name)}
+	pl.log = &objects.Store{Objects: pl.far, Clock: pl.writer, Mark: pl.w.marker(pl.writer, pl.p.name)}
 }
 
-// marker makes marks that depend on the history alone.
-func (w *world) marker(who string) func(of string) string {
+// marker makes marks that depend on the history alone. Goroutines that record operations at the same time take turns here, so that
+// the scheduler decides which of them share a write.
+func (w *world) marker(p *process, who string) func(of string) string {
 	made := map[string]int{}
 	return func(of string) string {
+		w.s.parkAny(&gate{p: p, method: "log.mark", detail: of, turn: true})
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
 		made[of]++

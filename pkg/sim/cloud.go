@@ -1,21 +1,22 @@
 package sim
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// cloud is the simulated account: what exists, and the requests that have been made. It is only changed by the
+// cloud is one region of a simulated account: what exists, and the requests that have been made. It is only changed by the
 // goroutine that the scheduler has released.
 type cloud struct {
 	w        *world
+	env      environment
 	live     map[string]*thing // by type and physical id
 	names    map[string]string // type and name to type and physical id
 	requests map[string]*request
@@ -40,6 +41,8 @@ type thing struct {
 	made          time.Time
 	// owner is "stack/logicalId", read from the properties.
 	owner string
+	// madeBy is the deployment that has created it.
+	madeBy string
 	// foreign: another tool has made it.
 	foreign bool
 }
@@ -51,9 +54,9 @@ type request struct {
 	code, message                   string
 }
 
-func newCloud(w *world) *cloud {
+func newCloud(w *world, env environment) *cloud {
 	return &cloud{
-		w: w, live: map[string]*thing{}, names: map[string]string{}, requests: map[string]*request{},
+		w: w, env: env, live: map[string]*thing{}, names: map[string]string{}, requests: map[string]*request{},
 		tokens: map[string]*request{}, failed: map[string]bool{}, refusedSince: map[string]time.Time{}, freed: map[string]time.Time{},
 	}
 }
@@ -92,20 +95,6 @@ func kindOf(typ string) kind {
 	return kind{name: typ}
 }
 
-// providers connects the cloud as one process reaches it.
-func (c *cloud) providers(p *process) *provider.Registry {
-	direct := provider.Named{Provider: &direct{p: p, c: c}}
-	api := ccAPI{p: p, c: c}
-	return &provider.Registry{
-		Custom:       &custom{p: p, c: c},
-		Direct:       map[string]provider.Provider{"AWS::SSM::Parameter": direct, "AWS::IAM::Policy": direct},
-		CloudControl: provider.Named{Provider: &cc.Provider{Clock: p, Client: func(string, string) cc.API { return api }}},
-		Provisionable: func(typ string) bool {
-			return slices.ContainsFunc(kinds, func(k kind) bool { return k.name == typ && k.route == "" })
-		},
-	}
-}
-
 // textOf is what a resource's properties say of who it is and what it refers to.
 func textOf(typ string, props map[string]any) string {
 	switch v := props[kindOf(typ).text].(type) {
@@ -134,7 +123,7 @@ func ownerOf(text string) string {
 func isBad(props map[string]any, typ string) bool { return strings.Contains(textOf(typ, props), "BAD") }
 
 // make creates a resource. It fails when its name is taken.
-func (c *cloud) make(typ string, props map[string]any, token string) (*thing, bool) {
+func (c *cloud) make(ctx context.Context, typ string, props map[string]any, token string) (*thing, bool) {
 	name := ""
 	if n := kindOf(typ).named; n != "" {
 		name, _ = props[n].(string)
@@ -142,6 +131,7 @@ func (c *cloud) make(typ string, props map[string]any, token string) (*thing, bo
 			return nil, false
 		}
 	}
+	c.checkImports(typ, props)
 	c.serial++
 	c.mutations++
 	id := fmt.Sprintf("%s-%d", strings.ToLower(typ[strings.LastIndex(typ, ":")+1:]), c.serial)
@@ -149,6 +139,7 @@ func (c *cloud) make(typ string, props map[string]any, token string) (*thing, bo
 		id = name
 	}
 	t := &thing{typ: typ, id: id, name: name, props: props, token: token, made: c.w.s.time(), owner: ownerOf(textOf(typ, props))}
+	t.madeBy = deploymentOf(run.ActingOf(ctx).RunID)
 	c.live[typ+" "+id] = t
 	if name != "" {
 		c.names[typ+" "+name] = typ + " " + id
@@ -159,6 +150,7 @@ func (c *cloud) make(typ string, props map[string]any, token string) (*thing, bo
 func (c *cloud) get(typ, id string) *thing { return c.live[typ+" "+id] }
 
 func (c *cloud) change(t *thing, props map[string]any) {
+	c.checkImports(t.typ, props)
 	c.mutations++
 	t.props = props
 }

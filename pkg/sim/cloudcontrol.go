@@ -38,7 +38,7 @@ var ccAnswers = answers{
 }
 
 // CreateResource implements cloudcontrol.API.
-func (a ccAPI) CreateResource(_ context.Context, in *cloudcontrol.CreateResourceInput, _ ...func(*cloudcontrol.Options)) (out *cloudcontrol.CreateResourceOutput, err error) {
+func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResourceInput, _ ...func(*cloudcontrol.Options)) (out *cloudcontrol.CreateResourceOutput, err error) {
 	ev, err := a.start("CREATE", *in.TypeName, "", *in.DesiredState, *in.ClientToken, func(r *request) error {
 		props := map[string]any{}
 		if err := json.Unmarshal([]byte(*in.DesiredState), &props); err != nil {
@@ -54,7 +54,7 @@ func (a ccAPI) CreateResource(_ context.Context, in *cloudcontrol.CreateResource
 		if r.refusedBy(a.c.refused(*in.TypeName, props)) {
 			return nil
 		}
-		t, ok := a.c.make(*in.TypeName, props, r.token)
+		t, ok := a.c.make(ctx, *in.TypeName, props, r.token)
 		if !ok {
 			r.code, r.message = "AlreadyExists", "the name is taken"
 			return nil
@@ -104,13 +104,16 @@ func (a ccAPI) UpdateResource(_ context.Context, in *cloudcontrol.UpdateResource
 }
 
 // DeleteResource implements cloudcontrol.API.
-func (a ccAPI) DeleteResource(_ context.Context, in *cloudcontrol.DeleteResourceInput, _ ...func(*cloudcontrol.Options)) (*cloudcontrol.DeleteResourceOutput, error) {
+func (a ccAPI) DeleteResource(ctx context.Context, in *cloudcontrol.DeleteResourceInput, _ ...func(*cloudcontrol.Options)) (*cloudcontrol.DeleteResourceOutput, error) {
 	ev, err := a.start("DELETE", *in.TypeName, *in.Identifier, "", *in.ClientToken, func(r *request) error {
 		t := a.c.get(r.typ, r.id)
-		switch {
-		case t == nil:
+		if t == nil {
 			return exception("ResourceNotFoundException", "there is no "+r.id)
+		}
+		switch a.c.checkDelete(ctx, t); {
 		case r.code != "":
+		case a.c.protected(t):
+			r.code, r.message = "InvalidRequest", "it is protected"
 		case a.c.inUse(t):
 			r.code, r.message = "ResourceConflict", "something uses it"
 		default:
@@ -158,7 +161,7 @@ func (a ccAPI) start(operation, typ, id, body, token string, effect func(*reques
 		return nil
 	}
 	detail := typ + " " + id + " " + token[len("slipway-"):len("slipway-")+6] + token[min(len(token), len("slipway-")+48):]
-	err = a.p.call(provides|writes, method, detail, ans, func() error { return once("") })
+	err = a.c.call(a.p, provides|writes, method, detail, ans, func() error { return once("") })
 	if err == errHandler { //nolint:errorlint // it is the very value
 		codes := []string{"InternalFailure", "ServiceInternalError", "Throttling", "GeneralServiceException", "NotStabilized"}
 		err = once(codes[hashed(a.c.w.seed, "code", token)%uint64(len(codes))])
@@ -197,7 +200,7 @@ func (c *cloud) event(r *request) *types.ProgressEvent {
 
 // GetResource implements cloudcontrol.API.
 func (a ccAPI) GetResource(_ context.Context, in *cloudcontrol.GetResourceInput, _ ...func(*cloudcontrol.Options)) (out *cloudcontrol.GetResourceOutput, err error) {
-	err = a.p.call(provides, "cloudcontrol.GetResource", *in.TypeName+" "+*in.Identifier, ccAnswers, func() error {
+	err = a.c.call(a.p, provides, "cloudcontrol.GetResource", *in.TypeName+" "+*in.Identifier, ccAnswers, func() error {
 		t := a.c.get(*in.TypeName, *in.Identifier)
 		if t == nil || a.c.unseen(t) {
 			return exception("ResourceNotFoundException", "there is no "+*in.Identifier)
@@ -212,7 +215,7 @@ func (a ccAPI) GetResource(_ context.Context, in *cloudcontrol.GetResourceInput,
 
 // GetResourceRequestStatus implements cloudcontrol.API.
 func (a ccAPI) GetResourceRequestStatus(_ context.Context, in *cloudcontrol.GetResourceRequestStatusInput, _ ...func(*cloudcontrol.Options)) (out *cloudcontrol.GetResourceRequestStatusOutput, err error) {
-	err = a.p.call(provides, "cloudcontrol.GetResourceRequestStatus", *in.RequestToken, ccAnswers, func() error {
+	err = a.c.call(a.p, provides, "cloudcontrol.GetResourceRequestStatus", *in.RequestToken, ccAnswers, func() error {
 		r := a.c.requests[*in.RequestToken]
 		if r == nil {
 			return exception("RequestTokenNotFoundException", "there is no such request")

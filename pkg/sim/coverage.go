@@ -89,6 +89,10 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 // callerOf shortens the name of a function of the product; helpers that only pass a call on do not count.
 func callerOf(function string) (string, bool) {
 	_, name, ok := strings.Cut(function, "/slipway/pkg/")
+	if !ok {
+		_, name, ok = strings.Cut(function, "/slipway/internal/stackstate.")
+		name = "stackstate." + name
+	}
 	if !ok || strings.HasPrefix(name, "sim.") || strings.HasPrefix(name, "asl.") {
 		return "", false
 	}
@@ -101,7 +105,7 @@ func callerOf(function string) (string, bool) {
 }
 
 func (c *Coverage) hit(g *gate, fault Fault) {
-	if g.site < 0 {
+	if g.site < 0 || g.idle {
 		return
 	}
 	c.mu.Lock()

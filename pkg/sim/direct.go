@@ -58,7 +58,7 @@ func whileAlive(ctx context.Context, do func() error) func() error {
 // write makes a call that changes something. A service that has carried a request out does not fail its repetition, and
 // one that has failed it does not carry it out when it comes again.
 func (c *cloud) write(ctx context.Context, p *process, method, token, detail string, do func() error) error {
-	err := p.call(provides|writes, method, detail, directAnswers, whileAlive(ctx, func() error {
+	err := c.call(p, provides|writes, method, detail, directAnswers, whileAlive(ctx, func() error {
 		if c.failed[token] && c.tokens[token] == nil {
 			return errFailed
 		}
@@ -90,7 +90,7 @@ func (d *direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 		if e := d.c.refused(req.Type, req.Properties); e != nil {
 			return e
 		}
-		t, ok := d.c.make(req.Type, plain(req.Properties), req.Token)
+		t, ok := d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
 		if !ok {
 			return refusal(provider.KindAlreadyExists, "the name is taken")
 		}
@@ -112,7 +112,7 @@ func (d *direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 // mine finds what an earlier try of the very request has made.
 func (d *direct) mine(req provider.Request, taken error) (made *thing, err error) {
 	name, _ := req.Properties[kindOf(req.Type).named].(string)
-	err = d.p.call(provides, "direct.Describe", req.Type+" "+name, directAnswers, func() error {
+	err = d.c.call(d.p, provides, "direct.Describe", req.Type+" "+name, directAnswers, func() error {
 		t := d.c.live[d.c.names[req.Type+" "+name]]
 		if t == nil || t.token != req.Token {
 			return taken
@@ -176,11 +176,13 @@ func (d *direct) Update(ctx context.Context, req provider.Request) (provider.Pro
 // Delete implements provider.Provider.
 func (d *direct) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	err := d.write(ctx, "direct.Delete", req, func() error {
-		switch t := d.c.get(req.Type, req.PhysicalID); {
-		case t == nil:
+		t := d.c.get(req.Type, req.PhysicalID)
+		if t == nil || d.c.tokens["direct "+req.Token] != nil {
 			return nil
-		case d.c.tokens["direct "+req.Token] != nil:
-			return nil
+		}
+		switch d.c.checkDelete(ctx, t); {
+		case d.c.protected(t):
+			return refusal(provider.KindInvalid, "it is protected")
 		case d.c.inUse(t):
 			return refusal(provider.KindDependencyViolation, "something uses it")
 		default:
@@ -198,7 +200,7 @@ func (d *direct) Poll(_ context.Context, req provider.Request, h provider.Handle
 	if err := json.Unmarshal(h.Data, &data); err != nil {
 		return provider.Progress{}, err
 	}
-	err = d.p.call(provides, "direct.Poll", req.Type+" "+data.ID, directAnswers, func() error {
+	err = d.c.call(d.p, provides, "direct.Poll", req.Type+" "+data.ID, directAnswers, func() error {
 		t := d.c.get(req.Type, data.ID)
 		if t == nil {
 			return refusal(provider.KindNotFound, "there is no "+data.ID)
@@ -215,7 +217,7 @@ func (d *direct) Poll(_ context.Context, req provider.Request, h provider.Handle
 
 // Read implements provider.Provider.
 func (d *direct) Read(_ context.Context, req provider.Request) (out provider.Snapshot, err error) {
-	err = d.p.call(provides, "direct.Read", req.Type+" "+req.PhysicalID, directAnswers, func() error {
+	err = d.c.call(d.p, provides, "direct.Read", req.Type+" "+req.PhysicalID, directAnswers, func() error {
 		t := d.c.get(req.Type, req.PhysicalID)
 		if t == nil {
 			return refusal(provider.KindNotFound, "there is no "+req.PhysicalID)
@@ -266,7 +268,7 @@ func (d *custom) once(ctx context.Context, method string, req provider.Request, 
 // Create implements provider.Provider.
 func (d *custom) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	return d.once(ctx, "custom.Create", req, func() (*thing, error) {
-		t, _ := d.c.make(req.Type, plain(req.Properties), req.Token)
+		t, _ := d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
 		return t, nil
 	})
 }
@@ -277,7 +279,7 @@ func (d *custom) Update(ctx context.Context, req provider.Request) (provider.Pro
 		t := d.c.get(req.Type, req.PhysicalID)
 		if t == nil || hashed(d.c.w.seed, "another id", req.Token)%3 == 0 {
 			// What it does not know it makes anew.
-			t, _ = d.c.make(req.Type, plain(req.Properties), req.Token)
+			t, _ = d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
 			return t, nil
 		}
 		d.c.change(t, maps.Clone(plain(req.Properties)))
@@ -292,6 +294,9 @@ func (d *custom) Delete(ctx context.Context, req provider.Request) (provider.Pro
 		t := d.c.get(req.Type, req.PhysicalID)
 		if t == nil {
 			return &thing{id: req.PhysicalID}, nil
+		}
+		if d.c.checkDelete(ctx, t); d.c.protected(t) {
+			return nil, refusal(provider.KindFailed, "it is protected")
 		}
 		d.c.remove(t)
 		return t, nil

@@ -11,5 +11,7 @@
 // The files: scheduler.go and gate.go hold the play together; faults.go says what can go wrong; objects.go, log.go,
 // executions.go, cloud.go and direct.go are the world; graph.go makes templates, history.go what people do,
 // second.go what another tool does meanwhile; invariants.go judges; shrink.go, report.go and coverage.go tell.
+// accounts.go copies the app to other accounts, and providers.go routes requests to their clouds. ownership.go knows whose
+// a key is, access.go whom a process acts for, and isolation.go checks each access against both.
 // rollout.go and rolloutsite.go play a rollout in the same world.
 package sim

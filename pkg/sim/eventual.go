@@ -31,13 +31,6 @@ func (c *cloud) refuses(r eventual.Rule, name string, event eventual.Event, at t
 	return c.w.s.time().Sub(at) < lag
 }
 
-// meet notes that the history has come to a situation.
-func (c *cloud) meet(situation string) {
-	c.w.s.mu.Lock()
-	defer c.w.s.mu.Unlock()
-	c.w.s.met[situation] = true
-}
-
 // unheard is the refusal of a resource that refers to something its service has not heard of yet, nil when there is none. What it
 // referred to before (previous, nil for a new one) is not looked at again.
 func (c *cloud) unheard(typ string, props, previous map[string]any) *provider.Error {
@@ -52,7 +45,7 @@ func (c *cloud) unheard(typ string, props, previous map[string]any) *provider.Er
 			rule, kind = forPolicies, provider.KindPropagation
 		}
 		if c.refuses(rule, t.id, eventual.Made, t.made) {
-			c.meet(NewAndUnheardOf)
+			c.w.meet(NewAndUnheardOf)
 			return &provider.Error{Kind: kind, Code: rule.Code, Message: rule.Says(eventual.News{Name: t.id}, nil)}
 		}
 	}
@@ -67,7 +60,7 @@ func (c *cloud) resting(typ, name string) *provider.Error {
 	}
 	for _, r := range eventual.For(typ) {
 		if r.After[0] == eventual.Deleted && c.refuses(r, name, eventual.Deleted, at) {
-			c.meet(NameAtRest)
+			c.w.meet(NameAtRest)
 			return &provider.Error{Kind: provider.KindRecentlyDeleted, Code: r.Code, Message: r.Says(eventual.News{Name: name}, nil)}
 		}
 	}

@@ -126,8 +126,8 @@ func hashed(seed uint64, parts ...string) uint64 {
 func (w *world) engine(p *process, holder string) *run.Engine {
 	objects := ahead.Store{Store: w.objectsOf(p)}
 	return &run.Engine{
-		Objects: objects, Log: w.logOf(p), States: &state.Store{Objects: objects, Clock: p}, Clock: p,
-		Providers: w.cloud.providers(p), Assets: assets{p, w}, Facts: noFacts{}, Executions: seen{p, w}, Holder: holder,
+		Objects: objects, Log: w.logOf(p), States: &state.Store{Objects: objects, Clock: p, Account: w.bucketAccount()}, Clock: p,
+		Providers: w.providers(p), Assets: assets{p, w}, Facts: noFacts{}, Executions: seen{p, w}, Holder: holder,
 		History: w.history, Unsaved: []int{0, 2, 100}[hashed(w.seed, "unsaved")%3], NewInstance: w.newInstance,
 	}
 }
@@ -377,6 +377,9 @@ func (x seen) Running(ctx context.Context, name string) (bool, error) {
 	if h := x.w.hosts[e.Holder]; running && h != nil && h.local {
 		running = !h.p.isDead()
 	}
+	if !running {
+		x.w.access.noteDead(x.p, name)
+	}
 	x.p.s.told(v.step, fmt.Sprint(running))
 	return running, nil
 }
@@ -412,7 +415,7 @@ func (a assets) Publish(_ context.Context, of assembly.Asset, _ asset.Env) (out 
 type noFacts struct{}
 
 // Zones implements run.Facts.
-func (noFacts) Zones(context.Context, string, string) ([]string, error) {
+func (noFacts) Zones(_ context.Context, _, region string) ([]string, error) {
 	return []string{region + "a"}, nil
 }
 

@@ -95,6 +95,9 @@ func (f *faults) decide(g *gate) Fault {
 	if g.p.steady {
 		return None
 	}
+	if g.p.moving {
+		u /= 6 // a move has few calls, and a stack is moved only once
+	}
 	try := func(kind Fault) bool {
 		u -= f.rate[kind]
 		return u < 0

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // process is whoever makes calls: one invocation of a function, a command line, the execution service, another tool.
@@ -28,6 +29,12 @@ type process struct {
 	function, action string
 	decision         int
 	zombie, orphaned bool
+	// reads and writes are the stacks that it acts for without a run: those of a command line, a rollout or another tool.
+	reads, writes []runlog.StackRef
+	// writesBehind is true for the background writer of a --direct process, which acts for all the others in that process.
+	writesBehind bool
+	// moving is true while it holds the lock at the new address of a stack that it moves.
+	moving bool
 	// closing: it has just closed the run of a stack, and has not made another call.
 	closing bool
 	// began: it has gone past a gate; ended: it has come to its end. machine is the process that it dies with.

@@ -14,6 +14,7 @@ import (
 // stack is what a team has in its app for one stack: the source of its templates.
 type stack struct {
 	name      string
+	env       environment
 	resources []*resource
 	dependsOn []string
 	serial    int
@@ -40,7 +41,7 @@ type resource struct {
 }
 
 func newStack(rng *rand.Rand, name string, before []*stack) *stack {
-	s := &stack{name: name, ever: map[string]bool{}}
+	s := &stack{name: name, env: home, ever: map[string]bool{}}
 	for range 2 + rng.IntN(6) {
 		s.add(rng)
 	}
@@ -174,6 +175,10 @@ func (s *stack) template() ([]byte, string) {
 	out := map[string]any{"Value": map[string]any{"Ref": s.resources[0].id}}
 	template := map[string]any{"Resources": resources, "Outputs": map[string]any{"Out": out}}
 	if s.outer == nil {
+		// The value names its environment, so that the cloud can tell where an import comes from.
+		out["Value"] = map[string]any{"Fn::Join": []any{"", []any{
+			out["Value"], " " + originMark, map[string]any{"Ref": "AWS::AccountId"}, ":", map[string]any{"Ref": "AWS::Region"},
+		}}}
 		out["Export"] = map[string]any{"Name": s.name + "-out"}
 	} else {
 		template["Parameters"] = map[string]any{"In": map[string]any{"Type": "String"}}

@@ -30,8 +30,13 @@ func (w *world) direct() {
 	if w.byHand {
 		commands = max(commands, 3) // deploy, fail, roll back
 	}
+	if w.oldRelease = w.legacy; w.legacy {
+		commands = max(commands, 3)
+	}
 	for i := range commands {
-		w.command(i)
+		if w.command(i); w.oldRelease {
+			w.upgrade()
+		}
 	}
 	w.quiesce()
 	w.recover()
@@ -78,10 +83,11 @@ func (w *world) pause(d time.Duration) { _ = w.s.sleep(context.Background(), w.p
 
 // command is what somebody does next, alone or beside others.
 func (w *world) command(i int) {
+	w.commands++
 	w.revive()
 	if i > 0 {
 		for _, s := range w.stacks {
-			if hashed(w.seed, "unchanged", s.name, number(i))%8 > 0 {
+			if hashed(w.seed, "unchanged", s.id(), number(i))%8 > 0 {
 				s.mutate(w.rng)
 			}
 		}
@@ -90,7 +96,7 @@ func (w *world) command(i int) {
 	if w.lagging = w.log; !w.far { // what is listed in an object store is what stands
 		w.lagging = w.log.(*memory.RunLog).Clone()
 	}
-	selected := w.stacks
+	selected, separately := w.selectEnvironments()
 	if i > 0 && len(selected) > 1 && w.rng.IntN(3) == 0 {
 		selected = []*stack{selected[w.rng.IntN(len(selected))]}
 	}
@@ -103,7 +109,11 @@ func (w *world) command(i int) {
 	if w.rng.IntN(4) == 0 && !w.byHand {
 		selected[w.rng.IntN(len(selected))].spoil(w.rng)
 	}
-	if i > 0 && w.rng.IntN(8) == 0 && !w.byHand {
+	destroys := 8
+	if w.legacy && i == 1 {
+		destroys = 3 // later the legacy stacks have mostly been moved
+	}
+	if i > 0 && w.rng.IntN(destroys) == 0 && !w.byHand {
 		o.command = runlog.CommandDestroy
 	}
 	if i > 0 && w.rng.IntN(5) == 0 && !w.byHand || w.byHand && i > 1 && i%2 == 0 {
@@ -113,17 +123,17 @@ func (w *world) command(i int) {
 	if w.rng.IntN(3) == 0 {
 		o.options.WaitForLock = 1 + w.rng.IntN(600)
 	}
-	if o.command == runlog.CommandDeploy && w.rng.IntN(6) == 0 {
-		plan := o
-		plan.command, plan.of = runlog.CommandPlan, runlog.CommandDeploy
-		o.planRun = w.submit(plan)
-		w.quiesce()
-		w.revive()
-	}
 	if w.byHand && i%2 == 1 {
 		selected[w.rng.IntN(len(selected))].failAfterReplacing(w.rng)
 	}
-	id := w.submit(o)
+	if w.rng.IntN(3) == 0 && !separately && !w.oldRelease {
+		w.showPlan(&o)
+	}
+	submit := w.submit
+	if separately {
+		submit = w.submitSeparately
+	}
+	id := submit(o)
 	if w.rng.IntN(8) == 0 {
 		w.pause(time.Duration(w.rng.IntN(20000)) * time.Millisecond)
 		w.cancel(id)
@@ -136,6 +146,9 @@ func (w *world) command(i int) {
 		// Others deploy at the same time.
 		w.pause(time.Duration(w.rng.IntN(5000)) * time.Millisecond)
 		w.revive()
+		if separately {
+			o.stacks = stacksIn(selected[w.rng.IntN(len(selected))].env, selected)
+		}
 		w.submit(o)
 	}
 	if w.rng.IntN(2) == 0 {
@@ -153,13 +166,16 @@ type order struct {
 	command, of runlog.Command
 	stacks      []*stack
 	options     run.Options
-	planRun     string
+	// planRun is the run whose plan the order is bound to, and shown is that plan.
+	planRun string
+	shown   *shownPlan
 }
 
 // submit asks for a run as a command line does, and returns its id. The command line may die on the way.
 func (w *world) submit(o order) string {
 	w.runs++
 	id := fmt.Sprintf("20261129T2100%05dZ-%08x", w.runs, w.runs)
+	w.shown[deploymentOf(id)] = o.shown
 	p := w.process("command-" + number(w.runs))
 	p.steady, p.prompt = w.s.faults.off, true
 	req := run.Request{
@@ -174,15 +190,16 @@ func (w *world) submit(o order) string {
 		w.s.mu.Unlock()
 	}
 	for _, s := range o.stacks {
-		r := run.StackRequest{StackRef: runlog.StackRef{Account: account, Region: region, Name: s.name}, DisplayName: s.name, DependsOn: s.dependsOn}
-		if o.command == runlog.CommandDeploy || o.command == runlog.CommandPlan {
+		p.reads = append(p.reads, s.ref())
+		r := run.StackRequest{StackRef: s.ref(), DisplayName: s.id(), DependsOn: s.dependsOn}
+		if o.command == runlog.CommandDeploy || o.of == runlog.CommandDeploy {
 			body, key := s.template()
 			if _, err := w.objects.Put(context.Background(), key, body, objectstore.Condition{}); err != nil {
 				panic(err) // memory does not fail
 			}
 			r.TemplateKey, r.Nested = key, w.nestedTemplates(s)
 			if o.command == runlog.CommandDeploy && w.seed%3 == 0 {
-				r.Assets = []string{"code-" + s.name}
+				r.Assets = []string{"code-" + s.id()}
 				req.Assets = append(req.Assets, run.AssetRequest{ID: r.Assets[0], Asset: assembly.Asset{ID: r.Assets[0], DisplayName: r.Assets[0]}})
 			}
 		}

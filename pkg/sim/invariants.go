@@ -30,7 +30,7 @@ func (w *world) watchObject(key string, was, body []byte, conditional bool) {
 			w.violate("what a run decides is decided once", "%s is written again as something else", key)
 		}
 	case strings.HasSuffix(key, "/lock.json"):
-		w.watchLock(was, body)
+		w.watchLock(key, was, body)
 	}
 }
 
@@ -53,7 +53,7 @@ func (w *world) watchLog(key string) {
 }
 
 // watchLock: a lock of ours goes, or becomes another's, only after the run is closed.
-func (w *world) watchLock(was, body []byte) {
+func (w *world) watchLock(key string, was, body []byte) {
 	if was == nil {
 		return
 	}
@@ -69,6 +69,9 @@ func (w *world) watchLock(was, body []byte) {
 		return
 	}
 	h, err := w.log.Header(context.Background(), runID)
+	if f, _ := parseKey(key); f.prefix != "" && slices.Contains(h.Moving, f.in(f.prefix)) {
+		return // the lock at the new address of a moved stack is held for the move alone
+	}
 	if err == nil && h.Status != runlog.StatusClosed {
 		w.violate("a lock is freed after the end of its run has been told", "run %s is %s and its lock goes", runID, h.Status)
 	}
@@ -83,10 +86,10 @@ func ownerIn(body []byte) string {
 // watchOp sees every record of an operation: nobody begins anything on a stack without its lock.
 func (w *world) watchOp(runID string, op runlog.Op) {
 	h, err := w.log.Header(context.Background(), runID)
-	if err != nil || h.Kind != runlog.KindStack || op.Status != runlog.OpIntent || op.Lease.Holder == "" || w.forced[h.Stack.Name] {
+	if err != nil || h.Kind != runlog.KindStack || op.Status != runlog.OpIntent || op.Lease.Holder == "" || w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] {
 		return
 	}
-	held, err := w.states.ReadLock(context.Background(), h.Stack.Name, region)
+	held, err := w.storeAt(h.State()).ReadLock(context.Background(), h.Stack.Name, h.Stack.Region)
 	switch {
 	case errors.Is(err, state.ErrNotFound):
 		w.violate("nobody works on a stack without its lock", "run %s begins %s and there is no lock", h.RunID, op.OpID)
@@ -100,22 +103,30 @@ func (w *world) settled(when string) {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	w.checkRuns(when)
-	named := map[string]string{}
-	for _, s := range w.all() {
-		w.checkStack(s, when, named)
-	}
-	for _, key := range sorted(w.cloud.live) {
-		t := w.cloud.live[key]
-		stackName, id, _ := strings.Cut(t.owner, "/")
-		if named[key] != "" || t.foreign || w.mayBeRetained(stackName, id) {
-			continue
-		}
-		w.violate("everything live is named by a record, its orphans or its cleanup list", "%s: %s of %s is live and nothing names it", when, key, t.owner)
+	for _, env := range w.environments {
+		w.checkEnvironment(env, when)
 	}
 }
 
-func (w *world) mayBeRetained(stackName, id string) bool {
-	for _, s := range w.all() {
+// checkEnvironment compares the state of an environment's stacks with its cloud.
+func (w *world) checkEnvironment(env environment, when string) {
+	named := map[string]string{}
+	for _, s := range stacksIn(env, w.all()) {
+		w.checkLocks(s, when)
+		w.checkStack(s, when, named)
+	}
+	for _, key := range sorted(w.clouds[env].live) {
+		t := w.clouds[env].live[key]
+		if named[key] != "" || t.foreign || w.mayBeRetained(env, t) {
+			continue
+		}
+		w.violate("everything live is named by a record, its orphans or its cleanup list", "%s: %s of %s is live and nothing names it", when, key, env.qualify(t.owner))
+	}
+}
+
+func (w *world) mayBeRetained(env environment, t *thing) bool {
+	stackName, id, _ := strings.Cut(t.owner, "/")
+	for _, s := range stacksIn(env, w.all()) {
 		if s.name == stackName {
 			return s.ever[id]
 		}
@@ -150,23 +161,29 @@ func (w *world) checkRuns(when string) {
 	}
 }
 
+// checkLocks checks both addresses that a stack can have.
+func (w *world) checkLocks(s *stack, when string) {
+	for _, store := range []*state.Store{w.states, w.states.OfAccount(s.env.account)} {
+		if lock, err := store.ReadLock(context.Background(), s.name, s.env.region); err == nil && !w.leftByTheDead(lock) {
+			w.violate("no lock is left", "%s: %s is held by %s", when, store.LockKey(s.name, s.env.region), lock.Owner)
+		}
+	}
+}
+
 // checkStack checks the files of a stack and collects what they name.
 func (w *world) checkStack(s *stack, when string, named map[string]string) {
-	ctx := context.Background()
-	if lock, err := w.states.ReadLock(ctx, s.name, region); err == nil && !w.leftByTheDead(lock) {
-		w.violate("no lock is left", "%s: stack %s is locked by %s", when, s.name, lock.Owner)
-	}
-	rec, _, err := w.states.Load(ctx, s.name, region)
+	ctx, store := context.Background(), w.storeOf(s)
+	rec, _, err := store.Load(ctx, s.name, s.env.region)
 	if err != nil && !state.IsNotFound(err) {
 		w.violate("every file loads", "%s: %v", when, err)
 		return
 	}
-	sidecar, _, err := w.states.LoadSidecar(ctx, s.name, region)
+	sidecar, _, err := store.LoadSidecar(ctx, s.name, s.env.region)
 	if err != nil && !state.IsNotFound(err) {
 		w.violate("every file loads", "%s: %v", when, err)
 		return
 	}
-	if _, _, err := w.states.LoadJournal(ctx, s.name, region); err != nil && !state.IsNotFound(err) {
+	if _, _, err := store.LoadJournal(ctx, s.name, s.env.region); err != nil && !state.IsNotFound(err) {
 		w.violate("every file loads", "%s: %v", when, err)
 	}
 	for _, old := range sidecar.Pending(rec) {
@@ -182,8 +199,8 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 		r := rec.Resources[id]
 		key := r.ResourceType + " " + r.PhysicalID
 		if r.ResourceType == nestedStack {
-			if _, _, err := w.states.Load(ctx, state.NestedStackName(s.name, id), region); err != nil {
-				w.violate("everything recorded is live", "%s: nested stack %s of %s: %v", when, id, s.name, err)
+			if _, _, err := store.Load(ctx, state.NestedStackName(s.name, id), s.env.region); err != nil {
+				w.violate("everything recorded is live", "%s: nested stack %s of %s: %v", when, id, s.id(), err)
 			}
 			continue
 		}
@@ -191,8 +208,8 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 			w.violate("a resource is recorded once", "%s: %s is recorded twice", when, key)
 		}
 		named[key] = "record"
-		t := w.cloud.live[key]
-		owner := s.name + "/" + id
+		t := w.clouds[s.env].live[key]
+		owner := s.id() + "/" + id
 		switch {
 		case w.touched[owner] || w.untold(s, id, r.ResourceType):
 		case t == nil:
@@ -204,7 +221,7 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 // untold: nobody but its handler could tell that the resource has been removed, by another tool or by a run that has taken
 // the lock of another one that went on. Its name is kept.
 func (w *world) untold(s *stack, id, typ string) bool {
-	return kindOf(typ).custom && (w.forced[s.name] || w.touched[s.name+"/"+id])
+	return kindOf(typ).custom && (w.forced[s.id()] || w.touched[s.id()+"/"+id])
 }
 
 // leftByTheDead: the process has died between the end of the run and its lock. Without a control plane there is no
@@ -228,7 +245,7 @@ func (w *world) converged(runID string) {
 		w.violate("the last version can be deployed again", "run %s is %s: %s", runID, h.Result, failureOf(h))
 	}
 	for _, s := range w.all() {
-		rec, _, err := w.states.Load(ctx, s.name, region)
+		rec, _, err := w.storeOf(s).Load(ctx, s.name, s.env.region)
 		if err != nil {
 			w.violate("the last version can be deployed again", "%v", err)
 			break
@@ -236,24 +253,25 @@ func (w *world) converged(runID string) {
 		for _, r := range s.resources {
 			is := rec.Resources[r.id]
 			if is == nil || is.ResourceType != r.typ {
-				w.violate("the record holds the last version", "%s/%s is recorded as %v", s.name, r.id, is)
+				w.violate("the record holds the last version", "%s/%s is recorded as %v", s.id(), r.id, is)
 				continue
 			}
-			t := w.cloud.live[is.ResourceType+" "+is.PhysicalID]
+			t := w.clouds[s.env].live[is.ResourceType+" "+is.PhysicalID]
 			if t == nil && w.untold(s, r.id, is.ResourceType) {
 				continue
 			}
 			if t == nil {
-				w.violate("everything recorded is live", "%s/%s is recorded as %s and does not exist", s.name, r.id, is.PhysicalID)
+				w.violate("everything recorded is live", "%s/%s is recorded as %s and does not exist", s.id(), r.id, is.PhysicalID)
 				continue
 			}
 			recorded, live := textOf(is.ResourceType, is.Properties), textOf(t.typ, t.props)
-			if recorded != live && !w.touched[s.name+"/"+r.id] {
-				w.violate("what is recorded is what is live", "%s/%s is recorded as %q and is %q", s.name, r.id, recorded, live)
+			if recorded != live && !w.touched[s.id()+"/"+r.id] {
+				w.violate("what is recorded is what is live", "%s/%s is recorded as %q and is %q", s.id(), r.id, recorded, live)
 			}
 		}
 	}
-	before := w.cloud.mutations
+	w.checkMoved()
+	before := w.mutations()
 	w.s.mu.Unlock()
 	again := w.redeploy("again")
 	w.quiesce()
@@ -261,8 +279,8 @@ func (w *world) converged(runID string) {
 	h, err = w.log.Header(ctx, again)
 	counts := h.Counts
 	counts.Unchanged = 0
-	if err != nil || h.Result != runlog.ResultSucceeded || counts != (runlog.Counts{}) || w.cloud.mutations != before {
-		w.violate("deployed again, nothing changes", "run %s is %s %+v, %d changes: %s", again, h.Result, h.Counts, w.cloud.mutations-before, failureOf(h))
+	if err != nil || h.Result != runlog.ResultSucceeded || counts != (runlog.Counts{}) || w.mutations() != before {
+		w.violate("deployed again, nothing changes", "run %s is %s %+v, %d changes: %s", again, h.Result, h.Counts, w.mutations()-before, failureOf(h))
 	}
 	w.s.mu.Unlock()
 	w.settled("after the second deploy")
@@ -280,17 +298,17 @@ func (w *world) nothing() {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	for _, s := range w.all() {
-		rec, _, err := w.states.Load(context.Background(), s.name, region)
+		rec, _, err := w.storeOf(s).Load(context.Background(), s.name, s.env.region)
 		// What a rollback has left standing under its policy is remembered.
 		if !state.IsNotFound(err) && (err != nil || len(rec.Resources) > 0 || len(rec.Orphans) == 0) {
-			w.violate("a destroy leaves nothing", "stack %s still has a record: %v", s.name, err)
+			w.violate("a destroy leaves nothing", "stack %s still has a record: %v", s.id(), err)
 		}
 	}
-	for _, key := range sorted(w.cloud.live) {
-		t := w.cloud.live[key]
-		stackName, id, _ := strings.Cut(t.owner, "/")
-		if !t.foreign && !w.mayBeRetained(stackName, id) {
-			w.violate("a destroy leaves nothing", "%s of %s is still live", key, t.owner)
+	for _, env := range w.environments {
+		for _, key := range sorted(w.clouds[env].live) {
+			if t := w.clouds[env].live[key]; !t.foreign && !w.mayBeRetained(env, t) {
+				w.violate("a destroy leaves nothing", "%s of %s is still live", key, env.qualify(t.owner))
+			}
 		}
 	}
 }

@@ -78,7 +78,10 @@ func (r *Report) Shortfalls(sites []Site) []string {
 		return nil
 	}
 	var out []string
-	for _, name := range []string{ZombieAfterAbort, DuplicateNext, OtherTool, StaleIndex, LostLock, NewAndUnheardOf} {
+	for _, name := range []string{
+		ZombieAfterAbort, DuplicateNext, OtherTool, StaleIndex, LostLock, NewAndUnheardOf,
+		SeveralAccounts, LegacyUpdated, LegacyDestroyed, StateMoved, ShownDelete, FailedDelete,
+	} {
 		if r.Scenarios[name] < often {
 			out = append(out, fmt.Sprintf("only %d histories with: %s", r.Scenarios[name], name))
 		}

@@ -21,6 +21,9 @@ import (
 // rollouts makes the engine of rollouts that reaches the world as one process.
 func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
 	s := site{InProcess: durable.InProcess{Executor: pl.executor, Machine: rolloutMachine}, pl: pl, p: p}
+	for _, of := range pl.w.stacks {
+		p.reads = append(p.reads, of.ref())
+	}
 	e.Vault = &secret.Vault{Sealer: unsealed{}}
 	return &durable.Engine{Runs: e, Site: s, Executions: s, Program: isolated.Here, Web: web.Client{Transport: s}, Random: rand.NewPCG(pl.w.seed, uint64(p.id))}
 }

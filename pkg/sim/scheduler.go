@@ -53,6 +53,8 @@ type gate struct {
 	kind   callKind
 	// idle gates are released when nothing else can happen.
 	idle bool
+	// turn gates only put goroutines in order. They are not calls, so they have no faults and no line in the history.
+	turn bool
 	// until holds a late call back: to a time, or to a phase.
 	until time.Time
 	phase int
@@ -236,6 +238,11 @@ func later(a, b time.Time) time.Time {
 
 // release lets one goroutine go on, and those that nothing tells apart from it.
 func (s *scheduler) release(chosen *gate) {
+	if chosen.turn {
+		s.parked = slices.DeleteFunc(s.parked, func(g *gate) bool { return g == chosen })
+		chosen.verdict <- verdict{}
+		return
+	}
 	v := verdict{step: len(s.steps)}
 	if !chosen.idle {
 		v.fault = s.faults.decide(chosen)
@@ -330,7 +337,7 @@ func (s *scheduler) parkAny(g *gate) verdict {
 		return verdict{dead: true}
 	}
 	g.verdict = make(chan verdict, 1)
-	if s.coverage != nil && !g.idle {
+	if s.coverage != nil && !g.idle && !g.turn {
 		g.site = s.coverage.site(g.method)
 	}
 	s.parked = append(s.parked, g)

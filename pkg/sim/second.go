@@ -14,23 +14,36 @@ func (w *world) forceUnlock() {
 	rng := w.s.faults.rng
 	s := w.stacks[rng.IntN(len(w.stacks))]
 	taken := rng.IntN(2) == 0
-	held, err := w.states.ReadLock(context.Background(), s.name, region)
-	if err != nil {
+	store := w.storeOf(s)
+	held, err := store.ReadLock(context.Background(), s.name, s.env.region)
+	if err != nil || w.guardsMove(s, held) {
 		return
 	}
-	w.s.note("somebody", "force-unlock", s.name+" "+held.Owner)
-	w.forced[s.name] = true
+	w.s.note("somebody", "force-unlock", s.id()+" "+held.Owner)
+	w.forced[s.id()] = true
 	if runID, ours := state.RunOfOwner(held.Owner); ours {
 		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Status != runlog.StatusClosed {
 			w.s.met[LostLock] = true
+			w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] = true // it may be the stack of another account
 		}
 	}
-	if _, err := w.states.ForceUnlock(context.Background(), s.name, region); err != nil {
+	if _, err := store.ForceUnlock(context.Background(), s.name, s.env.region); err != nil {
 		panic(err) // memory does not fail
 	}
 	if taken {
 		w.second(s)
 	}
+}
+
+// guardsMove reports whether the state of a legacy stack is being moved under a lock, or is about to be. Nobody forces such a lock in
+// the simulation: the locks are all that keeps the two copies equal, so a write in between leaves a conflict that only a person can resolve.
+func (w *world) guardsMove(s *stack, held state.StandingLock) bool {
+	if !w.legacy || s.env.region != second.region {
+		return false
+	}
+	runID, _ := state.RunOfOwner(held.Owner)
+	h, err := w.log.Header(context.Background(), runID)
+	return err == nil && h.Stack.Account == account && (s.env == second || w.tenant(s.name, s.env.region) == second.account)
 }
 
 // secondWriter lets another tool work on a stack.
@@ -43,29 +56,33 @@ func (w *world) secondWriter() {
 func (w *world) second(s *stack) {
 	rng := w.s.faults.rng
 	what, at, tag := rng.IntN(4), rng.IntN(100), number(rng.IntN(1<<20))
-	if w.others[s.name] {
+	if w.others[s.id()] {
 		return // what two of them do to each other is not ours to mend
 	}
-	p := w.process("cdkd on " + s.name)
-	p.steady = true
-	w.others[s.name] = true
+	p := w.process("cdkd on " + s.id())
+	p.steady, p.writes = true, []runlog.StackRef{s.ref()}
+	prefix := w.storeOf(s).OwnPrefix()
+	w.others[s.id()] = true
 	go func() {
 		defer func() {
 			w.s.mu.Lock()
 			defer w.s.mu.Unlock()
-			delete(w.others, s.name)
+			delete(w.others, s.id())
 		}()
-		states := &state.Store{Objects: w.objectsOf(p), Clock: p}
+		states := &state.Store{Objects: w.objectsOf(p), Clock: p, Prefix: prefix}
 		ctx := context.Background()
-		lock, err := states.Acquire(ctx, s.name, region, "somebody@cdkd:4711", "deploy")
+		lock, err := states.Acquire(ctx, s.name, s.env.region, "somebody@cdkd:4711", "deploy")
 		if err != nil {
 			return
 		}
 		defer lock.Release(ctx) //nolint:errcheck // a lock that is gone is gone
+		if w.storeOf(s).OwnPrefix() != prefix {
+			return // cdkd knows no accounts, so its user has to notice that the state has moved
+		}
 		w.s.met[OtherTool] = true
 		removed := "" // what it has removed from the account, in an earlier try
 		for range 6 {
-			rec, etag, err := states.Load(ctx, s.name, region)
+			rec, etag, err := states.Load(ctx, s.name, s.env.region)
 			if err != nil || len(rec.Resources) == 0 {
 				return
 			}
@@ -103,12 +120,12 @@ func (w *world) work(s *stack, rec *state.Record, what, at int, tag string) (rem
 	if r.ResourceType == nestedStack {
 		return ""
 	}
-	w.touched[s.name+"/"+id] = true
-	c := w.cloud
+	w.touched[s.id()+"/"+id] = true
+	c := w.clouds[s.env]
 	t := c.live[r.ResourceType+" "+r.PhysicalID]
 	switch {
 	case what == 0 && t != nil:
-		if !w.forced[s.name] || !s.pinned(id) {
+		if !w.forced[s.id()] || !s.pinned(id) {
 			c.removeLocked(t)
 			delete(rec.Resources, id)
 			return r.ResourceType + " " + r.PhysicalID

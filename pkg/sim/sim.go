@@ -45,6 +45,12 @@ const (
 	LostLock         = "lost lock"
 	NewAndUnheardOf  = "something new is not known yet"
 	NameAtRest       = "a free name is still taken"
+	SeveralAccounts  = "several accounts"
+	LegacyUpdated    = "legacy state updated"
+	LegacyDestroyed  = "legacy state destroyed"
+	StateMoved       = "legacy state moved"
+	ShownDelete      = "a delete is compared with a plan"
+	FailedDelete     = "a delete fails for a whole command"
 )
 
 // Options bound what goes wrong in a history. The zero value lets everything happen.
@@ -87,12 +93,17 @@ type world struct {
 	// operations that were looked at.
 	far        bool
 	seen       map[string]int64
-	cloud      *cloud
 	executions *asl.MemoryStore
 	plane      *plane
 	hosts      map[string]*plane
 	// states reads what stands, past all gates.
 	states *state.Store
+	// environments start with home. clouds has the resources of each.
+	environments []environment
+	clouds       map[environment]*cloud
+	// legacy is true if release 0.2.0 runs the first command, in the second environment. oldRelease is true until that command is over.
+	legacy, oldRelease bool
+	access             *accessLog
 	// rng draws what people do.
 	rng    *rand.Rand
 	stacks []*stack
@@ -110,7 +121,10 @@ type world struct {
 	ids       int
 	instances int
 	runs      int
-	// forced are the stacks whose lock somebody has removed; touched the resources that another tool has changed while
+	commands  int
+	// shown are the plans that deployments were approved with, by deploymentOf.
+	shown map[string]*shownPlan
+	// forced are the IDs of the stacks whose lock somebody has removed; touched the resources that another tool has changed while
 	// it had no right to.
 	forced map[string]bool
 	// others are the stacks on which another tool is at work now.
@@ -150,6 +164,7 @@ func Run(seed uint64, opts Options) Result {
 		seed: seed, log: &memory.RunLog{}, executions: asl.NewMemoryStore(), hosts: map[string]*plane{},
 		rng: rand.New(rand.NewPCG(seed, 1)), published: map[string]bool{}, creates: map[string]int{},
 		forced: map[string]bool{}, others: map[string]bool{}, touched: map[string]bool{}, seen: map[string]int64{},
+		shown: map[string]*shownPlan{},
 	}
 	w.s = &scheduler{
 		met: map[string]bool{}, now: start, followed: start, choose: rand.New(rand.NewPCG(seed, 2)), coverage: opts.Coverage,
@@ -158,10 +173,13 @@ func Run(seed uint64, opts Options) Result {
 	w.s.between = w.meanwhile
 	w.s.punctual = hashed(seed, "punctual")%punctual == 0
 	w.objects = &memory.Objects{Now: func() time.Time { return w.s.now }}
-	w.states = &state.Store{Objects: w.objects}
-	w.cloud = newCloud(w)
+	w.states = &state.Store{Objects: w.objects, Account: account}
+	w.environments, w.clouds, w.access = []environment{home}, map[environment]*cloud{home: newCloud(w, home)}, newAccessLog()
 	w.draw()
 	w.nest(rand.New(rand.NewPCG(seed, 5)))
+	if !opts.Rollout {
+		w.addEnvironments(rand.New(rand.NewPCG(seed, 6)))
+	}
 	w.tellOfThePast(rand.New(rand.NewPCG(seed, 4)))
 	done := make(chan struct{})
 	go func() {
@@ -191,8 +209,8 @@ func (w *world) draw() {
 		w.log = &objects.Store{Objects: w.objects}
 	}
 	w.byHand = w.rng.IntN(10) == 0
-	w.cloud.slow = []float64{0, 0.1, 0.4}[w.rng.IntN(3)]
-	w.cloud.strict = w.rng.IntN(3) == 0
+	w.clouds[home].slow = []float64{0, 0.1, 0.4}[w.rng.IntN(3)]
+	w.clouds[home].strict = w.rng.IntN(3) == 0
 	if w.rng.IntN(3) == 0 {
 		w.history = 60 + w.rng.IntN(300)
 	}
@@ -214,10 +232,14 @@ func (w *world) tellOfThePast(rng *rand.Rand) {
 		return
 	}
 	for _, s := range w.stacks {
+		if w.legacy && s.env == home {
+			continue // the legacy stack has its keys
+		}
+		store := w.storeAt(runlog.StateAddress{StackRef: s.ref(), AccountPrefix: s.env.account != account && !w.isLegacy(s.ref())})
 		for i := range state.KeptDeployments {
 			id := fmt.Sprintf("20260101T0000%02d000Z-00000000", i)
 			run := state.DeploymentRun{RunID: id, Command: "deploy", StartedAt: "2026-01-01T00:00:00.000Z", Result: "SUCCEEDED"}
-			if err := w.states.WriteDeployment(context.Background(), s.name, region, nil, run); err != nil {
+			if err := store.WriteDeployment(context.Background(), s.name, s.env.region, nil, run); err != nil {
 				panic(err) // memory does not fail
 			}
 		}
@@ -261,6 +283,13 @@ func (w *world) violate(what, why string, args ...any) {
 		w.violation, w.why = what, fmt.Sprintf(why, args...)
 		w.s.steps = append(w.s.steps, step{at: w.s.now, who: "invariant", method: what, detail: w.why})
 	}
+}
+
+// meet notes that the history has come to a situation.
+func (w *world) meet(situation string) {
+	w.s.mu.Lock()
+	defer w.s.mu.Unlock()
+	w.s.met[situation] = true
 }
 
 // duplicate notes that an invocation happens twice.
@@ -329,7 +358,11 @@ func (w *world) abort() {
 	w.s.mu.Unlock()
 	if impatient {
 		// Somebody wants to be rid of it all, now.
-		go w.submit(order{command: runlog.CommandDestroy, stacks: w.stacks})
+		stacks := w.stacks
+		if w.oldRelease {
+			stacks = stacksIn(second, stacks)
+		}
+		go w.submit(order{command: runlog.CommandDestroy, stacks: stacks})
 	}
 	executor := w.plane.executor
 	go executor.Stop(context.Background(), x.ARN, "Aborted", "somebody has aborted it") //nolint:errcheck // whatever it answers, the history goes on

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/sample"
 )
 
 var (
@@ -113,7 +115,7 @@ func sortedNumbers(m map[int]bool) []int {
 
 func TestHistories(t *testing.T) {
 	if *seeds == 0 {
-		playAll(t, 1, 120)
+		playAll(t, 1, sample.Count(t, 120))
 		return
 	}
 	first := *seed
@@ -145,7 +147,11 @@ func TestHistories(t *testing.T) {
 func TestOneSeedIsOneHistory(t *testing.T) {
 	n := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(n)
-	for seed := range uint64(10) {
+	seeds := []uint64{26, 30} // the first seeds have no legacy stack, and these have
+	for seed := range uint64(sample.Count(t, 10)) {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
 		runtime.GOMAXPROCS(1)
 		one := play(t, seed, Options{}).History()
 		runtime.GOMAXPROCS(2)

@@ -37,13 +37,18 @@ func (w *world) objectsOf(p *process) objectstore.Store {
 	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 		return p.callStore("objects", c, nil, func() error {
 			if !c.Writes {
-				return do(w.objects)
+				err := do(w.objects)
+				if err == nil {
+					w.watchRead(p, c)
+				}
+				return err
 			}
 			was, _ := w.objects.Get(context.Background(), c.Of)
 			err := do(w.objects)
 			if err == nil {
 				body, _ := c.Entry.([]byte)
 				w.watchObject(c.Of, was.Body, body, c.Echo != nil)
+				w.watchWrite(p, c, was.Body, body)
 			}
 			return err
 		})
@@ -53,7 +58,7 @@ func (w *world) objectsOf(p *process) objectstore.Store {
 // logOf is the run log as one process reaches it.
 func (w *world) logOf(p *process) runlog.Store {
 	if w.far {
-		return &objects.Store{Objects: w.objectsOf(p), Clock: p, Mark: w.marker(p.name)}
+		return &objects.Store{Objects: w.objectsOf(p), Clock: p, Mark: w.marker(p, p.name)}
 	}
 	return intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
 		var stale func() error

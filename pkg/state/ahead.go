@@ -8,8 +8,11 @@ import (
 
 // AheadOfPlan asks at once for the files that a plan of a stack reads one after the other, where the store can be asked ahead.
 func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.Context {
-	return ahead.Read(ctx, s.Objects, append(s.recordKeys(stack, region),
-		s.JournalKey(stack, region), s.pendingMovesKey(), s.instanceKey(stack, region), registryKey(stack, region))...)
+	keys := append(s.recordKeys(stack, region), s.JournalKey(stack, region), s.pendingMovesKey(), s.instanceKey(stack, region))
+	if s.usesRegistry() {
+		keys = append(keys, registryKey(stack, region))
+	}
+	return ahead.Read(ctx, s.Objects, keys...)
 }
 
 // AheadOfWork does the same for the files that a step of a run reads under the stack's lock, and the lock.

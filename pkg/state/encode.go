@@ -47,10 +47,11 @@ type resourceJSON struct {
 	NoEchoAttributeNames []string `json:"noEchoAttributeNames,omitempty"`
 }
 
-// usualJSON is a resource with the one member of Extra that nearly all have.
+// usualJSON is a resource with the fields of Extra that nearly all resources have.
 type usualJSON struct {
 	resourceJSON
 	ConstructPath json.RawMessage `json:"constructPath,omitempty"`
+	Baseline      json.RawMessage `json:"slipwayBaseline,omitempty"`
 }
 
 type orphanJSON struct {
@@ -86,8 +87,8 @@ func (r *Record) plain() recordJSON {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {
 		resources[id] = res
-		if path := res.Extra[constructPath]; len(res.Extra) == 0 || len(res.Extra) == 1 && len(path) > 0 {
-			resources[id] = usualJSON{res.plain(), path}
+		if path, baseline := res.Extra[constructPath], res.Extra[baselineField]; len(res.Extra) == min(len(path), 1)+min(len(baseline), 1) {
+			resources[id] = usualJSON{res.plain(), path, baseline}
 		}
 	}
 	return recordJSON{

@@ -2,6 +2,8 @@ package state
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/lazy"
 )
@@ -25,8 +27,7 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 		if err != nil {
 			continue // it is gone, or can't be read: no reason to keep another stack from its work
 		}
-		if _, exported := rec.Exports()[name]; !exported || rec.ExportNames == nil && plainName().MatchString(name) {
-			// A record that does not tell exports from outputs may have an output of that name.
+		if !rec.surelyExports(name) {
 			continue
 		}
 		if of := rec.account(); of == "" || account == "" || of == account {
@@ -34,6 +35,57 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 		}
 	}
 	return owners, nil
+}
+
+// ExportOwnersIn is ExportOwners among the stacks of a scope, with the index of the region of self. An index holds one entry for a name,
+// so the state is searched where an entry is out of scope.
+func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string, self Ref) (map[string]Ref, error) {
+	x, err := s.storedExports(ctx, self.Region)
+	if err != nil {
+		return nil, err
+	}
+	var candidates []scanned
+	search := x == nil
+	for i := 0; i < len(names) && !search; i++ {
+		e, ok := x.Exports[names[i]]
+		ref := Ref{Stack: e.ProducerStack, Region: Region(e.ProducerRegion)}
+		if !ok || slices.ContainsFunc(candidates, func(c scanned) bool { return c.ref == ref }) {
+			continue
+		}
+		if ok, err = scope.includes(ctx, ref); err != nil {
+			return nil, err
+		}
+		if search = !ok; ok && ref != self {
+			rec, _, _, _ := s.LoadLenient(ctx, ref.Stack, ref.Region) // state that is gone or unreadable does not block another stack
+			candidates = append(candidates, scanned{ref: ref, rec: rec})
+		}
+	}
+	if search {
+		if candidates, err = s.scan(ctx, scope, self); err != nil {
+			return nil, fmt.Errorf("searching the exports of %s: %w", self.Region, err)
+		}
+	}
+	owners := map[string]Ref{}
+	for _, c := range candidates {
+		exported := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return c.rec == nil || !c.rec.surelyExports(name) })
+		if search && len(exported) > 0 {
+			if ok, err := scope.matches(ctx, c.ref); err != nil {
+				return nil, err
+			} else if !ok {
+				continue
+			}
+		}
+		for _, name := range exported {
+			owners[name] = c.ref
+		}
+	}
+	return owners, nil
+}
+
+// surelyExports reports whether a stack exports a name. State that does not tell exports from outputs may have an output of that name.
+func (r *Record) surelyExports(name string) bool {
+	_, exported := r.Exports()[name]
+	return exported && (r.ExportNames != nil || !plainName().MatchString(name))
 }
 
 // plainName is what outputs can be called.

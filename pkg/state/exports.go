@@ -106,7 +106,7 @@ func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*Exp
 		}
 	}
 	x := &ExportsIndex{IndexVersion: IndexVersion, Region: Region(region), Exports: map[string]Export{}}
-	records, err := s.scan(ctx, known)
+	records, err := s.scan(ctx, Scope{}, known)
 	if err != nil {
 		return nil, "", fmt.Errorf("rebuilding the exports index of %s: %w", Region(region), err)
 	}
@@ -133,6 +133,9 @@ func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region st
 			}
 		}
 		for name, value := range exports {
+			if e, taken := x.Exports[name]; taken && Region(e.ProducerRegion) == x.Region && Region(region) != x.Region {
+				continue // the export of the index's own region wins
+			}
 			x.Exports[name] = Export{Value: value, ProducerStack: stack, ProducerRegion: Region(region)}
 		}
 	})
@@ -185,18 +188,16 @@ func (s *Store) changeExports(ctx context.Context, region string, known Ref, cha
 // has none the records of every region are searched, those of indexRegion first, and the index is
 // corrected. ErrNotFound: no record has it.
 func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self Ref) (Export, error) {
+	return s.LookupExportIn(ctx, Scope{}, indexRegion, name, self)
+}
+
+// LookupExportIn is LookupExport among the stacks of a scope.
+func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, name string, self Ref) (Export, error) {
 	self.Region = Region(self.Region)
-	if x, _, err := s.LoadExports(ctx, indexRegion); err == nil {
-		if e, ok := x.Exports[name]; ok && (Ref{e.ProducerStack, Region(e.ProducerRegion)}) != self {
-			if rec, _, _, err := s.LoadLenient(ctx, e.ProducerStack, e.ProducerRegion); err == nil {
-				if value, ok := rec.Exports()[name]; ok {
-					e.Value = value
-					return e, nil
-				}
-			}
-		}
+	if e, ok := s.indexedExport(ctx, scope, indexRegion, name, self); ok {
+		return e, nil
 	}
-	records, err := s.scan(ctx, Ref{})
+	records, err := s.scan(ctx, scope, Ref{})
 	if err != nil {
 		return Export{}, fmt.Errorf("looking up export %s: %w", Printable(name), err)
 	}
@@ -205,14 +206,21 @@ func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self
 	})
 	var unread error
 	for _, r := range records {
-		if r.err != nil {
-			unread = r.err
+		var value any
+		has := false
+		if r.rec != nil && r.ref != self {
+			value, has = r.rec.Exports()[name]
 		}
-		if r.rec == nil || r.ref == self {
+		if !has && r.err == nil {
 			continue
 		}
-		value, ok := r.rec.Exports()[name]
-		if !ok {
+		if ok, err := scope.matches(ctx, r.ref); err != nil {
+			return Export{}, fmt.Errorf("looking up export %s: %w", Printable(name), err)
+		} else if !ok {
+			continue
+		}
+		if !has {
+			unread = r.err
 			continue
 		}
 		e := Export{Value: value, ProducerStack: r.ref.Stack, ProducerRegion: r.ref.Region}
@@ -228,6 +236,41 @@ func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self
 	return Export{}, fmt.Errorf("export %s: %w", Printable(name), ErrNotFound)
 }
 
+// indexedExport returns the export that the index names, if the producer's state confirms it.
+func (s *Store) indexedExport(ctx context.Context, scope Scope, indexRegion, name string, self Ref) (Export, bool) {
+	x, err := s.storedExports(ctx, indexRegion)
+	if err != nil || x == nil {
+		return Export{}, false
+	}
+	e, ok := x.Exports[name]
+	producer := Ref{e.ProducerStack, Region(e.ProducerRegion)}
+	if !ok || producer == self {
+		return e, false
+	}
+	if ok, err := scope.includes(ctx, producer); !ok || err != nil {
+		return e, false
+	}
+	rec, _, _, err := s.LoadLenient(ctx, producer.Stack, producer.Region)
+	if err != nil {
+		return e, false
+	}
+	e.Value, ok = rec.Exports()[name]
+	return e, ok
+}
+
+// storedExports returns the exports index without rebuilding it: nil if it is missing or damaged.
+func (s *Store) storedExports(ctx context.Context, region string) (*ExportsIndex, error) {
+	obj, err := s.Objects.Get(ctx, s.ExportsKey(region))
+	var x *ExportsIndex
+	if err == nil {
+		x, err = DecodeExports(obj.Body)
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) && !IsDamaged(err) {
+		return nil, fmt.Errorf("reading the exports index of %s: %w", Region(region), err)
+	}
+	return x, nil
+}
+
 // scanned is one record as a search sees it: err says what is wrong with it, rec is what can be read, without its resources.
 type scanned struct {
 	ref           Ref
@@ -236,8 +279,8 @@ type scanned struct {
 	importsUnread bool
 }
 
-// scan reads every record but one, in the order of List. Records that vanish meanwhile are left out.
-func (s *Store) scan(ctx context.Context, but Ref) ([]scanned, error) {
+// scan reads every record of a scope but one, in the order of List. Records that vanish meanwhile are left out.
+func (s *Store) scan(ctx context.Context, scope Scope, but Ref) ([]scanned, error) {
 	refs, err := s.List(ctx)
 	if err != nil {
 		return nil, err
@@ -248,6 +291,10 @@ func (s *Store) scan(ctx context.Context, but Ref) ([]scanned, error) {
 	g.SetLimit(readsAtOnce)
 	for i, ref := range refs {
 		g.Go(func() error {
+			if ok, err := scope.reads(ctx, ref); !ok || err != nil {
+				all[i].err = ErrNotFound
+				return err
+			}
 			rec, _, found, err := s.LoadLenient(ctx, ref.Stack, ref.Region)
 			var damaged *DamagedError
 			var version *VersionError

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -19,7 +20,12 @@ type Unread struct {
 // (docs/state-format.md#outputs-and-exports). A record that is damaged, or of a newer format, is asked for its imports
 // alone; unread are those where these may be more.
 func (s *Store) FindImporters(ctx context.Context, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
-	records, err := s.scan(ctx, Ref{stack, Region(region)})
+	return s.FindImportersIn(ctx, Scope{}, stack, region, exportNames)
+}
+
+// FindImportersIn is FindImporters among the stacks of a scope.
+func (s *Store) FindImportersIn(ctx context.Context, scope Scope, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
+	records, err := s.scan(ctx, scope, Ref{stack, Region(region)})
 	if err != nil {
 		return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
 	}
@@ -31,18 +37,24 @@ func (s *Store) FindImporters(ctx context.Context, stack, region string, exportN
 		if r.ref.Region == Region(region) && within(r.ref.Stack, stack) {
 			continue
 		}
-		imports, err := s.importsOf(ctx, r)
-		if errors.Is(err, ErrNotFound) {
+		imports, unreadable := s.importsOf(ctx, r)
+		imports = slices.DeleteFunc(imports, func(i Import) bool {
+			its := i.SourceStack == stack && wanted[i.ExportName] || len(wanted) == 0 && within(i.SourceStack, stack)
+			return !its || Region(i.SourceRegion) != Region(region)
+		})
+		if errors.Is(unreadable, ErrNotFound) || unreadable == nil && len(imports) == 0 {
 			continue
 		}
-		if err != nil {
-			unread = append(unread, Unread{Stack: r.ref.Stack, Region: r.ref.Region, Err: err})
+		if ok, err := scope.matches(ctx, r.ref); err != nil {
+			return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
+		} else if !ok {
+			continue
+		}
+		if unreadable != nil {
+			unread = append(unread, Unread{Stack: r.ref.Stack, Region: r.ref.Region, Err: unreadable})
 		}
 		for _, i := range imports {
-			its := i.SourceStack == stack && wanted[i.ExportName] || len(wanted) == 0 && within(i.SourceStack, stack)
-			if its && Region(i.SourceRegion) == Region(region) {
-				found = append(found, Importer{Stack: r.ref.Stack, Region: r.ref.Region, ExportName: i.ExportName})
-			}
+			found = append(found, Importer{Stack: r.ref.Stack, Region: r.ref.Region, ExportName: i.ExportName})
 		}
 	}
 	return found, unread, nil

@@ -12,6 +12,7 @@ func TestJSONSchemas(t *testing.T) {
 	// The record is printed as it is stored, and cdkd leaves out more than Slipway.
 	resource.Required = []string{"physicalId", "resourceType"}
 	resource.Properties[constructPath] = &shapes.Schema{Type: "string"} // kept in Extra
+	resource.Properties[baselineField] = shapes.Of(t, baselineJSON{}, shapes.Options{})
 	o := shapes.Options{Own: map[reflect.Type]*shapes.Schema{reflect.TypeFor[Resource](): resource}}
 	o.Own[reflect.TypeFor[Orphan]()] = shapes.Of(t, orphanJSON{}, o)
 	o.Own[reflect.TypeFor[Superseded]()] = shapes.Of(t, supersededJSON{}, o)

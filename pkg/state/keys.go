@@ -29,6 +29,14 @@ func OutermostStack(name string) string {
 // within reports whether a stack is another one, or nested in that.
 func within(name, other string) bool { return name == other || strings.HasPrefix(name, other+"~") }
 
+// AccountsFolder is the folder below a store's prefix that holds the prefixes of other accounts. It is not a valid stack name.
+const AccountsFolder = "_accounts"
+
+// OfAccount returns the store of the stacks of another account than the bucket's own.
+func (s *Store) OfAccount(account string) *Store {
+	return &Store{Objects: s.Objects, Clock: s.Clock, Account: account, Prefix: s.prefix() + "/" + AccountsFolder + "/" + account}
+}
+
 func (s *Store) prefix() string {
 	if p := strings.Trim(s.Prefix, "/"); p != "" {
 		return p

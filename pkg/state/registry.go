@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
 // cdkd keeps one stack name from being deployed under two prefixes of a bucket: a marker at the bucket's root says which one
-// has it.
+// has it. A marker's key has no account, so stacks below an account's prefix neither read nor remove one.
+
+func (s *Store) usesRegistry() bool { return !strings.Contains(s.prefix(), "/"+AccountsFolder+"/") }
 
 func registryKey(stack, region string) string {
 	return "_cdkd-registry/" + Region(region) + "/" + stack + ".json"
@@ -18,6 +21,9 @@ func registryKey(stack, region string) string {
 // PrefixOf names the prefix that a stack is deployed under, "" when no marker tells. One that may not be read, or can't be
 // understood, tells nothing.
 func (s *Store) PrefixOf(ctx context.Context, stack, region string) (string, error) {
+	if !s.usesRegistry() {
+		return "", nil
+	}
 	obj, err := s.Objects.Get(ctx, registryKey(stack, region))
 	if errors.Is(err, objectstore.ErrNotFound) || denied(err) {
 		return "", nil

@@ -35,6 +35,11 @@ func (r *Record) SetResolved(list []Resolved) (changed bool) {
 	return !reflect.DeepEqual(was, resolvedAs(r.Outputs, r.Extra, true))
 }
 
+// ResolvedProperties are Properties with the values that references to plain SSM parameters had when they were sent.
+func (r *Resource) ResolvedProperties() map[string]any {
+	return resolvedAs(r.Properties, r.Extra, true)
+}
+
 // ResolvedExports are Exports as the file has them, and as cdkd expects them in the index.
 func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
 

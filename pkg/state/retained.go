@@ -17,6 +17,8 @@ type Retained struct {
 	PhysicalID   string `json:"physicalId"`
 	// KeptAt is Unix milliseconds.
 	KeptAt int64 `json:"keptAt"`
+	// AssetsRecorded says that the destroy has saved the resource's assets with SaveRetainedAssets, if it has any.
+	AssetsRecorded bool `json:"slipwayAssetsRecorded,omitempty"`
 }
 
 const (

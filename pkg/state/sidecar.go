@@ -50,6 +50,8 @@ type Sidecar struct {
 	// Retained are the logical ids of resources that have left the record and stand in AWS, in a stack without an instance
 	// id: their names are taken.
 	Retained []string `json:"retained,omitempty"`
+	// Assets lists the assets that the stack uses. It is nil in the sidecar of an earlier release.
+	Assets *AssetUse `json:"assets,omitempty"`
 	// LastModified is Unix milliseconds.
 	LastModified int64                      `json:"lastModified"`
 	Extra        map[string]json.RawMessage `json:"-"`
@@ -255,6 +257,14 @@ func (s *Store) SaveWithSidecar(ctx context.Context, save Save) (Saved, error) {
 	}
 	c.Next = save.Next
 	c.Next.StateDigest = digest
+	if c.Assets != nil {
+		assets := *c.Assets
+		assets.StateDigests = []string{digest}
+		if save.Was != digest && c.Assets.Describes(save.Was) {
+			assets.StateDigests = append(assets.StateDigests, save.Was)
+		}
+		c.Assets = &assets
+	}
 	sidecarETag, err := s.SaveSidecar(ctx, c, save.SidecarETag)
 	if err != nil {
 		return saved, err

@@ -16,13 +16,17 @@ import (
 // DefaultPrefix is the key prefix of everything that cdkd and Slipway share.
 const DefaultPrefix = "cdkd"
 
-// Store reads and writes the files of every stack. It is safe for concurrent use.
+// Store reads and writes the files of the stacks under one prefix. Its methods take no account: they mean the bucket's own, or the
+// one that was passed to OfAccount. It is safe for concurrent use.
 type Store struct {
 	Objects objectstore.Store
 	// Prefix is DefaultPrefix when empty.
 	Prefix string
 	// Clock is real time when nil.
 	Clock clock.Clock
+	// Account is the bucket's own account. When it is empty, the engine keeps stacks of other accounts under the same keys, and refuses
+	// a stack whose key another account uses.
+	Account string
 }
 
 // Ref names one stack's record.

@@ -14,6 +14,7 @@ func TestJSONSchemas(t *testing.T) {
 	}})
 	s.Properties["context"].Properties = map[string]*shapes.Schema{"slipway": {Properties: map[string]*shapes.Schema{
 		"stateBucket": {Type: "string", Description: "The bucket of the stacks' records."},
+		"accounts":    shapes.Of(t, section{}, shapes.Options{Written: true}).Properties["accounts"],
 	}}}
 	shapes.Keep(t, "cdk-file", "What Slipway reads of cdk.json and ~/.cdk.json", s)
 	shapes.Agree(t, "cdk-file", func(b []byte) error { return input.Decode(b, &cdkJSON{}) }, map[string]bool{

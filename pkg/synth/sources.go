@@ -1,7 +1,9 @@
 package synth
 
 import (
-	"slices"
+	"path"
+	"path/filepath"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/filewatch"
 )
@@ -22,10 +24,37 @@ func Sources(opts Options) (filewatch.Files, error) {
 		Exclude: []string{"**/.*", "**/node_modules", "**/__pycache__", contextFile},
 	}
 	if named := s.context.watch; named != nil {
-		if len(named.Include) > 0 {
-			files.Include = named.Include
+		var include []string
+		for _, pattern := range named.Include {
+			if rest, negated := strings.CutPrefix(pattern, "!"); negated {
+				files.Exclude = append(files.Exclude, s.relativePattern(rest))
+				continue
+			}
+			if pattern = s.relativePattern(pattern); strings.HasPrefix(pattern+"/", "../") && opts.Notice != nil {
+				opts.Notice(`Slipway ignores "` + pattern + `" in "watch" of cdk.json, because it watches only the app's directory.`)
+			}
+			include = append(include, pattern)
 		}
-		files.Exclude = slices.Concat(files.Exclude, named.Exclude)
+		if len(include) > 0 {
+			files.Include = include
+		}
+		for _, pattern := range named.Exclude {
+			files.Exclude = append(files.Exclude, s.relativePattern(pattern))
+		}
 	}
 	return files.Without(s.outDir), nil
+}
+
+// relativePattern writes a pattern as filewatch expects it: relative to the app's directory, without "./" or a final slash.
+func (s *session) relativePattern(pattern string) string {
+	if rel, err := filepath.Rel(s.workDir, pattern); err == nil && filepath.IsAbs(pattern) {
+		pattern = filepath.ToSlash(rel)
+	}
+	if pattern != "" {
+		pattern = path.Clean(pattern)
+	}
+	if pattern == "." {
+		return "**"
+	}
+	return pattern
 }

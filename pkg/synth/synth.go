@@ -41,7 +41,7 @@ type Options struct {
 	// and AWS_DEFAULT_REGION are read.
 	Account string
 	Region  string
-	// Identify tells an account and a region where Account is empty; a Region that is known counts. It is called once,
+	// Identify tells an account and a region where either is unknown; a known one is kept. It is called once,
 	// and not for a ready assembly. "" is unknown: the app then runs without. Nil tells nothing.
 	Identify func(context.Context) (account, region string)
 	// Context is what the user gave with -c; ParseContext makes it from k=v.
@@ -89,9 +89,9 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 			opts.Notice(name + " has one value in cdk.json and another in " + contextFile + ": here the latter counts, for the cdk command the former.")
 		}
 	}
-	if opts.Identify != nil && opts.Account == "" {
+	if opts.Identify != nil && (opts.Account == "" || s.region == "") {
 		account, region := opts.Identify(ctx)
-		s.opts.Account, s.region = account, cmp.Or(s.region, region)
+		s.opts.Account, s.region = cmp.Or(opts.Account, account), cmp.Or(s.region, region)
 	}
 	if build := string(s.context.command.Build); strings.TrimSpace(build) != "" {
 		if err := s.exec(ctx, "build", build); err != nil {
@@ -145,7 +145,7 @@ func newSession(opts Options) (*session, error) {
 	if s.context, err = readContext(s.workDir, opts.HomeDir, opts.Context); err != nil {
 		return nil, err
 	}
-	s.app = cmp.Or(opts.App, s.env.get("SLIPWAY_APP"), s.env.get("CDKD_APP"), string(s.context.command.App))
+	s.app = s.namedApp()
 	if strings.TrimSpace(s.app) == "" {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,

@@ -14,8 +14,15 @@ func didYouMean(name string, candidates []string) string {
 	return ""
 }
 
+// longestName is the longest logical ID or mapping key that CloudFormation accepts. Nothing is suggested for a longer name, because
+// comparing two names takes the product of their lengths.
+const longestName = 255
+
 // Closest returns the candidate nearest to the name, or "" when none is near enough to be meant.
 func Closest(name string, candidates []string) string {
+	if len(name) > longestName {
+		return ""
+	}
 	best, bestDistance := "", (len(name)+1)/3+1
 	for _, c := range candidates {
 		if strings.EqualFold(c, name) {

@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -27,7 +28,7 @@ func FromYAML(text []byte) ([]byte, error) {
 	if doc.Kind != yaml.DocumentNode || len(doc.Content) != 1 {
 		return nil, diag.Errorf(invalidYAML, "it holds no value")
 	}
-	w := yamlWriter{newWriter()}
+	w := yamlWriter{writer: newWriter()}
 	if err := w.value(doc.Content[0], 0); err != nil {
 		return nil, err
 	}
@@ -51,20 +52,35 @@ func notYAML(err error) error {
 }
 
 // yamlWriter writes nodes as JSON.
-type yamlWriter struct{ writer }
+type yamlWriter struct {
+	writer
+	// aliases is how many aliases lead to the node that is being written, and aliased counts the nodes that were written for one.
+	aliases, aliased int
+}
+
+// maxAliased is how many values the aliases of a template may stand for. Short values fill the memory long before their text
+// reaches limits.Template.
+const maxAliased = limits.Value / budget.PerValue
 
 func refuseNode(n *yaml.Node, why, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "the template can't be read", Detail: fmt.Sprintf("line %d, column %d: %s", n.Line, n.Column, why), Next: next}}
 }
 
 func (w *yamlWriter) value(n *yaml.Node, depth int) error {
+	if w.aliases > 0 {
+		w.aliased++
+	}
 	switch {
 	case depth > limits.Depth:
 		return refuseNode(n, fmt.Sprintf("it nests deeper than %d levels", limits.Depth), "")
 	case w.out.Len() > limits.Template:
 		// A few aliases of aliases can stand for any amount of text.
 		return refuseNode(n, fmt.Sprintf("with its aliases written out it has more than %d bytes", limits.Template), "")
+	case w.aliased > maxAliased:
+		return refuseNode(n, fmt.Sprintf("its aliases stand for more than %d values", maxAliased), "Look for aliases that repeat other aliases.")
 	case n.Kind == yaml.AliasNode:
+		w.aliases++
+		defer func() { w.aliases-- }()
 		return w.value(n.Alias, depth+1)
 	}
 	if name, short := strings.CutPrefix(n.ShortTag(), "!"); short && !strings.HasPrefix(name, "!") {

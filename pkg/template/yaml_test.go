@@ -55,7 +55,8 @@ func TestYAMLThatIsRefusedIsNamedWithItsPlace(t *testing.T) {
 		{"comments only", "# nothing", "no documents in stream"},
 		{"Markdown around it", "```yaml\na: 1\n```", "line 1, column 1: "},
 		{"an anchor within itself", "a: &a [*a]", "it nests deeper than 512 levels"},
-		{"aliases that stand for a billion words", bomb, "with its aliases written out it has more than 16777216 bytes"},
+		{"aliases that stand for a billion words", bomb, "its aliases stand for more than 524288 values"},
+		{"aliases of a long text", "a: &a " + strings.Repeat("x", 1<<20) + "\nb: [" + strings.Repeat("*a, ", 20) + "]", "with its aliases written out it has more than 16777216 bytes"},
 		{"a key that is a list", "[1]: 2", "line 1, column 1: a key is not text"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

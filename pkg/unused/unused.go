@@ -1,23 +1,20 @@
-// Package unused finds published assets that nothing deployed refers to. An asset is called by a digest, so whoever needs it
-// has that name somewhere: what counts is every record and rollback journal in the state bucket, whichever tool has written it
-// and under whichever prefix, and what the runs of the last day were asked to do.
+// Package unused finds the published assets that nothing needs.
 //
-// Only storage whose users all have their records in this bucket can be looked at: the buckets of CDK's own bootstrap also serve
-// CloudFormation, which keeps no records here.
+// Each deploy records the assets of its stack in the sidecar (state.AssetUse). An asset is needed if a sidecar lists it, if a retained
+// resource uses it, or if a run uses it that is recent, can be rolled back, belongs to an open rollout or has made a saved plan. While
+// a stack's assets are not recorded, every asset is needed. As a second check, an asset is also kept if any state or rollback journal
+// contains its name.
+//
+// This works only for storage whose users all have their state in this bucket. The storage of cdk bootstrap also serves CloudFormation.
 package unused
 
 import (
 	"context"
 	"errors"
-	"fmt"
-	"path"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/slipway-cdk/slipway/internal/assetname"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -40,13 +37,6 @@ type Storage interface {
 	Delete(ctx context.Context, a Asset) error
 }
 
-const (
-	// recent is how old a request may be whose run may still go on.
-	recent = 24 * time.Hour
-	// abreast is how many documents are read at once.
-	abreast = 16
-)
-
 // Found is what a search has found.
 type Found struct {
 	// Unused are the assets that nothing refers to, and that were published before the time that was asked for.
@@ -56,7 +46,14 @@ type Found struct {
 	// Locked are the records that somebody works on.
 	Locked []string
 
-	read map[string]string // ETags by key
+	// Unrecorded are the keys of the states whose assets are not recorded. If there is one, Unused is empty.
+	Unrecorded []string
+	// Uncertain are the keys of files that describe a retained resource without its assets, and that keep an asset for that reason.
+	Uncertain []string
+	// Withheld is the number of assets that are kept only because of Unrecorded or Uncertain.
+	Withheld int
+
+	read map[string]*document // by key
 	from map[Asset]Storage
 }
 
@@ -71,7 +68,7 @@ func (f *Found) Delete(ctx context.Context) error {
 
 // Find looks for assets in storage that were published before a time and that no document of the state bucket refers to.
 func Find(ctx context.Context, objects objectstore.Store, storage []Storage, before, now time.Time) (Found, error) {
-	found := Found{read: map[string]string{}, from: map[Asset]Storage{}}
+	found := Found{read: map[string]*document{}, from: map[Asset]Storage{}}
 	for _, s := range storage {
 		list, err := s.Published(ctx)
 		if err != nil {
@@ -94,110 +91,36 @@ func (f *Found) Again(ctx context.Context, objects objectstore.Store, now time.T
 	return f.referred(ctx, objects, now)
 }
 
-// referred reads the documents that were not read yet and leaves out the assets that they name.
+// referred reads the documents that are new or have changed, and removes the assets that they need from Unused.
 func (f *Found) referred(ctx context.Context, objects objectstore.Store, now time.Time) error {
-	infos, err := objects.List(ctx, "")
+	var candidates []string
+	for _, a := range f.Unused {
+		candidates = append(candidates, a.Name)
+	}
+	b := bucket{objects: objects, candidates: assetname.NewSet(candidates), documents: f.read}
+	n, err := b.needs(ctx, now)
 	if err != nil {
-		return fmt.Errorf("listing the records: %w", err)
-	}
-	f.Locked = nil
-	names := newNames(f.Unused)
-	var mu sync.Mutex
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(abreast)
-	for _, info := range infos {
-		switch path.Base(info.Key) {
-		case "lock.json":
-			f.Locked = append(f.Locked, info.Key)
-			continue
-		case "state.json", "rollback-journal.json", "retained.json":
-		case "request.json":
-			if now.Sub(info.LastModified) > recent {
-				continue
-			}
-		default:
-			continue
-		}
-		mu.Lock()
-		known := f.read[info.Key] == info.ETag
-		mu.Unlock()
-		if known {
-			continue
-		}
-		group.Go(func() error {
-			object, err := objects.Get(ctx, info.Key)
-			if errors.Is(err, objectstore.ErrNotFound) {
-				return nil // destroyed meanwhile
-			}
-			if err != nil {
-				return fmt.Errorf("reading %s: %w", info.Key, err)
-			}
-			used := names.in(object.Body)
-			mu.Lock()
-			defer mu.Unlock()
-			f.read[info.Key] = object.ETag
-			f.Documents = len(f.read)
-			for _, name := range used {
-				names.used[name] = true
-			}
-			return nil
-		})
-	}
-	if err := group.Wait(); err != nil {
 		return err
 	}
-	f.Unused = slices.DeleteFunc(f.Unused, func(a Asset) bool { return names.used[stem(a)] })
+	f.Documents, f.Locked, f.Unrecorded = n.documents, n.locked, n.unrecorded
+	f.Unused = slices.DeleteFunc(f.Unused, func(a Asset) bool {
+		if n.keys[assetname.Key(a.Name)] {
+			return true
+		}
+		withheld := len(n.unrecorded) > 0
+		for key, before := range n.publishedBefore {
+			if a.Modified.Before(before) {
+				withheld = true
+				if !slices.Contains(f.Uncertain, key) {
+					f.Uncertain = append(f.Uncertain, key)
+				}
+			}
+		}
+		if withheld {
+			f.Withheld++
+		}
+		return withheld
+	})
+	slices.Sort(f.Uncertain)
 	return nil
-}
-
-// names are what the assets in question are called in templates.
-type names struct{ wanted, used map[string]bool }
-
-func newNames(assets []Asset) names {
-	n := names{wanted: map[string]bool{}, used: map[string]bool{}}
-	for _, a := range assets {
-		n.wanted[stem(a)] = true
-	}
-	return n
-}
-
-// stem is the part of an asset's name that no reference to it is without: that of a file without directories and what tells
-// its kind.
-func stem(a Asset) string {
-	if a.Image {
-		return a.Name
-	}
-	name := path.Base(a.Name)
-	if i := strings.IndexByte(name, '.'); i > 0 {
-		name = name[:i]
-	}
-	return name
-}
-
-// in returns the wanted names that a document has, as a word or as the beginning of one that ends with a dot and more.
-func (n names) in(document []byte) (found []string) {
-	isPart := func(b byte) bool {
-		return b >= '0' && b <= '9' || b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b == '_' || b == '-' || b == '.'
-	}
-	for i := 0; i < len(document); i++ {
-		if !isPart(document[i]) {
-			continue
-		}
-		begin := i
-		for i < len(document) && isPart(document[i]) {
-			i++
-		}
-		word := string(document[begin:i])
-		for {
-			if n.wanted[word] {
-				found = append(found, word)
-			}
-			dot := strings.LastIndexByte(word, '.')
-			if dot < 0 {
-				break
-			}
-			word = word[:dot]
-		}
-	}
-	return found
 }

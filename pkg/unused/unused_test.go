@@ -2,6 +2,7 @@ package unused
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/memory"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 var now = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
@@ -49,8 +51,8 @@ func TestOnlyWhatNoDocumentNamesIsUnused(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	put("cdkd/web/eu-west-1/state.json", `{"resources": {"F": {"properties": {"Code": {"S3Key": "`+hash("a")+`.zip"}}}}}`)
-	put("other/prefix/eu-west-1/state.json", `{"outputs": {"Url": "https://s3.eu-west-1.amazonaws.com/assets/deep/`+hash("b")+`.tar.gz?x"}}`)
+	saveStack(t, objects, "cdkd", "web", hash("a")+".zip", &state.AssetUse{})
+	saveStack(t, objects, "other/prefix", "web", "https://s3.eu-west-1.amazonaws.com/assets/deep/"+hash("b")+".tar.gz?x", &state.AssetUse{})
 	put("cdkd/web/eu-west-1/rollback-journal.json", `{"properties": {"Image": "1.dkr.ecr.eu-west-1.amazonaws.com/images:`+hash("c")+`"}}`)
 	put("slipway/runs/r/request.json", `{"assets": [{"key": "`+hash("d")+`.zip"}]}`)
 	put("slipway/runs/r/events.json", `{"assets": "`+hash("e")+`"}`)
@@ -74,11 +76,11 @@ func TestOnlyWhatNoDocumentNamesIsUnused(t *testing.T) {
 		slices.Sort(names)
 		return names
 	}
-	if got := left(); !slices.Equal(got, []string{"e", "f"}) || found.Published != 7 || found.Documents != 4 {
+	if got := left(); !slices.Equal(got, []string{"e", "f"}) || found.Published != 7 || found.Documents != 6 {
 		t.Fatalf("unused are %v of %d, %d documents", got, found.Published, found.Documents)
 	}
 	// Somebody deploys before anything is deleted.
-	put("cdkd/new/eu-west-1/state.json", `"`+hash("e")+`.zip"`)
+	saveStack(t, objects, "cdkd", "new", "***", &state.AssetUse{Resources: map[string][]string{"P": {hash("e") + ".zip"}}})
 	put("cdkd/new/eu-west-1/lock.json", `{}`)
 	if err := found.Again(t.Context(), objects, now); err != nil {
 		t.Fatal(err)
@@ -88,6 +90,63 @@ func TestOnlyWhatNoDocumentNamesIsUnused(t *testing.T) {
 	}
 	if err := found.Delete(t.Context()); err != nil || len(s) != 6 {
 		t.Errorf("%d are left: %v", len(s), err)
+	}
+}
+
+// saveStack saves a stack that has one parameter with the given value.
+func saveStack(t *testing.T, objects objectstore.Store, prefix, name, value string, assets *state.AssetUse) {
+	t.Helper()
+	rec := &state.Record{Version: state.SchemaVersion, StackName: name, Region: "eu-west-1", Outputs: map[string]any{}, Resources: map[string]*state.Resource{
+		"P": {PhysicalID: "p", ResourceType: "AWS::SSM::Parameter", Properties: map[string]any{"Value": value}},
+	}}
+	store := &state.Store{Objects: objects, Prefix: prefix}
+	if _, err := store.SaveWithSidecar(t.Context(), state.Save{Record: rec, Sidecar: &state.Sidecar{Assets: assets}}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestWhatKeepsAnAsset(t *testing.T) {
+	const run = "20261001T000000000Z-0123abcd"
+	name := hash("a") + ".zip"
+	request := map[string]string{"slipway/runs/" + run + "/request.json": `{"stacks":[{"assetNames":["` + name + `"]}]}`}
+	retainedAt := func(age time.Duration, more string) map[string]string {
+		return map[string]string{"cdkd/old/eu-west-1/retained.json": fmt.Sprintf(`{"resources":[{"keptAt":%d%s}]}`, now.Add(-age).UnixMilli(), more)}
+	}
+	previous := &state.AssetUse{Previous: map[string][]string{"P": {name}}}
+	for title, c := range map[string]struct {
+		assets *state.AssetUse
+		files  map[string]string
+		kept   bool
+	}{
+		"an old run":                         {&state.AssetUse{}, nil, false},
+		"a run that can be rolled back":      {&state.AssetUse{}, map[string]string{"cdkd/web/eu-west-1/rollback-journal.json": run}, true},
+		"a run of an open rollout":           {&state.AssetUse{}, map[string]string{"slipway/rollouts/1/journal/1.json": run, "slipway/rollouts/open/1": "{}"}, true},
+		"a run of a finished rollout":        {&state.AssetUse{}, map[string]string{"slipway/rollouts/1/journal/1.json": run}, false},
+		"the deploy before the last":         {previous, nil, false},
+		"the same, with a rollback journal":  {previous, map[string]string{"cdkd/web/eu-west-1/rollback-journal.json": "{}"}, true},
+		"a stack without lists":              {nil, nil, true},
+		"a stack with incomplete lists":      {&state.AssetUse{Incomplete: true}, nil, true},
+		"a damaged state":                    {&state.AssetUse{}, map[string]string{"cdkd/web/eu-west-1/state.json": "{"}, true},
+		"a damaged sidecar":                  {&state.AssetUse{}, map[string]string{"slipway/stacks/web/eu-west-1/sidecar.json": "{"}, true},
+		"an old release retained after it":   {&state.AssetUse{}, retainedAt(35*day, ""), true},
+		"an old release retained before it":  {&state.AssetUse{}, retainedAt(45*day, ""), false},
+		"a retained resource without assets": {&state.AssetUse{}, retainedAt(35*day, `,"slipwayAssetsRecorded":true`), false},
+	} {
+		objects := &memory.Objects{Now: func() time.Time { return now.Add(-35 * day) }}
+		saveStack(t, objects, "cdkd", "web", "***", c.assets)
+		for _, files := range []map[string]string{request, c.files} {
+			for key, body := range files {
+				if _, err := objects.Put(t.Context(), key, []byte(body), objectstore.Condition{}); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		s := shelf{}
+		s.add(name, 40*day, false)
+		found, err := Find(t.Context(), objects, []Storage{s}, now.Add(-30*day), now)
+		if kept := len(found.Unused) == 0; err != nil || kept != c.kept {
+			t.Errorf("%s: kept is %t, want %t: %v", title, kept, c.kept, err)
+		}
 	}
 }
 

@@ -90,7 +90,7 @@ func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
 }
 
 func (r run) suite(checkout fs.FS) testSuite {
-	suite := testSuite{Name: views.Clean(cmp.Or(join(" in ", r.Stack.Name, r.Stack.Region), "deployment")), Time: seconds(views.Duration(r.Header))}
+	suite := testSuite{Name: views.Clean(cmp.Or(join(" in ", r.label, r.Stack.Region), "deployment")), Time: seconds(views.Duration(r.Header))}
 	for _, s := range r.steps {
 		c := testCase{Name: s.name(), Time: seconds(s.Time.Sub(s.began))}
 		c.File, _ = sourceIn(s.Origin, checkout)

@@ -85,7 +85,7 @@ func TestInTheSummaryTextStaysText(t *testing.T) {
 	if !slices.Equal(got, want) || !strings.Contains(text, "Denied: "+views.Clean(awkward)) {
 		t.Errorf("elements %v of:\n%s", got, text)
 	}
-	if !regexp.MustCompile(`(?s)FAILED.*Problems \(2\).*holds data.*stays in AWS.*Allowed anew.*Queue`).MatchString(text) || strings.Contains(text, "a value") {
+	if !regexp.MustCompile(`(?s)FAILED.*Problems \(2\).*holds data.*stays in AWS.*IAM and security group changes.*Queue`).MatchString(text) || strings.Contains(text, "a value") {
 		t.Errorf("the order is wrong, or a value is shown:\n%s", text)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -33,8 +34,8 @@ type Report struct {
 
 	steps []*step
 	byID  map[[2]string]*step
-	// told are the summaries of the problems, by stack and logical ID.
-	told map[[2]string][]string
+	// told are the problems, by stack and logical ID.
+	told map[[2]string][]diag.Diagnostic
 }
 
 // step is one operation on a resource or an asset. Its event is that of its end, or of its start while it has none.
@@ -58,9 +59,12 @@ func (r *Report) Events(list []runlog.Event) {
 			s := r.step(e)
 			s.Event, s.ended = e, true
 		case runlog.Warned:
-			told := func(summary string) bool { return strings.Contains(e.Message, summary) }
+			told := func(d diag.Diagnostic) bool {
+				return strings.Contains(e.Message, d.Summary) && (d.Account == "" || e.Account == "" || d.Account == e.Account)
+			}
 			if !slices.ContainsFunc(r.told[[2]string{e.Stack, e.LogicalID}], told) { // a run repeats the warnings of its plan
-				r.Problem(diag.Diagnostic{Severity: diag.Warning, Summary: e.Message, Stack: e.Stack, LogicalID: e.LogicalID, Origin: e.Origin})
+				account := r.stacks().Account(stacknames.OfEvent(e))
+				r.Problem(diag.Diagnostic{Severity: diag.Warning, Summary: e.Message, Stack: e.Stack, Account: account, LogicalID: e.LogicalID, Origin: e.Origin})
 			}
 		}
 	}
@@ -75,10 +79,19 @@ func (r *Report) Finish() {}
 // Problem adds one.
 func (r *Report) Problem(d diag.Diagnostic) {
 	if r.told == nil {
-		r.told = map[[2]string][]string{}
+		r.told = map[[2]string][]diag.Diagnostic{}
 	}
 	where := [2]string{d.Stack, d.LogicalID}
-	r.Problems, r.told[where] = append(r.Problems, d), append(r.told[where], d.Summary)
+	r.Problems, r.told[where] = append(r.Problems, d), append(r.told[where], d)
+}
+
+// stacks returns the stacks that were planned or have run.
+func (r *Report) stacks() *stacknames.Set {
+	stacks := stacknames.OfPlans(r.Plans)
+	for _, o := range r.Stacks {
+		stacks.Add(o.Header.Stack)
+	}
+	return stacks
 }
 
 func (r *Report) step(e runlog.Event) *step {
@@ -124,6 +137,8 @@ func said(e runlog.Event) string {
 type run struct {
 	runlog.Header
 	steps []*step
+	// label names the run's stack among those of the report.
+	label string
 }
 
 // runs are the one that was followed, then those of its stacks.
@@ -135,16 +150,17 @@ func (r *Report) runs() []run {
 	for _, s := range r.steps {
 		of[s.RunID] = append(of[s.RunID], s)
 	}
-	list := []run{{r.Run, of[r.Run.RunID]}}
+	stacks := r.stacks()
+	list := []run{{r.Run, of[r.Run.RunID], r.Run.Stack.Name}}
 	for _, o := range r.Stacks {
 		if o.Header.RunID != r.Run.RunID {
-			list = append(list, run{o.Header, of[o.Header.RunID]})
+			list = append(list, run{o.Header, of[o.Header.RunID], stacks.Label(o.Header.Stack)})
 		}
 	}
 	return list
 }
 
-func (r run) name() string { return views.Clean(join(" ", string(r.Command), r.Stack.Name)) }
+func (r run) name() string { return views.Clean(join(" ", string(r.Command), r.label)) }
 
 func (r run) began() time.Time { return cmp.Or(r.StartedAt, r.CreatedAt) }
 
@@ -158,8 +174,12 @@ func (r run) ending() string {
 func (r *Report) findings() (list diag.Diagnostics) {
 	failed := slices.DeleteFunc(slices.Clone(r.steps), func(s *step) bool { return !s.failed() })
 	slices.SortStableFunc(failed, func(a, b *step) int { return a.Time.Compare(b.Time) })
+	stacks := r.stacks()
 	for _, s := range failed {
-		list = append(list, diag.Diagnostic{Severity: diag.Error, Summary: s.name() + " failed", Detail: said(s.Event), Stack: s.Stack, LogicalID: s.LogicalID, Origin: s.Origin})
+		list = append(list, diag.Diagnostic{
+			Severity: diag.Error, Summary: s.name() + " failed", Detail: said(s.Event),
+			Stack: s.Stack, Account: stacks.Account(stacknames.OfEvent(s.Event)), LogicalID: s.LogicalID, Origin: s.Origin,
+		})
 	}
 	if r.Run.Cancelled() {
 		list = append(list, diag.Diagnostic{Severity: diag.Warning, Summary: r.Run.Failure.Summary, Detail: r.Run.Failure.Detail})

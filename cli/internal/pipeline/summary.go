@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -42,26 +43,30 @@ func (r *Report) Summary(room int) string {
 		fmt.Fprintf(s, "\n### %s: %s\n\n", r.Command, views.CountPlan(r.Plans))
 	}
 	var problems, stacks, outputs, allowed []string
+	names := r.stacks()
 	for _, d := range r.findings() {
 		problems = append(problems, row(code(string(d.Severity)), code(d.Where(), d.ConstructPath), code(d.Summary, d.Detail, d.Next)))
 	}
 	for _, o := range r.Stacks {
 		h := o.Header
-		stacks = append(stacks, row(code(h.Stack.Name), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.CountsLine(h.Counts)))
+		stacks = append(stacks, row(code(names.Label(h.Stack)), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.CountsLine(h.Counts)))
 		for _, name := range slices.Sorted(maps.Keys(o.Outputs)) {
-			outputs = append(outputs, row(code(h.Stack.Name), code(name), code(fmt.Sprint(o.Outputs[name]))))
+			outputs = append(outputs, row(code(names.Label(h.Stack)), code(name), code(fmt.Sprint(o.Outputs[name]))))
 		}
 	}
 	for _, v := range r.Plans {
 		for _, b := range v.Broadened {
-			allowed = append(allowed, row(code(v.Stack+"/"+b.LogicalID), code(b.Allows), code(b.To), code(b.On), code(b.If)))
+			allowed = append(allowed, row(code(names.Label(stacknames.Planned(v))+"/"+b.LogicalID), code(b.Allows), code(b.To), code(b.On), code(b.If), code(b.Holder)))
 		}
+	}
+	for _, n := range views.RisksOf(r.Plans).NotCompared {
+		allowed = append(allowed, row(code(n.Stack), code("not compared: "+n.Why), "", "", "", ""))
 	}
 	losses, others := r.changeRows()
 	s.table("Problems", problems, "", "where", "what")
 	s.table("Stacks", stacks, "stack", "region", "result", "resources")
 	s.table("Planned replacements and deletions", losses, "action", "stack", "resource", "type", "properties")
-	s.table("Allowed anew", allowed, "by", "what", "to", "on", "if")
+	s.table("IAM and security group changes", allowed, "by", "what", "to", "on", "if", "for")
 	s.table("Planned changes", others, "action", "stack", "resource", "type", "properties")
 	s.table("Outputs", outputs, "stack", "name", "value")
 	return s.String()
@@ -69,6 +74,7 @@ func (r *Report) Summary(room int) string {
 
 // changeRows are those of the changes that end a resource's life, and of all others.
 func (r *Report) changeRows() (losses, others []string) {
+	names := r.stacks()
 	for _, v := range r.Plans {
 		for _, c := range v.Changes {
 			var paths []string
@@ -90,7 +96,7 @@ func (r *Report) changeRows() (losses, others []string) {
 			case c.Stateful:
 				action += ", <strong>holds data</strong>"
 			}
-			*into = append(*into, row(action, code(v.Stack), code(c.Label(""), c.LogicalID), code(c.Type), code(strings.Join(paths, ", "))))
+			*into = append(*into, row(action, code(names.Label(stacknames.Planned(v))), code(c.Label(""), c.LogicalID), code(c.Type), code(strings.Join(paths, ", "))))
 		}
 	}
 	return losses, others

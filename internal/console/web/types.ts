@@ -20,6 +20,7 @@ export interface Heading {
   command: string;
   standing: string;
   stack: { account: string; region: string; name: string };
+  label?: string;
   owner: string;
   start: number;
   opened?: number;

@@ -109,17 +109,12 @@ func readOptions(given map[string]any, into *run.Options) error {
 	return nil
 }
 
-// alone refuses a stack that would share its record with one of another account: records are kept by name and region. It also refuses
-// one that two environments share because nothing says where they are: staging would be production.
+// alone refuses a stack that two environments share because nothing says where they are: staging would be production.
 func alone(o *order.Order, t order.Target) error {
 	for _, other := range o.Targets() {
 		if other.Place == t.Place && other.Environment != t.Environment && !t.Placed && !other.Placed {
 			return order.Failf("environment_invalid", "the environments %s and %s would have the same stack %s: say where each is with --environments",
 				t.Environment, other.Environment, t.Place.Name)
-		}
-		if other.Place.Name == t.Place.Name && other.Place.Region == t.Place.Region && other.Place.Account != t.Place.Account {
-			return order.Failf("record_shared", "the stack %s would have one record for the environments %s and %s, which are in the same region: "+
-				"give them regions of their own, or stacks of their own with a Stage for each in the app", t.Place.Name, t.Environment, other.Environment)
 		}
 	}
 	return nil

@@ -7,12 +7,10 @@ import (
 	"errors"
 	"maps"
 	"net/http"
-	"slices"
-
-	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -54,25 +52,18 @@ func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error
 	return need, described("not_allowed", err)
 }
 
-// outputs returns the outputs of a stack, none where it is not deployed. A record that is of another account's stack is refused.
+// outputs returns the outputs of a stack, none where it is not deployed.
 func (t *turn) outputs(ctx context.Context, at runlog.StackRef) (map[string]any, error) {
-	rec, _, _, err := t.Runs.States.LoadLenient(ctx, at.Name, at.Region)
+	files, err := stackstate.New(t.Runs.States, t.Runs.Log).Find(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	rec, _, _, err := files.LoadLenient(ctx)
 	if state.IsNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, unreadable(err)
-	}
-	accounts := map[string]bool{}
-	for _, r := range rec.Resources {
-		own, _ := r.Attributes["Arn"].(string)
-		if a, err := arn.Parse(cmp.Or(own, r.PhysicalID)); err == nil && a.AccountID != "" {
-			accounts[a.AccountID] = true
-		}
-	}
-	if len(accounts) > 0 && !accounts[at.Account] {
-		return nil, order.Failf("record_shared", "the record of the stack %s in %s is of account %s, not of %s: take another region or another name",
-			at.Name, at.Region, slices.Min(slices.Collect(maps.Keys(accounts))), at.Account)
 	}
 	return rec.Outputs, nil
 }

@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/rollouts/order"
 	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -91,26 +93,30 @@ func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog
 		return runlog.Header{}, order.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", w.Place.Name)
 	}
 	if w.Command == runlog.CommandDeploy {
-		if err := t.dependenciesIn(ctx, w.Target, req.Stacks[0].DependsOn); err != nil {
+		if err := t.checkDependencies(ctx, w.Target, req.Stacks[0].DependsOn); err != nil {
 			return runlog.Header{}, err
 		}
 	}
 	return t.Runs.Submit(ctx, req)
 }
 
-// dependenciesIn refuses a stack that depends on one which only other environments have. An export that its region lacks is looked for in
-// all regions, so production would be connected to staging.
-func (t *turn) dependenciesIn(ctx context.Context, target order.Target, ids []string) error {
+// checkDependencies refuses a stack that depends on one which only other environments have. ids are the stacks that it depends on.
+func (t *turn) checkDependencies(ctx context.Context, target order.Target, ids []string) error {
 	for _, other := range t.order.Targets() {
-		if !slices.Contains(ids, other.Stack.ID) || other.Stack.Region != "" || other.Place.Region == target.Place.Region {
+		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}
+		if !slices.Contains(ids, other.Stack.ID) || other.Stack.Region != "" || other.Place == here {
 			continue
 		}
-		switch _, _, _, err := t.Runs.States.LoadLenient(ctx, other.Place.Name, target.Place.Region); {
-		case state.IsNotFound(err):
+		files, err := stackstate.New(t.Runs.States, t.Runs.Log).Find(ctx, here)
+		if err != nil {
+			return err
+		}
+		switch etag, err := files.ETag(ctx); {
+		case err != nil:
+			return err
+		case etag == "":
 			return order.Failf("stack_not_found", "%s depends on the stack %s, which is not deployed in %s: add it to the services there",
 				target.Service, other.Stack.Path, target.Environment)
-		case err != nil:
-			return unreadable(err)
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
+	"github.com/slipway-cdk/slipway/internal/accounts"
 	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
@@ -38,10 +39,13 @@ func Serve() {
 
 // New connects rollouts to a control plane. It calls nothing.
 func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Desk {
-	uploads := &admission.Desk{Engine: p.Engine, Bucket: s3.NewClient(cfg, ""), Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region}
-	accounts := &controlplane.Accounts{Base: cfg, Own: env.Account()}
+	uploads := &admission.Desk{
+		Engine: p.Engine, Bucket: s3.NewClient(cfg, ""), Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
+	}
+	clients := &controlplane.Accounts{Base: cfg, Own: env.Account()}
+	p.Engine.AssetTargets = accounts.NewAssetStorage(clients, env.OwnStorage)
 	return Desk{Admission: uploads, Engine: &durable.Engine{
-		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: accounts.Config}, Program: isolated.Run,
+		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: clients.Config}, Program: isolated.Run,
 		Executions: executions{client: sfn.NewFromConfig(cfg), machine: env.RolloutStateMachine, wake: p.Engine.Wake},
 	}}
 }

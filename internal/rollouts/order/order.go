@@ -53,6 +53,8 @@ type Origin struct {
 	Account string `json:"account"`
 	Region  string `json:"region"`
 	Role    string `json:"role,omitempty"`
+	// Roles take the place of Role in single accounts, as in submit.Desk.
+	Roles map[string]string `json:"roles,omitempty"`
 	// OwnStorage is as submit.Desk has it.
 	OwnStorage bool `json:"ownStorage,omitempty"`
 	// Upload is the key that the order has come under, which proves whose it is. Assembly and Images are digests, as

@@ -77,7 +77,7 @@ func (o *Order) Target(environment, service string) (Target, error) {
 		return t, Failf("environment_invalid", "the stack %s was synthesized for %s, and the environment %s is %s/%s: leave out its env in the app",
 			t.Stack.Path, made, environment, t.Place.Account, t.Place.Region)
 	}
-	t.Role, t.Placed = cmp.Or(where["role"], o.Origin.Role), where["account"]+where["region"] != ""
+	t.Role, t.Placed = cmp.Or(where["role"], o.Origin.roleIn(t.Place.Account)), where["account"]+where["region"] != ""
 	return t, nil
 }
 
@@ -124,7 +124,15 @@ func (o *Order) RoleIn(account string) string {
 			return where["role"]
 		}
 	}
-	return o.Origin.Role
+	return o.Origin.roleIn(account)
+}
+
+// roleIn returns the role that the rollout's starter has for an account, or "".
+func (o Origin) roleIn(account string) string {
+	if role, listed := o.Roles[account]; listed {
+		return role
+	}
+	return o.Role
 }
 
 // stack is the one that a service names by its member stack, or else by its own name.

@@ -51,7 +51,7 @@ func (s Site) Request(ctx context.Context, o *order.Order, w builtin.Work, runID
 	}
 	desk := submit.Desk{
 		Engine: s.Runs, Account: w.Place.Account, Region: w.Place.Region, Holder: s.Runs.Holder, RunID: runID,
-		OwnStorage: o.Origin.OwnStorage && w.Place.Account == o.Origin.Account,
+		OwnStorage: o.Origin.OwnStorage,
 	}
 	if s.Accounts == nil {
 		w.Options.DeleteRetained = w.Command == runlog.CommandDestroy

@@ -12,6 +12,7 @@ if ! cmp -s pkg/diff/oracle/package.json "$cache/package.json" || [ ! -d "$cache
 	cp pkg/diff/oracle/package.json "$cache/package.json"
 	npm install --prefix "$cache" --silent --no-audit --no-fund --no-package-lock --ignore-scripts
 fi
+node pkg/diff/oracle/broadening.mjs "$cache"
 wheel=$cache/cfn_lint-$lint-py3-none-any.whl
 [ -f "$wheel" ] || pip download --quiet --no-deps --only-binary :all: --dest "$cache" "cfn-lint==$lint"
 [ -d "$corpus" ] || { echo "no corpus at $corpus: comparing the generated assemblies and one resource of every type" >&2; corpus=; }

@@ -7,5 +7,5 @@
 // Functions take the bridge's address for moto's own and what the bridge does not serve is passed on. The functions'
 // own calls go to the emulator through a Gateway, which keeps a book on them.
 //
-// Layers, extensions, container images and functions that stream their response are not in the room.
+// Layers, extensions, container images and functions that stream their response are not supported.
 package bridge

@@ -5,6 +5,7 @@ called here is not MiniStack's public interface: it is looked for first, and Min
 of it is missing or has other parameters.
 """
 
+import base64
 import hashlib
 import importlib
 import importlib.metadata
@@ -27,6 +28,7 @@ EXPECTED = [
     ("ministack.core.lambda_runtime", "execution_credentials", ["config"]),
     ("ministack.core.lambda_runtime", "Worker._spawn", ["self"]),
     ("ministack.services.ecr", "_get_authorization_token", ["data"]),
+    ("ministack.services.ecr", "_select_registry_request_scope", ["name", "headers", "query_params"]),
     ("ministack.services.stepfunctions", "_execute_task", ["state_def", "raw_input", "execution", "ctx"]),
     ("ministack.services.cloudformation.provisioners", "_nested_stack_lookup_name", ["physical_id_or_arn"]),
     ("ministack.services.cloudformation.handlers", "_describe_stack_resources", ["params"]),
@@ -117,16 +119,27 @@ def failure(kind, message):
 
 
 def registry_at(address: str) -> None:
-    """Has ECR name MiniStack itself as the registry, which it serves, in place of a host of AWS."""
+    """Has ECR name MiniStack itself as the registry, which it serves, in place of a host of AWS.
+
+    MiniStack reads the account and the region of a registry request from that host, so the password carries the host instead.
+    """
     ecr = vars(importlib.import_module("ministack.services.ecr"))
-    respond = ecr["json_response"]
+    respond, select = ecr["json_response"], ecr["_select_registry_request_scope"]
 
     def answer(data: dict[str, list[dict[str, str]]], *more: object) -> object:
         for access in data.get("authorizationData", []):
+            host = access["proxyEndpoint"].removeprefix("https://")
+            access["authorizationToken"] = base64.b64encode(f"AWS:{host}".encode()).decode()
             access["proxyEndpoint"] = address
         return respond(data, *more)
 
-    ecr["json_response"] = answer
+    def select_by_password(name: str, headers: dict[str, str], query_params: object) -> object:
+        scheme, _, token = headers.get("authorization", "").partition(" ")
+        if scheme == "Basic":
+            headers = {**headers, "host": base64.b64decode(token).decode().partition(":")[2]}
+        return select(name, headers, query_params)
+
+    ecr["json_response"], ecr["_select_registry_request_scope"] = answer, select_by_password
 
 
 def heed_timeout_paths(machines: Any) -> None:

@@ -205,15 +205,15 @@ func (w *world) parameter(name string) string {
 	return *out.Parameter.Value
 }
 
-const repository = "cdk-hnb659fds-container-assets-" + account + "-" + region
+// repository is the one that bootstrap creates for a new control plane.
+const repository = "cdkd-container-assets-" + account + "-" + region
 
 // furnish makes what the apps expect of their account.
 func (w *world) furnish() {
 	registry := ecr.NewFromConfig(w.cfg)
 	_, noTeam := ssm.NewFromConfig(w.cfg).PutParameter(w.Context(), &ssm.PutParameterInput{Name: new("/apps/team"), Value: new("platform"), Type: "String"})
-	_, noRepository := registry.CreateRepository(w.Context(), &ecr.CreateRepositoryInput{RepositoryName: new(repository)})
 	access, err := registry.GetAuthorizationToken(w.Context(), nil)
-	if err = errors.Join(err, noTeam, noRepository); err != nil {
+	if err = errors.Join(err, noTeam); err != nil {
 		w.Fatal(err)
 	}
 	if at := *access.AuthorizationData[0].ProxyEndpoint; at != *w.cfg.BaseEndpoint {
@@ -245,7 +245,7 @@ func (w *world) hasImages(words []string) {
 }
 
 func (w *world) hasPage(words []string) {
-	client, bucket := s3.NewClient(w.cfg, ""), "cdk-hnb659fds-assets-"+account+"-"+region
+	client, bucket := s3.NewClient(w.cfg, ""), "cdkd-assets-"+account+"-"+region
 	out, err := client.GetObject(w.Context(), &sdk.GetObjectInput{Bucket: &bucket, Key: &words[2]})
 	if err != nil {
 		w.Fatal(err)

@@ -66,6 +66,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 	does("import STACK APP --migrate-from-cloudformation --yes", 1, "allows migrate")
 	does("events STACK --cdkd", 1, "allows events")
 	w.firstPolicy()
+	does("diff APP", 0, "`slipway import "+stack+" --migrate-from-cloudformation`")
 	does("import STACK APP --migrate-from-cloudformation --yes", 0, "News")
 	if s, err := cfn.Stack(ctx, stack); s != nil || err != nil {
 		t.Fatalf("CloudFormation still has %+v, %v", s, err)
@@ -96,6 +97,9 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 		}
 	}
 	does("import STACK APP --yes --resource Jobs="+queue, 1, "two owners")
+	does("deploy APP --yes", 1, "was exported to CloudFormation")
+	does("import STACK APP --migrate-from-cloudformation --yes", 0, "News")
+	does("deploy APP --yes", 0, "no changes")
 }
 
 // firstPolicy brings back the policy that bootstrap writes, until the next test puts its own.

@@ -3,6 +3,7 @@
 package endtoend
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"strconv"
@@ -52,6 +53,9 @@ func live(t *testing.T, shared *world) {
 	w.live(web)
 	if want := len(data.Resources) + len(web.Resources); made.Created != want {
 		t.Errorf("it has created %d of %d resources", made.Created, want)
+	}
+	if stored, err := web.Encode(); err != nil || bytes.Contains(stored, []byte("cdk-hnb659fds-assets")) || !bytes.Contains(stored, []byte("cdkd-assets-")) {
+		t.Errorf("the code of a new control plane's stacks is not in Slipway's own storage: %v", err)
 	}
 	changed := []string{"-c", "message=Hello", "-c", "visibility=90"}
 	if c := w.guestbook(runlog.ResultSucceeded, "deploy", changed...).counts(); c.Updated != 2 || c.Created+c.Replaced+c.Deleted != 0 {

@@ -8,8 +8,11 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/slipway-cdk/slipway/internal/version"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -37,21 +40,68 @@ func TestAPackageNeedsNeitherGoNorACheckout(t *testing.T) {
 
 			u := userOf(t, plane).with("PATH=" + t.TempDir())
 			u.program = filepath.Join(root, c.program)
-			for _, args := range [][]string{
-				{"deploy", "--all", "--local", "--app", guestbook(t).Dir},
-				{"bootstrap", "--execution-policy", deployer, "--state-bucket", "slipway-" + plane},
-			} {
-				if r, err := u.changes(t, runlog.ResultSucceeded, args...); err != nil || r.counts().Created == 0 {
-					t.Fatalf("%s: %+v, %v", args[0], r, err)
-				}
-			}
-			var says struct{ Checks []check }
-			if err := json.Unmarshal(u.must(t, "doctor", "--json", "--state-bucket", "slipway-"+plane), &says); err != nil {
-				t.Fatal(err)
-			}
-			if !slices.ContainsFunc(says.Checks, func(c check) bool { return c.Name == "release" && c.Verdict == "ok" }) {
-				t.Errorf("program and control plane are not of one release: %+v", says.Checks)
-			}
+			u.deploysAndBootstraps(t, plane)
 		})
+	}
+}
+
+// installVariable is the Git repository whose HEAD is installed with `go install`.
+const installVariable = "SLIPWAY_TEST_INSTALL"
+
+func TestAProgramFromGoInstallBuildsItsControlPlane(t *testing.T) {
+	repository := os.Getenv(installVariable)
+	if repository == "" {
+		t.Skip("make test-install runs this")
+	}
+	commit := strings.TrimSpace(string(user{program: "git", dir: repository}.must(t, "rev-parse", "HEAD")))
+	url := "file://" + filepath.Join(t.TempDir(), "slipway.git")
+	user{program: "git", dir: repository}.must(t, "clone", "--quiet", "--bare", ".", strings.TrimPrefix(url, "file://"))
+	// The user keeps this machine's Go settings and caches. Git finds the module's repository at the local URL.
+	settings := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "AWS_") || strings.HasPrefix(v, "XDG_") })
+	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOENV"} {
+		settings = append(settings, name+"="+strings.TrimSpace(string(user{program: "go"}.must(t, "env", name))))
+	}
+	settings = append(settings, "GOFLAGS=-buildvcs=auto", "GOPRIVATE="+version.Module,
+		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url."+url+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+version.Module)
+
+	for name, script := range map[string]string{
+		"from a Git URL": `go install "$2/cli/slipway@$1"`,
+		"from a clone":   `git clone --quiet "$0" clone && cd clone && git checkout --quiet "$1" && go install ./cli/slipway`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			bin, plane := t.TempDir(), "i"+randomHex(4)
+			u := userOf(t, plane)
+			u.env, u.patience = slices.Concat(settings, u.env, []string{"GOBIN=" + bin}), 45*time.Minute
+			installer := u
+			installer.program, installer.dir = "sh", t.TempDir()
+			installer.must(t, "-c", script, url, commit, version.Module)
+
+			u.program = filepath.Join(bin, "slipway")
+			if got, want := string(u.must(t, "version")), "slipway "+version.Number+" (commit "+commit[:7]+","; !strings.HasPrefix(got, want) {
+				t.Errorf("the version is %q, want %q…", got, want)
+			}
+			u.deploysAndBootstraps(t, plane)
+		})
+	}
+}
+
+// deploysAndBootstraps checks an installed program outside the checkout: it deploys with --local, and it installs a control
+// plane of its own version.
+func (u user) deploysAndBootstraps(t *testing.T, plane string) {
+	t.Helper()
+	for _, args := range [][]string{
+		{"deploy", "--all", "--local", "--app", guestbook(t).Dir},
+		{"bootstrap", "--execution-policy", deployer, "--state-bucket", "slipway-" + plane},
+	} {
+		if r, err := u.changes(t, runlog.ResultSucceeded, args...); err != nil || r.counts().Created == 0 {
+			t.Fatalf("%s: %+v, %v", args[0], r, err)
+		}
+	}
+	var says struct{ Checks []check }
+	if err := json.Unmarshal(u.must(t, "doctor", "--json", "--state-bucket", "slipway-"+plane), &says); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.ContainsFunc(says.Checks, func(c check) bool { return c.Name == "release" && c.Verdict == "ok" }) {
+		t.Errorf("program and control plane are not of one release: %+v", says.Checks)
 	}
 }

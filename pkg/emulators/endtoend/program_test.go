@@ -4,6 +4,7 @@ package endtoend
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"os/exec"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -36,6 +38,8 @@ func slipwayIn(t *testing.T, home, plane string, args ...string) (out, told []by
 type user struct {
 	program, dir string
 	env          []string
+	// patience replaces the usual time limit of a command.
+	patience time.Duration
 }
 
 // userOf is a new user of a control plane, at home.
@@ -67,7 +71,7 @@ func (u user) must(t *testing.T, args ...string) []byte {
 
 func (u user) run(t *testing.T, args ...string) (out, told []byte, code int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(u.patience, patience))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, u.program, args...)
 	var stdout, stderr bytes.Buffer

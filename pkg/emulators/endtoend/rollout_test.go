@@ -72,7 +72,6 @@ func (r *rolling) reported(want string) {
 	}
 }
 
-// The emulator has one account, so the environments are two regions.
 func TestARolloutTakesTheGuestbookToProduction(t *testing.T) {
 	for _, mode := range []string{"control plane", "direct"} {
 		t.Run(mode, func(t *testing.T) {

@@ -42,7 +42,9 @@ func startEmulator(ctx context.Context, dir, work string) (*emulator, error) {
 	var said bytes.Buffer
 	e := &emulator{cmd: exec.CommandContext(ctx, python, launcher), url: "http://" + address.String()}
 	e.cmd.Dir, e.cmd.Stdout, e.cmd.Stderr = work, &said, &said
-	e.cmd.Env = append(os.Environ(), fmt.Sprint("GATEWAY_PORT=", address.Port), "BIND_HOST=127.0.0.1", "LOG_LEVEL=WARNING", "TMPDIR="+work)
+	// The IoT and SFTP servers ignore BIND_HOST and would listen on all interfaces.
+	e.cmd.Env = append(os.Environ(), fmt.Sprint("GATEWAY_PORT=", address.Port), "BIND_HOST=127.0.0.1", "IOT_MTLS_ENABLED=0", "SFTP_ENABLED=0",
+		"LOG_LEVEL=WARNING", "TMPDIR="+work)
 	if err := e.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("starting the emulator: %w", err)
 	}

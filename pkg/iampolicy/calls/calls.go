@@ -157,7 +157,8 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 			c = append(c, iampolicy.Call{Action: "sts:TagSession", Resource: form.Get("RoleArn")})
 		}
 		return c, nil
-	case "cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:GetTemplate", "cloudformation:DeleteStack":
+	case "cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:GetTemplate", "cloudformation:DeleteStack",
+		"cloudformation:DescribeStacks":
 		// The resource is the stack, whose id is not known before. CreateChangeSet is allowed on the template's macros
 		// besides, which the request does not name.
 		return call(service+":"+action, q.arn(service, "stack/"+form.Get("StackName")+"/*")), nil

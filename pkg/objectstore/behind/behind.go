@@ -262,7 +262,8 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 	}
 	if of.next == nil {
 		of.next = &write{key: key, run: run, kind: Head, of: of, render: render, follows: true, apart: s.apart[run]}
-		of.next.wanted, of.next.done = make(chan struct{}), make(chan struct{})
+		of.next.due, of.next.done = make(chan []*write, 1), make(chan struct{})
+		of.next.unwanted, of.next.wanted = context.WithCancel(context.WithoutCancel(ctx))
 		s.heads = append(s.heads, of.next)
 		go s.carryHead(context.WithoutCancel(ctx), of.next)
 	}
@@ -301,7 +302,7 @@ func (s *writer) await(ctx context.Context, which func(*write) bool) error {
 	s.mu.Lock()
 	waits := slices.DeleteFunc(slices.Concat(s.open, s.heads), func(w *write) bool { return !which(w) })
 	for _, w := range waits {
-		w.want()
+		s.want(w)
 	}
 	s.mu.Unlock()
 	for _, w := range waits {
@@ -397,7 +398,7 @@ func (s *writer) hurry() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, h := range s.heads {
-		h.hurry()
+		s.makeDue(h)
 	}
 }
 

@@ -28,12 +28,14 @@ type write struct {
 	body     []byte
 	cond     objectstore.Condition
 	of       *object
-	// render makes the body of a head when that takes no more changes. It waits until it is wanted.
+	// render makes the body of a head when that takes no more changes.
 	render func() ([]byte, error)
-	wanted chan struct{}
-	asked  bool
-	// hurried: nobody waits for it, it is only a good time to write it.
-	hurried bool
+	// due receives the writes that a head follows, once it is a good time to write the head.
+	due   chan []*write
+	isDue bool
+	// unwanted ends when a caller waits for the head, and with it the head's grace period.
+	unwanted context.Context
+	wanted   context.CancelFunc
 	// place is its place in the order, 0 for a head that takes changes. It follows what has a place up to after: of other objects only
 	// where it is a head, or the last of something.
 	place, after int
@@ -72,17 +74,20 @@ func (w *write) needs(o *write) bool {
 	return true
 }
 
-// want has a head written that takes changes.
-func (w *write) want() {
-	w.hurry()
-	w.hurried = false
+// want has a head written without a grace period, because a caller waits for it. The caller holds mu.
+func (s *writer) want(w *write) {
+	if w.due != nil {
+		w.wanted()
+		s.makeDue(w)
+	}
 }
 
-// hurry has it written though nobody waits for it.
-func (w *write) hurry() {
-	if w.wanted != nil && !w.asked {
-		w.asked, w.hurried = true, true
-		close(w.wanted)
+// makeDue has a head written although nobody may wait for it. The caller holds mu, so what the head waits for does not depend on when
+// its goroutine runs.
+func (s *writer) makeDue(w *write) {
+	if !w.isDue {
+		w.isDue = true
+		w.due <- s.predecessors(w)
 	}
 }
 
@@ -104,7 +109,7 @@ func (s *writer) follow(w *write) {
 	for _, h := range slices.Clone(s.heads) {
 		h.told = h.told || w.kind == Last && h.run == w.run
 		s.settle(h)
-		h.want()
+		s.want(h)
 	}
 	w.after, w.follows = s.order, true
 }
@@ -138,26 +143,21 @@ func (s *writer) begin(ctx context.Context, w *write) {
 // carryHead writes a head once somebody wants it, or after a while.
 func (s *writer) carryHead(ctx context.Context, w *write) {
 	defer close(w.done)
-	waiting, wanted := context.WithCancel(ctx)
-	defer wanted()
+	defer w.wanted()
+	waiting, stopWaiting := context.WithCancel(ctx)
 	go func() {
 		defer func() { // also where the process dies in its sleep
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			w.hurry()
+			s.makeDue(w)
 		}()
 		_ = s.clock.Sleep(waiting, linger)
 	}()
-	<-w.wanted
-	wanted()
+	predecessors := <-w.due
+	stopWaiting()
 	// Those who come while it waits for others share this write with them.
-	s.outwait(w)
-	s.mu.Lock()
-	hurried := w.hurried
-	s.mu.Unlock()
-	if hurried {
-		_ = s.clock.Sleep(ctx, grace) // what its owner has waited for is there, too, and leads to the next change
-	}
+	outwait(predecessors)
+	_ = s.clock.Sleep(w.unwanted, grace) // what its owner has waited for is there, too, and leads to the next change
 	s.mu.Lock()
 	if w.place == 0 {
 		s.settle(w)
@@ -166,24 +166,29 @@ func (s *writer) carryHead(ctx context.Context, w *write) {
 	s.carry(ctx, w)
 }
 
-// outwait returns when all stands that a write follows.
-func (s *writer) outwait(w *write) {
-	var waits []*write
-	s.mu.Lock()
-	if w.after > 0 {
-		waits = slices.DeleteFunc(slices.Clone(s.open), func(o *write) bool {
-			return o == w || o.place > w.after || o.apart && !w.apart || !w.needs(o)
-		})
+// predecessors returns the open writes that a write follows. The caller holds mu.
+func (s *writer) predecessors(w *write) []*write {
+	if w.after == 0 {
+		return nil
 	}
-	s.mu.Unlock()
-	for _, o := range waits {
-		_ = o.stands(context.Background()) // what has become of it its run tells
+	return slices.DeleteFunc(slices.Clone(s.open), func(o *write) bool {
+		return o == w || o.place > w.after || o.apart && !w.apart || !w.needs(o)
+	})
+}
+
+// outwait returns when some writes have ended. Their runs report their errors.
+func outwait(writes []*write) {
+	for _, w := range writes {
+		_ = w.stands(context.Background())
 	}
 }
 
 // carry makes a write when its time has come.
 func (s *writer) carry(ctx context.Context, w *write) {
-	s.outwait(w)
+	s.mu.Lock()
+	predecessors := s.predecessors(w)
+	s.mu.Unlock()
+	outwait(predecessors)
 	s.slots <- struct{}{}
 	defer func() { <-s.slots }()
 	s.mu.Lock()

@@ -91,7 +91,7 @@ func (f *fleet) answer(call, sent string) (int, string) {
 				content += "<item><instanceId>" + m.id + "</instanceId><instanceStatus><status>ok</status></instanceStatus><systemStatus><status>ok</status></systemStatus></item>"
 			}
 		}
-		return http.StatusOK, "<R><instanceStatusSet>" + content + "</instanceStatusSet></R>"
+		return http.StatusOK, "<DescribeInstanceStatusResponse><instanceStatusSet>" + content + "</instanceStatusSet></DescribeInstanceStatusResponse>"
 	case "DescribeAutoScalingGroups":
 		f.tick()
 		for _, m := range f.machines {

@@ -60,11 +60,14 @@ func (p *patcher) object(path []string, previous, desired, live map[string]any) 
 			continue
 		}
 		same := equal(previous[k], desired[k])
-		if same && !reaches(p.t.WriteOnly, at) {
+		if same && !p.resent(at) {
 			continue
 		}
 		p.changed = p.changed || !same
 		p.set = append(p.set, PatchOperation{Op: "add", Path: pointer(at), Value: desired[k]})
+		if other := readBackAs[p.t.Name+pointer(at)]; other != "" && desired[other] == nil && previous[other] == nil {
+			p.remove([]string{other}, desired[k])
+		}
 	}
 	for _, k := range sortedKeys(previous) {
 		at := append(path[:len(path):len(path)], k)
@@ -76,11 +79,26 @@ func (p *patcher) object(path []string, previous, desired, live map[string]any) 
 			continue
 		}
 		p.changed = true
-		p.removed = append(p.removed,
-			PatchOperation{Op: "add", Path: pointer(at), Value: previous[k]},
-			PatchOperation{Op: "remove", Path: pointer(at)})
+		p.remove(at, previous[k])
 	}
 }
+
+// remove removes a property whether or not the live model has it. placeholder is any value of the property's type.
+func (p *patcher) remove(at []string, placeholder any) {
+	p.removed = append(p.removed, PatchOperation{Op: "add", Path: pointer(at), Value: placeholder}, PatchOperation{Op: "remove", Path: pointer(at)})
+}
+
+// resent reports whether an unchanged property is sent along with other changes, because the live model lacks it.
+//
+// The source of a restored database or a read replica is not sent. RDS's handler compares the patched model with the live one, and would
+// take it for a new source, which it can't change (ImmutabilityHelper in aws-cloudformation-resource-providers-rds).
+func (p *patcher) resent(at []string) bool {
+	isDatabase := p.t.Name == "AWS::RDS::DBInstance"
+	return reaches(p.t.WriteOnly, at) && !(isDatabase && isExactly(p.t.ConditionalCreateOnly, at))
+}
+
+// readBackAs maps a write-only property to the alternative that the live model has in its place. The handler accepts only one of the two.
+var readBackAs = map[string]string{"AWS::CloudFormation::StackSet/TemplateURL": "TemplateBody"}
 
 // inner returns the three versions of an object that must be patched member by member: one that is there and holds
 // read-only values.

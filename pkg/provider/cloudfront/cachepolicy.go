@@ -12,7 +12,7 @@ import (
 
 func cachePolicy() kind {
 	return kind{
-		Type: "AWS::CloudFront::CachePolicy", Identity: direct.ByName,
+		Type: "AWS::CloudFront::CachePolicy", Identity: direct.ByName, Unmarkable: true,
 		Create: func(ctx context.Context, c *call) (string, error) {
 			out, err := submit(ctx, c.Client.CreateCachePolicy, &cloudfront.CreateCachePolicyInput{}, c.Properties)
 			if err != nil {

@@ -14,7 +14,7 @@ import (
 // function is written in the stage DEVELOPMENT; AutoPublish copies that to LIVE.
 func function() kind {
 	return kind{
-		Type: "AWS::CloudFront::Function", Identity: direct.ByName, CreateOnly: []string{"Name"},
+		Type: "AWS::CloudFront::Function", Identity: direct.ByName, Unmarkable: true, CreateOnly: []string{"Name"},
 		Unhandled: map[string]string{"FunctionMetadata": "no call takes it"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			in := cloudfront.CreateFunctionInput{FunctionCode: []byte(c.Text("FunctionCode")), Tags: tagSet(direct.TagsOf(c.Properties["Tags"]))}

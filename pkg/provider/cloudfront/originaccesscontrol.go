@@ -22,7 +22,7 @@ func originAccessControl() kind {
 		return direct.View{Attributes: map[string]string{"Id": "Id"}}.Of(c.Type, out.OriginAccessControl), nil
 	}
 	return kind{
-		Type: "AWS::CloudFront::OriginAccessControl", Identity: direct.ByName, Read: read,
+		Type: "AWS::CloudFront::OriginAccessControl", Identity: direct.ByName, Unmarkable: true, Read: read,
 		Create: func(ctx context.Context, c *call) (string, error) {
 			out, err := submit(ctx, c.Client.CreateOriginAccessControl, &cloudfront.CreateOriginAccessControlInput{}, c.Properties)
 			if err != nil {

@@ -70,7 +70,7 @@ func readDashboard(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, err
 	}
 	properties := map[string]any{"DashboardName": c.PhysicalID, "DashboardBody": aws.ToString(out.DashboardBody)}
-	if len(c.Properties)+len(c.Previous) == 0 || c.Known("Tags") != nil {
+	if c.Asks("Tags") {
 		tags, err := tagsOf(ctx, c, arn(c, "dashboard/"))
 		if err != nil {
 			return direct.Live{}, err

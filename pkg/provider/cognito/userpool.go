@@ -42,7 +42,7 @@ func userPool() mapped.Kind {
 			"EmailConfiguration EmailVerificationMessage EmailVerificationSubject LambdaConfig Policies SmsAuthenticationMessage SmsConfiguration "+
 			"SmsVerificationMessage UserAttributeUpdateSettings UserPoolAddOns UserPoolName UserPoolTier VerificationMessageTemplate",
 			doc{
-				"DeletionProtection": "INACTIVE", "UserPoolTier": "ESSENTIALS", "LambdaConfig": doc{}, "AutoVerifiedAttributes": []any{},
+				"LambdaConfig": doc{}, "AutoVerifiedAttributes": []any{},
 				"UserPoolAddOns": doc{"AdvancedSecurityMode": "OFF"}, "UserAttributeUpdateSettings": doc{"AttributesRequireVerificationBeforeUpdate": []any{}},
 			}),
 		mapped.After(factors+" MfaConfiguration", r.putFactors),
@@ -55,9 +55,18 @@ func (r pool) sending(ctx context.Context, c *call, in doc) error {
 	if mapped.Move(in, "Name", "PoolName"); mapped.Creating(c) {
 		return nil
 	}
+	// Cognito describes a pool with both of these and rejects an update that has both, as that of a drift revert would.
+	if mapped.Text(in, "Policies/PasswordPolicy/TemporaryPasswordValidityDays") != "" && in["AdminCreateUserConfig"] != nil {
+		in["AdminCreateUserConfig"] = mapped.Object(in, "AdminCreateUserConfig", "UnusedAccountValidityDays")
+	}
 	live, err := r.Describe(ctx, c)
 	if err == nil {
 		in["MfaConfiguration"] = live["MfaConfiguration"]
+		for name, standard := range map[string]string{"DeletionProtection": "INACTIVE", "UserPoolTier": "ESSENTIALS"} {
+			if !c.Has(name) && live[name] != standard {
+				in[name] = live[name]
+			}
+		}
 		in["UserPoolTags"], err = r.TagsOf(ctx, c, live)
 	}
 	return err

@@ -164,7 +164,7 @@ func (l *life) checkChange() error {
 	return l.remove(r)
 }
 
-// checkRemove: a property that is removed goes back to its default.
+// checkRemove: a property that is removed is reset or kept, as the case says.
 func (l *life) checkRemove() error {
 	full := maps.Clone(l.c.Properties)
 	for name, value := range l.c.Change {

@@ -45,6 +45,7 @@ func (l *life) drive(do action, req provider.Request) (provider.Progress, error)
 		if !errors.As(err, &failure) || failure.Undecided {
 			return p, err
 		}
+		repeat = !failure.NoEffect
 		if do == creating && failure.PhysicalID != "" {
 			remnant := req
 			remnant.PhysicalID, remnant.Previous, remnant.Properties, remnant.Token = failure.PhysicalID, req.Properties, nil, req.Token+"-remnant"

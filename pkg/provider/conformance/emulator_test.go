@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
+	sweep "github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -25,14 +27,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// TestMatrix runs every check of every case against the emulator, and compares what it measures with what the matrix says.
+// lifeCycle are the checks that run for every case, also in a sample.
+var lifeCycle = []string{"create", "change", "remove", "delete"}
+
+// TestMatrix runs the checks of every case against the emulator, and compares what it measures with what the matrix says.
+// The checks with faults take most of the time, so a sample runs them only for some cases.
 func TestMatrix(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
 		t.Fatal(err)
 	}
 	emulator := os.Getenv("SLIPWAY_TEST_EMULATOR")
-	for _, c := range cases {
+	for i, c := range cases {
+		whole := *update || sweep.Has(t, i, len(cases))
 		t.Run(c.Name, func(t *testing.T) {
 			known, err := measured.Read[results]("results", c.Name)
 			if err != nil {
@@ -40,12 +47,15 @@ func TestMatrix(t *testing.T) {
 			}
 			now := map[string]string{}
 			for _, check := range checks {
+				if !whole && !slices.Contains(lifeCycle, check.name) {
+					continue
+				}
 				t.Run(check.name, func(t *testing.T) {
 					result := run(t, c, check, emulator)
 					t.Logf("%-10s %-28s %-14s %s", emulator, c.Type, check.name, result)
 					now[check.name] = result
 					if was := known[emulator][check.name]; was != result && !*update {
-						t.Errorf("the matrix says %q: run with SLIPWAY_TEST_UPDATE=1", was)
+						t.Errorf("the result is %q, and the matrix says %q. If the new result is right, run with SLIPWAY_TEST_UPDATE=1.", result, was)
 					}
 				})
 			}

@@ -249,6 +249,14 @@ func (l *life) prepare() error {
 			return fmt.Errorf("making what it needs: %w", err)
 		}
 		l.needs[n.ID], l.order = r, append(l.order, n)
+		if n.Type == "AWS::S3::Bucket" && properties["Tags"] != nil {
+			// moto's CreateBucket drops the tags, and a bucket is emptied only while it has the auto-delete tag.
+			req := l.request(n.Type, n.ID, properties)
+			req.PhysicalID, req.Previous = r.id, without(properties, "Tags")
+			if _, err := l.settle(l.open()[n.Type].Update, req); err != nil {
+				return fmt.Errorf("tagging the bucket that it needs: %w", err)
+			}
+		}
 	}
 	for _, part := range []*map[string]any{&l.c.Properties, &l.c.Change, &l.c.Removed, &l.c.Replace} {
 		v, err := resolve(*part, l.ref)

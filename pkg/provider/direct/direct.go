@@ -57,6 +57,10 @@ type Kind[C any] struct {
 	// LookFirst: the service answers the creation of a name that is taken with the resource that has it, so that Find is asked
 	// before the first create. ByName only.
 	LookFirst bool
+	// Unmarkable is true for a type that has no place for the mark, so that Find returns its properties. Those can't tell our resource
+	// from an equal one of somebody else, so Find is called before the first create. Only a resource that appears later can be ours.
+	// ByName only.
+	Unmarkable bool
 
 	// Create makes the resource and returns its physical id (docs/state-format.md#physical-ids). It is one call: what the call
 	// can't set is a facet.
@@ -68,6 +72,10 @@ type Kind[C any] struct {
 	// CreateOnly lists the top-level properties that Create sets and no facet changes. Where the type can be updated in one of them and
 	// provider.SharesID, that update is left to Cloud Control.
 	CreateOnly []string
+	// Implied has the values of create-only properties that the template leaves out. Adding or removing such a value is not a change.
+	Implied map[string]any
+	// CheckUpdate rejects an update that the service would fail halfway. It is called before the first facet and sends no request.
+	CheckUpdate func(c *Call[C]) error
 	// Find reads what an earlier create has made: by name, or by Call.Mark. KindNotFound or a zero Found: nothing.
 	Find func(ctx context.Context, c *Call[C]) (Found, error)
 	// Stable returns how far the resource has come; nil: it is Settled when the call has been answered. An error ends the
@@ -101,8 +109,11 @@ type Facet[C any] struct {
 	Properties []string
 	// Created: Create sets them as well, so that a create does not put the facet.
 	Created bool
+	// AfterCreate makes every create put the facet. It is for a side effect that no property describes.
+	AfterCreate bool
 	// Defaults are what a property that is removed from the template becomes: Put finds it among the properties as if the
-	// template gave it. For a property without one Put asks Call.Removed.
+	// template gave it. For a property without one Put asks Call.Removed. A property that is provider.KeptWhenRemoved gets its
+	// default only in a rollback to a resource that had no value for it.
 	Defaults map[string]any
 	// Put sets the facet to c.Properties. It has the same effect made twice. A facet that takes several calls, each of which
 	// has to wait for the one before, makes one of them and answers ErrAgain while others are left.
@@ -129,6 +140,8 @@ type Live struct {
 	Properties map[string]any
 	// Attributes are what Fn::GetAtt reads.
 	Attributes map[string]any
+	// unread are the properties for which Call.Asks returned false.
+	unread []string
 }
 
 // Call is one step on one resource: the request (its properties with the defaults of removed ones) and the client of the
@@ -142,6 +155,8 @@ type Call[C any] struct {
 	unmarked bool
 	pos      *position
 	now      time.Time
+	// skipped collects the properties that a Read leaves out. Copies of the call share it. It is nil outside of a Read.
+	skipped map[string]bool
 }
 
 // Has reports whether the template gives a property.

@@ -2,19 +2,25 @@ package direct
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// doubt looks for what an earlier create has made. What has the mark is ours; a resource without tags is when it has what is
-// desired and an earlier call may have been made.
+// doubt looks for what an earlier create has made. What has the mark is ours; a resource without tags is ours if its name
+// was free before the first create, an earlier request may have created it, and it has the desired properties.
 func (m *machine[C]) doubt(ctx context.Context, c *Call[C], pos *position) (time.Duration, error) {
 	var found Found
 	if m.kind.Find != nil {
 		var err error
-		if found, err = m.kind.Find(ctx, c); err != nil && !provider.IsNotFound(m.errors.wrap(err)) {
+		switch found, err = m.kind.Find(ctx, c); {
+		case err == nil, m.errors.IsKind(err, provider.KindNotFound):
+		case pos.Unsent && !m.kind.LookFirst && m.errors.IsKind(err, provider.KindAccessDenied):
+			// The service itself rejects a name that is taken, so the create can go ahead. It just can't be recovered.
+			found, pos.Unchecked = Found{}, true
+		default:
 			return 0, err
 		}
 	}
@@ -27,6 +33,12 @@ func (m *machine[C]) doubt(ctx context.Context, c *Call[C], pos *position) (time
 			Kind: provider.KindAlreadyExists, Code: "AlreadyExists",
 			Message: fmt.Sprintf("there is a %s with this name, and this operation has not made it", c.Type),
 		}
+	case pos.Unsent:
+		pos.Phase, pos.Unsent = phaseCreate, false
+		if pos.Tries > 0 {
+			return time.Second, nil // The stored handle says that nothing was sent. The wait replaces it before the create.
+		}
+		return 0, nil
 	case pos.Taken && pos.Tries < maxTries:
 		return pause(pos.Tries), nil // the name is taken by something that can't be read yet
 	case pos.Taken:
@@ -45,9 +57,31 @@ func (m *machine[C]) ours(c *Call[C], found Found) bool {
 	case found.Tags != nil:
 		return found.Tags[markKey] == c.Mark()
 	case m.kind.Identity == ByName:
-		return c.Doubt && found.Properties != nil && asDesired(c, found.Properties)
+		wasFree := m.looksFirst() && !c.pos.Unchecked
+		return wasFree && c.Doubt && found.Properties != nil && asDesired(c, found.Properties)
 	}
 	return true
+}
+
+// looksFirst reports whether a create begins by checking that the name is free.
+func (m *machine[C]) looksFirst() bool {
+	return m.kind.Identity == ByName && (m.kind.LookFirst || m.kind.Unmarkable)
+}
+
+// withoutEffect marks the error of a create if it is certain that the operation has created nothing: no request was sent, or the
+// service has rejected each one.
+func withoutEffect[C any](c *Call[C], err error) error {
+	failure, ok := errors.AsType[*provider.Error](err)
+	if !ok || !c.Creating() || c.pos.ID != "" || failure.PhysicalID != "" {
+		return err
+	}
+	unknown := c.Doubt || c.pos.Doubts > 0 || c.pos.Taken || failure.Kind == provider.KindUnavailable || failure.Kind == provider.KindTimeout
+	if unknown && !c.pos.Unsent {
+		return err
+	}
+	marked := *failure
+	marked.NoEffect = true
+	return &marked
 }
 
 // asDesired reports whether a resource has every property that the template gives and that can be read of it.

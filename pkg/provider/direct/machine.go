@@ -38,27 +38,21 @@ var _ provider.Provider = (*machine[int])(nil)
 // Create implements provider.Provider.
 func (m *machine[C]) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	pos := position{Operation: opCreate, Phase: phaseCreate}
-	if m.kind.Find != nil && (m.kind.Identity == ByName && m.kind.LookFirst || req.Repeat) {
-		pos.Phase = phaseDoubt
+	if m.kind.Find != nil && (m.looksFirst() || req.Repeat) {
+		pos.Phase, pos.Unsent = phaseDoubt, !req.Repeat
 	}
 	return m.run(ctx, req, pos)
 }
 
 // Update implements provider.Provider.
 func (m *machine[C]) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	c := m.call(req, &position{})
-	for _, name := range changed(c) {
-		if !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return slices.Contains(f.Properties, name) }) {
-			code := "NotUpdatable"
-			if provider.SharesID(req.Type) {
-				code = provider.CodeHandOver
-			}
-			return provider.Progress{}, &provider.Error{
-				Kind: provider.KindImmutable, Code: code, Message: fmt.Sprintf("%s of %s can't be changed in place", name, req.Type),
-			}
-		}
+	pos := position{Operation: opUpdate, Phase: phaseFacets, ID: req.PhysicalID}
+	if err := m.checkUpdate(m.call(req, &pos)); err != nil {
+		rejected := *m.errors.wrap(err)
+		rejected.NoEffect = true
+		return provider.Progress{}, &rejected
 	}
-	return m.run(ctx, req, position{Operation: opUpdate, Phase: phaseFacets, ID: req.PhysicalID})
+	return m.run(ctx, req, pos)
 }
 
 // Delete implements provider.Provider.
@@ -88,7 +82,7 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 	if err != nil {
 		return provider.Snapshot{}, m.errors.wrap(err)
 	}
-	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes}, nil
+	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes, Unread: live.unread}, nil
 }
 
 // call is a step's view of the request.
@@ -102,7 +96,11 @@ func (m *machine[C]) call(req provider.Request, pos *position) *Call[C] {
 	if pos.Operation == opCreate {
 		req.Previous = nil
 	}
-	return &Call[C]{Request: req, Client: m.client(req.Account, req.Region), Doubt: req.Repeat || pos.Doubts > 0, unmarked: pos.Unmarked, pos: pos, now: m.clock.Now()}
+	if pos.Operation == opUpdate {
+		req = m.effective(req)
+	}
+	doubt := req.Repeat && !pos.Unsent || pos.Doubts > 0
+	return &Call[C]{Request: req, Client: m.client(req.Account, req.Region), Doubt: doubt, unmarked: pos.Unmarked, pos: pos, now: m.clock.Now()}
 }
 
 // run goes on from a position until the operation has ended or has to wait.
@@ -124,7 +122,7 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 			failure := m.errors.wrap(err)
 			throttled = failure.Kind == provider.KindThrottled
 			if wait, err = m.stumble(ctx, c, &pos, failure); err != nil {
-				return provider.Progress{}, m.named(pos, err)
+				return provider.Progress{}, m.named(pos, withoutEffect(c, err))
 			}
 			pos.Stumbles++
 		}
@@ -155,7 +153,7 @@ func (m *machine[C]) done(req provider.Request, pos position, live Live) provide
 	if pos.Operation == opDelete {
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}
 	}
-	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties}
+	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread}
 }
 
 // step makes the calls of one phase and moves the position on. wait > 0: the same position again, then.
@@ -260,7 +258,7 @@ func (m *machine[C]) pending(c *Call[C], pos position) bool {
 // due reports whether an operation has to put the facet.
 func (f Facet[C]) due(c *Call[C], operation string) bool {
 	if operation == opCreate {
-		return !f.Created && slices.ContainsFunc(f.Properties, c.Has)
+		return f.AfterCreate || !f.Created && slices.ContainsFunc(f.Properties, c.Has)
 	}
 	return slices.ContainsFunc(f.Properties, c.Changed)
 }
@@ -285,11 +283,17 @@ func (m *machine[C]) level(ctx context.Context, c *Call[C]) (Level, error) {
 }
 
 func (m *machine[C]) read(ctx context.Context, c *Call[C]) (Live, error) {
+	c.skipped = map[string]bool{}
 	live, err := m.kind.Read(ctx, c)
 	if err != nil {
 		return Live{}, err
 	}
 	live.Properties = withoutMark(m.kind.Type, live.Properties)
+	for _, name := range slices.Sorted(maps.Keys(c.skipped)) {
+		if c.Schema().Properties[name] != nil && live.Properties[name] == nil {
+			live.unread = append(live.unread, name)
+		}
+	}
 	return live, nil
 }
 
@@ -361,19 +365,6 @@ func (m *machine[C]) named(pos position, err error) error {
 	named := *failure
 	named.PhysicalID = pos.ID
 	return &named
-}
-
-// changed lists the properties that an update is about, sorted.
-func changed[C any](c *Call[C]) []string {
-	names := map[string]bool{}
-	for name := range c.Properties {
-		names[name] = c.Changed(name)
-	}
-	for name := range c.Previous {
-		names[name] = c.Changed(name)
-	}
-	maps.DeleteFunc(names, func(_ string, differs bool) bool { return !differs })
-	return slices.SortedFunc(maps.Keys(names), strings.Compare)
 }
 
 func needed(mode provider.WaitMode) Level {

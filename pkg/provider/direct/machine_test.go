@@ -232,6 +232,7 @@ func TestAForeignResourceIsNotTaken(t *testing.T) {
 
 func TestWithoutTagsOnlyWhatAnEarlierCallCanHaveMadeIsTaken(t *testing.T) {
 	k := kind(ByName)
+	k.Unmarkable = true
 	k.Find = func(_ context.Context, c *Call[*store]) (Found, error) {
 		return Found{ID: "q", Properties: c.Client.things["q"].properties}, nil
 	}

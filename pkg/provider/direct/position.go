@@ -49,6 +49,10 @@ type position struct {
 	// Doubts counts the creates without an answer; DoubtSince is when the last one was made.
 	Doubts     int       `json:"doubts,omitempty"`
 	DoubtSince time.Time `json:"doubtSince,omitzero"`
+	// Unsent is true until the lookup before the first create has ended. No create request of the operation has been sent until then.
+	Unsent bool `json:"unsent,omitempty"`
+	// Unchecked is true if that lookup was denied, so that a resource with the name may have existed before.
+	Unchecked bool `json:"unchecked,omitempty"`
 	// Taken: the service has said that the name is taken.
 	Taken bool `json:"taken,omitempty"`
 	// Unmarked: the create is made without the mark. There was nothing of its name before.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -93,9 +94,33 @@ func Dig(v any, path string) any {
 	return nil
 }
 
-// Asks reports whether a property that takes a call of its own is to be read: the resource has it, or nothing is known of the resource.
-func (c *Call[C]) Asks(property string) bool {
-	return c.Known(property) != nil || len(c.Properties)+len(c.Previous) == 0
+// Asks is AsksAny for one property.
+func (c *Call[C]) Asks(property string) bool { return c.AsksAny(property) }
+
+// AsksAny reports whether a Read should make the extra API call that some properties need. It should if the template or the state has
+// one of them, or if AsksAll. Otherwise the properties are reported as unread, so that drift detection does not take them for unset.
+func (c *Call[C]) AsksAny(properties ...string) bool {
+	if slices.ContainsFunc(properties, func(name string) bool { return c.Known(name) != nil || c.AsksAll(name) }) {
+		return true
+	}
+	c.Skips(properties...)
+	return false
+}
+
+// AsksAll reports whether a Read should return a property in full, including list items that the template does not name. That is so
+// if the request names the property in AlsoRead, or has no properties at all.
+func (c *Call[C]) AsksAll(property string) bool {
+	return slices.Contains(c.AlsoRead, property) || len(c.Properties)+len(c.Previous) == 0
+}
+
+// Skips reports properties as unread.
+func (c *Call[C]) Skips(properties ...string) {
+	if c.skipped == nil {
+		return
+	}
+	for _, name := range properties {
+		c.skipped[name] = true
+	}
 }
 
 // Sole is the resource in the answer of a call that lists by its id.

@@ -36,7 +36,7 @@ func globalTable() direct.Kind[*dynamodb.Client] {
 			}
 			return createTable(ctx, tableIn(c, c.Region))
 		},
-		Find: findTable, Stable: stableTable, Read: readGlobal, Prepare: dropReplicas, Delete: one.Delete, Gone: one.Gone,
+		Find: findTable, Stable: stableTable, Read: readGlobal, Prepare: dropReplicas, Delete: one.Delete, Gone: one.Gone, CheckUpdate: one.CheckUpdate,
 		Facets: []direct.Facet[*dynamodb.Client]{{Properties: mutable, Created: true, Put: func(_ context.Context, c *call) error { return checkReplicas(c) }}},
 		Unhandled: direct.Because(map[string]string{
 			"provisioned capacity is scaled by another service": "ReadProvisionedThroughputSettings WriteProvisionedThroughputSettings",

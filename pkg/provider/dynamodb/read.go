@@ -2,6 +2,7 @@ package dynamodb
 
 import (
 	"context"
+	"maps"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -25,7 +26,6 @@ func readTable(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	properties := tableModel(c, t)
 	properties["Tags"] = direct.TagModel(tags)
-	unrecorded := len(c.Properties) == 0 && len(c.Previous) == 0
 	for _, part := range []struct {
 		property string
 		drift    bool
@@ -37,7 +37,7 @@ func readTable(ctx context.Context, c *call) (direct.Live, error) {
 		{"KinesisStreamSpecification", false, readKinesis},
 		{"ResourcePolicy", false, readPolicy},
 	} {
-		if c.Known(part.property) == nil && !unrecorded && (!part.drift || len(c.Properties) > 0) {
+		if always := part.drift && len(c.Properties) == 0; !always && !c.Asks(part.property) {
 			continue
 		}
 		v, err := part.get(ctx, c)
@@ -142,6 +142,7 @@ func readKinesis(ctx context.Context, c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	maps.DeleteFunc(live, func(_ string, d types.KinesisDataStreamDestination) bool { return !streaming(d) })
 	wanted := direct.Text(object(c.Known("KinesisStreamSpecification"))["StreamArn"])
 	for arn, d := range live {
 		if arn != wanted && len(live) > 1 {

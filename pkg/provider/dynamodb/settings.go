@@ -11,23 +11,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// putTimeToLive: another attribute has to wait until the one before is no longer used. Saying again what is so is refused, so
-// that a refusal is held against what is so.
+// checkTimeToLive rejects another attribute for a TTL that stays enabled. It would take two requests, and DynamoDB rejects the second one for
+// half an hour or more, so that neither the update nor its rollback could enable the TTL again.
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTimeToLive.html
-func putTimeToLive(ctx context.Context, c *call) error {
-	before, now := object(c.Previous["TimeToLiveSpecification"]), object(c.Properties["TimeToLiveSpecification"])
-	was, is := direct.Text(before["Enabled"]) == "true", direct.Text(now["Enabled"]) == "true"
-	if was && (!is || direct.Text(before["AttributeName"]) != direct.Text(now["AttributeName"])) {
-		if err := setTimeToLive(ctx, c, direct.Text(before["AttributeName"]), false); err != nil {
-			return err
-		}
+func checkTimeToLive(c *call) error {
+	if was, is := expiresBy(c.Previous), expiresBy(c.Properties); was != "" && is != "" && was != is {
+		return direct.Invalid("the TTL attribute can't be changed while the TTL is enabled: deploy with the TTL disabled, wait an hour, " +
+			"and then enable it with the new attribute")
 	}
-	if !is {
-		return nil
-	}
-	return setTimeToLive(ctx, c, direct.Text(now["AttributeName"]), true)
+	return nil
 }
 
+// expiresBy returns the TTL attribute of a table's properties, or "" if the TTL is disabled.
+func expiresBy(properties map[string]any) string {
+	if spec := object(properties["TimeToLiveSpecification"]); direct.Text(spec["Enabled"]) == "true" {
+		return direct.Text(spec["AttributeName"])
+	}
+	return ""
+}
+
+func putTimeToLive(ctx context.Context, c *call) error {
+	if direct.Text(object(c.Properties["TimeToLiveSpecification"])["Enabled"]) == "true" {
+		return setTimeToLive(ctx, c, expiresBy(c.Properties), true)
+	}
+	if was := expiresBy(c.Previous); was != "" {
+		return setTimeToLive(ctx, c, was, false)
+	}
+	return nil
+}
+
+// setTimeToLive enables or disables the TTL. DynamoDB rejects a request for the current state, so an error is checked against that state.
 func setTimeToLive(ctx context.Context, c *call, attribute string, enabled bool) error {
 	_, err := c.Client.UpdateTimeToLive(ctx, &dynamodb.UpdateTimeToLiveInput{
 		TableName: &c.PhysicalID, TimeToLiveSpecification: &types.TimeToLiveSpecification{AttributeName: &attribute, Enabled: &enabled},
@@ -108,63 +121,6 @@ func putInsights(ctx context.Context, c *call) error {
 		}
 	}
 	return nil
-}
-
-// streaming reports whether a destination gets records, or will.
-func streaming(d types.KinesisDataStreamDestination) bool {
-	switch d.DestinationStatus {
-	case types.DestinationStatusActive, types.DestinationStatusEnabling, types.DestinationStatusUpdating:
-		return true
-	}
-	return false
-}
-
-// destinations are where the table's changes go, by the ARN of the stream.
-func destinations(ctx context.Context, c *call) (map[string]types.KinesisDataStreamDestination, error) {
-	out, err := c.Client.DescribeKinesisStreamingDestination(ctx, &dynamodb.DescribeKinesisStreamingDestinationInput{TableName: &c.PhysicalID})
-	if err != nil {
-		return nil, err
-	}
-	live := map[string]types.KinesisDataStreamDestination{}
-	for _, d := range out.KinesisDataStreamDestinations {
-		if streaming(d) {
-			live[aws.ToString(d.StreamArn)] = d
-		}
-	}
-	return live, nil
-}
-
-func putKinesis(ctx context.Context, c *call) error {
-	before, now := object(c.Previous["KinesisStreamSpecification"]), object(c.Properties["KinesisStreamSpecification"])
-	was, is := direct.Text(before["StreamArn"]), direct.Text(now["StreamArn"])
-	live, err := destinations(ctx, c)
-	if err != nil {
-		return err
-	}
-	if _, flows := live[was]; flows && was != is {
-		if _, err := c.Client.DisableKinesisStreamingDestination(ctx, &dynamodb.DisableKinesisStreamingDestinationInput{TableName: &c.PhysicalID, StreamArn: &was}); err != nil {
-			return err
-		}
-	}
-	if is == "" {
-		return nil
-	}
-	precision := types.ApproximateCreationDateTimePrecision(direct.Text(now["ApproximateCreationDateTimePrecision"]))
-	at, flows := live[is]
-	switch {
-	case !flows:
-		in := dynamodb.EnableKinesisStreamingDestinationInput{TableName: &c.PhysicalID, StreamArn: &is}
-		if precision != "" {
-			in.EnableKinesisStreamingConfiguration = &types.EnableKinesisStreamingConfiguration{ApproximateCreationDateTimePrecision: precision}
-		}
-		_, err = c.Client.EnableKinesisStreamingDestination(ctx, &in)
-	case precision != "" && precision != at.ApproximateCreationDateTimePrecision:
-		_, err = c.Client.UpdateKinesisStreamingDestination(ctx, &dynamodb.UpdateKinesisStreamingDestinationInput{
-			TableName: &c.PhysicalID, StreamArn: &is,
-			UpdateKinesisStreamingConfiguration: &types.UpdateKinesisStreamingConfiguration{ApproximateCreationDateTimePrecision: precision},
-		})
-	}
-	return err
 }
 
 // putPolicy puts the policy of a table or of its stream, or takes it away.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
@@ -26,7 +27,7 @@ func table() direct.Kind[*dynamodb.Client] {
 	return direct.Kind[*dynamodb.Client]{
 		Type: "AWS::DynamoDB::Table", Identity: direct.ByName,
 		CreateOnly: []string{"TableName", "KeySchema", "LocalSecondaryIndexes"},
-		Create:     createTable, Find: findTable, Stable: stableTable, Read: readTable,
+		Create:     createTable, Find: findTable, Stable: stableTable, Read: readTable, CheckUpdate: checkTimeToLive,
 		Facets: []direct.Facet[*dynamodb.Client]{
 			{
 				Properties: atOnce, Created: true, Put: putTable, Settle: true,
@@ -126,11 +127,15 @@ func describe(ctx context.Context, c *call) (*types.TableDescription, error) {
 	return out.Table, nil
 }
 
-// stableTable: no other change of a table is possible while one of its indexes is being built.
+// stableTable waits for a table and its indexes, because no other index can be changed while one is being built. A backfill takes as long as
+// the table is large, so it doesn't count towards the deadline: the rollback would delete the index.
 func stableTable(ctx context.Context, c *call) (direct.Level, error) {
 	t, err := describe(ctx, c)
 	if err != nil {
 		return direct.NotYet, err
+	}
+	if slices.ContainsFunc(t.GlobalSecondaryIndexes, func(i types.GlobalSecondaryIndexDescription) bool { return aws.ToBool(i.Backfilling) }) {
+		c.Prolong()
 	}
 	switch t.TableStatus {
 	case types.TableStatusActive:

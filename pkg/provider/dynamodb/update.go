@@ -101,7 +101,20 @@ func (i index) builtAs(live *types.GlobalSecondaryIndexDescription) bool {
 	return slices.Equal(keys(i.KeySchema), keys(live.KeySchema)) && slices.Equal(projected(i.Projection), projected(live.Projection))
 }
 
-// dropIndexes drops what the template no longer gives, and what has to be built anew; never what it has not given.
+// previousIndex returns an index as the previous template had it, or nil if it had none of that name.
+func previousIndex(c *call, name *string) map[string]any {
+	return itemWith(c.Previous["GlobalSecondaryIndexes"], "IndexName", *name)
+}
+
+// indexChanged reports whether the template has changed one of the given fields of an index. The live index may differ from the template
+// for other reasons, such as auto scaling, and an update leaves those differences alone.
+func indexChanged(c *call, name *string, fields ...string) bool {
+	before, now := previousIndex(c, name), itemWith(c.Properties["GlobalSecondaryIndexes"], "IndexName", *name)
+	return slices.ContainsFunc(fields, func(field string) bool { return !direct.Same(c.Type, field, before[field], now[field]) })
+}
+
+// dropIndexes deletes the indexes that the template has removed, and those whose keys or projection it has changed. The planner asks
+// for consent to the latter.
 func dropIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
 	if !c.Changed("GlobalSecondaryIndexes") {
 		return nil, nil
@@ -116,7 +129,12 @@ func dropIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateT
 	}
 	drop := direct.Without(names(before), names(now))
 	for _, i := range now {
-		if at := built(live, *i.IndexName); at != nil && !i.builtAs(at) {
+		switch at := built(live, *i.IndexName); {
+		case at == nil || i.builtAs(at):
+		case previousIndex(c, i.IndexName) == nil:
+			return nil, direct.Invalid("the table already has an index " + *i.IndexName + " with other keys or another projection: " +
+				"give the new index another name, or delete the existing one")
+		case indexChanged(c, i.IndexName, "KeySchema", "Projection"):
 			drop = append(drop, *i.IndexName)
 		}
 	}
@@ -140,7 +158,7 @@ func buildIndexes(c *call, live *types.TableDescription) (due []*dynamodb.Update
 		return nil, err
 	}
 	for _, i := range now {
-		if at := built(live, *i.IndexName); at != nil && i.builtAs(at) {
+		if at := built(live, *i.IndexName); at != nil && (i.builtAs(at) || !indexChanged(c, i.IndexName, "KeySchema", "Projection")) {
 			continue
 		}
 		in := dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{
@@ -189,6 +207,24 @@ func sameThroughput(want *types.ProvisionedThroughput, live *types.ProvisionedTh
 	return want == nil || live != nil && aws.ToInt64(want.ReadCapacityUnits) == aws.ToInt64(live.ReadCapacityUnits) && aws.ToInt64(want.WriteCapacityUnits) == aws.ToInt64(live.WriteCapacityUnits)
 }
 
+// keepScaled returns the desired capacity with the live number for whichever of reads and writes the template has not changed. UpdateTable
+// takes only both at once, and auto scaling may have moved the other one.
+func keepScaled(previous any, want *types.ProvisionedThroughput, live *types.ProvisionedThroughputDescription) *types.ProvisionedThroughput {
+	if want == nil || live == nil {
+		return want
+	}
+	pick := func(field string, desired, current *int64) *int64 {
+		if aws.ToInt64(current) > 0 && direct.Text(object(previous)[field]) == direct.Text(aws.ToInt64(desired)) {
+			return current
+		}
+		return desired
+	}
+	return &types.ProvisionedThroughput{
+		ReadCapacityUnits:  pick("ReadCapacityUnits", want.ReadCapacityUnits, live.ReadCapacityUnits),
+		WriteCapacityUnits: pick("WriteCapacityUnits", want.WriteCapacityUnits, live.WriteCapacityUnits),
+	}
+}
+
 func billingMode(live *types.TableDescription) types.BillingMode {
 	if live.BillingModeSummary == nil || live.BillingModeSummary.BillingMode == "" {
 		return types.BillingModeProvisioned
@@ -213,6 +249,9 @@ func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTab
 	if switched {
 		in.BillingMode, due = mode, true
 	}
+	if !switched {
+		want.ProvisionedThroughput = keepScaled(c.Previous["ProvisionedThroughput"], want.ProvisionedThroughput, live.ProvisionedThroughput)
+	}
 	if provisioned && (switched || c.Changed("ProvisionedThroughput")) && !sameThroughput(want.ProvisionedThroughput, live.ProvisionedThroughput) {
 		in.ProvisionedThroughput, due = want.ProvisionedThroughput, true
 	}
@@ -225,8 +264,11 @@ func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTab
 	}
 	for _, i := range list {
 		at := built(live, *i.IndexName)
-		if at == nil || !i.builtAs(at) || !switched && !c.Changed("GlobalSecondaryIndexes") {
+		if at == nil || !i.builtAs(at) || !switched && !indexChanged(c, i.IndexName, "ProvisionedThroughput", "OnDemandThroughput") {
 			continue
+		}
+		if !switched {
+			i.ProvisionedThroughput = keepScaled(previousIndex(c, i.IndexName)["ProvisionedThroughput"], i.ProvisionedThroughput, at.ProvisionedThroughput)
 		}
 		action := types.UpdateGlobalSecondaryIndexAction{IndexName: i.IndexName}
 		switch {
@@ -271,7 +313,7 @@ func changeWarmth(c *call, live *types.TableDescription) (due []*dynamodb.Update
 	}
 	for _, i := range list {
 		at := built(live, *i.IndexName)
-		if at == nil || !i.builtAs(at) {
+		if at == nil || !i.builtAs(at) || !indexChanged(c, i.IndexName, "WarmThroughput") {
 			continue
 		}
 		warm := at.WarmThroughput

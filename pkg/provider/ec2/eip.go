@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -55,6 +56,11 @@ func elasticIP() direct.Kind[*ec2.Client] {
 				}
 			}
 			_, err := c.Client.ReleaseAddress(ctx, &ec2.ReleaseAddressInput{AllocationId: &id})
+			if code := awscall.Code(err); code == "InvalidNetworkInterfaceID.NotFound" {
+				// Just after a NAT gateway is deleted, this is about its network interface. The address is still allocated.
+				// https://github.com/hashicorp/terraform-provider-aws/issues/49299
+				return &provider.Error{Kind: provider.KindConflict, Code: code, Message: "the address is still being disassociated", Err: err}
+			}
 			return err
 		},
 	}

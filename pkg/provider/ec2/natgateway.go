@@ -19,7 +19,7 @@ func natGateway() direct.Kind[*ec2.Client] {
 	return direct.Kind[*ec2.Client]{
 		Type: "AWS::EC2::NatGateway", Identity: direct.ByMark, CreateOnly: atCreation,
 		Create: func(ctx context.Context, c *call) (string, error) {
-			in := ec2.CreateNatGatewayInput{TagSpecifications: tagged(c, types.ResourceTypeNatgateway), ClientToken: aws.String(c.Mark())}
+			in := ec2.CreateNatGatewayInput{TagSpecifications: tagged(c, types.ResourceTypeNatgateway), ClientToken: c.AttemptToken()}
 			if err := direct.Into(c.Properties, &in, nil, atCreation...); err != nil {
 				return "", err
 			}

@@ -30,12 +30,6 @@ type rule struct {
 	model map[string]any
 }
 
-// everything is the rule that lets all traffic out, which a new group has.
-// https://docs.aws.amazon.com/vpc/latest/userguide/security-group-rules.html
-func everything() []any {
-	return []any{map[string]any{"CidrIp": "0.0.0.0/0", "IpProtocol": "-1"}}
-}
-
 // protocols are the numbers that the service knows a name for.
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_IpPermission.html
 var protocols = map[string]string{"1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6", "all": "-1"}

@@ -2,6 +2,7 @@ package ec2
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
@@ -32,10 +33,7 @@ func securityGroup() direct.Kind[*ec2.Client] {
 		},
 		Find: findSecurityGroup,
 		Facets: []direct.Facet[*ec2.Client]{
-			{
-				Properties: []string{"SecurityGroupEgress", "SecurityGroupIngress"}, Put: putRules,
-				Defaults: map[string]any{"SecurityGroupEgress": everything()},
-			},
+			{Properties: []string{"SecurityGroupEgress", "SecurityGroupIngress"}, Put: putRules},
 			tags(),
 		},
 		Read:   readSecurityGroup,
@@ -121,6 +119,9 @@ func putDirection(ctx context.Context, c *call, property string, live []rule, eg
 	if egress && c.Previous[property] == nil {
 		before = defaults
 	}
+	if egress && c.Removed(property) {
+		want = egressWithoutInlineRules(c, before, live)
+	}
 	var add []types.IpPermission
 	var changed []types.SecurityGroupRuleUpdate
 	var gone []string
@@ -139,7 +140,8 @@ func putDirection(ctx context.Context, c *call, property string, live []rule, eg
 		if _, stays := r.among(want); stays {
 			continue
 		}
-		if there, ok := r.among(live); ok {
+		// An allow-all rule that is a resource of its own is not the default rule.
+		if there, ok := r.among(live); ok && (c.Previous[property] != nil || !there.marked()) {
 			gone = append(gone, there.id)
 		}
 	}
@@ -167,15 +169,19 @@ func sendRules(ctx context.Context, c *call, egress bool, add []types.IpPermissi
 // stale makes the facet be put again, from a new reading: the rules that putDirection has read were no longer those that stand, because
 // an earlier call that nobody has heard of has been at work since.
 func stale(err error) error {
-	switch awscall.Code(err) {
-	case "InvalidPermission.Duplicate", "InvalidPermission.NotFound", "InvalidSecurityGroupRuleId.NotFound":
+	if isStale(err) {
 		return &provider.Error{Kind: provider.KindConflict, Code: awscall.Code(err), Message: "the rules of the group have changed since they were read", Err: err}
 	}
 	return err
 }
 
+// isStale reports whether a request failed because a rule was added or revoked after the rules were listed.
+func isStale(err error) bool {
+	return slices.Contains([]string{"InvalidPermission.Duplicate", "InvalidPermission.NotFound", "InvalidSecurityGroupRuleId.NotFound"}, awscall.Code(err))
+}
+
 // readSecurityGroup leaves out the rules that are resources of their own (AWS::EC2::SecurityGroupIngress and …Egress), which are told by
-// their mark, and the default of a template that says nothing of egress.
+// their mark, and the default rule of a group that has no other egress rules. Beside a rule resource, the default rule is drift.
 func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{GroupIds: []string{c.PhysicalID}})
 	if err != nil {
@@ -194,14 +200,19 @@ func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	for name, live := range map[string][]rule{"SecurityGroupIngress": ingress, "SecurityGroupEgress": egress} {
 		isEgress := name == "SecurityGroupEgress"
-		recorded, err := parseRules(ctx, c, c.Known(name), isEgress)
+		declared := c.Known(name)
+		if len(c.Properties) > 0 {
+			declared = c.Properties[name] // After an update, the previous rules no longer count.
+		}
+		recorded, err := parseRules(ctx, c, declared, isEgress)
 		if err != nil {
 			return direct.Live{}, err
 		}
 		var models []any
+		unrestricted := isEgress && declared == nil && !slices.ContainsFunc(live, rule.marked)
 		for _, r := range live {
 			_, ours := r.among(recorded)
-			standard := isEgress && c.Known(name) == nil && r.protocol == "-1" && (r.ipv4 == "0.0.0.0/0" || r.ipv6 == "::/0")
+			standard := unrestricted && r.allowsAll()
 			if ours || !r.marked() && !standard {
 				models = append(models, r.written(recorded, isEgress))
 			}

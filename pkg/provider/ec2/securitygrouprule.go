@@ -26,6 +26,9 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 			permissions := []types.IpPermission{r.permission()}
 			var made []types.SecurityGroupRule
 			if egress {
+				if err := makeRoomFor(ctx, c, r); err != nil {
+					return "", err
+				}
 				out, err := c.Client.AuthorizeSecurityGroupEgress(ctx, &ec2.AuthorizeSecurityGroupEgressInput{GroupId: &group, IpPermissions: permissions, TagSpecifications: marked})
 				if err != nil {
 					return "", err
@@ -56,7 +59,7 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 				ingress = outgoing
 			}
 			r, ok := want.among(ingress)
-			if !ok {
+			if !ok || egress && r.isDefault() {
 				return direct.Found{}, nil
 			}
 			want.id = r.id
@@ -126,10 +129,12 @@ func securityGroupIngress() direct.Kind[*ec2.Client] {
 
 // securityGroupEgress is known by the service's id of the rule.
 func securityGroupEgress() direct.Kind[*ec2.Client] {
-	return ruleKind("AWS::EC2::SecurityGroupEgress", true,
+	k := ruleKind("AWS::EC2::SecurityGroupEgress", true,
 		[]string{
 			"CidrIp", "CidrIpv6", "DestinationPrefixListId", "DestinationSecurityGroupId", "FromPort", "GroupId", "IpProtocol", "ToPort",
 		}, nil)
+	k.Facets = append(k.Facets, direct.Facet[*ec2.Client]{AfterCreate: true, Put: closeDefaultEgress})
+	return k
 }
 
 // ruleID is the physical id of a rule as the template has it.

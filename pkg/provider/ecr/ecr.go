@@ -37,9 +37,15 @@ func repository() mapped.Kind {
 		return cmp.Or(r.Also(ctx, c, live, "LifecyclePolicy", "GetLifecyclePolicy", ""), r.Also(ctx, c, live, "RepositoryPolicyText", "GetRepositoryPolicy", "policyText"))
 	}
 	lifecycle := r.Setting("LifecyclePolicy", "PutLifecyclePolicy", "", "DeleteLifecyclePolicy")
+	mutability := r.Update("PutImageTagMutability", "ImageTagMutability ImageTagMutabilityExclusionFilters", nil)
 	k := r.Kind(
 		r.Update("PutImageScanningConfiguration", "ImageScanningConfiguration", mapped.Doc{"ImageScanningConfiguration": mapped.Doc{"ScanOnPush": false}}),
-		r.Update("PutImageTagMutability", "ImageTagMutability ImageTagMutabilityExclusionFilters", nil),
+		mapped.Facet{Properties: mutability.Properties, Created: true, Put: func(ctx context.Context, c *mapped.Call) error {
+			if !c.Has("ImageTagMutability") {
+				return nil // The repository keeps its mutability, and the filters belong to that.
+			}
+			return mutability.Put(ctx, c)
+		}},
 		mapped.After("LifecyclePolicy", func(ctx context.Context, c *mapped.Call) error {
 			if mapped.Text(c.Properties, "LifecyclePolicy/LifecyclePolicyText") == "" { // it may name a registry and nothing else
 				delete(c.Properties, "LifecyclePolicy")

@@ -71,8 +71,10 @@ func attributes(property string, put func(ctx context.Context, c *call, values m
 	return facet{Properties: []string{property}, Put: func(ctx context.Context, c *call) error {
 		want := direct.TagsOf(c.Properties[property])
 		for key := range direct.TagsOf(c.Previous[property]) {
-			if _, stays := want[key]; !stays {
-				want[key] = attributeDefault(c, c.Properties, key)
+			// A target group rejects an empty value, so an attribute without a default keeps its value there.
+			standard := attributeDefault(c, c.Properties, key)
+			if _, stays := want[key]; !stays && (standard != "" || property != "TargetGroupAttributes") {
+				want[key] = standard
 			}
 		}
 		if len(want) == 0 {

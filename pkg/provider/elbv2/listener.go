@@ -52,7 +52,7 @@ func listener() kind {
 func putListener(ctx context.Context, c *call) error {
 	values := c.Given(listening...)
 	if protocol := c.Text("Protocol"); protocol == "HTTPS" || protocol == "TLS" {
-		for name, standard := range map[string]any{"AlpnPolicy": []any{"None"}, "MutualAuthentication": map[string]any{"Mode": "off"}, "SslPolicy": "ELBSecurityPolicy-2016-08"} {
+		for name, standard := range map[string]any{"AlpnPolicy": []any{"None"}, "MutualAuthentication": map[string]any{"Mode": "off"}} {
 			if c.Removed(name) {
 				values[name] = standard
 			}

@@ -3,7 +3,6 @@ package elbv2
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -37,9 +36,10 @@ func targetGroup() kind {
 		},
 		Facets: []facet{
 			{Properties: healthCheck, Created: true, Put: func(ctx context.Context, c *call) error {
-				removed := healthDefaults(c)
-				maps.DeleteFunc(removed, func(name string, _ any) bool { return !c.Removed(name) })
-				values := direct.Filled(c.Given(healthCheck...), removed)
+				values := c.Given(healthCheck...)
+				if c.Removed("HealthCheckPort") {
+					values["HealthCheckPort"] = defaultHealthCheckPort(c)
+				}
 				return direct.Err(direct.Submit(ctx, c.Client.ModifyTargetGroup, &elb.ModifyTargetGroupInput{TargetGroupArn: &c.PhysicalID}, values, nil))
 			}},
 			attributes("TargetGroupAttributes", func(ctx context.Context, c *call, values map[string]any) error {
@@ -52,27 +52,13 @@ func targetGroup() kind {
 	}
 }
 
-// healthDefaults depend on what the targets are.
+// defaultHealthCheckPort is the one setting of a health check that CloudFormation resets when it is removed.
 // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_CreateTargetGroup.html
-func healthDefaults(c *call) map[string]any {
-	d := map[string]any{
-		"HealthCheckEnabled": true, "HealthCheckIntervalSeconds": 30, "HealthCheckPath": "/", "HealthCheckPort": "traffic-port", "HealthCheckProtocol": "HTTP",
-		"HealthCheckTimeoutSeconds": 5, "HealthyThresholdCount": 5, "UnhealthyThresholdCount": 2, "Matcher": map[string]any{"HttpCode": "200"},
+func defaultHealthCheckPort(c *call) string {
+	if c.Text("Protocol") == "GENEVE" {
+		return "80"
 	}
-	switch protocol := c.Text("Protocol"); {
-	case c.Text("TargetType") == "lambda":
-		d["HealthCheckEnabled"], d["HealthCheckIntervalSeconds"], d["HealthCheckTimeoutSeconds"] = false, 35, 30
-	case c.Text("ProtocolVersion") == "GRPC":
-		d["HealthCheckPath"], d["Matcher"] = "/AWS.ALB/healthcheck", map[string]any{"GrpcCode": "12"}
-	case protocol == "GENEVE":
-		d["HealthCheckProtocol"], d["HealthCheckIntervalSeconds"], d["HealthCheckPort"], d["Matcher"] = "TCP", 10, "80", map[string]any{"HttpCode": "200-399"}
-	case !strings.HasPrefix(protocol, "HTTP"):
-		d["HealthCheckProtocol"], d["HealthCheckTimeoutSeconds"], d["Matcher"] = "TCP", 10, map[string]any{"HttpCode": "200-399"}
-	}
-	if cmp.Or(c.Properties["HealthCheckProtocol"], d["HealthCheckProtocol"]) == "TCP" {
-		d["HealthCheckPath"], d["Matcher"] = nil, nil
-	}
-	return d
+	return "traffic-port"
 }
 
 // putTargets takes the former ones out first: a group of functions has room for one.

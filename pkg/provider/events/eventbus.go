@@ -74,7 +74,7 @@ func readBus(ctx context.Context, c *call) (direct.Live, error) {
 	attributes := map[string]any{"Arn": aws.ToString(out.Arn), "Name": aws.ToString(out.Name)}
 	if policy := direct.ParseDocument(out.Policy); policy != nil {
 		attributes["Policy"] = aws.ToString(out.Policy)
-		if c.Known("Policy") != nil || len(c.Properties)+len(c.Previous) == 0 {
+		if c.Asks("Policy") {
 			properties["Policy"] = policy
 		}
 	}

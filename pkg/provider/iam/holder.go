@@ -2,7 +2,6 @@ package iam
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/service/iam"
@@ -12,7 +11,7 @@ import (
 
 // holder is how policies are put on a user or a group.
 type holder struct {
-	attach, detach, put, remove, get, attached ask
+	attach, detach, put, remove, get, list, attached ask
 }
 
 // ask makes a call on the resource, and returns the answer as JSON values.
@@ -60,25 +59,26 @@ func (h holder) facets() []direct.Facet[*iam.Client] {
 }
 
 func (h holder) putInline(ctx context.Context, c *call) error {
-	now := inline(c.Properties["Policies"])
-	names := slices.Sorted(maps.Keys(now))
-	for _, name := range direct.Without(slices.Sorted(maps.Keys(inline(c.Previous["Policies"]))), names) {
-		if _, err := h.remove(ctx, c, map[string]any{"PolicyName": name}); gone(err) != nil {
-			return err
-		}
-	}
-	for _, name := range names {
-		if _, err := h.put(ctx, c, map[string]any{"PolicyName": name, "PolicyDocument": now[name]}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return exchangeInline(c,
+		func(name string, document any) error {
+			return direct.Err(h.put(ctx, c, map[string]any{"PolicyName": name, "PolicyDocument": document}))
+		},
+		func(name string) error { return direct.Err(h.remove(ctx, c, map[string]any{"PolicyName": name})) })
 }
 
-// read adds the policies to a model: of the inline ones those that the record names, as other resources put some, too.
-func (h holder) read(ctx context.Context, c *call, model map[string]any) error {
+// read adds the policies to a model. It lists the inline policies only for drift detection, which names them in AlsoRead. Otherwise
+// it reads those that the template or the state names, so that a deploy or an import needs no permission to list them.
+func (h holder) read(ctx context.Context, c *call, model map[string]any) (err error) {
+	names := direct.Texts(direct.Dig(c.Known("Policies"), "*/PolicyName"))
+	if slices.Contains(c.AlsoRead, "Policies") {
+		if names, err = h.list.texts(ctx, c, "PolicyNames"); err != nil {
+			return err
+		}
+	} else if len(names) == 0 {
+		c.Skips("Policies")
+	}
 	var policies []any
-	for _, name := range direct.Texts(direct.Dig(c.Known("Policies"), "*/PolicyName")) {
+	for _, name := range names {
 		out, err := h.get(ctx, c, map[string]any{"PolicyName": name})
 		if gone(err) != nil {
 			return err

@@ -50,25 +50,3 @@ func on[In, Out any](operation direct.Operation[*iam.Client, In, Out, iam.Option
 		return err
 	}
 }
-
-// move takes a policy from the principals that the template no longer names and puts it on those that it names; all of them
-// when again is set, else the new ones.
-func move(ctx context.Context, c *call, kinds []principals, again bool) error {
-	for _, k := range kinds {
-		before, now := direct.Texts(c.Previous[k.property]), direct.Texts(c.Properties[k.property])
-		for _, name := range direct.Without(before, now) {
-			if err := gone(k.remove(ctx, c, name)); err != nil {
-				return err
-			}
-		}
-		if !again {
-			now = direct.Without(now, before)
-		}
-		for _, name := range now {
-			if err := k.put(ctx, c, name); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}

@@ -3,6 +3,7 @@ package iam
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
@@ -158,8 +159,8 @@ func readManagedPolicy(ctx context.Context, c *call) (direct.Live, error) {
 	}}, nil
 }
 
-// deleteManagedPolicy takes the policy from those that the record names. From anybody else, and from its other versions, only
-// when they stand in the way.
+// deleteManagedPolicy detaches the policy from the principals that its own properties name, and deletes it with its versions. If somebody
+// else has attached it, the delete fails as it does in CloudFormation: detaching it would change what they are allowed or denied.
 func deleteManagedPolicy(ctx context.Context, c *call) error {
 	for _, k := range attachedTo {
 		for _, name := range direct.Texts(c.Previous[k.property]) {
@@ -176,11 +177,10 @@ func deleteManagedPolicy(ctx context.Context, c *call) error {
 	if listErr != nil {
 		return listErr
 	}
-	for _, k := range attachedTo {
-		for _, name := range who[k.property] {
-			if err := gone(k.remove(ctx, c, name)); err != nil {
-				return err
-			}
+	if others := slices.Concat(who["Roles"], who["Users"], who["Groups"]); len(others) > 0 {
+		return &provider.Error{
+			Kind: provider.KindDependencyViolation, Code: "DeleteConflict", Err: err,
+			Message: "the policy is still attached to " + strings.Join(others, ", ") + ": detach it from them, and then repeat the command",
 		}
 	}
 	versions, listErr := otherVersions(ctx, c)

@@ -25,12 +25,12 @@ func policy() direct.Kind[*iam.Client] {
 		Facets: []direct.Facet[*iam.Client]{{
 			Properties: []string{"PolicyName", "PolicyDocument", "Roles", "Users", "Groups"},
 			Put: func(ctx context.Context, c *call) error {
-				if c.Previous != nil && c.Changed("PolicyName") {
-					if err := removePolicy(ctx, c); err != nil {
-						return err
-					}
+				if c.Previous == nil || !c.Changed("PolicyName") {
+					return move(ctx, c, inlineOn, c.Previous == nil || c.Changed("PolicyDocument"))
 				}
-				return move(ctx, c, inlineOn, c.Previous == nil || c.Changed("PolicyDocument") || c.Changed("PolicyName"))
+				return exchange([]string{*policyName(c)}, []string{*formerName(c)},
+					func(string) error { return move(ctx, c, inlineOn, true) },
+					func(string) error { return removePolicy(ctx, c) })
 			},
 		}},
 		Read: readPolicy, Delete: removePolicy,

@@ -2,6 +2,7 @@ package iam
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -58,17 +59,13 @@ func putBoundary(ctx context.Context, c *call) error {
 
 func attachPolicies(ctx context.Context, c *call) error {
 	before, now := direct.Texts(c.Previous["ManagedPolicyArns"]), direct.Texts(c.Properties["ManagedPolicyArns"])
-	for _, arn := range direct.Without(before, now) {
-		if _, err := c.Client.DetachRolePolicy(ctx, &iam.DetachRolePolicyInput{RoleName: &c.PhysicalID, PolicyArn: &arn}); gone(err) != nil {
-			return err
-		}
-	}
-	for _, arn := range direct.Without(now, before) {
-		if _, err := c.Client.AttachRolePolicy(ctx, &iam.AttachRolePolicyInput{RoleName: &c.PhysicalID, PolicyArn: &arn}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return exchange(direct.Without(now, before), direct.Without(before, now),
+		func(arn string) error {
+			return direct.Err(c.Client.AttachRolePolicy(ctx, &iam.AttachRolePolicyInput{RoleName: &c.PhysicalID, PolicyArn: &arn}))
+		},
+		func(arn string) error {
+			return direct.Err(c.Client.DetachRolePolicy(ctx, &iam.DetachRolePolicyInput{RoleName: &c.PhysicalID, PolicyArn: &arn}))
+		})
 }
 
 // inline are the inline policies of a property, by name.
@@ -83,30 +80,30 @@ func inline(v any) map[string]any {
 	return out
 }
 
+// exchangeInline puts the inline policies of the template and removes those that it no longer has.
+func exchangeInline(c *call, put func(name string, document any) error, remove func(name string) error) error {
+	now := inline(c.Properties["Policies"])
+	names := slices.Sorted(maps.Keys(now))
+	removed := direct.Without(slices.Sorted(maps.Keys(inline(c.Previous["Policies"]))), names)
+	return exchange(names, removed, func(name string) error { return put(name, now[name]) }, remove)
+}
+
 func putPolicies(ctx context.Context, c *call) error {
-	before, now := inline(c.Previous["Policies"]), inline(c.Properties["Policies"])
-	for name := range before {
-		if now[name] != nil {
-			continue
-		}
-		if _, err := c.Client.DeleteRolePolicy(ctx, &iam.DeleteRolePolicyInput{RoleName: &c.PhysicalID, PolicyName: &name}); gone(err) != nil {
-			return err
-		}
-	}
-	for name, document := range now {
-		text, err := direct.Document(document)
-		if err != nil {
-			return err
-		}
-		if _, err := c.Client.PutRolePolicy(ctx, &iam.PutRolePolicyInput{RoleName: &c.PhysicalID, PolicyName: &name, PolicyDocument: &text}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return exchangeInline(c,
+		func(name string, document any) error {
+			text, err := direct.Document(document)
+			if err != nil {
+				return err
+			}
+			return direct.Err(c.Client.PutRolePolicy(ctx, &iam.PutRolePolicyInput{RoleName: &c.PhysicalID, PolicyName: &name, PolicyDocument: &text}))
+		},
+		func(name string) error {
+			return direct.Err(c.Client.DeleteRolePolicy(ctx, &iam.DeleteRolePolicyInput{RoleName: &c.PhysicalID, PolicyName: &name}))
+		})
 }
 
 // readRole reads policies only as far as the record speaks of them: other resources put policies on a role, too
-// (AWS::IAM::Policy, AWS::IAM::ManagedPolicy). Without a record it reads all.
+// (AWS::IAM::Policy, AWS::IAM::ManagedPolicy). It reads all of them if the request AsksAll.
 func readRole(ctx context.Context, c *call) (direct.Live, error) {
 	out, err := c.Client.GetRole(ctx, &iam.GetRoleInput{RoleName: &c.PhysicalID})
 	if err != nil {
@@ -120,15 +117,14 @@ func readRole(ctx context.Context, c *call) (direct.Live, error) {
 	if r.PermissionsBoundary != nil {
 		properties["PermissionsBoundary"] = aws.ToString(r.PermissionsBoundary.PermissionsBoundaryArn)
 	}
-	unrecorded := len(c.Properties) == 0 && len(c.Previous) == 0
-	if unrecorded || c.Known("ManagedPolicyArns") != nil {
+	if c.Asks("ManagedPolicyArns") {
 		arns, err := attached(ctx, c)
 		if err != nil {
 			return direct.Live{}, err
 		}
 		properties["ManagedPolicyArns"] = direct.Models(arns)
 	}
-	if unrecorded || c.Known("Policies") != nil {
+	if c.Asks("Policies") {
 		names, err := inlineNames(ctx, c)
 		if err != nil {
 			return direct.Live{}, err
@@ -136,7 +132,7 @@ func readRole(ctx context.Context, c *call) (direct.Live, error) {
 		recorded := inline(c.Known("Policies"))
 		var policies []any
 		for _, name := range names {
-			if _, ok := recorded[name]; !ok && !unrecorded {
+			if _, ok := recorded[name]; !ok && !c.AsksAll("Policies") {
 				continue
 			}
 			p, err := c.Client.GetRolePolicy(ctx, &iam.GetRolePolicyInput{RoleName: &c.PhysicalID, PolicyName: &name})

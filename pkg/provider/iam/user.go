@@ -22,7 +22,8 @@ func user() direct.Kind[*iam.Client] {
 	policies := holder{
 		attach: asking((*iam.Client).AttachUserPolicy, name), detach: asking((*iam.Client).DetachUserPolicy, name),
 		put: asking((*iam.Client).PutUserPolicy, name), remove: asking((*iam.Client).DeleteUserPolicy, name),
-		get: asking((*iam.Client).GetUserPolicy, name), attached: asking((*iam.Client).ListAttachedUserPolicies, name),
+		get: asking((*iam.Client).GetUserPolicy, name), list: asking((*iam.Client).ListUserPolicies, name),
+		attached: asking((*iam.Client).ListAttachedUserPolicies, name),
 	}
 	belongings := append(policies.facets(),
 		membership("Groups", "GroupName", asking((*iam.Client).AddUserToGroup, name), asking((*iam.Client).RemoveUserFromGroup, name)),
@@ -80,7 +81,8 @@ func group() direct.Kind[*iam.Client] {
 	policies := holder{
 		attach: asking((*iam.Client).AttachGroupPolicy, name), detach: asking((*iam.Client).DetachGroupPolicy, name),
 		put: asking((*iam.Client).PutGroupPolicy, name), remove: asking((*iam.Client).DeleteGroupPolicy, name),
-		get: asking((*iam.Client).GetGroupPolicy, name), attached: asking((*iam.Client).ListAttachedGroupPolicies, name),
+		get: asking((*iam.Client).GetGroupPolicy, name), list: asking((*iam.Client).ListGroupPolicies, name),
+		attached: asking((*iam.Client).ListAttachedGroupPolicies, name),
 	}
 	bare := func(ctx context.Context, c *call) (direct.Live, error) {
 		out, err := c.Client.GetGroup(ctx, &iam.GetGroupInput{GroupName: &c.PhysicalID})

@@ -12,7 +12,7 @@ import (
 // alias has no tags: its key tells whether it is this operation's.
 func alias() direct.Kind[*kms.Client] {
 	return direct.Kind[*kms.Client]{
-		Type: "AWS::KMS::Alias", Identity: direct.ByName,
+		Type: "AWS::KMS::Alias", Identity: direct.ByName, Unmarkable: true,
 		CreateOnly: []string{"AliasName"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			name := c.Text("AliasName")

@@ -271,7 +271,7 @@ func readKey(ctx context.Context, c *call) (direct.Live, error) {
 	properties := direct.From(c.Type, k, nil)
 	properties["Tags"] = direct.TagModel(tags)
 	drift := len(c.Properties) == 0
-	if drift || c.Known("KeyPolicy") != nil {
+	if drift || c.Asks("KeyPolicy") {
 		out, err := c.Client.GetKeyPolicy(ctx, &kms.GetKeyPolicyInput{KeyId: &c.PhysicalID, PolicyName: aws.String(policyName)})
 		if err != nil {
 			return direct.Live{}, err
@@ -279,7 +279,7 @@ func readKey(ctx context.Context, c *call) (direct.Live, error) {
 		properties["KeyPolicy"] = direct.ParseDocument(out.Policy)
 	}
 	// Only keys of this kind can be rotated.
-	if symmetric := k.KeySpec == types.KeySpecSymmetricDefault && k.Origin != types.OriginTypeAwsCloudhsm; symmetric && (drift || c.Known("EnableKeyRotation") != nil) {
+	if symmetric := k.KeySpec == types.KeySpecSymmetricDefault && k.Origin != types.OriginTypeAwsCloudhsm; symmetric && (drift || c.Asks("EnableKeyRotation")) {
 		out, err := c.Client.GetKeyRotationStatus(ctx, &kms.GetKeyRotationStatusInput{KeyId: &c.PhysicalID})
 		if err != nil {
 			return direct.Live{}, err

@@ -14,7 +14,7 @@ import (
 
 func alias() direct.Kind[*client] {
 	return direct.Kind[*client]{
-		Type: "AWS::Lambda::Alias", Identity: direct.ByName,
+		Type: "AWS::Lambda::Alias", Identity: direct.ByName, Unmarkable: true,
 		CreateOnly: []string{"FunctionName", "Name"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			in := lambda.CreateAliasInput{RoutingConfig: routing(c)}
@@ -119,7 +119,7 @@ func readAlias(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, err
 	}
 	properties := aliasModel(c, out)
-	if len(c.Properties)+len(c.Previous) == 0 || c.Known("ProvisionedConcurrencyConfig") != nil {
+	if c.Asks("ProvisionedConcurrencyConfig") {
 		config, err := concurrency(ctx, c, function, name)
 		if err != nil {
 			return direct.Live{}, err

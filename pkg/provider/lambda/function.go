@@ -135,7 +135,8 @@ func findFunction(ctx context.Context, c *call) (direct.Found, error) {
 // https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
 func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	created := c.Previous == nil
-	active := c.Wait == provider.WaitFull || slices.ContainsFunc(afterwards, c.Has)
+	replaces := c.NameSuffix != "" && c.Wait != provider.WaitNone // It is about to get the traffic of the old function.
+	active := c.Wait == provider.WaitFull || replaces || slices.ContainsFunc(afterwards, c.Has)
 	if created && !active {
 		return direct.Ready, nil
 	}
@@ -168,6 +169,9 @@ func putConfiguration(ctx context.Context, c *call) error {
 	names := slices.DeleteFunc(slices.Clone(configuration), func(name string) bool { return !c.Changed(name) })
 	if c.Removed("LoggingConfig") {
 		c.Properties["LoggingConfig"] = map[string]any{"LogFormat": "Text", "LogGroup": "/aws/lambda/" + c.PhysicalID}
+	}
+	if c.Has("Environment") { // Lambda keeps the variables if Environment has no Variables.
+		c.Properties["Environment"] = direct.Filled(c.Properties["Environment"], map[string]any{"Variables": map[string]any{}})
 	}
 	in := lambda.UpdateFunctionConfigurationInput{FunctionName: &c.PhysicalID}
 	if err := direct.Into(c.Properties, &in, nil, names...); err != nil {

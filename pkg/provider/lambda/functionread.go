@@ -21,6 +21,10 @@ func readFunction(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, err
 	}
 	f := out.Configuration
+	if c.Creating() && f.State == types.StateFailed {
+		// A create doesn't always wait for a pending function, but it doesn't ignore a failure that has already happened.
+		return direct.Live{}, failed(string(f.StateReasonCode), f.StateReason, "the function could not be created")
+	}
 	properties := direct.From(c.Type, f, functionNames)
 	properties["Tags"] = direct.TagModel(out.Tags)
 	if f.ImageConfigResponse != nil && f.ImageConfigResponse.ImageConfig != nil {
@@ -50,24 +54,21 @@ func readFunction(ctx context.Context, c *call) (direct.Live, error) {
 }
 
 func readAfterwards(ctx context.Context, c *call, properties map[string]any) error {
-	wanted := func(property string) bool {
-		return len(c.Properties)+len(c.Previous) == 0 || c.Properties[property] != nil || c.Previous[property] != nil
-	}
-	if wanted("RuntimeManagementConfig") {
+	if c.Asks("RuntimeManagementConfig") {
 		out, err := c.Client.GetRuntimeManagementConfig(ctx, &lambda.GetRuntimeManagementConfigInput{FunctionName: &c.PhysicalID})
 		if err != nil {
 			return err
 		}
 		properties["RuntimeManagementConfig"] = runtimeManagement(out)
 	}
-	if wanted("RecursiveLoop") {
+	if c.Asks("RecursiveLoop") {
 		out, err := c.Client.GetFunctionRecursionConfig(ctx, &lambda.GetFunctionRecursionConfigInput{FunctionName: &c.PhysicalID})
 		if err != nil {
 			return err
 		}
 		properties["RecursiveLoop"] = string(out.RecursiveLoop)
 	}
-	if wanted("CodeSigningConfigArn") {
+	if c.Asks("CodeSigningConfigArn") {
 		out, err := c.Client.GetFunctionCodeSigningConfig(ctx, &lambda.GetFunctionCodeSigningConfigInput{FunctionName: &c.PhysicalID})
 		if err != nil {
 			return err

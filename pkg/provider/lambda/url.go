@@ -13,7 +13,7 @@ import (
 // url is the web address of a function or of an alias. There is one of each: the physical id is the ARN of what it calls.
 func url() direct.Kind[*client] {
 	return direct.Kind[*client]{
-		Type: "AWS::Lambda::Url", Identity: direct.ByName,
+		Type: "AWS::Lambda::Url", Identity: direct.ByName, Unmarkable: true,
 		CreateOnly: []string{"TargetFunctionArn", "Qualifier"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			var in lambda.CreateFunctionUrlConfigInput

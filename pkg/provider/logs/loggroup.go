@@ -18,6 +18,7 @@ func logGroup() direct.Kind[*cloudwatchlogs.Client] {
 		// The class of a group is settled when it is made.
 		// https://docs.aws.amazon.com/AmazonCloudWatch/latest/logs/CloudWatch_Logs_Log_Classes.html
 		CreateOnly: []string{"LogGroupName", "LogGroupClass"},
+		Implied:    map[string]any{"LogGroupClass": "STANDARD"},
 		Create:     direct.CreateNamed((*cloudwatchlogs.Client).CreateLogGroup, "LogGroupName", "LogGroupClass", "KmsKeyId", "DeletionProtectionEnabled"),
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {
 			group, err := getLogGroup(ctx, c, c.Text("LogGroupName"))
@@ -129,7 +130,7 @@ func readLogGroup(ctx context.Context, c *call) (direct.Live, error) {
 		}
 		properties["DataProtectionPolicy"] = direct.ParseDocument(out.PolicyDocument)
 	}
-	if len(c.Properties)+len(c.Previous) == 0 || c.Known("FieldIndexPolicies") != nil {
+	if c.Asks("FieldIndexPolicies") {
 		out, err := c.Client.DescribeIndexPolicies(ctx, &cloudwatchlogs.DescribeIndexPoliciesInput{LogGroupIdentifiers: []string{c.PhysicalID}})
 		if err != nil {
 			return direct.Live{}, err

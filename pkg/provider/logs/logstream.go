@@ -17,7 +17,7 @@ func logStream() direct.Kind[*cloudwatchlogs.Client] {
 		return c.Text("LogGroupName") + "|" + cmp.Or(c.Text("LogStreamName"), c.LogicalID+"-"+c.Mark()[:12])
 	}
 	return direct.Kind[*cloudwatchlogs.Client]{
-		Type: "AWS::Logs::LogStream", Identity: direct.ByName, CreateOnly: []string{"LogGroupName", "LogStreamName"},
+		Type: "AWS::Logs::LogStream", Identity: direct.ByName, Unmarkable: true, CreateOnly: []string{"LogGroupName", "LogStreamName"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			group, name, _ := strings.Cut(idOf(c), "|")
 			return idOf(c), direct.Err(c.Client.CreateLogStream(ctx, &cloudwatchlogs.CreateLogStreamInput{LogGroupName: &group, LogStreamName: &name}))

@@ -44,7 +44,8 @@ func cluster() kind {
 		Facets: []facet{
 			{
 				Properties: clusterSettings, Created: true, Put: putCluster,
-				Defaults: direct.Filled(sharedDefaults, map[string]any{"BacktrackWindow": 0, "EnableLocalWriteForwarding": false, "PerformanceInsightsEnabled": false}),
+				// The handler's ModelAdapter.setDefaults and Translator.modifyDbClusterRequest reset the last two.
+				Defaults: direct.Filled(sharedDefaults, map[string]any{"BacktrackWindow": 0, "BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false}),
 			},
 			steering("DBInstanceParameterGroupName", "DeleteAutomatedBackups"),
 			tags("cluster"),

@@ -29,12 +29,9 @@ var sharedSettings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade Ba
 	EnableCloudwatchLogsExports EnableIAMDatabaseAuthentication EngineVersion Iops ManageMasterUserPassword MasterUserPassword MasterUserSecret MonitoringInterval
 	MonitoringRoleArn NetworkType PerformanceInsightsRetentionPeriod Port PreferredBackupWindow PreferredMaintenanceWindow StorageType`)
 
-// sharedDefaults are what removed properties become. Those without one, such as versions, sizes and windows, stay as they are.
-// https://docs.aws.amazon.com/AmazonRDS/latest/APIReference/API_CreateDBInstance.html
-var sharedDefaults = map[string]any{
-	"AutoMinorVersionUpgrade": true, "BackupRetentionPeriod": 1, "CopyTagsToSnapshot": false, "DatabaseInsightsMode": "standard", "DeletionProtection": false,
-	"EnableIAMDatabaseAuthentication": false, "ManageMasterUserPassword": false, "MonitoringInterval": 0, "NetworkType": "IPV4",
-}
+// sharedDefaults are what CloudFormation's handlers of instances and clusters both reset. Nearly all other settings keep their values when
+// they are removed: see provider.KeptWhenRemoved.
+var sharedDefaults = map[string]any{"ManageMasterUserPassword": false}
 
 // together are properties of which the service takes none without the others.
 var together = [][]string{

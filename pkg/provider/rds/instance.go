@@ -43,13 +43,14 @@ func instance() kind {
 			if err != nil {
 				return direct.NotYet, err
 			}
-			return level(c, db.DBInstanceStatus, db.EngineVersion, db.PendingModifiedValues)
+			reached, err := level(c, db.DBInstanceStatus, db.EngineVersion, db.PendingModifiedValues)
+			if err != nil || reached < direct.Settled {
+				return reached, err
+			}
+			return applied(c, db)
 		},
 		Facets: []facet{
-			{
-				Properties: instanceSettings, Created: true, Put: putInstance,
-				Defaults: direct.Filled(sharedDefaults, map[string]any{"EnablePerformanceInsights": false, "MultiAZ": false, "PromotionTier": 1, "PubliclyAccessible": false}),
-			},
+			{Properties: instanceSettings, Created: true, Put: putInstance, Defaults: sharedDefaults},
 			{Properties: []string{"DBParameterGroupName"}, Created: true, Put: rebootForParameters},
 			steering("AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart", "DeleteAutomatedBackups"),
 			tags("db"),
@@ -120,6 +121,9 @@ func deleteInstance(ctx context.Context, c *call) error {
 	values := deletion(c)
 	if aws.ToString(db.DBClusterIdentifier) != "" {
 		values = map[string]any{"SkipFinalSnapshot": true} // the data are the cluster's
+	} else if aws.ToString(db.ReadReplicaSourceDBInstanceIdentifier)+aws.ToString(db.ReadReplicaSourceDBClusterIdentifier) != "" {
+		// RDS takes no final snapshot of a read replica, and CloudFormation's DeleteHandler asks for none.
+		values["SkipFinalSnapshot"], values["FinalDBSnapshotIdentifier"] = true, nil
 	} else if c.FinalSnapshot != "" && busy(db.DBInstanceStatus) {
 		return direct.ErrWait
 	}

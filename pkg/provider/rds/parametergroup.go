@@ -117,7 +117,7 @@ func (g groupCalls) put(ctx context.Context, c *call) error {
 		}
 	}
 	send := func(list []types.Parameter, by func(context.Context, *call, []types.Parameter) error) {
-		for some := range slices.Chunk(list, 20) {
+		for _, some := range batches(list) {
 			if err == nil {
 				err = by(ctx, c, some)
 			}
@@ -129,6 +129,30 @@ func (g groupCalls) put(ctx context.Context, c *call) error {
 		return direct.ErrWait // the change before is still being applied
 	}
 	return err
+}
+
+// dependentParameters are sets of parameters that RDS validates against each other. CloudFormation's handlers send each set in one request.
+// https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds
+var dependentParameters = []string{
+	"aurora_enhanced_binlog", "binlog_backup", "binlog_replication_globaldb",
+	"binlog_format", "rds.change_data_capture_streaming",
+	"character_set_server", "collation_server",
+	"enforce_gtid_consistency", "gtid-mode",
+	"password_encryption", "rds.accepted_password_auth_method",
+	"ssl_max_protocol_version", "ssl_min_protocol_version",
+}
+
+// batches divides parameters into requests of at most twenty. All dependent parameters fit into the first one.
+func batches(parameters []types.Parameter) [][]types.Parameter {
+	var first, rest []types.Parameter
+	for _, p := range parameters {
+		if slices.Contains(dependentParameters, aws.ToString(p.ParameterName)) {
+			first = append(first, p)
+		} else {
+			rest = append(rest, p)
+		}
+	}
+	return slices.Collect(slices.Chunk(append(first, rest...), 20))
 }
 
 func (g groupCalls) read(ctx context.Context, c *call) (direct.Live, error) {

@@ -24,11 +24,8 @@ var (
 
 func recordSet() kind {
 	return kind{
-		Type: "AWS::Route53::RecordSet", Identity: direct.ByName, CreateOnly: []string{"HostedZoneId", "HostedZoneName", "Name"},
+		Type: "AWS::Route53::RecordSet", Identity: direct.ByName, Unmarkable: true, CreateOnly: []string{"HostedZoneId", "HostedZoneName", "Name"},
 		Create: func(ctx context.Context, c *call) (string, error) {
-			if c.Text("HostedZoneId") != "" && c.Text("HostedZoneName") != "" {
-				return "", direct.Invalid("a record has HostedZoneId or HostedZoneName, not both")
-			}
 			k, err := keyOf(ctx, c, c.Properties)
 			set, wrong := desiredRecord(c)
 			if err = cmp.Or(err, wrong); err != nil {
@@ -69,6 +66,9 @@ func (k key) id() string {
 
 // keyOf goes by the properties before the physical id, which stays when an update changes the type or the set.
 func keyOf(ctx context.Context, c *call, properties map[string]any) (k key, err error) {
+	if c.Creating() && c.Text("HostedZoneId") != "" && c.Text("HostedZoneName") != "" {
+		return k, direct.Invalid("a record has HostedZoneId or HostedZoneName, not both")
+	}
 	switch p := strings.SplitN(c.PhysicalID, "|", 4); len(p) {
 	case 1:
 		k.name = p[0] // as CloudFormation knows it

@@ -1,6 +1,7 @@
 package s3bucket
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -124,6 +125,10 @@ func deleteBucket(ctx context.Context, c *call) error {
 	_, err := c.Client.DeleteBucket(ctx, &in)
 	if awscall.Code(err) != "BucketNotEmpty" || direct.TagsOf(c.Previous["Tags"])[autoDelete] != "true" {
 		return err
+	}
+	// Removing the tag from the live bucket is the way to save its objects from the CDK's handler, so it saves them here too.
+	if tags, tagsErr := bucketTags(ctx, c, c.PhysicalID); tagsErr != nil || tags[autoDelete] != "true" {
+		return cmp.Or(tagsErr, err)
 	}
 	for range maxPages {
 		if more, err := deletePage(ctx, c); err != nil || !more {

@@ -20,6 +20,7 @@ func readBucket(ctx context.Context, c *call) (direct.Live, error) {
 	live := map[string]any{}
 	for _, k := range append(protections(), configurations()...) {
 		if len(c.Properties) > 0 && c.Known(k.property) == nil {
+			c.Skips(k.property)
 			continue
 		}
 		v, err := k.get(ctx, c)

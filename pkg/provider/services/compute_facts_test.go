@@ -115,7 +115,7 @@ func TestWhatIsDeletedAndStillDescribedIsNotFound(t *testing.T) {
 		"AWS::ECS::TaskDefinition": `{"taskDefinition": {"status": "INACTIVE"}}`,
 	} {
 		for answer, gone := range map[string]bool{answer: true, strings.NewReplacer("INACTIVE", "ACTIVE", "terminated", "running").Replace(answer): false} {
-			p := directtest.Provider(t, setOf(typeName), typeName, clock.NewFake(time.Unix(1e9, 0)), func(*http.Request, string) (int, string) { return http.StatusOK, answer })
+			p := directtest.Provider(t, setOf(typeName), typeName, clock.NewFake(time.Unix(1e9, 0)), func(*http.Request, string) (int, string) { return reply("DescribeInstances", answer) })
 			if _, err := p.Read(t.Context(), provider.Request{Type: typeName, PhysicalID: "x"}); provider.IsNotFound(err) != gone {
 				t.Errorf("%s: %v", answer, err)
 			}

@@ -114,14 +114,17 @@ func TestWhatAPIGatewayIsSentAndAnswers(t *testing.T) {
 		dialogue{name: "an authorizer in use", typeName: "ApiGateway::Authorizer", id: "x", previous: `{"RestApiId":"a"}`, fails: provider.KindDependencyViolation,
 			calls: `DeleteAuthorizer => ConflictException Cannot delete authorizer 'x', is referenced in method: GET//orders`},
 		dialogue{name: "a key that another has put into the plan", typeName: "ApiGateway::UsagePlanKey", properties: `{"KeyId":"k","KeyType":"API_KEY","UsagePlanId":"p"}`,
-			fails: provider.KindAlreadyExists, calls: `CreateUsagePlanKey => ConflictException API Key is already subscribed to Usage Plan
+			fails: provider.KindAlreadyExists, calls: `GetUsagePlanKey => NotFoundException
+			CreateUsagePlanKey => ConflictException API Key is already subscribed to Usage Plan
 			GetUsagePlanKey /usageplans/p/keys/k => {"id":"k"}`},
 		dialogue{name: "a concurrent change is no taken name", typeName: "ApiGateway::Method", properties: `{"RestApiId":"a","ResourceId":"r","HttpMethod":"GET"}`,
-			calls: `PutMethod => ConflictException Unable to complete operation due to concurrent modification.
+			calls: `GetMethod => NotFoundException
+			PutMethod => ConflictException Unable to complete operation due to concurrent modification.
 			PutMethod {"authorizationType":"NONE"}
 			GetMethod => {"httpMethod":"GET"}`},
 		dialogue{name: "a method that is there", typeName: "ApiGateway::Method", properties: `{"RestApiId":"a","ResourceId":"r","HttpMethod":"GET"}`,
-			fails: provider.KindAlreadyExists, calls: `PutMethod => ConflictException Method already exists for this resource
+			fails: provider.KindAlreadyExists, calls: `GetMethod => NotFoundException
+			PutMethod => ConflictException Method already exists for this resource
 			GetMethod => {"httpMethod":"GET"}`},
 		dialogue{name: "another stack's role stays", typeName: "ApiGateway::Account", id: "x", previous: `{"CloudWatchRoleArn":"ours"}`,
 			calls: `GetAccount => {"cloudwatchRoleArn":"theirs"}`},
@@ -143,6 +146,8 @@ func TestWhatAPIGatewayIsSentAndAnswers(t *testing.T) {
 func TestWhatNoEmulatorShows(t *testing.T) {
 	const source = `"Source":{"Type":"GITHUB"}`
 	holdAll(t,
+		dialogue{name: "an equal database of somebody else is found before the create", typeName: "Glue::Database", properties: `{"DatabaseInput":{"Name":"d"}}`,
+			fails: provider.KindAlreadyExists, calls: `GetDatabase => {"Database":{"Name":"d"}}`},
 		dialogue{name: "an old client with the name is not taken for ours", typeName: "Cognito::UserPoolClient", repeat: true, properties: `{"UserPoolId":"p","ClientName":"web"}`,
 			calls: strings.Repeat(`ListUserPoolClients => {"UserPoolClients":[{"ClientId":"old","ClientName":"web"}]}
 			DescribeUserPoolClient => {"UserPoolClient":{"CreationDate":1.5e9}}
@@ -165,6 +170,6 @@ func TestWhatNoEmulatorShows(t *testing.T) {
 			calls: `DescribeTable => {"Table":{"DeletionProtectionEnabled":true,"Replicas":[{"RegionName":"us-east-1"}]}}
 			DeleteTable => ValidationException Resource cannot be deleted as it is currently protected against deletion.`},
 		dialogue{name: "a flow log is refused inside a good answer", typeName: "EC2::FlowLog", properties: `{"ResourceId":"v","ResourceType":"VPC"}`, fails: provider.KindFailed,
-			calls: `CreateFlowLogs => <r><unsuccessful><item><error><code>400</code><message>no</message></error></item></unsuccessful></r>`},
+			calls: `CreateFlowLogs => <CreateFlowLogsResponse><unsuccessful><item><error><code>400</code><message>no</message></error></item></unsuccessful></CreateFlowLogsResponse>`},
 	)
 }

@@ -15,7 +15,8 @@ func refusedWith(t *testing.T, req provider.Request, refusal string) error {
 	var first string
 	_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
 		code, message, _ := strings.Cut(refusal, " ")
-		if first == "" {
+		// The refusal is for the first write. A create may look for its name before that.
+		if lookup := req.PhysicalID == "" && (strings.HasPrefix(call, "GET ") || strings.HasPrefix(call, "Get")); first == "" && !lookup {
 			first = call
 		} else if call != first {
 			code, message = "NotFound", ""

@@ -20,8 +20,12 @@ func setOf(typeName string) direct.Set {
 	})]
 }
 
-// reply is a body as it is where it is whole, else in the envelope of the query protocol.
+// reply returns a whole body as it is, and wraps any other in the envelope of the query protocol. The root element R is short
+// for the one that the SDK expects of the call, unless the call is a REST request, which is named by its method and path.
 func reply(call, body string) (int, string) {
+	if strings.HasPrefix(body, "<R>") && !strings.Contains(call, " ") {
+		return http.StatusOK, strings.NewReplacer("<R>", "<"+call+"Response>", "</R>", "</"+call+"Response>").Replace(body)
+	}
 	if strings.HasPrefix(body, "{") || strings.HasPrefix(body, "<R>") {
 		return http.StatusOK, body
 	}
@@ -74,6 +78,9 @@ func TestEachModeWaitsAsFarAsItSaysAndWhoWaitsSeesAFailure(t *testing.T) {
 					Answer: func(call, _ string) (int, string) {
 						if calls++; calls == 1 && call == "DescribeLoadBalancers" {
 							return reply(call, "")
+						}
+						if calls == 1 && c.typeName == "Route53::RecordSet" {
+							return reply(call, "<R></R>")
 						}
 						if call == "CreateService" {
 							return reply(call, `{"service": {"serviceArn": "a/c/s"}}`)

@@ -241,8 +241,7 @@ func readTopic(ctx context.Context, c *call) (direct.Live, error) {
 	if logging := loggingModel(out.Attributes); len(logging) > 0 {
 		properties["DeliveryStatusLogging"] = logging
 	}
-	unrecorded := len(c.Properties) == 0 && len(c.Previous) == 0
-	if unrecorded || c.Known("DataProtectionPolicy") != nil {
+	if c.Asks("DataProtectionPolicy") {
 		policy, err := c.Client.GetDataProtectionPolicy(ctx, &sns.GetDataProtectionPolicyInput{ResourceArn: &c.PhysicalID})
 		if err != nil {
 			return direct.Live{}, err
@@ -265,6 +264,8 @@ func readTopic(ctx context.Context, c *call) (direct.Live, error) {
 		if len(list) > 0 {
 			properties["Subscription"] = list
 		}
+	} else {
+		c.Skips("Subscription")
 	}
 	return direct.Live{Properties: properties, Attributes: map[string]any{"TopicArn": c.PhysicalID, "TopicName": name}}, nil
 }

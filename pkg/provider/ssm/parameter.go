@@ -97,11 +97,7 @@ func readParameter(ctx context.Context, c *call) (direct.Live, error) {
 		}
 		properties["Tags"] = model
 	}
-	wanted := len(c.Properties)+len(c.Previous) == 0
-	for _, name := range described {
-		wanted = wanted || c.Properties[name] != nil || c.Previous[name] != nil
-	}
-	if wanted {
+	if c.AsksAny(described...) {
 		if err := describe(ctx, c, properties); err != nil {
 			return direct.Live{}, err
 		}

@@ -23,6 +23,8 @@ type Acting struct {
 	Role  Role // zero: under the credentials of the process
 	RunID string
 	Stack runlog.StackRef
+	// AccountPrefix is that of the stack's runlog.StateAddress. Nested stacks inherit it.
+	AccountPrefix bool
 }
 
 type actingKey struct{}

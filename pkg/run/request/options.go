@@ -69,6 +69,9 @@ type Options struct {
 	Stacks int `json:"stacks,omitempty"`
 	// StateFormat is the version that the record of a new stack gets. 0 leaves it to the engine.
 	StateFormat int `json:"stateFormat,omitempty"`
+	// StateAccount is the account of existing state that names none. Without it a stack outside the bucket's own account is refused if
+	// such state has its name and region.
+	StateAccount string `json:"stateAccount,omitempty"`
 }
 
 // Severity is that of what a deploy refuses, and a plan that is only looked at tells.

@@ -5,6 +5,7 @@ package request
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -15,8 +16,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// RequestVersion is the version of request.json.
+// Version is the version of request.json.
 const Version = 1
+
+// AccountsVersion is the version of a request with a stack whose state is below an account's prefix. Release 0.2.0 refuses it, and so
+// can't recover such a run into the state of another account.
+const AccountsVersion = 2
 
 // Request is what a run is asked to do: slipway/runs/{id}/request.json. The caller writes it once, before it
 // starts the execution; a deployment's Open writes one for each of its stacks.
@@ -49,8 +54,16 @@ type Request struct {
 	// PlanRun binds the run to a plan that was shown: a stack whose record or template has changed since is
 	// refused.
 	PlanRun string `json:"planRun,omitempty"`
+	// ShownIn is PlanRun for a run that starts from state which its own deployment may have changed. It limits only what the run deletes.
+	ShownIn string `json:"shownIn,omitempty"`
 	// Again are the nested stacks that run even where their resources stay as they are. A deployment tells the runs of its stacks.
 	Again []string `json:"again,omitempty"`
+	// DeferCleanup makes a deploy delete nothing and keep the exports that the template drops. Cleanup marks the second run of the same
+	// stack, which does the rest after the stacks that read from it have been deployed.
+	DeferCleanup bool `json:"deferCleanup,omitempty"`
+	Cleanup      bool `json:"cleanup,omitempty"`
+	// Slots are the holders of the slots that concern several stacks. A deployment tells the runs of its stacks.
+	Slots []SlotHolder `json:"slots,omitempty"`
 	// Holder is the process that submits the run, where it can be known that it is gone (--local, --direct): a
 	// run whose execution it has not come to start is then closed by the next process.
 	Holder string `json:"holder,omitempty"`
@@ -67,6 +80,14 @@ func (r *Request) Missing() string {
 	return ""
 }
 
+// Versioned returns the request with the lowest version that can describe it.
+func (r Request) Versioned() Request {
+	if r.Version = Version; slices.ContainsFunc(r.Stacks, func(s Stack) bool { return s.AccountPrefix }) {
+		r.Version = AccountsVersion
+	}
+	return r
+}
+
 // VaultRun is the run whose vault holds the request's secrets.
 func (r Request) VaultRun() string { return cmp.Or(r.Root, r.RunID) }
 
@@ -74,11 +95,20 @@ func (r Request) VaultRun() string { return cmp.Or(r.Root, r.RunID) }
 type Stack struct {
 	runlog.StackRef
 	DisplayName string `json:"displayName"`
+	// AccountPrefix is that of the stack's runlog.StateAddress. Label is "account/region/name" if another stack of the deployment has the
+	// same name. The engine sets both when the request is submitted.
+	AccountPrefix bool   `json:"accountPrefix,omitempty"`
+	Label         string `json:"label,omitempty"`
+	// Displaces is the account whose stack uses this stack's state key. The stack's run moves that state away before it plans.
+	Displaces string `json:"displaces,omitempty"`
 	// TemplateKey is the object that holds the template; empty for a destroy.
 	TemplateKey string            `json:"templateKey,omitempty"`
-	DependsOn   []string          `json:"dependsOn,omitempty"` // names of stacks in the request
+	DependsOn   []string          `json:"dependsOn,omitempty"` // IDs of stacks in the request; a caller may give names
 	Assets      []string          `json:"assets,omitempty"`    // Asset ids
 	Parameters  map[string]string `json:"parameters,omitempty"`
+	// AssetNames are the object keys and image tags that the stack's template may refer to, whether or not the run publishes them.
+	// It is nil in the request of an earlier release, and empty for a stack without assets.
+	AssetNames []string `json:"assetNames,omitzero"`
 	// NoEcho are the handles in the run vault under which the values of NoEcho parameters are.
 	NoEcho map[string]string `json:"noEcho,omitempty"`
 	// Defaults are those under which their Defaults are, which the stored template does not have.
@@ -101,6 +131,14 @@ type Stack struct {
 	Unchanged bool `json:"unchanged,omitempty"`
 }
 
+// ID tells the stack from the others of its deployment.
+func (s Stack) ID() string { return cmp.Or(s.Label, s.Name) }
+
+// State returns the address of the stack's state.
+func (s Stack) State() runlog.StateAddress {
+	return runlog.StateAddress{StackRef: s.StackRef, AccountPrefix: s.AccountPrefix}
+}
+
 // Asset is one asset to publish. The source is a path below the assembly that the publisher can read.
 type Asset struct {
 	ID    string         `json:"id"`
@@ -113,6 +151,8 @@ type Nested struct {
 	TemplateKey string            `json:"templateKey"`
 	Defaults    map[string]string `json:"defaults,omitempty"` // as Stack has them
 	Nested      map[string]Nested `json:"nested,omitempty"`   // by logical ID
+	// AssetNames are the object keys and image tags that the template refers to, itself or through its nested stacks.
+	AssetNames []string `json:"assetNames,omitempty"`
 }
 
 // Passed is what a nested stack gets from its parent besides values.
@@ -126,6 +166,8 @@ type Passed struct {
 	// Deployment begins the ids of the runs that a rollback of an earlier deployment takes back: all runs of one begin with the same
 	// moment. "" is every one.
 	Deployment string `json:"deployment,omitempty"`
+	// Deployments takes the place of Deployment while a plan is made, which shows the rollback of several deployments at once.
+	Deployments []string `json:"-"`
 	// Hold: what an update removes stays until the stack around it has done the rest.
 	Hold bool `json:"hold,omitempty"`
 	// Unknown are, while a plan is made, the parameters whose value is not known before the deploy of the parent, or is a secret of
@@ -144,7 +186,7 @@ type Upload struct {
 	Computed bool `json:"computed,omitempty"`
 }
 
-// Set holds the stacks of a request.
+// Set holds the names and regions of the stacks of a request, whatever their accounts.
 func (r Request) Set() map[state.Ref]bool {
 	set := map[state.Ref]bool{}
 	for _, s := range r.Stacks {
@@ -155,7 +197,7 @@ func (r Request) Set() map[state.Ref]bool {
 
 // Acting is the context of calls for the stack.
 func (s Stack) Acting(ctx context.Context, runID string) context.Context {
-	a := acting.Acting{RunID: runID, Stack: s.StackRef}
+	a := acting.Acting{RunID: runID, Stack: s.StackRef, AccountPrefix: s.AccountPrefix}
 	if s.Role != nil {
 		a.Role = *s.Role
 	}

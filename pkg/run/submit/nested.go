@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/assetname"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -18,18 +19,19 @@ import (
 const maxNested = 2500
 
 // nestedTemplates stores the templates of the stacks nested in s, in all depths.
-func (d Desk) nestedTemplates(ctx context.Context, root string, asm *assembly.Assembly, s *assembly.Stack, to assetstore.Redirect) (map[string]run.NestedTemplate, error) {
-	w := nestedWalk{desk: d, root: root, asm: asm, stack: s, to: to}
+func (d Desk) nestedTemplates(ctx context.Context, root string, asm *assembly.Assembly, s *assembly.Stack, to assetstore.Redirect, assets assetname.Set) (map[string]run.NestedTemplate, error) {
+	w := nestedWalk{desk: d, root: root, asm: asm, stack: s, to: to, assets: assets}
 	return w.store(ctx, s.Name, s.NestedTemplates, nil)
 }
 
 type nestedWalk struct {
-	desk  Desk
-	root  string
-	asm   *assembly.Assembly
-	stack *assembly.Stack
-	to    assetstore.Redirect
-	count int
+	desk   Desk
+	root   string
+	asm    *assembly.Assembly
+	stack  *assembly.Stack
+	to     assetstore.Redirect
+	assets assetname.Set
+	count  int
 }
 
 // store stores the given templates and what they name in turn. outer are the paths of the templates around them.
@@ -69,6 +71,10 @@ func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]
 		}
 		if n.Nested, err = w.store(ctx, parent+"/"+id, inner, append(slices.Clone(outer), path)); err != nil {
 			return nil, err
+		}
+		n.AssetNames = w.assets.In(string(body))
+		for _, child := range n.Nested {
+			n.AssetNames = assetname.Union(n.AssetNames, child.AssetNames)
 		}
 		if out == nil {
 			out = map[string]run.NestedTemplate{}

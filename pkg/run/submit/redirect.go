@@ -1,45 +1,96 @@
 package submit
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// redirected returns the stacks with the assets and references that they have where the state bucket names storage of one's own,
-// and what leads their nested templates there.
+// redirected returns the stacks with their assets and references redirected to Slipway's own storage, where their account and
+// region have one. It also returns the redirects, for the nested templates.
 func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.Submission) ([]*assembly.Stack, []assetstore.Redirect, error) {
 	redirects := make([]assetstore.Redirect, len(stacks))
 	if !d.OwnStorage || !sub.Deploys() {
 		return stacks, redirects, nil
 	}
-	known := map[string]assetstore.Storage{}
+	type user struct {
+		account, region string
+		role            run.Role
+	}
+	known := map[user]assetstore.Storage{}
 	out := make([]*assembly.Stack, len(stacks))
 	for i, s := range stacks {
 		out[i] = s
-		at := d.Place(s)
-		if len(s.Assets) == 0 || at.Account != d.Account {
-			continue // the storage is in the bucket's own account
+		if len(s.Assets) == 0 {
+			continue
 		}
-		own, ok := known[at.Region]
+		at, role := d.Place(s), *cmp.Or(d.role(s), &run.Role{})
+		own, ok := known[user{at.Account, at.Region, role}]
+		var err error
 		if !ok {
-			var err error
-			if own, err = assetstore.Read(ctx, d.Engine.Objects, at.Region); err != nil {
+			if own, err = d.ownStorage(ctx, at, role); err != nil {
 				return nil, nil, err
 			}
-			known[at.Region] = own
+			known[user{at.Account, at.Region, role}] = own
 		}
 		redirects[i] = assetstore.NewRedirect(s.Assets, at.Account, at.Region, own)
 		led := *s
 		led.Assets = redirects[i].Assets(s.Assets)
-		var err error
 		if led.Template, err = redirects[i].Template(s.Template); err != nil {
 			return nil, nil, diag.From(err).InStack(s.Name)
 		}
 		out[i] = &led
 	}
 	return out, redirects, nil
+}
+
+// ownStorage returns Slipway's storage for a stack, or the zero value where there is none. In the account of the state bucket a marker
+// names it. Another account can't write that marker, so its storage has fixed names, and counts if the stack's role can see it.
+func (d Desk) ownStorage(ctx context.Context, at runlog.StackRef, role run.Role) (assetstore.Storage, error) {
+	home := d.Account
+	if d.Engine.States != nil {
+		home = cmp.Or(d.Engine.States.Account, home)
+	}
+	if at.Account == home {
+		return assetstore.Read(ctx, d.Engine.Objects, at.Region)
+	}
+	if d.Engine.AssetTargets == nil {
+		return assetstore.Storage{}, nil
+	}
+	ctx = run.WithActing(ctx, run.Acting{Role: role, RunID: d.RunID, Stack: at})
+	if d.Engine.Roles != nil {
+		// The planner reports a role that can't be assumed.
+		if problem, err := d.Engine.Roles.Check(ctx, at.Account); problem != nil || err != nil {
+			return assetstore.Storage{}, err
+		}
+	}
+	own := assetstore.OnboardedNames(at.Account, at.Region)
+	err := d.Engine.AssetTargets.CheckTarget(ctx, asset.Target{Account: at.Account, Region: at.Region, Bucket: own.Bucket})
+	var missing *asset.MissingTargetError
+	var denied *asset.CheckDeniedError
+	switch {
+	case errors.As(err, &missing), errors.As(err, &denied):
+		return assetstore.Storage{}, nil
+	case err != nil:
+		return assetstore.Storage{}, fmt.Errorf("looking for the asset storage of stack %s: %w", at, err)
+	}
+	return own, nil
+}
+
+// prefetchDestinations checks the buckets and repositories of a request's assets while its templates are stored, and returns a
+// function that waits for that. It helps only where this process also plans the deploy.
+func (d Desk) prefetchDestinations(ctx context.Context, req run.Request) (wait func()) {
+	if !d.Engine.Together {
+		return func() {}
+	}
+	return planning.PrefetchDestinations(ctx, d.Engine.AssetTargets, req)
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -24,12 +25,22 @@ type Desk struct {
 	Holder string
 	// Role is what AWS is called under for the stacks; nil: the process's own credentials.
 	Role *run.Role
-	// OwnStorage has assets go to the storage that the state bucket names for their region, where it names one.
+	// Accounts has the roles that take the place of Role in single accounts. It may be nil.
+	Accounts *Accounts
+	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
 	OwnStorage bool
 	// RunID is the id of the run; "" draws one.
 	RunID string
 	// CreatedAt is when the run was asked for; zero is now.
 	CreatedAt time.Time
+}
+
+// Accounts holds the settings of single accounts. Desk has a pointer to it, so that desks remain comparable.
+type Accounts struct {
+	// Roles are the ARNs of roles by account. An empty ARN means no role.
+	Roles map[string]string
+	// ByStack has the roles that an admission policy has chosen, by the ID of the stack. They win over Roles.
+	ByStack map[string]*run.Role
 }
 
 // Prepare makes the request of a deployment run over the given stacks, in dependency order. Templates and secrets are
@@ -43,11 +54,14 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if err != nil || !sub.Deploys() {
 		return req, err
 	}
+	defer d.prefetchDestinations(ctx, req)()
+	app := d.appAssets(asm, stacks)
 	for i, s := range stacks {
+		req.Stacks[i].AssetNames = d.usableAssets(s, req.Stacks[i].Parameters, app)
 		if req.Stacks[i].TemplateKey, req.Stacks[i].Defaults, err = d.Engine.KeepSealed(ctx, req.RunID, s.Template, "template of stack "+s.Name); err != nil {
 			return req, err
 		}
-		if req.Stacks[i].Nested, err = d.nestedTemplates(ctx, req.RunID, asm, s, redirects[i]); err != nil {
+		if req.Stacks[i].Nested, err = d.nestedTemplates(ctx, req.RunID, asm, s, redirects[i], app); err != nil {
 			return req, err
 		}
 	}
@@ -86,8 +100,8 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 	for _, s := range stacks {
 		r := run.StackRequest{
 			StackRef:    d.Place(s),
-			DisplayName: s.DisplayName, DependsOn: s.DependsOn, Tags: s.Tags, Constructs: s.Constructs,
-			TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs, Role: d.Role,
+			DisplayName: s.DisplayName, DependsOn: d.dependencies(s, stacks), Tags: s.Tags, Constructs: s.Constructs,
+			TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs, Role: d.role(s),
 		}
 		if len(sub.Options.Tags) > 0 {
 			r.Tags = map[string]string{}
@@ -118,6 +132,41 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 		req.Stacks = append(req.Stacks, r)
 	}
 	return req, nil
+}
+
+func (d Desk) role(s *assembly.Stack) *run.Role {
+	if d.Accounts == nil {
+		return d.Role
+	}
+	if role, chosen := d.Accounts.ByStack[s.ID]; chosen {
+		return role
+	}
+	switch arn, listed := d.Accounts.Roles[d.Place(s).Account]; {
+	case !listed:
+		return d.Role
+	case arn == "":
+		return nil
+	default:
+		return &run.Role{ARN: arn}
+	}
+}
+
+// dependencies returns what a stack depends on. Where several selected stacks have a dependency's name, it returns the label of the one
+// that the assembly means.
+func (d Desk) dependencies(s *assembly.Stack, selected []*assembly.Stack) []string {
+	var all []string
+	for _, name := range s.DependsOnAmong(selected) {
+		named := func(other *assembly.Stack) bool { return other.Name == name }
+		meant := slices.DeleteFunc(s.Dependencies(), func(other *assembly.Stack) bool { return !named(other) })
+		if first := slices.IndexFunc(selected, named); len(meant) == 0 || !slices.ContainsFunc(selected[first+1:], named) {
+			all = append(all, name)
+			continue
+		}
+		for _, other := range meant {
+			all = append(all, d.Place(other).String())
+		}
+	}
+	return all
 }
 
 // Values are the values that a submission has for the parameters of a stack: what the command line says wins over

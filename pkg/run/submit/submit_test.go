@@ -73,11 +73,11 @@ func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 			{
 				StackRef: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "A"}, DisplayName: "App/A", TemplateKey: key(stacks[0]),
 				Parameters: map[string]string{"P": "app", "Q": "line"}, Tags: map[string]string{"team": "x"}, TerminationProtection: true,
-				Assets: []string{"code", "code", "site"}, Role: d.Role,
+				Assets: []string{"code", "code", "site"}, AssetNames: []string{}, Role: d.Role,
 			},
 			{
 				StackRef: runlog.StackRef{Account: "222222222222", Region: "us-east-1", Name: "B"}, DisplayName: "App/B", TemplateKey: key(stacks[1]),
-				DependsOn: []string{"A"}, Parameters: map[string]string{}, Assets: []string{"code.222222222222.us-east-1"}, Role: d.Role,
+				DependsOn: []string{"A"}, Parameters: map[string]string{}, Assets: []string{"code.222222222222.us-east-1"}, AssetNames: []string{}, Role: d.Role,
 			},
 		},
 		Assets: []run.AssetRequest{

@@ -180,7 +180,8 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	h.Version = read + 1
 	d := s.desk(h.RunID)
 	hand := d.hand
-	if h.Status == runlog.StatusSettling {
+	// Whoever recovers a run has to find the moves that it has begun, so that header is not written behind either.
+	if h.Status == runlog.StatusSettling || len(h.Moving) > 0 {
 		hand = d.handStanding
 	}
 	var end atomic.Pointer[json.RawMessage] // whoever writes for all may make the change

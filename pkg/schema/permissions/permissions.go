@@ -1,6 +1,6 @@
 // Package permissions tells which IAM actions the role needs under which resources are worked on, by type: those behind the calls of
-// the direct providers, and those that AWS lists for the handlers that Cloud Control runs. Whether policies allow them is not in the
-// room.
+// the direct providers, and those that AWS lists for the handlers that Cloud Control runs. Package grants checks whether policies
+// allow them.
 package permissions
 
 import (
@@ -26,6 +26,9 @@ var parts = []string{"AWS::Lambda::Alias", "AWS::Lambda::LayerVersion", "AWS::La
 
 // seldom is the key of what only a lost answer or a leftover needs.
 const seldom = "-"
+
+// driftOnly is the key of the actions that only drift detection needs. A deploy does not require them.
+const driftOnly = "+drift"
 
 // The occasions on which a resource needs more than its properties tell. They are keys beside these.
 const (

@@ -157,7 +157,7 @@ func TestWhatDirectProvidersCallIsWhatTheyNeed(t *testing.T) {
 			continue
 		}
 		for property := range by {
-			if !slices.Contains([]string{"", seldom, Shifted, Interfaces}, property) && known.At(strings.Split(property, "/")) == nil {
+			if !slices.Contains([]string{"", seldom, driftOnly, Shifted, Interfaces}, property) && known.At(strings.Split(property, "/")) == nil {
 				t.Errorf("%s has no property %s", name, property)
 			}
 		}

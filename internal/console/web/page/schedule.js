@@ -60,8 +60,9 @@ function rank(tasks, first) {
 
 /** The tasks of one run, by waves. A phase waits for all of the one before it. @param {Heading} run @param {Op[]} ops */
 function ofRun(run, ops) {
+  const stack = run.label ?? run.stack.name;
   /** @type {Task[]} */
-  const tasks = ops.map((op) => ({ key: keyOf(op.run, op.id), op, stack: run.stack.name, needs: [], wave: 0, critical: false }));
+  const tasks = ops.map((op) => ({ key: keyOf(op.run, op.id), op, stack, needs: [], wave: 0, critical: false }));
   const byID = new Map(tasks.map((task) => [task.op.id, task]));
   for (const task of tasks) task.needs = task.op.after?.flatMap((id) => byID.get(id) ?? []) ?? [];
   /** @type {Task[]} */

@@ -26,7 +26,7 @@ export function Resources({ tasks }) {
 
 /** @param {Tab} props */
 export function Events({ run, all, tasks }) {
-  const stacks = new Map(run.runs.map((r) => [r.id, r.stack.name]));
+  const stacks = new Map(run.runs.map((r) => [r.id, r.label ?? r.stack.name]));
   const left = new Set(tasks.map((task) => task.key));
   const matches = searched();
   const { only } = place.value;

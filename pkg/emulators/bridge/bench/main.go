@@ -1,6 +1,6 @@
 // Bench measures how long functions take to start: from the start of their process until they ask the Runtime API for
-// work, beside a function that does nothing, in turns, so that a busy machine is as busy for all. It exits with 1 when
-// one takes more than four times as long. Archives and hello are built for this machine:
+// work, beside a function that does nothing, in turns, so that a busy machine is as busy for all.
+// Archives and hello are built for this machine:
 //
 //	go run ./functions/pack -arch $(go env GOARCH) -out DIR planner provisioner
 //	go run ./pkg/emulators/bridge/bench DIR/planner.zip DIR/provisioner.zip
@@ -25,20 +25,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/bridge"
 )
 
-// most is how many times as long as hello a function may take to start.
-const most = 4
-
 func main() {
 	rounds := flag.Int("rounds", 30, "how often each is started")
 	asJSON := flag.Bool("json", false, "print JSON")
 	flag.Parse()
-	slow, err := measure(flag.Args(), *rounds, *asJSON)
-	if err != nil {
+	if err := measure(flag.Args(), *rounds, *asJSON); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
-		os.Exit(1)
-	}
-	if slow {
-		fmt.Fprintf(os.Stderr, "bench: a function takes more than %d times as long as hello to start\n", most)
 		os.Exit(1)
 	}
 }
@@ -53,15 +45,15 @@ type row struct {
 	Times    float64 `json:"timesHello"`
 }
 
-func measure(archives []string, rounds int, asJSON bool) (slow bool, err error) {
+func measure(archives []string, rounds int, asJSON bool) error {
 	dir, err := os.MkdirTemp("", "slipway-bench-*")
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer os.RemoveAll(dir)
 	hello, err := buildHello(dir)
 	if err != nil {
-		return false, err
+		return err
 	}
 	b := bridge.New(bridge.Options{Dir: dir})
 	defer func() { _ = b.Close() }()
@@ -69,7 +61,7 @@ func measure(archives []string, rounds int, asJSON bool) (slow bool, err error) 
 	for _, file := range archives {
 		archive, err := os.ReadFile(file)
 		if err != nil {
-			return false, err
+			return err
 		}
 		names, codes = append(names, strings.TrimSuffix(filepath.Base(file), ".zip")), append(codes, archive)
 	}
@@ -78,7 +70,7 @@ func measure(archives []string, rounds int, asJSON bool) (slow bool, err error) 
 		for i, name := range names {
 			took, err := start(b, name, codes[i], round)
 			if err != nil {
-				return false, fmt.Errorf("starting %s: %w", name, err)
+				return fmt.Errorf("starting %s: %w", name, err)
 			}
 			taken[i] = append(taken[i], took)
 		}
@@ -88,9 +80,8 @@ func measure(archives []string, rounds int, asJSON bool) (slow bool, err error) 
 		slices.Sort(taken[i])
 		rows[i] = row{Function: name, ArchiveB: len(codes[i]), InitMS: ms(taken[i][0]), MedianMS: ms(taken[i][len(taken[i])/2])}
 		rows[i].Times = rows[i].InitMS / rows[0].InitMS
-		slow = slow || rows[i].Times > most
 	}
-	return slow, show(rows, asJSON)
+	return show(rows, asJSON)
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

@@ -43,8 +43,8 @@ interrupt() {
 
 interrupt halted
 $deploy steady
-! $deploy undone
-! $deploy stuck --no-rollback
+if $deploy undone; then exit 1; fi
+if $deploy stuck --no-rollback; then exit 1; fi
 interrupt cut
 
 # What is in the write-ahead logs goes into the files.

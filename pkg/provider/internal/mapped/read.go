@@ -85,7 +85,7 @@ func (r *Resource) Read(ctx context.Context, c *Call) (direct.Live, error) {
 
 // Wanted reports whether what takes a call of its own is to be read: the template or the record speaks of it, or there is neither.
 func Wanted(c *Call, properties string) bool {
-	return len(c.Properties)+len(c.Previous) == 0 || slices.ContainsFunc(strings.Fields(properties), func(name string) bool { return c.Known(name) != nil })
+	return c.AsksAny(strings.Fields(properties)...)
 }
 
 // Also adds to a description a property that is Wanted, from a path of an operation's answer.

@@ -68,6 +68,7 @@ func (r *Resource) Kind(facets ...Facet) Kind {
 	}
 	if r.Identity != direct.ByPut {
 		k.Find = r.find
+		k.Unmarkable = r.Identity == direct.ByName && r.Marked == "" && r.Tags.At == ""
 	}
 	if r.Tags.Add != "" {
 		k.Facets = append(k.Facets, r.tagFacet())

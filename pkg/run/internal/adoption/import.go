@@ -102,6 +102,9 @@ func (im importer) claim(ctx context.Context, d *drafting.Draft, want *drafting.
 	if err != nil {
 		return nil, err
 	}
+	if err := q.refuseReplacement(r, f); err != nil {
+		return nil, err
+	}
 	im.differing[r] = append(q.reconcile(r, f), want.Unknown...)
 	if err := im.own(ctx, d, want.LogicalID, r); err != nil {
 		return nil, err

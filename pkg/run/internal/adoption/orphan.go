@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -70,6 +69,23 @@ func (o *orphaner) means(path string) (meant bool) {
 	return meant
 }
 
+// releaseUnused releases the orphans and pending deletions that are named by physical ID or by logical ID.
+func (o *orphaner) releaseUnused(st *task.Stack) {
+	for _, name := range names.Sorted(o.met) {
+		id := name[strings.LastIndexByte(name, '/')+1:]
+		if drafting.Address(st.Name, id) != name {
+			id = name
+		}
+		for _, unused := range st.Ledger.Unused(id) {
+			if unused.Resource.PhysicalID == name || drafting.Address(st.Name, unused.LogicalID) == name {
+				o.met[name] = true
+				st.Ledger.Release(unused.Resource)
+				o.report.Edits = append(o.report.Edits, drafting.Told(st, drafting.Edit(st, tasks.Forgotten, unused.LogicalID, unused.Resource)))
+			}
+		}
+	}
+}
+
 func (o *orphaner) stack(ctx context.Context, st *task.Stack, source request.Nested) error {
 	var declared map[string]*template.Resource
 	if source.TemplateKey != "" {
@@ -80,12 +96,13 @@ func (o *orphaner) stack(ctx context.Context, st *task.Stack, source request.Nes
 			declared = t.Resources
 		}
 	}
+	o.releaseUnused(st)
 	for _, id := range names.Sorted(st.Ledger.Record.Resources) {
 		r, wanted, address := st.Ledger.Record.Resources[id], declared[id], drafting.Address(st.Name, id)
 		byPath := wanted != nil && o.means(drafting.ConstructPath(wanted))
 		meant := o.means(address) || byPath || st.Remove
 		if task.IsNested(r) {
-			inner, err := o.session.Stack(ctx, state.NestedStackName(st.Name, id), st.Region)
+			inner, err := o.session.Stack(ctx, st.NestedRef(id))
 			if err != nil {
 				return err
 			}
@@ -106,7 +123,7 @@ func (o *orphaner) stack(ctx context.Context, st *task.Stack, source request.Nes
 	if !st.Remove {
 		return nil
 	}
-	importers, _, err := o.session.Planner.States.FindImporters(ctx, st.Name, st.Region, nil)
+	importers, _, err := st.Files().FindImporters(ctx, nil)
 	if len(importers) > 0 {
 		return st.Refusal("", "stack "+importers[0].Stack+" imports "+importers[0].ExportName, "Deploy that stack without the import first.")
 	}

@@ -59,11 +59,11 @@ func (a *Adopter) FromCloudFormation(ctx context.Context, d *drafting.Draft, wan
 // Apply puts a draft into its ledger, unless its name or one of its exports is taken.
 func (a *Adopter) Apply(ctx context.Context, d *drafting.Draft) error {
 	s := a.session
-	prefix, err := s.Planner.States.PrefixOf(ctx, d.Name, d.Region)
+	prefix, err := d.Files().PrefixOf(ctx)
 	if err != nil {
 		return err
 	}
-	if d.Ledger.Stands == nil && prefix != "" && prefix != s.Planner.States.OwnPrefix() {
+	if d.Ledger.Stands == nil && prefix != "" && prefix != d.Files().Prefix() {
 		return d.Refusal("", "stack "+d.Name+" is deployed under the prefix "+prefix+" of this bucket", "Use that prefix.")
 	}
 	taken, err := s.Planner.Exports.GuardOwners(d.Context(ctx), s.Request, d.Asked, d.Ledger.Stands, d.Outputs, nil)
@@ -87,9 +87,12 @@ func (a *Adopter) own(ctx context.Context, d *drafting.Draft, id string, r *stat
 	here := state.Ref{Stack: d.Name, Region: state.Region(d.Region)}
 	for _, key := range physical.Keys(d.Region, r) {
 		for _, o := range a.owners[key] {
+			next := "Name another resource, move this one with `slipway refactor`, or let go of it there with `slipway orphan`."
+			if o.Left {
+				next = "Release it with `slipway state rm " + o.Stack + " " + r.PhysicalID + "`, then import it."
+			}
 			if !o.Left || o.Ref != here {
-				return d.Refusal(id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Called, o.Stack),
-					"Name another resource, move this one with `slipway refactor`, or let go of it there with `slipway orphan`.")
+				return d.Refusal(id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Called, o.Stack), next)
 			}
 		}
 	}
@@ -105,11 +108,10 @@ func (a *Adopter) note(o task.Holding, r *state.Resource) {
 
 // CloudFormation is that of the stack which the context acts for, nil in a simulated account.
 func CloudFormation(ctx context.Context, s *task.Session) cfn.Service {
-	connector, ok := s.Planner.Macros.Macros.(cfn.Connector)
-	if !ok {
+	if s.Planner.CloudFormation == nil {
 		return nil
 	}
-	return connector.CloudFormation(ctx, func(ctx context.Context, body []byte) (string, error) {
+	return s.Planner.CloudFormation.CloudFormation(ctx, func(ctx context.Context, body []byte) (string, error) {
 		return stored.KeepTemplate(ctx, s.Planner.Objects, body, "template for CloudFormation")
 	})
 }

@@ -105,7 +105,8 @@ func (q *search) masked(r *state.Resource, f *found) (observed, attributes map[s
 }
 
 // reconcile makes a record tell where the resource is not as the template says, so that the next deploy sends that. It returns these
-// properties. What can't be updated is only warned of: services spell many a value their own way, which must not cost a replacement.
+// properties. A create-only property gets only a warning here: refuseReplacement has found no contradiction in it, and a
+// service's own spelling of a value must not cost a replacement.
 func (q *search) reconcile(r *state.Resource, f *found) (differing []string) {
 	for _, name := range names.Sorted(q.Properties) {
 		if f.Properties == nil || touches(q.Type.WriteOnly, name) || satisfies(f.Properties[name], q.Properties[name]) {

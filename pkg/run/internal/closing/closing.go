@@ -4,7 +4,9 @@ package closing
 
 import (
 	"context"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -27,7 +29,7 @@ import (
 // Closer finishes runs.
 type Closer struct {
 	Objects  objectstore.Store
-	States   *state.Store
+	States   stackstate.Bucket
 	Clock    clock.Clock
 	Runs     runs.Log
 	Sealing  sealing.Vault
@@ -55,16 +57,17 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if err := stored.Get(ctx, c.Objects, stored.PlanKey(h.RunID), &file); err != nil {
 		return "", err
 	}
-	lock, err := c.States.Attach(ctx, h.Stack.Name, h.Stack.Region, h.Owner)
+	lock, err := c.States.Of(h.State()).Attach(ctx, h.Owner)
 	if err != nil {
 		return "", err
 	}
-	l, err := ledger.Load(ctx, c.States, h.Stack)
+	l, err := ledger.Load(ctx, c.States.Of(h.State()))
 	if err != nil {
 		return "", err
 	}
 	file.Identity.Begin(l)
-	if _, l.JournalETag, err = c.States.LoadJournal(ctx, h.Stack.Name, h.Stack.Region); err != nil && !state.IsNotFound(err) {
+	file.BeginAssets(l)
+	if _, l.JournalETag, err = c.States.Of(h.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) {
 		return "", err
 	}
 	// As in decideStack: what was read was read under the lock.
@@ -113,7 +116,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	default:
 		err = c.finishDeploy(ctx, h, req, file, ops, l)
 	}
-	if len(file.Held) == 0 {
+	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
 		warnLeftovers(h, l)
 	}
 	return result, err
@@ -153,6 +156,13 @@ func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result
 			if h.Failure == nil && op.Error != nil {
 				h.Failure = &runlog.Failure{Summary: op.LogicalID + " could not be published", Detail: op.Error.Message, LogicalID: op.LogicalID}
 			}
+		}
+		if stack, _ := strings.CutSuffix(id, plan.OldSuffix); op.Kind == string(plan.KindStack) && op.Status == runlog.OpSkipped &&
+			stack != id && ops[stack].Status == runlog.OpSucceeded {
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+				Severity: diag.Warning, Stack: op.LogicalID, Summary: "the stack keeps its old resources and exports",
+				Detail: "not all stacks that use them were deployed", Next: "Deploy the stacks together again. The plan shows what is deleted then.",
+			})
 		}
 		if op.Kind == string(plan.KindAsset) && op.Status == runlog.OpSucceeded && op.Reason != "" && op.Reason != operation.AlreadyThere {
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Summary: op.Reason})

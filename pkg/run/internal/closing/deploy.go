@@ -3,6 +3,7 @@ package closing
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -44,7 +45,17 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	}
 	outputs, warnings := diff.Carry(in, set)
 	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
-	exported := l.Record.ExportList(outputExports(set, l.Stands, outputs))
+	exports := outputExports(set, l.Stands, outputs)
+	dropped := map[string]any{}
+	if req.DeferCleanup {
+		maps.Copy(dropped, l.Record.Exports())
+		maps.DeleteFunc(dropped, func(name string, _ any) bool { return outputs[name] != nil })
+		outputs = maps.Clone(outputs)
+	}
+	for name, value := range dropped {
+		outputs[name], exports[name] = value, true
+	}
+	exported := l.Record.ExportList(exports)
 	if !reflect.DeepEqual(l.Record.Outputs, outputs) || !sameImports(l.Record, file.Facts) || l.Stands == nil ||
 		exported != nil && !slices.Equal(l.Record.ExportNames, exported) {
 		l.Record.Outputs, l.Record.ExportNames = outputs, exported
@@ -55,11 +66,14 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	if l.Record.SetResolved(c.Sealing.Plain(ctx, h.Root, req.Stacks[0].Role, secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}, outputs)) {
 		l.Changed = true
 	}
+	file.EndAssets(l, ops)
 	if err := c.Recorder.Save(ctx, l, *h, l.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
 		return err
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
-	c.indexExports(ctx, h, req, l.Record.ResolvedExports())
+	indexed := maps.Clone(l.Record.ResolvedExports())
+	maps.DeleteFunc(indexed, func(name string, _ any) bool { return dropped[name] != nil }) // another stack may have taken the name
+	c.indexExports(ctx, h, req, indexed)
 	if req.Stacks[0].Passed != nil {
 		return nil // the stack around it has not succeeded yet, and removes the journals of both when it has
 	}
@@ -69,7 +83,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 
 // indexExports tells the exports index what the stack exports now. The record has it too, so a failure is a warning.
 func (c Closer) indexExports(ctx context.Context, h *runlog.Header, req request.Request, exports map[string]any) {
-	if err := c.States.UpdateExports(ctx, req.Region, h.Stack.Name, h.Stack.Region, exports); err != nil {
+	if err := c.States.Of(h.State()).UpdateExports(ctx, req.Region, exports); err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the exports index was not updated", Detail: err.Error(),
 		})

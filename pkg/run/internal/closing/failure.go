@@ -42,7 +42,7 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planni
 			return err
 		}
 	}
-	return c.States.AppendSegment(ctx, h.Stack.Name, h.Stack.Region, seg)
+	return c.States.Of(h.State()).AppendSegment(ctx, seg)
 }
 
 // undone reports whether a rollback has undone everything, and warns of what it has not.

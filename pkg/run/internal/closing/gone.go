@@ -42,7 +42,7 @@ func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.
 			return result, err
 		}
 	}
-	left, err := c.Journal.Pop(ctx, h.Stack, file.Replay, ops)
+	left, err := c.Journal.Pop(ctx, h.State(), file.Replay, ops)
 	if err != nil || left > 0 || !file.Replay.Initial || !l.Empty() {
 		return result, err
 	}
@@ -61,7 +61,7 @@ func (c Closer) emptied(ctx context.Context, h *runlog.Header, l *ledger.Ledger)
 	if len(l.Record.Outputs) != 0 || len(l.Record.Imports) != 0 || len(l.Record.OutputReads) != 0 {
 		l.Record.Outputs, l.Record.Imports, l.Record.OutputReads, l.Changed = map[string]any{}, nil, nil, true
 	}
-	gen := state.Generation{}
+	gen := state.Generation{Account: h.Stack.Account}
 	if l.Generation != nil {
 		gen = *l.Generation
 	}
@@ -74,16 +74,19 @@ func (c Closer) emptied(ctx context.Context, h *runlog.Header, l *ledger.Ledger)
 
 // forget removes the files of a stack of which nothing is left.
 func (c Closer) forget(ctx context.Context, h *runlog.Header, l *ledger.Ledger) error {
-	if err := c.forgetInstance(ctx, l, h.Stack); err != nil {
+	if err := l.SaveRetainedAssets(ctx, c.States.Of(h.State())); err != nil {
+		return err
+	}
+	if err := c.forgetInstance(ctx, l, h.State()); err != nil {
 		return err
 	}
 	if l.Stands != nil {
-		if err := c.States.Delete(ctx, h.Stack.Name, h.Stack.Region, l.StateETag); err != nil {
+		if err := c.States.Of(h.State()).Delete(ctx, l.StateETag); err != nil {
 			return err
 		}
 	}
 	if l.SidecarETag != "" {
-		if err := c.States.DeleteSidecar(ctx, h.Stack.Name, h.Stack.Region, l.SidecarETag); err != nil {
+		if err := c.States.Of(h.State()).DeleteSidecar(ctx, l.SidecarETag); err != nil {
 			return err
 		}
 	}
@@ -91,14 +94,14 @@ func (c Closer) forget(ctx context.Context, h *runlog.Header, l *ledger.Ledger) 
 }
 
 // forgetInstance removes what cdkd keeps beside a record, before the record goes.
-func (c Closer) forgetInstance(ctx context.Context, l *ledger.Ledger, ref runlog.StackRef) error {
+func (c Closer) forgetInstance(ctx context.Context, l *ledger.Ledger, ref runlog.StateAddress) error {
 	if l.Stands == nil {
 		return nil
 	}
 	var both errgroup.Group
-	both.Go(func() error { return c.States.DeleteTokens(ctx, ref.Name, ref.Region) })
+	both.Go(func() error { return c.States.Of(ref).DeleteTokens(ctx) })
 	if l.Stands.StackInstanceID != "" {
-		both.Go(func() error { return c.States.DeleteInstance(ctx, ref.Name, ref.Region) })
+		both.Go(func() error { return c.States.Of(ref).DeleteInstance(ctx) })
 	}
 	return both.Wait()
 }
@@ -108,10 +111,10 @@ func (c Closer) dropJournal(ctx context.Context, h *runlog.Header, l *ledger.Led
 	if l.JournalETag == "" {
 		return nil
 	}
-	if err := c.dropNested(ctx, h.Stack, l.Record); err != nil {
+	if err := c.dropNested(ctx, h.State(), l.Record); err != nil {
 		return err
 	}
-	return c.States.DeleteJournal(ctx, h.Stack.Name, h.Stack.Region, l.JournalETag)
+	return c.States.Of(h.State()).DeleteJournal(ctx, l.JournalETag)
 }
 
 // retained are the resources that a destroy has kept.
@@ -129,6 +132,7 @@ func (c Closer) retained(file planning.File, ops map[string]runlog.Op) ([]state.
 		if was != nil {
 			kept = append(kept, state.Retained{
 				LogicalID: planned.LogicalID, ResourceType: was.ResourceType, PhysicalID: was.PhysicalID, KeptAt: c.Clock.Now().UnixMilli(),
+				AssetsRecorded: true,
 			})
 		}
 	}
@@ -141,9 +145,9 @@ func (c Closer) reportGone(ctx context.Context, h *runlog.Header, l *ledger.Ledg
 	if l.Stands == nil {
 		return
 	}
-	problems := []error{c.States.Unregister(ctx, h.Stack.Name, h.Stack.Region)}
+	problems := []error{c.States.Of(h.State()).Unregister(ctx)}
 	if l.Stands.StackInstanceID != "" {
-		problems = append(problems, c.States.KeepRetained(ctx, h.Stack.Name, h.Stack.Region, kept))
+		problems = append(problems, c.States.Of(h.State()).KeepRetained(ctx, kept))
 	}
 	for _, err := range problems {
 		if err != nil {

@@ -19,14 +19,17 @@ import (
 // nothing was done, and the run goes the way of all others.
 func (c Closer) Idle(ctx context.Context, h runlog.Header, req request.Request, file planning.File, record string) (_ runlog.Header, ok bool) {
 	ctx = req.Stacks[0].Acting(ctx, h.RunID)
-	files, states := &readOnly{Store: c.States.Objects}, *c.States
-	states.Objects = files
-	c.States, c.Recorder.States, c.Journal.States = &states, &states, &states
-	l, err := ledger.Load(ctx, c.States, h.Stack)
+	files := &readOnly{}
+	states := c.States.Through(func(objects objectstore.Store) objectstore.Store {
+		files.Store = objects
+		return files
+	})
+	c.States, c.Recorder.States, c.Journal.States = states, states, states
+	l, err := ledger.Load(ctx, c.States.Of(h.State()))
 	if err != nil || l.StateETag != record || len(l.Cleanup) > 0 {
 		return h, false
 	}
-	if _, _, err := c.States.LoadJournal(ctx, h.Stack.Name, h.Stack.Region); !state.IsNotFound(err) {
+	if _, _, err := c.States.Of(h.State()).LoadJournal(ctx); !state.IsNotFound(err) {
 		return h, false
 	}
 	h.Diagnostics = slices.Clone(file.Warnings)

@@ -38,23 +38,23 @@ func (c Closer) countNested(ctx context.Context, ops map[string]runlog.Op) (all 
 
 // dropNested removes the rollback journals of the stacks nested in one that a deploy has completed, in all depths. Where the stack
 // itself has none, they have none either.
-func (c Closer) dropNested(ctx context.Context, ref runlog.StackRef, rec *state.Record) error {
+func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *state.Record) error {
 	for _, id := range names.Sorted(rec.Resources) {
 		if rec.Resources[id].ResourceType != nested.Type {
 			continue
 		}
-		inner := nested.RefOf(ref, id)
-		_, etag, err := c.States.LoadJournal(ctx, inner.Name, inner.Region)
+		inner := nested.StateOf(ref, id)
+		_, etag, err := c.States.Of(inner).LoadJournal(ctx)
 		switch {
 		case err == nil:
-			err = c.States.DeleteJournal(ctx, inner.Name, inner.Region, etag)
+			err = c.States.Of(inner).DeleteJournal(ctx, etag)
 		case state.IsNotFound(err):
 			err = nil
 		}
 		if err != nil {
 			return err
 		}
-		within, _, err := c.States.Load(ctx, inner.Name, inner.Region)
+		within, _, err := c.States.Of(inner).Load(ctx)
 		if state.IsNotFound(err) {
 			continue
 		}

@@ -101,7 +101,7 @@ func warnLeftovers(h *runlog.Header, l *ledger.Ledger) {
 			Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: old.LogicalID,
 			Summary: fmt.Sprintf("%s %s still exists", old.Resource.ResourceType, old.Resource.PhysicalID),
 			Detail:  "it was replaced, or left behind by a creation that failed, and could not be removed",
-			Next:    "The next deploy or destroy of the stack removes it.",
+			Next:    "The next deploy or destroy deletes it, and shows that in its plan. To keep it, run `slipway state rm " + h.Stack.Name + " " + old.Resource.PhysicalID + "`.",
 		})
 	}
 }

@@ -4,6 +4,8 @@ package deployment
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -11,11 +13,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Turn is a turn of a deployment.
@@ -112,6 +116,9 @@ func (t *Turn) begun(start []string, byID map[string]plan.Operation) []string {
 // state machine's, by name: a repeat is the same execution.
 func (t *Turn) startStack(ctx context.Context, planned plan.Operation, it *step.Item) error {
 	child, err := t.Runs.Header(ctx, planned.ChildRun)
+	if errors.Is(err, runlog.ErrNotFound) {
+		child, err = t.createCleanup(ctx, planned.ChildRun)
+	}
 	if err != nil {
 		return err
 	}
@@ -125,9 +132,33 @@ func (t *Turn) startStack(ctx context.Context, planned plan.Operation, it *step.
 		return err
 	}
 	about := t.About()
-	about.Stack, about.Region = child.Stack.Name, child.Stack.Region
+	about.Stack, about.Account, about.Region = child.Stack.Name, child.Stack.Account, child.Stack.Region
 	t.Events.Operation(ctx, t.Header.RunID, about, t.Ops[planned.ID], runlog.StackStarted)
 	return nil
+}
+
+// createCleanup creates the run of a deferred cleanup. It does not exist before its turn, so that a deployment which fails earlier does
+// not list the stack a second time.
+func (t *Turn) createCleanup(ctx context.Context, runID string) (runlog.Header, error) {
+	var req request.Request
+	if err := stored.Get(ctx, t.Objects, stored.RequestKey(runID), &req); err != nil {
+		return runlog.Header{}, err
+	}
+	return CreateRun(ctx, t.Runs, req, t.Clock.Now())
+}
+
+// CreateRun creates the header of a stack's run from its stored request, unless it exists.
+func CreateRun(ctx context.Context, log runlog.Store, req request.Request, now time.Time) (runlog.Header, error) {
+	s := req.Stacks[0]
+	h := runlog.Header{
+		RunID: req.RunID, Kind: runlog.KindStack, Command: req.Command, Stack: s.StackRef, AccountPrefix: s.AccountPrefix,
+		Root: req.Root, Parent: req.Root, Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: now.UTC(),
+	}
+	h.Execution = names.Execution(h)
+	if _, err := log.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
+		return h, fmt.Errorf("creating the run of stack %s: %w", s.Name, err)
+	}
+	return h, nil
 }
 
 // followStacks reads the headers of the stack runs in flight and records the ones that have ended. It returns
@@ -222,7 +253,7 @@ func (t *Turn) endStack(ctx context.Context, op runlog.Op, child runlog.Header) 
 	ev := runlog.Event{
 		ID:   runlog.EventID(t.Number, op.OpID, runlog.StackFinished, 0),
 		Type: runlog.StackFinished, RunID: t.Header.RunID, Root: t.Header.Root, Command: t.Header.Command, Wave: t.Number,
-		Stack: child.Stack.Name, Region: child.Stack.Region, LogicalID: op.LogicalID,
+		Stack: child.Stack.Name, Account: child.Stack.Account, Region: child.Stack.Region, LogicalID: op.LogicalID,
 		ResourceType: "stack", Action: op.Action, ChildRun: child.RunID,
 		Result: child.Result, Counts: &child.Counts, Failure: child.Failure,
 		DurationMs: op.FinishedAt.Sub(op.StartedAt).Milliseconds(),

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
@@ -95,7 +94,7 @@ func (d *Draft) Apply(exports bool) {
 	for id, r := range d.Added {
 		r.Dependencies = slices.DeleteFunc(slices.Clone(r.Dependencies), func(on string) bool { return l.Record.Resources[on] == nil })
 		l.Mask(id, d.Wanted[id].Digests)
-		l.Record.Orphans = slices.DeleteFunc(slices.Clone(l.Record.Orphans), func(o state.Orphan) bool { return ledger.Same(o.Resource, r) })
+		l.Release(r)
 	}
 	if l.Stands == nil {
 		d.Generation = d.Facts.Generation(d.Facts.Given)
@@ -132,7 +131,7 @@ func filled[V any](have, more map[string]V) map[string]V {
 
 // Edit describes what happens to a resource.
 func Edit(st *task.Stack, action, id string, r *state.Resource) tasks.Edit {
-	return tasks.Edit{Action: action, Stack: st.Name, LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID}
+	return tasks.Edit{Action: action, Stack: st.Name, Account: st.Account, LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID}
 }
 
 // Told is an edit, after it has become a part of the stack's story.
@@ -149,7 +148,7 @@ func Sole(ctx context.Context, s *task.Session, input any) (*task.Stack, error) 
 	if len(s.Request.Stacks) != 1 {
 		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: string(s.Request.Command) + " works on one stack at a time", Next: "Name one."}}
 	}
-	return s.Stack(ctx, s.Request.Stacks[0].Name, "")
+	return s.Stack(ctx, s.Request.Stacks[0].StackRef)
 }
 
 // Patient is a kind of task that waits for the macros of its templates.

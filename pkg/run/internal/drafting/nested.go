@@ -15,7 +15,7 @@ import (
 // nested drafts a nested stack, and returns what it is to the stack around it: nothing while it has no resource.
 func (w *Walk) nested(ctx context.Context, d *Draft, want *Wanted, recorded *state.Resource) (*state.Resource, error) {
 	id := want.LogicalID
-	st, err := w.Session.Stack(ctx, state.NestedStackName(d.Name, id), d.Region)
+	st, err := w.Session.Stack(ctx, d.NestedRef(id))
 	if err != nil {
 		return nil, err
 	}

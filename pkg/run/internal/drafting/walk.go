@@ -6,6 +6,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -78,6 +79,9 @@ func (w *Walk) draft(ctx context.Context, d *Draft) error {
 		d.open = d.open || r == nil || len(r.UnsettledProperties)+len(d.Wanted[id].Unknown) > 0
 	}
 	d.Outputs = diff.EvaluateOutputs(d.Input)
+	if exceeded := budget.Exceeded(d.Outputs.Diagnostics); exceeded != nil {
+		return within(d, exceeded[:1])
+	}
 	d.open = d.open || len(d.Outputs.Unknown) > 0 || relay.Masked(d.Outputs.Values)
 	w.earlier.Add(d.Asked, d.Outputs, nil, nil)
 	hidden, err := d.Places.Outputs(ctx, w.Session.Request.VaultRun(), d.Outputs, scope.Resources, nil)
@@ -113,7 +117,7 @@ func (w *Walk) gather(ctx context.Context, d *Draft) error {
 			return err
 		}
 	}
-	who, err := s.Planner.Identities.Identify(ctx, d.StackRef, l.Record, 0)
+	who, err := s.Planner.Identities.Identify(ctx, d.State(), l.Record, 0)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -58,7 +59,7 @@ func Turn(ctx context.Context, s *task.Session) error {
 	if err := cmp.Or(s.Input(&c.in), s.Memo(&c.progress)); err != nil {
 		return err
 	}
-	stacks, err := s.Families(ctx, c.in.SkipAbsent)
+	stacks, err := c.reachable(ctx)
 	if err != nil {
 		return err
 	}
@@ -77,6 +78,56 @@ func Turn(ctx context.Context, s *task.Session) error {
 	return err
 }
 
+// reachable opens the stacks of the request and their nested stacks. A check of all stacks goes on without those of an account for which
+// there are no credentials, and its result is PARTIAL.
+func (c *check) reachable(ctx context.Context) ([]*task.Stack, error) {
+	if !c.in.SkipAbsent {
+		return c.Families(ctx, false)
+	}
+	var all []*task.Stack
+	for _, asked := range c.Request.Stacks {
+		problem, err := c.missingCredentials(ctx, asked)
+		if err != nil {
+			return nil, err
+		}
+		if problem != nil {
+			problem.Stack, problem.Summary = asked.Name, "stack "+asked.Name+" was not checked: "+problem.Summary
+			c.Partial(*problem)
+			continue
+		}
+		st, err := c.Stack(ctx, asked.StackRef)
+		if err != nil {
+			return nil, err
+		}
+		if st.Deployed() != nil {
+			continue
+		}
+		family, err := c.Family(ctx, st)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, family...)
+	}
+	return all, nil
+}
+
+// missingCredentials says why AWS can't be called for a stack, or returns nil.
+func (c *check) missingCredentials(ctx context.Context, s request.Stack) (*diag.Diagnostic, error) {
+	if c.Planner.Roles == nil {
+		return nil, nil
+	}
+	return c.Planner.Roles.Check(s.Acting(ctx, c.Request.RunID), s.Account)
+}
+
+// about returns a diagnostic about a stack. It has the account if the run has stacks in several.
+func (c *check) about(st *task.Stack, id, summary, detail, next string) diag.Diagnostic {
+	d := diag.Diagnostic{Stack: st.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next}
+	if slices.ContainsFunc(c.Request.Stacks, func(s request.Stack) bool { return s.Account != st.Account }) {
+		d.Account = st.Account
+	}
+	return d
+}
+
 func (c *check) late() bool { return c.Clock.Now().Sub(c.began) > turnTime }
 
 // stack goes on with a stack for as long as there is time.
@@ -84,7 +135,7 @@ func (c *check) stack(ctx context.Context, st *task.Stack) (done bool, err error
 	report, key := &c.progress.Report, names.Stack(st.StackRef)
 	if c.Places[key] == nil {
 		c.Places[key] = &place{Index: len(report.Stacks), ETag: st.Ledger.StateETag}
-		report.Stacks = append(report.Stacks, tasks.DriftStack{Stack: st.Name, Region: st.Region, Resources: []tasks.Finding{}})
+		report.Stacks = append(report.Stacks, tasks.DriftStack{Stack: st.Name, Account: st.Account, Region: st.Region, Resources: []tasks.Finding{}})
 	}
 	at := c.Places[key]
 	if at.Done {
@@ -118,20 +169,23 @@ func (c *check) busy(ctx context.Context, st *task.Stack, etag string) (bool, er
 	if !c.DryRun {
 		return false, nil
 	}
-	_, err := c.Planner.States.ReadLock(ctx, st.Name, st.Region)
+	_, err := st.Files().ReadLock(ctx)
 	if state.IsNotFound(err) {
 		var now string
-		if now, err = c.Planner.States.ETag(ctx, st.Name, st.Region); now == etag {
+		if now, err = st.Files().ETag(ctx); now == etag {
 			return false, err
 		}
 	}
-	c.Partial(st.Refusal("", "somebody works on stack "+st.Name+": its drift can't be told", "Run the command again when that has ended.")[0])
+	c.Partial(c.about(st, "", "somebody works on stack "+st.Name+": its drift can't be told", "", "Run the command again when that has ended."))
 	return true, err
 }
 
 // note puts what was seen of a resource into the report and the events.
 func (c *check) note(st *task.Stack, index int, seen look) {
 	into := &c.progress.Report.Stacks[index]
+	if len(seen.gaps) > 0 {
+		into.NotCompared = append(into.NotCompared, c.notCompared(st, &seen))
+	}
 	switch seen.Status {
 	case "":
 		into.InSync++
@@ -149,19 +203,33 @@ func (c *check) note(st *task.Stack, index int, seen look) {
 	into.Resources = append(into.Resources, seen.Finding)
 }
 
+// notCompared returns the report's entry for the gaps of a resource. Under --accept it first adds the recordable ones to the baseline.
+func (c *check) notCompared(st *task.Stack, seen *look) tasks.NotCompared {
+	entry := tasks.NotCompared{LogicalID: seen.LogicalID, Type: seen.Type, Properties: seen.gaps}
+	if c.Request.Command == tasks.DriftAccept && !c.DryRun && entry.Recordable() && c.approved(entry.Fingerprint()) {
+		seen.subject.Resource = seen.subject.Completed(seen.live, seen.gaps)
+		st.Ledger.Record.Resources[seen.LogicalID], st.Ledger.Changed = seen.subject.Resource, true
+		entry.Recorded = true
+	}
+	return entry
+}
+
+// approved reports whether the user has seen what has this fingerprint, or has approved everything in advance.
+func (c *check) approved(fingerprint string) bool {
+	return len(c.in.Approved) == 0 || slices.Contains(c.in.Approved, fingerprint)
+}
+
 // mend accepts a finding, or plans its revert.
 func (c *check) mend(st *task.Stack, seen *look, index int) {
 	properties := drift.Properties(seen.Differences)
 	switch {
 	case seen.Status == tasks.Deleted:
-		c.leave(st, seen.Finding, "it was deleted", "", "After `slipway state rm "+st.Name+" "+seen.LogicalID+"` the next deploy makes it again.")
+		c.leave(st, seen.Finding, "it was deleted", "", "To recreate it, run `"+c.progress.Report.Stacks[index].ForgetCommand(seen.LogicalID)+"` and deploy again.")
 	case c.DryRun:
-	case len(c.in.Approved) > 0 && !slices.Contains(c.in.Approved, seen.Fingerprint()):
+	case !c.approved(seen.Fingerprint()):
 		c.leave(st, seen.Finding, "it has changed since it was shown", "", "Run the command again.")
 	case c.Request.Command == tasks.DriftAccept:
-		accepted := *seen.subject.Resource
-		accepted.ObservedProperties = seen.subject.Accepted(seen.live, properties)
-		st.Ledger.Record.Resources[seen.LogicalID], st.Ledger.Changed = &accepted, true
+		st.Ledger.Record.Resources[seen.LogicalID], st.Ledger.Changed = seen.subject.Accepted(seen.live, properties), true
 		seen.Status = tasks.Accepted
 		st.Tell(event(runlog.OpDone, seen.Finding, "accept"))
 	default:
@@ -171,7 +239,7 @@ func (c *check) mend(st *task.Stack, seen *look, index int) {
 
 // leave says why a resource stays as it is.
 func (c *check) leave(st *task.Stack, f tasks.Finding, summary, detail, next string) {
-	c.Partial(diag.Diagnostic{Stack: st.Name, LogicalID: f.LogicalID, Summary: summary, Detail: detail, Next: next})
+	c.Partial(c.about(st, f.LogicalID, summary, detail, next))
 	ev := event(runlog.OpSkip, f, "")
 	ev.Message = summary
 	st.Tell(ev)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/slipway-cdk/slipway/internal/drift"
 	"github.com/slipway-cdk/slipway/internal/tasks"
@@ -18,13 +17,20 @@ type look struct {
 	tasks.Finding
 	subject drift.Subject
 	live    map[string]any
+	gaps    []drift.Gap
 	// failed: it is of a type that can be read, and was not.
 	failed bool
 }
 
 func (l look) unchecked(why string) look {
-	l.Status, l.Reason, l.Differences = tasks.Unchecked, why, nil
+	l.Status, l.Reason, l.Differences, l.gaps = tasks.Unchecked, why, nil, nil
 	return l
+}
+
+// mayBeAttached reports whether resources of other stacks can explain a difference, or a value that --accept would record.
+func (l look) mayBeAttached() bool {
+	return slices.ContainsFunc(drift.Properties(l.Differences), drift.MayBeAttached) ||
+		slices.ContainsFunc(l.gaps, func(g drift.Gap) bool { return g.Recordable && drift.MayBeAttached(g.Property) })
 }
 
 // subjects are the resources of a record but for its nested stacks, which are looked at by themselves.
@@ -64,15 +70,7 @@ func (c *check) look(ctx context.Context, st *task.Stack, id string, subject dri
 	if provider.IsCustom(l.Type) {
 		return l.unchecked("a custom resource can't be read")
 	}
-	// The direct provider of a role reads and changes only the policies that it is told of.
-	read, itemwise := st.Read, l.Type == "AWS::IAM::Role" && subject.ProvisionedBy != string(provider.RouteCloudControl)
-	if itemwise {
-		read = st.ReadAll
-	}
-	found, err := read(ctx, id, subject.Resource)
-	for try := 1; try < tries && provider.Retryable(err) && c.Clock.Sleep(ctx, time.Duration(try)*time.Second) == nil; try++ {
-		found, err = read(ctx, id, subject.Resource)
-	}
+	live, unread, err := c.read(ctx, st, id, subject)
 	switch {
 	case provider.IsNotFound(err):
 		l.Status = tasks.Deleted
@@ -87,17 +85,18 @@ func (c *check) look(ctx context.Context, st *task.Stack, id string, subject dri
 		// An old baseline may have in clear what the live model has masked.
 		veiled := *subject.Resource
 		veiled.ObservedProperties = st.Veil(ctx, subject.Resource).Properties(veiled.ObservedProperties)
-		l.subject.Resource, l.live = &veiled, found.Properties
-		if l.Differences = l.subject.Compare(l.live); slices.ContainsFunc(l.Differences, drift.MayBeAttached) {
+		l.subject.Resource, l.subject.Unread, l.live = &veiled, unread, live
+		if l.Differences, l.gaps = l.subject.Compare(l.live); l.mayBeAttached() {
 			others, err := c.attachments.to(ctx, c.Session, st.Account, subject.PhysicalID)
 			if err != nil {
 				l.failed = true
 				return l.unchecked(err.Error())
 			}
 			l.subject.Dependents = slices.Concat(subject.Dependents, others)
-			l.Differences = l.subject.Compare(l.live)
+			l.Differences, l.gaps = l.subject.Compare(l.live)
 		}
-		if itemwise {
+		// The SDK provider of a role, a user or a group changes only the policies that a request names.
+		if slices.Contains(subject.AlsoRead(), "Policies") {
 			l.live = l.subject.Own(l.live) // the secrets of other resources are not masked in it
 		}
 		if len(l.Differences) > 0 {

@@ -51,7 +51,7 @@ func (c *check) revertAll(ctx context.Context) error {
 			continue
 		}
 		of := &c.progress.Report.Stacks[r.Stack]
-		st, err := c.Stack(ctx, of.Stack, of.Region)
+		st, err := c.Stack(ctx, runlog.StackRef{Account: of.Account, Region: of.Region, Name: of.Stack})
 		if err != nil {
 			return err
 		}

@@ -19,19 +19,27 @@ import (
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resources-section-structure.html).
 var logicalID = lazy.Regexp(`^[A-Za-z0-9]{1,255}$`)
 
-// Move gives a resource another logical ID in its stack.
+// Move gives a resource another logical ID in its stack. An orphan or a resource that awaits deletion is in use again afterwards.
 func Move(ctx context.Context, s *task.Session) error {
 	var in tasks.MoveInput
 	st, err := open(ctx, s, &in, &in.Stack)
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(st.Damage, st.Deployed(), st.Settled(ctx), recorded(st, in.From)); err != nil {
+	if err := cmp.Or(st.Damage, st.Deployed(), st.Settled(ctx)); err != nil {
 		return err
 	}
-	rec := st.Ledger.Record
+	rec, unused := st.Ledger.Record, st.Ledger.Unused(in.From)
 	r := rec.Resources[in.From]
+	if len(unused) == 1 {
+		r = unused[0].Resource
+		st.Ledger.Release(r)
+	}
 	switch {
+	case len(unused) > 1:
+		return st.Refusal(in.From, "several unused resources had the logical ID "+in.From, "Name one by its physical ID, which `slipway diff` shows.")
+	case r == nil:
+		return recorded(st, in.From)
 	case !logicalID().MatchString(in.To):
 		return st.Refusal(in.From, fmt.Sprintf("%q is no logical ID", in.To), "A logical ID has up to 255 letters and digits.")
 	case rec.Resources[in.To] != nil || slices.ContainsFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == in.To }):
@@ -39,7 +47,11 @@ func Move(ctx context.Context, s *task.Session) error {
 	case task.IsNested(r):
 		return st.Refusal(in.From, "a nested stack can't be renamed: its name is made of its logical ID", "Keep the logical ID in the app, with overrideLogicalId.")
 	}
-	st.Ledger.Rename(in.From, in.To)
+	if len(unused) == 1 {
+		rec.Resources[in.To], st.Ledger.Changed = r, true
+	} else {
+		st.Ledger.Rename(in.From, in.To)
+	}
 	s.Report = tasks.EditReport{Edits: []tasks.Edit{edited(st, in.From, r, tasks.Edit{Action: tasks.Moved, To: in.To})}}
 	return nil
 }
@@ -57,7 +69,7 @@ func recorded(st *task.Stack, ids ...string) error {
 
 // edited completes an edit of a resource, or of the record itself where r is nil, and tells of it.
 func edited(st *task.Stack, id string, r *state.Resource, e tasks.Edit) tasks.Edit {
-	if e.Stack, e.LogicalID = st.Name, id; r == nil {
+	if e.Stack, e.Account, e.LogicalID = st.Name, st.Account, id; r == nil {
 		return e
 	}
 	e.Type, e.PhysicalID = r.ResourceType, r.PhysicalID

@@ -52,12 +52,12 @@ func Prune(ctx context.Context, s *task.Session) error {
 		s.Again(0)
 		return nil
 	}
-	return s.Planner.States.ForgetDeployments(ctx, st.Name, st.Region, ids[0])
+	return st.Files().ForgetDeployments(ctx, ids[0])
 }
 
 // prunable chooses among the runs that have ended and have events left. The id of a run begins with its time.
 func prunable(ctx context.Context, s *task.Session, st *task.Stack, in tasks.PruneInput) (*tasks.PruneReport, error) {
-	ids, err := s.Planner.States.DeploymentIDs(ctx, st.Name, st.Region)
+	ids, err := st.Files().DeploymentIDs(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Pull reports a record as it is stored.
@@ -17,7 +18,7 @@ func Pull(ctx context.Context, s *task.Session) error {
 	if err := st.Deployed(); err != nil {
 		return err
 	}
-	body, err := s.Planner.States.Stored(ctx, st.Name, st.Region)
+	body, err := st.Files().Stored(ctx)
 	s.Report = tasks.PullReport{Record: body}
 	return err
 }
@@ -27,5 +28,5 @@ func open(ctx context.Context, s *task.Session, in any, name *string) (*task.Sta
 	if err := s.Input(in); err != nil {
 		return nil, err
 	}
-	return s.Salvage(ctx, *name, "")
+	return s.Salvage(ctx, runlog.StackRef{Name: *name})
 }

@@ -17,7 +17,8 @@ type removal struct {
 	edits []tasks.Edit
 }
 
-// Remove takes resources out of a record, or removes it altogether. Nested stacks go with what they are in.
+// Remove takes resources out of a record, or removes it altogether. Nested stacks go with what they are in. An orphan or a resource that
+// awaits deletion can also be named by its physical ID.
 func Remove(ctx context.Context, s *task.Session) error {
 	var in tasks.RemoveInput
 	st, err := open(ctx, s, &in, &in.Stack)
@@ -58,7 +59,18 @@ func (r *removal) stack(ctx context.Context, st *task.Stack) error {
 }
 
 func (r *removal) resources(ctx context.Context, st *task.Stack, ids []string) error {
-	if err := cmp.Or(st.Damage, st.Settled(ctx), recorded(st, ids...)); err != nil {
+	if err := cmp.Or(st.Damage, st.Settled(ctx)); err != nil {
+		return err
+	}
+	ids = slices.DeleteFunc(ids, func(name string) bool {
+		unused := st.Ledger.Unused(name)
+		for _, u := range unused {
+			r.edits = append(r.edits, edited(st, u.LogicalID, u.Resource, tasks.Edit{Action: tasks.Forgotten}))
+			st.Ledger.Release(u.Resource)
+		}
+		return len(unused) > 0
+	})
+	if err := recorded(st, ids...); err != nil {
 		return err
 	}
 	for _, id := range ids {
@@ -67,7 +79,7 @@ func (r *removal) resources(ctx context.Context, st *task.Stack, ids []string) e
 		if st.Ledger.Forget(id); !task.IsNested(res) {
 			continue
 		}
-		inner, err := r.Stack(ctx, state.NestedStackName(st.Name, id), st.Region)
+		inner, err := r.Stack(ctx, st.NestedRef(id))
 		if err == nil {
 			err = r.family(ctx, inner)
 		}
@@ -112,9 +124,9 @@ func unimported(ctx context.Context, s *task.Session, st *task.Stack, exports []
 	if len(exports) == 0 || s.Request.Options.Force {
 		return nil
 	}
-	importers, _, err := s.Planner.States.FindImporters(ctx, st.Name, st.Region, exports)
+	importers, _, err := st.Files().FindImporters(ctx, exports)
 	for _, i := range importers {
-		if !slices.ContainsFunc(going, func(other *task.Stack) bool { return other.Name == i.Stack }) {
+		if !slices.ContainsFunc(going, func(other *task.Stack) bool { return other.Account == st.Account && other.Name == i.Stack }) {
 			return st.Refusal("", "stack "+i.Stack+" still imports "+i.ExportName, "Deploy that stack without the import first, or pass --force.")
 		}
 	}

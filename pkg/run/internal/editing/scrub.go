@@ -264,7 +264,7 @@ func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
 
 // journal scrubs the rollback journal. That comes before the record is saved, which tells the secrets to a repeated turn.
 func (c *scrubbing) journal(ctx context.Context) (changed bool, err error) {
-	j, etag, err := c.Planner.States.LoadJournal(ctx, c.stack.Name, c.stack.Region)
+	j, etag, err := c.stack.Files().LoadJournal(ctx)
 	if state.IsNotFound(err) {
 		return false, nil
 	}
@@ -288,7 +288,7 @@ func (c *scrubbing) journal(ctx context.Context) (changed bool, err error) {
 		}
 	}
 	if changed && !c.DryRun {
-		_, err = c.Planner.States.ReplaceJournal(ctx, j, etag)
+		_, err = c.stack.Files().ReplaceJournal(ctx, j, etag)
 	}
 	return changed, err
 }

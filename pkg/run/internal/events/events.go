@@ -6,18 +6,18 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Writer writes events. They are best effort: the journal, not the story, is what the engine relies on, so a failure is logged and
 // the work goes on.
 type Writer struct {
 	Log    runlog.Store
-	States *state.Store
+	States stackstate.Bucket
 	Clock  clock.Clock
 	Logger *slog.Logger
 	// Beside, when set, does what nobody has to wait for.
@@ -50,6 +50,7 @@ func (w Writer) Operation(ctx context.Context, runID string, in wave.Operation, 
 		Root:      in.Root,
 		Command:   in.Command,
 		Stack:     in.Stack,
+		Account:   in.Account,
 		Region:    in.Region,
 		LogicalID: op.LogicalID, ResourceType: op.Type, Action: op.Action,
 		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
@@ -68,7 +69,7 @@ func (w Writer) Operation(ctx context.Context, runID string, in wave.Operation, 
 func OfRun(h runlog.Header, wave int, t runlog.EventType) runlog.Event {
 	return runlog.Event{
 		ID: runlog.EventID(wave, "run", t, 0), Type: t,
-		RunID: h.RunID, Root: h.Root, Stack: h.Stack.Name, Region: h.Stack.Region, Command: h.Command,
+		RunID: h.RunID, Root: h.Root, Stack: h.Stack.Name, Account: h.Stack.Account, Region: h.Stack.Region, Command: h.Command,
 	}
 }
 

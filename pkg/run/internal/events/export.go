@@ -30,8 +30,13 @@ func (w Writer) Export(ctx context.Context, h runlog.Header, end runlog.Event) {
 }
 
 func (w Writer) export(ctx context.Context, h runlog.Header, events []runlog.Event, err error) {
+	files := w.States.Of(h.State())
+	if err == nil && h.Result == runlog.ResultFailed && h.Decision == 0 && !h.AccountPrefix && w.States.Account() != "" {
+		// The run may have ended before it confirmed its address, and the stack of another account may be stored there.
+		files, err = w.States.Find(ctx, h.Stack)
+	}
 	if err == nil {
-		err = w.States.WriteDeployment(ctx, h.Stack.Name, h.Stack.Region, story(h, events), state.DeploymentRun{
+		err = files.WriteDeployment(ctx, story(h, events), state.DeploymentRun{
 			RunID: h.RunID, Command: string(h.Command), Result: cdkdResult(h.Result),
 			StartedAt: state.DeploymentTime(h.StartedAt), FinishedAt: state.DeploymentTime(h.FinishedAt),
 		})

@@ -5,10 +5,10 @@ package exports
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/template"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -25,29 +25,31 @@ import (
 // Guard knows who imports what.
 type Guard struct {
 	Objects objectstore.Store
-	States  *state.Store
+	States  stackstate.Bucket
 }
 
 // Guard refuses to take away an export that another stack has imported at its last deploy, and to change its value
 // (docs/state-format.md#outputs-and-exports;
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/using-cfn-stack-exports.html): the importer would hold a
 // value that nobody stands for. One that is deployed together with the stack is not in the way: its new template is
-// checked against what will be exported, and it comes first where the export goes (freedFirst), and after the stack where
-// its value changes. Where a plan is only looked at, this is a warning.
-func (g Guard) Guard(ctx context.Context, req request.Request, s request.Stack, outputs diff.OutputSet, moved map[string]bool) (diag.Diagnostics, error) {
+// checked against what will be exported, and Order says when each is deployed. Guard returns those importers. Where a plan is only
+// looked at, the refusal is a warning.
+func (g Guard) Guard(ctx context.Context, req request.Request, s request.Stack, outputs diff.OutputSet, moved map[string]bool) (together []Importer, _ diag.Diagnostics, _ error) {
 	going, changing := removedExports(outputs), changedExports(outputs, moved)
 	importers, unread, err := g.importersOf(ctx, s, slices.Concat(going, changing))
 	if err != nil || len(importers)+len(unread) == 0 {
-		return nil, err
+		return nil, nil, err
 	}
 	severity := req.Options.Severity()
 	inside, err := g.deployedTogether(ctx, req)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	users := map[string][]string{}
 	for _, i := range importers {
-		if !among(inside, i) {
+		if id := importerID(inside, s, i); id != "" {
+			together = append(together, Importer{ID: id, LosesExport: slices.Contains(going, i.ExportName)})
+		} else {
 			users[i.ExportName] = append(users[i.ExportName], fmt.Sprintf("%s (%s)", i.Stack, i.Region))
 		}
 	}
@@ -65,13 +67,21 @@ func (g Guard) Guard(ctx context.Context, req request.Request, s request.Stack, 
 		}
 		diags = append(diags, d)
 	}
-	return diags, nil
+	return together, diags, nil
 }
 
-// among reports whether an importer is one of some stacks, or nested in one.
-func among(stacks map[state.Ref]bool, i state.Importer) bool {
-	region := state.Region(i.Region)
-	return stacks[state.Ref{Stack: i.Stack, Region: region}] || stacks[state.Ref{Stack: state.OutermostStack(i.Stack), Region: region}]
+// importerID returns the ID of the stack that an importer of a producer is, or is nested in. It returns "" if that is none of these stacks.
+func importerID(stacks []request.Stack, producer request.Stack, i state.Importer) string {
+	if at := slices.IndexFunc(stacks, func(s request.Stack) bool { return imports(s, producer, i) }); at >= 0 {
+		return stacks[at].ID()
+	}
+	return ""
+}
+
+// imports reports whether an importer of a producer is s, or nested in s. Importers are always in their producer's account.
+func imports(s, producer request.Stack, i state.Importer) bool {
+	return s.Account == producer.Account && state.Region(s.Region) == state.Region(i.Region) &&
+		(s.Name == i.Stack || s.Name == state.OutermostStack(i.Stack))
 }
 
 func removedExports(outputs diff.OutputSet) []string {
@@ -111,29 +121,27 @@ func MovedOutputs(t *template.Template, changes []diff.Change) map[string]bool {
 }
 
 // deployedTogether holds the stacks of the whole deployment that a stack's own run belongs to.
-func (g Guard) deployedTogether(ctx context.Context, req request.Request) (map[state.Ref]bool, error) {
+func (g Guard) deployedTogether(ctx context.Context, req request.Request) ([]request.Stack, error) {
 	if req.Root == "" || req.Root == req.RunID {
-		return req.Set(), nil
+		return req.Stacks, nil
 	}
 	var root request.Request
 	if err := stored.Get(ctx, g.Objects, stored.RequestKey(req.Root), &root); err != nil && !stored.IsAbsent(err) {
 		return nil, err
 	}
-	inside := root.Set()
-	maps.Copy(inside, req.Set())
-	return inside, nil
+	return slices.Concat(root.Stacks, req.Stacks), nil
 }
 
 func (g Guard) importersOf(ctx context.Context, s request.Stack, exports []string) ([]state.Importer, []state.Unread, error) {
 	if len(exports) == 0 {
 		return nil, nil, nil
 	}
-	return g.States.FindImporters(ctx, s.Name, s.Region, exports)
+	return g.States.Of(s.State()).FindImporters(ctx, exports)
 }
 
 // GuardOwners refuses an export whose name another stack of the account and region has taken: its importers would get this
-// stack's value at their next deploy. A stack that gives the name up in the same deployment, before this one, is not in
-// the way.
+// stack's value at their next deploy. A stack that gives the name up in the same deployment is not in the way. If that stack has
+// not been planned yet, the refusal is left with earlier, and holds unless the plan drops the export.
 func (g Guard) GuardOwners(ctx context.Context, req request.Request, s request.Stack, before *state.Record, outputs diff.OutputSet, earlier *facts.Earlier) (diag.Diagnostics, error) {
 	own := map[string]any{}
 	if before != nil {
@@ -149,30 +157,40 @@ func (g Guard) GuardOwners(ctx context.Context, req request.Request, s request.S
 		return nil, nil
 	}
 	severity := req.Options.Severity()
-	owners, err := g.States.ExportOwners(ctx, req.Region, added, state.Ref{Stack: s.Name, Region: s.Region}, s.Account)
+	owners, err := g.States.Of(s.State()).ExportOwners(ctx, added)
 	if err != nil {
 		return nil, err
+	}
+	var inside []request.Stack
+	if len(owners) > 0 && (req.Command == runlog.CommandDeploy || req.Of == runlog.CommandDeploy) {
+		if inside, err = g.deployedTogether(ctx, req); err != nil {
+			return nil, err
+		}
 	}
 	var diags diag.Diagnostics
 	for _, name := range added {
 		owner, taken := owners[name]
-		if earlier != nil && earlier.Gone[name] {
+		together := taken && importerID(inside, s, state.Importer{Stack: owner.Stack, Region: owner.Region}) != ""
+		if planned := earlier.Export(s.StackRef, name); planned.Owner != nil {
+			owner, taken, together = state.Ref{Stack: planned.Owner.Name, Region: planned.Owner.Region}, true, false
+		} else if planned.Gone {
 			taken = false
 		}
-		if earlier != nil {
-			if other, now := earlier.Owners[name]; now && other.Account == s.Account && state.Region(other.Region) == state.Region(s.Region) {
-				owner, taken = state.Ref{Stack: other.Name, Region: other.Region}, true
-			}
-		}
-		if !taken {
+		if !taken || together && earlier == nil { // the deployment's plan has seen that the owner gives it up
 			continue
 		}
-		diags = append(diags, diag.Diagnostic{
+		refusal := diag.Diagnostic{
 			Severity: severity, Path: "Outputs." + outputs.Sources[name] + ".Export.Name",
 			Summary: name + " is already exported by stack " + owner.Stack + " (" + owner.Region + ")",
 			Detail:  "a name is exported once in an account and region",
-			Next:    "Give this export another name, or take it out of that stack and deploy that one first.",
-		})
+			Next:    "Give this export another name, or take it out of that stack and deploy both together.",
+		}
+		if together {
+			refusal.Stack = s.Name
+			earlier.Claim(s.StackRef, name, refusal)
+		} else {
+			diags = append(diags, refusal)
+		}
 	}
 	return diags, nil
 }
@@ -183,16 +201,15 @@ func (g Guard) GuardDestroy(ctx context.Context, req request.Request) (diag.Diag
 	if req.Command != runlog.CommandDestroy && req.Of != runlog.CommandDestroy {
 		return nil, nil
 	}
-	going := req.Set()
 	var diags diag.Diagnostics
 	for _, s := range req.Stacks {
-		importers, unread, err := g.States.FindImporters(ctx, s.Name, s.Region, nil)
+		importers, unread, err := g.States.Of(s.State()).FindImporters(ctx, nil)
 		if err != nil {
 			return nil, err
 		}
 		diags = append(diags, warnUnread(s, unread)...)
 		for _, i := range importers {
-			if !among(going, i) {
+			if importerID(req.Stacks, s, i) == "" {
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Error, Stack: s.Name,
 					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", i.Stack, i.Region, i.ExportName, s.Name),

@@ -2,47 +2,66 @@ package exports
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// FreedFirst adds to the order of a deploy that stacks which give up an import go before the stack that takes the
-// export away. Where that stack has to go before one of them, no order is right.
-func (g Guard) FreedFirst(ctx context.Context, stacks []request.Stack, outputs []diff.OutputSet) ([]request.Stack, diag.Diagnostics, error) {
+// Importer is a stack of the deployment that uses something which another one changes or deletes.
+type Importer struct {
+	// ID is that of the outermost stack.
+	ID string
+	// LosesExport is true if it imports an export that is dropped. UsesLeftover is true if it still has the ID of a resource that
+	// awaits deletion.
+	LosesExport, UsesLeftover bool
+}
+
+// Exchange is what the plan of a stack, with its nested stacks, says about other stacks.
+type Exchange struct {
+	// Reads are the IDs of the stacks that its new template reads values from.
+	Reads     []string
+	Importers []Importer
+	// Retires is true if the plan both changes an output and deletes a resource, which the output may have named.
+	Retires bool
+}
+
+// Order adds to the order of a deploy what references require, whether the app says so or not. A stack comes after those that it reads
+// from, and before one whose export it stops importing. Where the importer has to come later, the producer's cleanup waits for it
+// instead: cleanups lists, by the producer's ID, the stacks that have to be deployed before its cleanup.
+func Order(stacks []request.Stack, plans []Exchange) (ordered []request.Stack, cleanups map[string][]string) {
 	stacks = slices.Clone(stacks)
-	var diags diag.Diagnostics
-	for k, published := range outputs {
-		producer := stacks[k]
-		importers, _, err := g.importersOf(ctx, producer, removedExports(published))
-		if err != nil {
-			return nil, nil, err
+	after := func(k int, id string) bool {
+		possible := !facts.DependsOn(stacks, id, stacks[k].ID())
+		if possible && !slices.Contains(stacks[k].DependsOn, id) {
+			stacks[k].DependsOn = append(slices.Clone(stacks[k].DependsOn), id)
 		}
-		for _, i := range importers {
-			at := slices.IndexFunc(stacks, func(s request.Stack) bool {
-				return s.Name == state.OutermostStack(i.Stack) && state.Region(s.Region) == state.Region(i.Region)
-			})
-			importer := state.OutermostStack(i.Stack)
-			switch {
-			case at < 0 || slices.Contains(stacks[k].DependsOn, importer):
-			case facts.DependsOn(stacks, importer, producer.Name):
-				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Error, Stack: producer.Name, Path: "Outputs",
-					Summary: fmt.Sprintf("the export %s can't go in one deploy with its last use", i.ExportName),
-					Detail:  fmt.Sprintf("stack %s imports it until it is deployed, and depends on this one", i.Stack),
-					Next:    "Keep the export for this deploy (exportValue in the CDK), and remove it in the next one.",
-				})
-			default:
-				stacks[k].DependsOn = append(slices.Clone(stacks[k].DependsOn), importer)
+		return possible
+	}
+	readers := map[string][]string{}
+	for k, p := range plans {
+		for _, id := range p.Reads {
+			if id != stacks[k].ID() {
+				after(k, id)
+				readers[id] = append(readers[id], stacks[k].ID())
 			}
 		}
 	}
-	return stacks, diags, nil
+	cleanups = map[string][]string{}
+	for k, p := range plans {
+		id := stacks[k].ID()
+		deferred := p.Retires && len(readers[id]) > 0
+		for _, i := range p.Importers {
+			if i.ID == id || i.LosesExport && after(k, i.ID) {
+				continue
+			}
+			deferred, readers[id] = deferred || i.LosesExport || i.UsesLeftover || p.Retires, append(readers[id], i.ID)
+		}
+		if deferred {
+			cleanups[id] = slices.Compact(slices.Sorted(slices.Values(readers[id])))
+		}
+	}
+	return stacks, cleanups
 }
 
 // ImportersFirst adds to the order of a destroy that what imports from a stack goes before it, whether the app
@@ -50,33 +69,18 @@ func (g Guard) FreedFirst(ctx context.Context, stacks []request.Stack, outputs [
 func (g Guard) ImportersFirst(ctx context.Context, stacks []request.Stack) ([]request.Stack, error) {
 	stacks = slices.Clone(stacks)
 	for _, producer := range stacks {
-		importers, _, err := g.States.FindImporters(ctx, producer.Name, producer.Region, nil) // checkDestroy has told of unread ones
+		importers, _, err := g.States.Of(producer.State()).FindImporters(ctx, nil) // checkDestroy has told of unread ones
 		if err != nil {
 			return nil, err
 		}
 		for _, i := range importers {
 			for k, s := range stacks {
-				if s.Name != state.OutermostStack(i.Stack) || state.Region(s.Region) != state.Region(i.Region) ||
-					slices.Contains(s.DependsOn, producer.Name) || slices.Contains(producer.DependsOn, s.Name) {
+				if !imports(s, producer, i) || slices.Contains(s.DependsOn, producer.ID()) || slices.Contains(producer.DependsOn, s.ID()) {
 					continue
 				}
-				stacks[k].DependsOn = append(slices.Clone(s.DependsOn), producer.Name)
+				stacks[k].DependsOn = append(slices.Clone(s.DependsOn), producer.ID())
 			}
 		}
 	}
 	return stacks, nil
-}
-
-// ReadersAfter adds to the order of a deploy that a stack goes after those whose values it reads, also where the app does not
-// say that it depends on them.
-func ReadersAfter(stacks []request.Stack, reads [][]string) []request.Stack {
-	stacks = slices.Clone(stacks)
-	for k, list := range reads {
-		for _, name := range list {
-			if name != stacks[k].Name && !slices.Contains(stacks[k].DependsOn, name) && !facts.DependsOn(stacks, name, stacks[k].Name) {
-				stacks[k].DependsOn = append(slices.Clone(stacks[k].DependsOn), name)
-			}
-		}
-	}
-	return stacks
 }

@@ -3,17 +3,13 @@ package facts
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -27,6 +23,13 @@ type Beyond interface {
 	CloudFormationOutputs(ctx context.Context, account, role, region, stack string) (map[string]any, error)
 	// StateBucketOf returns the default state bucket of the role's account, nil where there is none.
 	StateBucketOf(ctx context.Context, account, role, region, prefix string) (objectstore.Store, error)
+}
+
+// Roles is implemented by an Account that is real AWS. The simulated one has no trust policies.
+type Roles interface {
+	// AssumeRole assumes a role with the credentials of the context's stack. denied says why that is not allowed. An error is a failure of
+	// the service.
+	AssumeRole(ctx context.Context, account, role, region string) (denied string, err error)
 }
 
 type answer struct {
@@ -61,8 +64,8 @@ func (r references) ask(ctx context.Context, aws Beyond, o intrinsic.StackOutput
 	if o.RoleARN != "" {
 		// The role that the CDK makes for this may read CloudFormation's stacks and no bucket.
 		var bucket objectstore.Store
-		if bucket, unread = aws.StateBucketOf(ctx, r.stack.Account, o.RoleARN, o.Region, r.States.Prefix); bucket != nil {
-			rec, err := (&state.Store{Objects: bucket, Prefix: r.States.Prefix}).Look(ctx, o.Stack, o.Region)
+		if bucket, unread = aws.StateBucketOf(ctx, r.stack.Account, o.RoleARN, o.Region, r.States.Prefix()); bucket != nil {
+			rec, err := (&state.Store{Objects: bucket, Prefix: r.States.Prefix()}).Look(ctx, o.Stack, o.Region)
 			if err == nil {
 				return rec.Outputs, nil
 			}
@@ -97,26 +100,21 @@ func (r references) accountOf(o intrinsic.StackOutput) (string, error) {
 	}}
 }
 
-// deploys reports whether the stack of an output is one of the deployment's, in that account.
-func (r references) deploys(o intrinsic.StackOutput, account string) bool {
-	return slices.ContainsFunc(r.req.Stacks, func(s request.Stack) bool {
-		return s.StackRef == runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
-	})
-}
-
-// record is that of the stack of an output. One state bucket may have those of many accounts, and no role is needed for these.
-func (r references) record(ctx context.Context, o intrinsic.StackOutput, account string) (*state.Record, error) {
-	if o.RoleARN == "" {
-		return r.States.Look(ctx, o.Stack, o.Region)
+// assume checks that the stack may assume the role that a reference names. The state bucket may hold the other account's state, and
+// the role is what permits the stack to read it.
+func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
+	aws, can := r.Account.(Roles)
+	if o.RoleARN == "" || !can {
+		return nil
 	}
-	l, err := ledger.Load(ctx, r.States, runlog.StackRef{Region: o.Region, Name: o.Stack})
-	if err != nil {
-		return nil, err
+	denied, err := aws.AssumeRole(ctx, r.stack.Account, o.RoleARN, o.Region)
+	if err != nil || denied == "" {
+		return err
 	}
-	if l.Stands == nil || l.Generation == nil || l.Generation.Account != account {
-		return nil, state.ErrNotFound
-	}
-	return l.Stands, nil
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " in " + o.Region + " can't be read", Detail: denied,
+		Next: "Check that the role exists, and that it allows sts:AssumeRole to the role or user that deploys this stack.",
+	}}
 }
 
 func isSecret(v any) bool { return relay.Masked(v) || secret.HasReference(v) }
@@ -135,6 +133,7 @@ func (r references) anchored(v any, region string) any {
 		return v
 	}
 	refs, _ := intrinsic.DynamicReferences(text, "") // malformed ones are refused where they are resolved
+	var pairs []string
 	for _, ref := range refs {
 		if strings.HasPrefix(ref.Name, "arn:") {
 			continue
@@ -144,7 +143,7 @@ func (r references) anchored(v any, region string) any {
 			service, resource = ref.Service, "secret:"+ref.Name
 		}
 		arn := strings.Join([]string{"arn", intrinsic.PartitionOf(region), service, region, r.stack.Account, resource}, ":")
-		text = strings.ReplaceAll(text, ref.Text, strings.Replace(ref.Text, ref.Service+":"+ref.Name, ref.Service+":"+arn, 1))
+		pairs = append(pairs, ref.Text, strings.Replace(ref.Text, ref.Service+":"+ref.Name, ref.Service+":"+arn, 1))
 	}
-	return text
+	return strings.NewReplacer(pairs...).Replace(text)
 }

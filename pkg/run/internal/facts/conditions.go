@@ -19,7 +19,11 @@ func (p *parameters) conditions(ctx context.Context, f *Set) (map[string]bool, d
 	t, recorded, kept := p.t, p.recordedConditions(), slices.Concat(p.kept, p.same)
 	secrets := map[string]string{} // condition → digest of its basis
 	var diags diag.Diagnostics
+	anyNoEcho := len(p.same) > 0 || slices.ContainsFunc(names.Sorted(t.Parameters), p.isNoEcho)
 	for _, name := range names.Sorted(t.Conditions) {
+		if !anyNoEcho {
+			break // following every condition to its parameters takes quadratic time
+		}
 		used := p.usedBy(name, map[string]bool{})
 		if !slices.ContainsFunc(used, p.isNoEcho) {
 			continue

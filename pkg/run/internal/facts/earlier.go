@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -20,24 +21,64 @@ import (
 // Earlier is what the stacks of a deployment that come earlier in it will publish: values that are known
 // already, and names whose value a deploy decides.
 type Earlier struct {
-	values  map[string]any             // export name → value
-	pending map[string]bool            // export name
-	Owners  map[string]runlog.StackRef // the stack that exports a name
-	outputs map[string]any             // intrinsic.StackOutput key → value
-	unknown map[string]bool            // intrinsic.StackOutput key
-	Gone    map[string]bool            // export name that the deploy takes away
+	exports map[string]PlannedExport   // by exportKey
+	outputs map[string]plannedOutput   // by outputKey
 	written map[string]Written         // what others read by its name, by NameOf
-	Secrets map[string]Promised        // by intrinsic.Foreign name
+	secrets map[string]Promised        // by secretKey
+	claims  map[string]diag.Diagnostic // by exportKey
 	custom  map[string]bool            // names.Stack of a stack that calls a custom resource
+}
+
+// PlannedExport is what a deployment does with an export name in one account and region. The zero value means nothing.
+type PlannedExport struct {
+	// Owner is the stack that will export it. It is nil if the stack could not be planned, or if no stack will.
+	Owner *request.Stack
+	// Gone is true if a stack gives the name up and no earlier or later one has taken it.
+	Gone bool
+
+	value          any
+	known, pending bool
+}
+
+// plannedOutput is an output of the stack with the ID by. Its value is not known while it is pending.
+type plannedOutput struct {
+	by      string
+	value   any
+	pending bool
 }
 
 // None is what the first stack of a deployment finds.
 func None() *Earlier {
 	return &Earlier{
-		values: map[string]any{}, pending: map[string]bool{}, Owners: map[string]runlog.StackRef{},
-		outputs: map[string]any{}, unknown: map[string]bool{}, Gone: map[string]bool{},
-		written: map[string]Written{}, custom: map[string]bool{}, Secrets: map[string]Promised{},
+		exports: map[string]PlannedExport{}, outputs: map[string]plannedOutput{},
+		written: map[string]Written{}, custom: map[string]bool{}, secrets: map[string]Promised{},
+		claims: map[string]diag.Diagnostic{},
 	}
+}
+
+func exportKey(in runlog.StackRef, name string) string { return NameOf(in, "export", name) }
+
+func outputKey(of runlog.StackRef, output string) string { return NameOf(of, of.Name, output) }
+
+// Export returns what the deployment does with an export name in the account and region of a stack.
+func (pub *Earlier) Export(in runlog.StackRef, name string) PlannedExport {
+	if pub == nil {
+		return PlannedExport{}
+	}
+	return pub.exports[exportKey(in, name)]
+}
+
+// Claim records that a stack takes an export name which a later stack of the deployment still has, and the refusal if that one keeps it.
+func (pub *Earlier) Claim(in runlog.StackRef, name string, refusal diag.Diagnostic) {
+	pub.claims[exportKey(in, name)] = refusal
+}
+
+// OpenClaims returns the refusals for the names that no stack has given up.
+func (pub *Earlier) OpenClaims() (refusals diag.Diagnostics) {
+	for _, key := range names.Sorted(pub.claims) {
+		refusals = append(refusals, pub.claims[key])
+	}
+	return refusals
 }
 
 // ssmParameter is what an earlier stack of the deployment makes of an SSM parameter that a stack reads.
@@ -55,8 +96,8 @@ func (pub *Earlier) mayWrite(req request.Request, s request.Stack) string {
 		return ""
 	}
 	for _, other := range req.Stacks {
-		if pub.custom[names.Stack(other.StackRef)] && other.Name != s.Name && DependsOn(req.Stacks, s.Name, other.Name) {
-			return other.Name
+		if pub.custom[names.Stack(other.StackRef)] && other.ID() != s.ID() && DependsOn(req.Stacks, s.ID(), other.ID()) {
+			return other.ID()
 		}
 	}
 	return ""
@@ -88,30 +129,27 @@ func (pub *Earlier) ReferredTo(s request.Stack, desired map[string]map[string]an
 
 // Add notes what a planned stack publishes.
 func (pub *Earlier) Add(s request.Stack, outputs diff.OutputSet, writes map[string]Written, changes []diff.Change) {
-	key := func(name string) string {
-		return intrinsic.StackOutput{Stack: s.Name, Region: s.Region, Output: name}.Key()
-	}
 	for name, v := range outputs.Values {
-		pub.outputs[key(name)] = v
+		pub.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), value: v}
 	}
 	for _, name := range outputs.Unknown {
-		pub.unknown[key(name)] = true
+		pub.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), pending: true}
+	}
+	for _, c := range outputs.Changes {
+		if c.Kind != "remove" {
+			continue
+		}
+		key := exportKey(s.StackRef, c.Name)
+		if delete(pub.claims, key); pub.exports[key].Owner == nil && !pub.exports[key].pending {
+			pub.exports[key] = PlannedExport{Gone: true}
+		}
 	}
 	for name := range outputs.Exports {
-		pub.Owners[name] = s.StackRef
-		if v, known := outputs.Values[name]; known {
-			pub.values[name] = v
-		} else {
-			pub.pending[name] = true
-		}
+		v, known := outputs.Values[name]
+		pub.exports[exportKey(s.StackRef, name)] = PlannedExport{Owner: &s, value: v, known: known, pending: !known}
 	}
 	maps.Copy(pub.written, writes)
 	pub.custom[names.Stack(s.StackRef)] = callsCustom(changes)
-	for _, c := range outputs.Changes {
-		if c.Kind == "remove" {
-			pub.Gone[c.Name] = true
-		}
-	}
 }
 
 // Presume marks everything that a stack's template publishes as pending.
@@ -123,26 +161,26 @@ func (g Gatherer) Presume(ctx context.Context, s request.Stack, earlier *Earlier
 	if err != nil {
 		return
 	}
-	scope := &intrinsic.Scope{Template: t, Pseudo: intrinsic.PseudoFor(s.Account, s.Region, s.Name)}
+	resolver := intrinsic.NewResolver(&intrinsic.Scope{Template: t, Pseudo: intrinsic.PseudoFor(s.Account, s.Region, s.Name)})
 	for _, r := range t.Resources {
 		earlier.custom[names.Stack(s.StackRef)] = earlier.custom[names.Stack(s.StackRef)] || provider.IsCustom(r.Type)
 		if r.Type != ParameterType && r.Type != SecretType {
 			continue
 		}
-		if v, err := intrinsic.NewResolver(scope).Resolve(r.Properties["Name"], "Properties.Name"); err == nil {
+		if v, err := resolver.Resolve(r.Properties["Name"], "Properties.Name"); err == nil {
 			if name, ok := v.(string); ok {
-				earlier.written[NameOf(s.StackRef, r.Type, name)] = Written{By: s.Name}
+				earlier.written[NameOf(s.StackRef, r.Type, name)] = Written{By: s.ID()}
 			}
 		}
 	}
 	for name, o := range t.Outputs {
-		earlier.unknown[intrinsic.StackOutput{Stack: s.Name, Region: s.Region, Output: name}.Key()] = true
+		earlier.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), pending: true}
 		if o.ExportName == nil {
 			continue
 		}
-		if v, err := intrinsic.NewResolver(scope).Resolve(o.ExportName, "Export.Name"); err == nil {
+		if v, err := resolver.Resolve(o.ExportName, "Export.Name"); err == nil {
 			if export, ok := v.(string); ok {
-				earlier.pending[export] = true
+				earlier.exports[exportKey(s.StackRef, export)] = PlannedExport{pending: true}
 			}
 		}
 	}
@@ -150,7 +188,7 @@ func (g Gatherer) Presume(ctx context.Context, s request.Stack, earlier *Earlier
 
 // Written is what a deploy makes of a value that others read by its name: an SSM parameter, or a secret.
 type Written struct {
-	// by is the stack that the deploy of a deployment's other stacks waits for, where they read the value.
+	// By is the ID of the stack that the deploy of a deployment's other stacks waits for, where they read the value.
 	By string
 	// text is the new value of a parameter; known is false where the deploy decides it, and for whatever is a secret.
 	Text  string
@@ -176,7 +214,7 @@ func callsCustom(changes []diff.Change) bool {
 	})
 }
 
-// DependsOn reports whether a stack depends on another one, directly or not.
+// DependsOn reports whether a stack depends on another one, directly or not. Both are given by their IDs.
 func DependsOn(stacks []request.Stack, name, on string) bool {
 	seen := map[string]bool{}
 	var visit func(string) bool
@@ -189,7 +227,7 @@ func DependsOn(stacks []request.Stack, name, on string) bool {
 		}
 		seen[name] = true
 		for _, s := range stacks {
-			if s.Name == name && slices.ContainsFunc(s.DependsOn, visit) {
+			if s.ID() == name && slices.ContainsFunc(s.DependsOn, visit) {
 				return true
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -30,7 +31,7 @@ import (
 // Gatherer gathers facts.
 type Gatherer struct {
 	Objects objectstore.Store
-	States  *state.Store
+	States  stackstate.Bucket
 	Account Account
 	Sealing sealing.Vault
 }
@@ -84,6 +85,8 @@ type Set struct {
 	Reads []string
 	// outside are the values, none of them a secret, that come from other stacks and SSM parameters as they are now.
 	outside []any
+	// producers are the outputs in other stacks' state that values come from, by their intrinsic.Foreign names.
+	producers map[string]producer
 
 	// pendingImports and pendingOutputs are known after another stack of the same deployment has run. They
 	// only exist while a plan is shown.
@@ -217,11 +220,11 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 		}
 		f.Zones[region] = zones
 	}
-	if more, err = g.fetchReferences(ctx, req, s, needs, earlier, &f); err != nil {
+	if more, err = g.fetchReferences(ctx, req, s, needs, earlier, deployed{l, t}, &f); err != nil {
 		return f, nil, nil, err
 	}
 	diags = append(diags, more...)
-	if more, err = g.fetchSecrets(ctx, req.VaultRun(), earlier, &f); err != nil {
+	if more, err = g.fetchSecrets(ctx, req.VaultRun(), s.StackRef, earlier, &f); err != nil {
 		return f, nil, nil, err
 	}
 	diags = append(diags, more...)

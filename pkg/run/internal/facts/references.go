@@ -2,36 +2,39 @@ package facts
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// references finds what one stack reads of others: first what its deployment is about to publish, then what records have, and last
-// what CloudFormation's stacks have.
+// references finds what one stack reads of others: first what its deployment is about to publish, then what is in state, and last
+// what CloudFormation's stacks have. Exports are visible in one account and region. Outputs are visible in one account, or to a role of it.
 type references struct {
 	Gatherer
-	req     request.Request
-	stack   request.Stack
-	earlier *Earlier
-	set     *Set
+	req      request.Request
+	stack    request.Stack
+	earlier  *Earlier
+	deployed deployed
+	set      *Set
+	warnings *diag.Diagnostics
 	// asked are the answers of other accounts and of CloudFormation, by whose they are.
 	asked map[intrinsic.StackOutput]answer
 }
 
 // fetchReferences finds the values of Fn::ImportValue and Fn::GetStackOutput.
-func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s request.Stack, needs intrinsic.Needs, earlier *Earlier, f *Set) (diag.Diagnostics, error) {
+func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s request.Stack, needs intrinsic.Needs, earlier *Earlier, was deployed, f *Set) (diag.Diagnostics, error) {
 	if earlier == nil {
-		earlier = &Earlier{}
+		earlier = None()
 	}
 	f.Imports, f.pendingImports = map[string]any{}, map[string]bool{}
 	f.StackOutputs, f.pendingOutputs = map[string]any{}, map[string]bool{}
-	r := references{Gatherer: g, req: req, stack: s, earlier: earlier, set: f, asked: map[intrinsic.StackOutput]answer{}}
+	f.producers = map[string]producer{}
+	r := references{Gatherer: g, req: req, stack: s, earlier: earlier, deployed: was, set: f, warnings: new(diag.Diagnostics), asked: map[intrinsic.StackOutput]answer{}}
 	var diags diag.Diagnostics
 	note := func(err error) error {
 		if err == nil {
@@ -51,40 +54,40 @@ func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s re
 			return nil, err
 		}
 	}
-	return diags, nil
+	return append(diags, *r.warnings...), nil
 }
 
-// export finds the value of an export. Only one that a record has is kept from changing while it is imported.
+// export finds the value of an export. Only one that is in state is kept from changing while it is imported.
 func (r references) export(ctx context.Context, name string) error {
-	f := r.set
-	owner, planned := r.earlier.Owners[name]
-	if planned {
-		f.Reads = append(f.Reads, state.OutermostStack(owner.Name))
+	f, planned := r.set, r.earlier.Export(r.stack.StackRef, name)
+	if planned.Owner != nil {
+		f.Reads = append(f.Reads, planned.Owner.ID())
 	}
 	missing := diag.Diagnostic{
-		Severity: diag.Error, Summary: "no stack exports " + name, Detail: "the template imports it with Fn::ImportValue",
-		Next: "Deploy the stack that exports it first, or together with this one.",
+		Severity: diag.Error, Summary: "no stack exports " + name,
+		Detail: fmt.Sprintf("the template imports it with Fn::ImportValue, which sees only account %s and region %s", r.stack.Account, r.stack.Region),
+		Next:   "Deploy the stack that exports it first, or together with this one.",
 	}
-	switch v, known := r.earlier.values[name]; {
-	case r.earlier.pending[name]:
+	switch {
+	case planned.pending:
 		f.pendingImports[name] = true
 		return nil
-	case r.earlier.Gone[name]:
+	case planned.Gone:
 		return diag.Diagnostics{missing}
-	case known:
-		f.Imports[name] = r.anchored(v, owner.Region)
+	case planned.known:
+		f.Imports[name] = planned.value
 		return nil
 	}
-	found, err := r.States.LookupExport(ctx, r.req.Region, name, state.Ref{Stack: r.stack.Name, Region: r.stack.Region})
+	found, at, err := r.States.Of(r.stack.State()).LookupExport(ctx, name)
 	switch {
-	case errors.Is(err, state.ErrNotFound):
+	case state.IsNotFound(err):
 		if f.Imports[name], err = r.beyond(ctx, intrinsic.StackOutput{Region: r.stack.Region, Output: name}, missing); err != nil {
-			return err
+			return r.keepImport(ctx, name, err)
 		}
 	case err != nil:
 		return fmt.Errorf("looking up the export %s: %w", name, err)
 	default:
-		f.Imports[name] = r.anchored(found.Value, found.ProducerRegion)
+		f.Imports[name], f.producers[intrinsic.ExportPrefix+name] = found.Value, producer{at, name}
 		f.ImportedFrom = append(f.ImportedFrom, state.Import{SourceStack: found.ProducerStack, SourceRegion: found.ProducerRegion, ExportName: name})
 	}
 	f.outside = append(f.outside, f.Imports[name])
@@ -97,19 +100,21 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	if err != nil {
 		return err
 	}
-	f, plain := r.set, intrinsic.StackOutput{Stack: o.Stack, Region: o.Region, Output: o.Output}.Key()
-	v, known := r.earlier.outputs[plain]
-	if pending := r.earlier.unknown[plain]; (known || pending) && (o.RoleARN == "" || r.deploys(o, account)) {
-		f.Reads = append(f.Reads, o.Stack)
-		if _, hidden := r.earlier.Secrets[intrinsic.OutputPrefix+plain]; hidden && o.RoleARN != "" {
+	f, of := r.set, runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
+	planned, together := r.earlier.outputs[outputKey(of, o.Output)]
+	v := planned.value
+	if together {
+		// The deployment may be about to create the role. The stack's own run assumes it.
+		f.Reads = append(f.Reads, planned.by)
+		if _, hidden := r.earlier.Promised(of, OutputName(o.Stack, o.Region, o.Output)); hidden && o.RoleARN != "" {
 			return staysHome(o)
 		}
-		if pending {
+		if planned.pending {
 			f.pendingOutputs[o.Key()] = true
 			return nil
 		}
 	} else {
-		if v, err = r.standing(ctx, o, account); err != nil {
+		if v, err = r.standing(ctx, o, of); err != nil {
 			return err
 		}
 		f.outside = append(f.outside, v)
@@ -122,17 +127,25 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 }
 
 // standing is the value that an output has now.
-func (r references) standing(ctx context.Context, o intrinsic.StackOutput, account string) (any, error) {
+func (r references) standing(ctx context.Context, o intrinsic.StackOutput, of runlog.StackRef) (any, error) {
 	missing := diag.Diagnostic{
 		Severity: diag.Error, Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
-		Detail: "the template reads it with Fn::GetStackOutput", Next: "Deploy that stack first, or correct the name.",
+		Detail: "the template reads it with Fn::GetStackOutput, in account " + of.Account, Next: "Deploy that stack first, or correct the name.",
 	}
-	if o.RoleARN != "" {
-		missing.Detail += ", in account " + account
+	if err := r.assume(ctx, o); err != nil {
+		return r.keepOutput(ctx, o, err)
 	}
-	rec, err := r.record(ctx, o, account)
+	files, err := r.States.Find(ctx, of)
+	if err != nil {
+		return nil, err
+	}
+	rec, err := files.Look(ctx)
 	if state.IsNotFound(err) {
-		return r.beyond(ctx, o, missing)
+		v, err := r.beyond(ctx, o, missing)
+		if err != nil && o.RoleARN == "" {
+			return r.keepOutput(ctx, o, err)
+		}
+		return v, err
 	}
 	if err != nil {
 		return nil, err
@@ -142,6 +155,7 @@ func (r references) standing(ctx context.Context, o intrinsic.StackOutput, accou
 		return nil, diag.Diagnostics{missing}
 	}
 	if o.RoleARN == "" {
+		r.set.producers[OutputName(o.Stack, o.Region, o.Output)] = producer{files.StateAddress, o.Output}
 		r.set.OutputsFrom = append(r.set.OutputsFrom, state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output})
 	}
 	return v, nil

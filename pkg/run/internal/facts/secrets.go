@@ -12,30 +12,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // fetchSecrets finds out what is behind the values that other stacks publish as "***". From here on they are held like the values of NoEcho
 // parameters, under their intrinsic.Foreign names.
-func (g Gatherer) fetchSecrets(ctx context.Context, root string, earlier *Earlier, f *Set) (diag.Diagnostics, error) {
+func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.StackRef, earlier *Earlier, f *Set) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
-	values, recorded := f.Foreign(), f.producers()
+	values := f.Foreign()
 	for _, name := range names.Sorted(values) {
-		if o, planned := earlier.secret(name); planned {
-			f.hold(name, o)
+		if promised, planned := earlier.Promised(reader, name); planned {
+			f.hold(name, promised.Output)
 			continue
 		}
 		if !relay.Masked(values[name]) {
 			continue
 		}
 		var o relay.Output
-		if at, ok := recorded[name]; ok {
-			from := runlog.StackRef{Name: at.SourceStack, Region: at.SourceRegion}
-			found, err := relay.Relay{States: g.States, Vault: g.Sealing.Vault}.Take(ctx, root, from, at.OutputName)
+		if from, ok := f.producers[name]; ok {
+			found, err := relay.Relay{States: g.States, Vault: g.Sealing.Vault}.Take(ctx, root, from.stack, from.output)
 			if err != nil {
 				return stored.Refusal(err)
 			}
-			o = found[at.OutputName]
+			o = found[from.output]
 		}
 		if o.Digest == "" {
 			diags = append(diags, NotRelayed(name, "nothing tells whether it has changed"))
@@ -68,16 +66,10 @@ func (f Set) Foreign() map[string]any {
 	return all
 }
 
-// producers tells where those of them stand that were found in records.
-func (f Set) producers() map[string]state.OutputRead {
-	at := map[string]state.OutputRead{}
-	for _, i := range f.ImportedFrom {
-		at[intrinsic.ExportPrefix+i.ExportName] = state.OutputRead{SourceStack: i.SourceStack, SourceRegion: i.SourceRegion, OutputName: i.ExportName}
-	}
-	for _, o := range f.OutputsFrom {
-		at[OutputName(o.SourceStack, o.SourceRegion, o.OutputName)] = o
-	}
-	return at
+// producer is an output in the state of another stack.
+type producer struct {
+	stack  runlog.StateAddress
+	output string
 }
 
 // OutputName is the intrinsic.Foreign name of an output.
@@ -116,17 +108,26 @@ type Promised struct {
 // Promise notes the secret outputs of a planned stack, and which of them are exports.
 func (pub *Earlier) Promise(by runlog.StackRef, outputs relay.Outputs, exports map[string]bool) {
 	for name, o := range outputs {
-		pub.Secrets[OutputName(by.Name, by.Region, name)] = Promised{o, by}
+		pub.secrets[secretKey(by, OutputName(by.Name, by.Region, name))] = Promised{o, by}
 		if exports[name] {
-			pub.Secrets[intrinsic.ExportPrefix+name] = Promised{o, by}
+			pub.secrets[secretKey(by, intrinsic.ExportPrefix+name)] = Promised{o, by}
 		}
 	}
 }
 
-func (pub *Earlier) secret(name string) (relay.Output, bool) {
+// Promised returns the secret that a stack reads under an intrinsic.Foreign name, if an earlier stack of its account publishes it.
+func (pub *Earlier) Promised(reader runlog.StackRef, name string) (Promised, bool) {
 	if pub == nil {
-		return relay.Output{}, false
+		return Promised{}, false
 	}
-	p, ok := pub.Secrets[name]
-	return p.Output, ok
+	p, ok := pub.secrets[secretKey(reader, name)]
+	return p, ok
+}
+
+// secretKey adds the scope to an intrinsic.Foreign name. The name of an output has its region already.
+func secretKey(in runlog.StackRef, name string) string {
+	if !strings.HasPrefix(name, intrinsic.ExportPrefix) {
+		in.Region = ""
+	}
+	return NameOf(in, "secret", name)
 }

@@ -5,13 +5,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 func TestWhatIsPublishedAsAMaskIsNotRead(t *testing.T) {
 	f := Set{Imports: map[string]any{"a": "x", "b": secret.Mask}, StackOutputs: map[string]any{"c": secret.Mask, "d": "has *** in it"}}
 	var got []string
-	diags, err := Gatherer{}.fetchSecrets(t.Context(), "run", nil, &f)
+	diags, err := Gatherer{}.fetchSecrets(t.Context(), "run", runlog.StackRef{}, nil, &f)
 	if err != nil {
 		t.Fatal(err)
 	}

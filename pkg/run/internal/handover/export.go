@@ -48,6 +48,9 @@ func Export(ctx context.Context, s *task.Session) error {
 	done, err := h.give(ctx, p, family)
 	switch {
 	case done:
+		if err := h.markExported(ctx); err != nil {
+			return err
+		}
 		for _, st := range family {
 			st.Remove = true
 		}
@@ -63,6 +66,15 @@ func Export(ctx context.Context, s *task.Session) error {
 	}
 	s.Note(p.redacted(refused)...)
 	return h.takeBack(ctx, family)
+}
+
+// markExported records where the stack has gone before its state is removed, so that a later deploy is refused.
+func (h *handover) markExported(ctx context.Context) error {
+	s, err := h.cfn.Stack(ctx, h.in.Name)
+	if err != nil || s == nil {
+		return err
+	}
+	return h.root.Files().MarkExported(ctx, s.ID)
 }
 
 // begin marks the records, where the names of the new stacks are free.

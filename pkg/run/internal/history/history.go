@@ -13,12 +13,16 @@ import (
 func Read(ctx context.Context, s *task.Session) error {
 	runs := []tasks.PastRun{}
 	for _, st := range s.Request.Stacks {
-		index, _, err := s.Planner.States.LoadDeployments(ctx, st.Name, st.Region)
+		files, err := s.Planner.States.Find(ctx, st.StackRef)
+		if err != nil {
+			return err
+		}
+		index, _, err := files.LoadDeployments(ctx)
 		if err != nil {
 			return err
 		}
 		for _, r := range index.Runs {
-			events, err := s.Planner.States.LoadDeploymentEvents(ctx, st.Name, st.Region, r.RunID)
+			events, err := files.LoadDeploymentEvents(ctx, r.RunID)
 			if err != nil {
 				s.Note(diag.Diagnostic{Severity: diag.Warning, Stack: st.Name, Summary: "run " + r.RunID + " is left out", Detail: err.Error()})
 				continue

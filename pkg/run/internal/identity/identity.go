@@ -6,6 +6,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -14,7 +15,7 @@ import (
 
 // Finder finds out who a stack is.
 type Finder struct {
-	States *state.Store
+	States stackstate.Bucket
 	// StateFormat is the version that the record of a new stack gets; 0 means state.DefaultVersion.
 	StateFormat int
 	// NewInstance makes the instance id of a new stack; nil means state.NewInstanceID.
@@ -68,7 +69,7 @@ func (id Identity) Pseudo(p intrinsic.Pseudo) intrinsic.Pseudo {
 
 // Identify finds out who a stack is. One without a record is new, unless a first deploy of it was interrupted; it gets the
 // version that is wanted, if one is.
-func (f Finder) Identify(ctx context.Context, ref runlog.StackRef, rec *state.Record, wanted int) (Identity, error) {
+func (f Finder) Identify(ctx context.Context, ref runlog.StateAddress, rec *state.Record, wanted int) (Identity, error) {
 	if rec != nil {
 		return Identity{Version: rec.Version, Instance: rec.StackInstanceID, StackID: rec.StackIDFromInstance, Signals: rec.SignalReceiver}, nil
 	}
@@ -79,7 +80,7 @@ func (f Finder) Identify(ctx context.Context, ref runlog.StackRef, rec *state.Re
 	if !state.HasInstance(id.Version) {
 		return id, nil
 	}
-	claim, err := f.States.LoadInstance(ctx, ref.Name, ref.Region)
+	claim, err := f.States.Of(ref).LoadInstance(ctx)
 	switch {
 	case err == nil:
 		id.Instance, id.StackID, id.Claimed = claim.StackInstanceID, claim.StackIDFromInstance, true

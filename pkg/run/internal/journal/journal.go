@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
@@ -21,7 +22,7 @@ import (
 
 // Journal is the rollback journal of stacks.
 type Journal struct {
-	States *state.Store
+	States stackstate.Bucket
 	Clock  clock.Clock
 	Live   live.Reader
 	Waves  wave.Reader
@@ -30,7 +31,7 @@ type Journal struct {
 // Append adds this run's segment to the stack's rollback journal (docs/state-format.md#rollback-journal), once: the
 // first one says what the run had done when it failed.
 func (j Journal) Append(ctx context.Context, h runlog.Header, seg state.Segment) error {
-	journal, _, err := j.States.LoadJournal(ctx, h.Stack.Name, h.Stack.Region)
+	journal, _, err := j.States.Of(h.State()).LoadJournal(ctx)
 	if err != nil && !state.IsNotFound(err) {
 		return err
 	}
@@ -41,7 +42,7 @@ func (j Journal) Append(ctx context.Context, h runlog.Header, seg state.Segment)
 			}
 		}
 	}
-	return j.States.AppendSegment(ctx, h.Stack.Name, h.Stack.Region, seg)
+	return j.States.Of(h.State()).AppendSegment(ctx, seg)
 }
 
 // Segment tells in cdkd's terms what a run has done: what succeeded in the order in which it ended, and what failed.
@@ -110,7 +111,7 @@ func (j Journal) lost(ctx context.Context, h runlog.Header, op runlog.Op, before
 	if before != nil {
 		lost.PreviousState, lost.PhysicalID, lost.ProvisionedBy = before, before.PhysicalID, before.ProvisionedBy
 	}
-	if op.Error != nil && op.Error.Code == wave.Unresolvable {
+	if op.Error != nil && op.Error.Code == wave.Unresolvable || op.NoEffect && op.Action == string(plan.ActionUpdate) {
 		return lost, nil
 	}
 	input, err := j.Waves.Operation(ctx, h.RunID, op.Wave, op.OpID)
@@ -142,7 +143,7 @@ func (j Journal) AppendInterrupted(ctx context.Context, h runlog.Header, of plan
 
 // Pop removes the segments of the rollback journal that have been replayed altogether, and returns how many
 // are left. It may be repeated; a segment that somebody has added meanwhile stays.
-func (j Journal) Pop(ctx context.Context, ref runlog.StackRef, r *plan.Replay, ops map[string]runlog.Op) (int, error) {
+func (j Journal) Pop(ctx context.Context, ref runlog.StateAddress, r *plan.Replay, ops map[string]runlog.Op) (int, error) {
 	open := map[plan.SegmentID]bool{}
 	for i, id := range r.Segments {
 		for _, entry := range r.Entries {
@@ -152,7 +153,7 @@ func (j Journal) Pop(ctx context.Context, ref runlog.StackRef, r *plan.Replay, o
 		}
 	}
 	for range 5 {
-		standing, etag, err := j.States.LoadJournal(ctx, ref.Name, ref.Region)
+		standing, etag, err := j.States.Of(ref).LoadJournal(ctx)
 		if state.IsNotFound(err) {
 			return 0, nil
 		}
@@ -167,7 +168,7 @@ func (j Journal) Pop(ctx context.Context, ref runlog.StackRef, r *plan.Replay, o
 		if len(standing.Segments) == n {
 			return n, nil
 		}
-		_, err = j.States.ReplaceJournal(ctx, standing, etag)
+		_, err = j.States.Of(ref).ReplaceJournal(ctx, standing, etag)
 		if err == nil || !errors.Is(err, state.ErrModified) {
 			return len(standing.Segments), err
 		}

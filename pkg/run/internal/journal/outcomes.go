@@ -27,7 +27,11 @@ func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 		return o, err
 	}
 	o.Stateful = was != nil && diff.Stateful(was)
-	return o, nil
+	replacement, err := ledger.Decode(op.After)
+	if replacement != nil {
+		o.UpdateReplacePolicy = replacement.UpdateReplacePolicy
+	}
+	return o, err
 }
 
 // AsDone is the plan as it was carried out: an operation that might have been a replacement may have been an update.

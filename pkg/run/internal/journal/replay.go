@@ -16,23 +16,23 @@ import (
 )
 
 // Replay plans the run of a rollback: it undoes what the stack's rollback journal tells, whichever tool has
-// written it. There is no template in it. Without a journal there is nothing to do. With of only the runs are undone whose ids
-// begin with it.
-func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StackRef, l *ledger.Ledger, types schema.Registered, of string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
-	journal, etag, err := j.States.LoadJournal(ctx, s.Name, s.Region)
+// written it. There is no template in it. Without a journal there is nothing to do. It undoes only the runs whose IDs
+// begin with one of the prefixes in of.
+func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAddress, l *ledger.Ledger, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
+	journal, etag, err := j.States.Of(s).LoadJournal(ctx)
 	switch {
 	case state.IsNotFound(err):
 		journal = &state.Journal{}
 	case err != nil:
 		return replay, "", nil, err
 	}
-	if of != "" {
-		journal.Segments = slices.DeleteFunc(journal.Segments, func(seg state.Segment) bool { return !strings.HasPrefix(seg.RunID, of) })
-	}
+	journal.Segments = slices.DeleteFunc(journal.Segments, func(seg state.Segment) bool {
+		return !slices.ContainsFunc(of, func(prefix string) bool { return strings.HasPrefix(seg.RunID, prefix) })
+	})
 	if diags = unknownOrphans(journal, o.Orphans); diags.HasErrors() {
 		return replay, "", diags, nil
 	}
-	lives, err := j.livingHalves(ctx, s, journal, l)
+	lives, err := j.livingHalves(ctx, s.StackRef, journal, l)
 	if err != nil {
 		return replay, "", nil, err
 	}

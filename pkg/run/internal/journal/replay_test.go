@@ -42,7 +42,7 @@ func TestAReplayIsShownByWhatBecomesOfTheResources(t *testing.T) {
 		got = append(got, shown{c.LogicalID, c.OldType, c.Action, c.Stateful, c.RecordOnly, len(c.Changes)})
 	}
 	want := []shown{
-		{ID: "R", Action: diff.ActionReplace, Changes: 1}, {ID: "X", Action: diff.ActionReplace, OldType: "AWS::S3::Bucket"},
+		{ID: "R", Action: diff.ActionReplace, Changes: 1}, {ID: "X", Action: diff.ActionReplace, OldType: "AWS::S3::Bucket", Stateful: true},
 		{ID: "O", Action: diff.ActionDelete}, {ID: "V", Action: diff.ActionDelete}, {ID: "V", Action: diff.ActionCreate},
 		{ID: "U", Action: diff.ActionUpdate, Changes: 1}, {ID: "D", Action: diff.ActionDelete, Stateful: true}, {ID: "F", Action: diff.ActionDelete},
 		{ID: "T", Action: diff.ActionDelete}, {ID: "P", Alone: true}, {ID: "C", Action: diff.ActionCreate},

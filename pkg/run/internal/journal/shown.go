@@ -20,12 +20,19 @@ func Changes(types schema.Registered, r plan.Replay, rec *state.Record) []diff.C
 			continue // part of the replacement before it
 		}
 		c := diff.Change{LogicalID: op.LogicalID, Type: op.Type, Retain: op.Retain, DeleteFirst: op.DeleteFirst}
+		if plan.RoleOf(op.ID).Old {
+			c.Leftover = op.PhysicalID
+		}
 		undone := r.Undone[op.Undoes]
 		current := ledger.Recorded(rec, op.LogicalID)
 		c.Stateful = op.Action == plan.ActionDelete && current != nil && diff.Stateful(current)
 		switch {
 		case undone.Action == plan.ActionReplace:
 			c.Action, c.Changes = diff.ActionReplace, propertyChanges(types, current, undone.Before)
+			if current != nil {
+				c.Retain, c.UpdateReplacePolicy = current.UpdateReplacePolicy == "Retain", current.UpdateReplacePolicy
+				c.Stateful = !c.Retain && diff.Stateful(current)
+			}
 			if ledger.TypeOf(current) != ledger.TypeOf(undone.Before) {
 				c.OldType = ledger.TypeOf(current)
 			}

@@ -6,18 +6,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 )
 
 // Blank is the ledger of a stack whose record is damaged: a save replaces that record.
-func Blank(ctx context.Context, states *state.Store, ref runlog.StackRef) (*Ledger, error) {
-	etag, err := states.ETag(ctx, ref.Name, ref.Region)
+func Blank(ctx context.Context, files stackstate.Files) (*Ledger, error) {
+	etag, err := files.ETag(ctx)
 	if err != nil {
 		return nil, err
 	}
-	l := &Ledger{Record: Copy(nil, ref), StateETag: etag, Masked: map[string]string{}}
-	if err := l.loadSidecar(ctx, states, ref); err != nil {
+	l := &Ledger{Record: Copy(nil, files.StackRef), StateETag: etag, Masked: map[string]string{}}
+	if err := l.loadSidecar(ctx, files); err != nil {
 		return nil, err
 	}
 	l.Cleanup = l.Sidecar.Cleanup

@@ -85,8 +85,8 @@ func (l *Ledger) foldDelete(op runlog.Op, planned plan.Operation, before *state.
 	default:
 		l.decide(op, planned, before, old)
 	}
-	leaves := undone.Action == string(plan.ActionCreate) && op.Action == string(plan.ActionForget)
-	if now := l.Record.Resources[op.LogicalID]; leaves && orphaned != nil && now == nil && !l.orphaned(op.LogicalID, orphaned) {
+	leaves := op.Action == string(plan.ActionForget) && (undone.Action == string(plan.ActionCreate) || old != nil)
+	if now := l.Record.Resources[op.LogicalID]; leaves && orphaned != nil && (now == nil || Same(now, old)) && !l.orphaned(op.LogicalID, orphaned) {
 		l.addOrphan(op.LogicalID, orphaned, op.FinishedAt.UnixMilli())
 		l.Changed = true
 	}
@@ -98,11 +98,14 @@ func (l *Ledger) orphaned(id string, r *state.Resource) bool {
 	return slices.ContainsFunc(l.Record.Orphans, func(o state.Orphan) bool { return o.LogicalID == id && Same(o.Resource, r) })
 }
 
-// addOrphan notes a resource that a rollback leaves standing under its DeletionPolicy, so that a later deploy can
+// addOrphan notes a resource that a rollback retains, so that a later deploy can
 // take it back instead of colliding with its name.
 func (l *Ledger) addOrphan(id string, r *state.Resource, at int64) {
 	orphans := slices.DeleteFunc(slices.Clone(l.Record.Orphans), func(o state.Orphan) bool { return o.LogicalID == id })
 	l.Record.Orphans = append(orphans, state.Orphan{LogicalID: id, OrphanedAt: at, Resource: r})
+	if l.Record.Resources[id] == nil {
+		l.Record.Retire(id, r) // it may never have been saved as a resource, and its name stays taken
+	}
 }
 
 // foldWrite puts the record after a create, update or replacement in place.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -55,12 +56,14 @@ type Ledger struct {
 	Urgent bool
 	// Results are those of the run that are in here.
 	Results Results
+	// Assets is what the run knows about the stack's assets.
+	Assets Assets
 }
 
 // Load reads a stack's record and sidecar.
-func Load(ctx context.Context, states *state.Store, ref runlog.StackRef) (*Ledger, error) {
+func Load(ctx context.Context, files stackstate.Files) (*Ledger, error) {
 	l := &Ledger{}
-	rec, etag, err := states.Load(ctx, ref.Name, ref.Region)
+	rec, etag, err := files.Load(ctx)
 	switch {
 	case state.IsNotFound(err):
 	case err != nil:
@@ -75,7 +78,7 @@ func Load(ctx context.Context, states *state.Store, ref runlog.StackRef) (*Ledge
 	// The sidecar is written first, and tells of the record before as well. One that was asked for together with the record may
 	// be older than that, and is read again where it does not know it.
 	for range 2 {
-		if err := l.loadSidecar(ctx, states, ref); err != nil {
+		if err := l.loadSidecar(ctx, files); err != nil {
 			return nil, err
 		}
 		if l.Generation = l.Sidecar.For(standing); l.Generation != nil || l.Stands == nil {
@@ -88,7 +91,7 @@ func Load(ctx context.Context, states *state.Store, ref runlog.StackRef) (*Ledge
 	}
 	l.Cleanup = l.Sidecar.Pending(l.Stands)
 	l.adoptSuperseded()
-	l.Record = Copy(l.Stands, ref)
+	l.Record = Copy(l.Stands, files.StackRef)
 	return l, nil
 }
 
@@ -104,11 +107,11 @@ func (l *Ledger) standing() (string, error) {
 	return digest, err
 }
 
-func (l *Ledger) loadSidecar(ctx context.Context, states *state.Store, ref runlog.StackRef) error {
-	sidecar, etag, err := states.LoadSidecar(ctx, ref.Name, ref.Region)
+func (l *Ledger) loadSidecar(ctx context.Context, files stackstate.Files) error {
+	sidecar, etag, err := files.LoadSidecar(ctx)
 	switch {
 	case state.IsNotFound(err):
-		l.Sidecar, l.SidecarETag = &state.Sidecar{StackName: ref.Name, Region: ref.Region}, ""
+		l.Sidecar, l.SidecarETag = &state.Sidecar{StackName: files.Name, Region: files.Region}, ""
 	case err != nil:
 		return err
 	default:
@@ -137,8 +140,12 @@ func Copy(rec *state.Record, ref runlog.StackRef) *state.Record {
 type Saved struct{ First, Stood bool }
 
 // Save saves what has changed: the sidecar before the record.
-func (l *Ledger) Save(ctx context.Context, states *state.Store, now time.Time, runID string, gen state.Generation) (Saved, error) {
+func (l *Ledger) Save(ctx context.Context, files stackstate.Files, now time.Time, runID string, gen state.Generation) (Saved, error) {
 	var done Saved
+	assets, err := l.assetsToSave()
+	if err != nil {
+		return done, err
+	}
 	l.dropSuperseded()
 	for i := range l.Cleanup {
 		if old := &l.Cleanup[i]; old.RunID == "" {
@@ -156,7 +163,8 @@ func (l *Ledger) Save(ctx context.Context, states *state.Store, now time.Time, r
 		if err != nil {
 			return done, err
 		}
-		saved, err := states.SaveWithSidecar(ctx, state.Save{
+		l.Sidecar.Assets = assets
+		saved, err := files.SaveWithSidecar(ctx, state.Save{
 			Record: l.Record, StateETag: l.StateETag, Was: was,
 			Sidecar: l.Sidecar, SidecarETag: l.SidecarETag, Next: gen,
 		})
@@ -170,17 +178,19 @@ func (l *Ledger) Save(ctx context.Context, states *state.Store, now time.Time, r
 		l.digested, l.digest = l.Stands, saved.Digest
 		l.Generation = l.Sidecar.For(l.digest)
 		l.Record = Copy(l.Stands, runlog.StackRef{})
-	case l.CleanupChanged || l.describesAnew(gen):
+	case l.CleanupChanged || l.describesAnew(gen) || l.assetsNeedWrite(assets):
+		l.Sidecar.Assets = assets
 		if err := l.describe(gen); err != nil {
 			return done, err
 		}
-		etag, err := states.SaveSidecar(ctx, l.Sidecar, l.SidecarETag)
+		etag, err := files.SaveSidecar(ctx, l.Sidecar, l.SidecarETag)
 		if err != nil {
 			return done, err
 		}
 		l.SidecarETag = etag
 	}
 	l.Changed, l.CleanupChanged, l.Urgent = false, false, false
+	l.Assets.deleted, l.Assets.forgotten = nil, nil
 	l.Results.recorded()
 	return done, nil
 }
@@ -194,13 +204,14 @@ func (l *Ledger) describesAnew(gen state.Generation) bool {
 	if l.Generation != nil {
 		was = *l.Generation
 	}
-	return !maps.Equal(was.Parameters, gen.Parameters) || !maps.Equal(was.NoEcho, gen.NoEcho) || !maps.Equal(was.Masked, gen.Masked) ||
+	return gen.Account != "" && gen.Account != was.Account || !maps.Equal(was.Parameters, gen.Parameters) || !maps.Equal(was.NoEcho, gen.NoEcho) || !maps.Equal(was.Masked, gen.Masked) ||
 		!reflect.DeepEqual(was.TerminationProtection, gen.TerminationProtection)
 }
 
 // describe puts a generation of the standing record into the sidecar, where the record itself does not change.
 func (l *Ledger) describe(gen state.Generation) error {
 	if l.Stands == nil {
+		l.Sidecar.Next.Account = gen.Account // the resources to clean up must not be taken for those of another account
 		return nil
 	}
 	standing, err := l.standing()
@@ -248,6 +259,9 @@ func (l *Ledger) foldAll(w Work, foreign bool) ([]string, error) {
 		again := l.Results.has(op)
 		if again && !words[Key(op)] && !plan.RoleOf(op.OpID).Old {
 			continue
+		}
+		if err := l.Assets.note(op); err != nil {
+			return nil, err
 		}
 		if err := l.fold(op, w.ByID[op.OpID], w.Ops, again, foreign); err != nil {
 			return nil, err

@@ -1,6 +1,11 @@
 package ledger
 
-import "github.com/slipway-cdk/slipway/pkg/plan"
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
 
 // Leftovers lists the old halves that an earlier run has left, for the plan.
 func (l *Ledger) Leftovers() []plan.Leftover {
@@ -12,6 +17,26 @@ func (l *Ledger) Leftovers() []plan.Leftover {
 		})
 	}
 	return out
+}
+
+// Unused returns the resources that the stack still tracks and no longer uses: orphans, and those that await deletion. name selects them
+// by physical ID, or by a logical ID that no resource in use has.
+func (l *Ledger) Unused(name string) []state.Orphan {
+	all := slices.Clone(l.Record.Orphans)
+	for _, old := range l.Cleanup {
+		all = append(all, state.Orphan{LogicalID: old.LogicalID, Resource: old.Resource})
+	}
+	return slices.DeleteFunc(all, func(o state.Orphan) bool {
+		return o.Resource.PhysicalID != name && (o.LogicalID != name || l.Record.Resources[name] != nil)
+	})
+}
+
+// Release stops tracking a resource as an orphan or as one that awaits deletion. The resource stays in AWS.
+func (l *Ledger) Release(r *state.Resource) {
+	l.DropOld(r)
+	if left := slices.DeleteFunc(slices.Clone(l.Record.Orphans), func(o state.Orphan) bool { return Same(o.Resource, r) }); len(left) < len(l.Record.Orphans) {
+		l.Record.Orphans, l.Changed = left, true
+	}
 }
 
 // Empty reports whether nothing of a stack is left, in AWS or as something to be remembered.

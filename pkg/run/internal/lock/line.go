@@ -31,7 +31,7 @@ type ticket struct {
 func ArrivalKey(runID string) string { return "slipway/runs/" + runID + "/queue.json" }
 
 func (d Desk) ticketKey(r Run, a arrival) string {
-	return fmt.Sprintf("%s%013d~%s.json", d.States.QueuePrefix(r.Stack, r.Region), a.At.UnixMilli(), r.ID)
+	return fmt.Sprintf("%s%013d~%s.json", d.States.Of(r.Stack).QueuePrefix(), a.At.UnixMilli(), r.ID)
 }
 
 // runOfTicket is the run that a ticket's key names.
@@ -43,9 +43,9 @@ func runOfTicket(key string) string {
 // look counts the runs that are ahead in the line for the lock, and removes the tickets that don't count any more. own is the
 // key of this run's ticket, wherever it stands or would stand; "" for a run that has not begun to wait.
 func (d Desk) look(ctx context.Context, r Run) (ahead int, own string, err error) {
-	infos, err := d.Objects.List(ctx, d.States.QueuePrefix(r.Stack, r.Region))
+	infos, err := d.Objects.List(ctx, d.States.Of(r.Stack).QueuePrefix())
 	if err != nil {
-		return 0, "", fmt.Errorf("listing the runs that wait for stack %s: %w", r.Stack, err)
+		return 0, "", fmt.Errorf("listing the runs that wait for stack %s: %w", r.Stack.Name, err)
 	}
 	var others []string
 	for _, info := range infos {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
@@ -16,7 +17,8 @@ import (
 
 // Run is who wants the lock of a stack.
 type Run struct {
-	ID, Stack, Region string
+	ID    string
+	Stack runlog.StateAddress
 	// Owner and Operation are what the lock says of the run.
 	Owner, Operation string
 	// Patience is for how long it waits. 0 or less takes a no at once.
@@ -25,13 +27,13 @@ type Run struct {
 
 // Of is the run of a header, without patience.
 func Of(h runlog.Header) Run {
-	return Run{ID: h.RunID, Stack: h.Stack.Name, Region: h.Stack.Region, Owner: h.Owner, Operation: string(h.Command)}
+	return Run{ID: h.RunID, Stack: h.State(), Owner: h.Owner, Operation: string(h.Command)}
 }
 
 // Desk is where locks are taken.
 type Desk struct {
 	Objects objectstore.Store
-	States  *state.Store
+	States  stackstate.Bucket
 	Clock   clock.Clock
 	// Waits reports whether a run still waits for the lock of its stack: it is alive, and has no lock and no result.
 	Waits func(ctx context.Context, runID string) (bool, error)
@@ -91,9 +93,9 @@ func (d Desk) Take(ctx context.Context, r Run) (Answer, error) {
 
 // Free reports whether nobody has the lock, and nobody stands in the line for it. What can't be read is not free.
 func (d Desk) Free(ctx context.Context, r Run) bool {
-	ctx = ahead.Read(ctx, d.Objects, d.States.LockKey(r.Stack, r.Region))
-	line, err := d.Objects.List(ctx, d.States.QueuePrefix(r.Stack, r.Region))
-	_, held := d.States.ReadLock(ctx, r.Stack, r.Region)
+	ctx = ahead.Read(ctx, d.Objects, d.States.Of(r.Stack).LockKey())
+	line, err := d.Objects.List(ctx, d.States.Of(r.Stack).QueuePrefix())
+	_, held := d.States.Of(r.Stack).ReadLock(ctx)
 	return err == nil && len(line) == 0 && state.IsNotFound(held)
 }
 
@@ -103,7 +105,7 @@ func (d Desk) inTurn(ctx context.Context, r Run, ahead int) (held *state.LockedE
 	if ahead == 0 {
 		return d.acquire(ctx, r)
 	}
-	standing, err := d.States.ReadLock(ctx, r.Stack, r.Region)
+	standing, err := d.States.Of(r.Stack).ReadLock(ctx)
 	switch {
 	case state.IsNotFound(err):
 		return nil, 0, nil
@@ -122,7 +124,7 @@ func (d Desk) inTurn(ctx context.Context, r Run, ahead int) (held *state.LockedE
 func (d Desk) acquire(ctx context.Context, r Run) (held *state.LockedError, wait int, err error) {
 	var locked *state.LockedError
 	for range 3 {
-		_, err := d.States.Acquire(ctx, r.Stack, r.Region, r.Owner, r.Operation)
+		_, err := d.States.Of(r.Stack).Acquire(ctx, r.Owner, r.Operation)
 		if err == nil {
 			return nil, 0, nil
 		}
@@ -145,7 +147,7 @@ func (d Desk) acquire(ctx context.Context, r Run) (held *state.LockedError, wait
 
 // renew goes on with the lock that a run has.
 func (d Desk) renew(ctx context.Context, r Run) error {
-	lock, err := d.States.Attach(ctx, r.Stack, r.Region, r.Owner)
+	lock, err := d.States.Of(r.Stack).Attach(ctx, r.Owner)
 	if err != nil {
 		return err
 	}

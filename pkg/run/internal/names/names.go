@@ -54,4 +54,4 @@ func subject(h runlog.Header) string {
 func Sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // Stack tells a stack from all others.
-func Stack(r runlog.StackRef) string { return r.Account + "/" + r.Region + "/" + r.Name }
+func Stack(r runlog.StackRef) string { return r.String() }

@@ -57,6 +57,11 @@ func RefOf(parent runlog.StackRef, logicalID string) runlog.StackRef {
 	return parent
 }
 
+// StateOf returns the address of that nested stack's state.
+func StateOf(parent runlog.StateAddress, logicalID string) runlog.StateAddress {
+	return parent.Named(state.NestedStackName(parent.Name, logicalID))
+}
+
 // RunsAgain reports whether a nested stack has to run even where the properties of its resource stay.
 func RunsAgain(req request.Request, parent runlog.StackRef, logicalID string) bool {
 	return slices.Contains(req.Again, names.Stack(RefOf(parent, logicalID)))

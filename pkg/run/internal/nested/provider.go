@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -25,7 +26,7 @@ import (
 // Provider makes nested stacks. It only prepares their runs and reads what has become of them.
 type Provider struct {
 	Objects objectstore.Store
-	States  *state.Store
+	States  stackstate.Bucket
 	Runs    runs.Log
 	Clock   clock.Clock
 	Vault   *secret.Vault // nil where there is none
@@ -68,7 +69,7 @@ func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Pro
 		return provider.Progress{}, passing(err)
 	}
 	h := runlog.Header{
-		RunID: child.RunID, Kind: runlog.KindStack, Command: child.Command, Stack: child.Stacks[0].StackRef,
+		RunID: child.RunID, Kind: runlog.KindStack, Command: child.Command, Stack: child.Stacks[0].StackRef, AccountPrefix: child.Stacks[0].AccountPrefix,
 		Root: child.Root, Parent: a.RunID, Owner: state.Owner(child.Caller, child.RunID),
 		Status: runlog.StatusNew, CreatedAt: p.Clock.Now().UTC(),
 	}
@@ -122,7 +123,7 @@ func (p Provider) ended(ctx context.Context, req provider.Request, h runlog.Head
 	if in.Operation.Action == plan.ActionDelete {
 		return done, nil
 	}
-	rec, _, err := p.States.Load(ctx, h.Stack.Name, h.Stack.Region)
+	rec, _, err := p.States.Of(h.State()).Load(ctx)
 	if state.IsNotFound(err) && h.Command == runlog.CommandRollback {
 		return done, nil // it had no record before, and its attributes are those that the stack around it has
 	}
@@ -151,7 +152,10 @@ func (p Provider) failure(ctx context.Context, in wave.Operation, h runlog.Heade
 			failed.Message += ": " + f.Detail
 		}
 	}
-	left, err := p.unfinished(ctx, in, h.Stack)
+	if in.Creates() && h.Epoch == 0 {
+		return failed // the run never opened, so any state of the nested stack is another run's
+	}
+	left, err := p.unfinished(ctx, in, h.State())
 	if err != nil {
 		return passing(err)
 	}
@@ -163,15 +167,15 @@ func (p Provider) failure(ctx context.Context, in wave.Operation, h runlog.Heade
 
 // unfinished reports whether a nested stack is another one than it was before an operation that has failed: one that was to be made or
 // removed still has a record, and one that was to be changed has something in its rollback journal that was not taken back.
-func (p Provider) unfinished(ctx context.Context, in wave.Operation, ref runlog.StackRef) (bool, error) {
+func (p Provider) unfinished(ctx context.Context, in wave.Operation, ref runlog.StateAddress) (bool, error) {
 	if in.Creates() || in.Operation.Action == plan.ActionDelete {
-		_, _, err := p.States.Load(ctx, ref.Name, ref.Region)
+		_, _, err := p.States.Of(ref).Load(ctx)
 		if state.IsNotFound(err) {
 			return false, nil
 		}
 		return err == nil, err
 	}
-	journal, _, err := p.States.LoadJournal(ctx, ref.Name, ref.Region)
+	journal, _, err := p.States.Of(ref).LoadJournal(ctx)
 	if state.IsNotFound(err) {
 		return false, nil
 	}
@@ -184,7 +188,8 @@ func (p Provider) Read(ctx context.Context, req provider.Request) (provider.Snap
 	if !ours {
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Message: req.PhysicalID + " names no nested stack of Slipway's or cdkd's"}
 	}
-	rec, _, err := p.States.Load(ctx, name, req.Region)
+	ref := runlog.StackRef{Account: req.Account, Region: req.Region, Name: name}
+	rec, _, err := p.States.Of(runlog.StateAddress{StackRef: ref, AccountPrefix: acting.Of(ctx).AccountPrefix}).Load(ctx)
 	if state.IsNotFound(err) {
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindNotFound, Message: "nested stack " + name + " has no record"}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -20,13 +21,13 @@ func TestOnlyWhatAStoreFailsAtIsTriedAgain(t *testing.T) {
 }
 
 func TestANestedStackIsThereAsLongAsItsRecord(t *testing.T) {
-	p := Provider{States: &state.Store{Objects: &memory.Objects{}}}
+	p := Provider{States: stackstate.New(&state.Store{Objects: &memory.Objects{}}, nil)}
 	around := runlog.StackRef{Account: "1", Region: "eu-west-1", Name: "App"}
-	ref, req := RefOf(around, "Kid"), provider.Request{PhysicalID: PhysicalID(around, "Kid"), Region: around.Region}
-	if done, err := p.ended(t.Context(), req, runlog.Header{Stack: ref, Command: runlog.CommandRollback}); err != nil || !done.Done {
+	ref, req := StateOf(runlog.StateAddress{StackRef: around}, "Kid"), provider.Request{PhysicalID: PhysicalID(around, "Kid"), Region: around.Region}
+	if done, err := p.ended(t.Context(), req, runlog.Header{Stack: ref.StackRef, Command: runlog.CommandRollback}); err != nil || !done.Done {
 		t.Errorf("it was taken back to nothing: %+v, %v", done, err)
 	}
-	if _, err := p.States.Save(t.Context(), &state.Record{StackName: ref.Name, Region: ref.Region, Outputs: map[string]any{"O": "v"}}, ""); err != nil {
+	if _, err := p.States.Of(ref).Save(t.Context(), &state.Record{StackName: ref.Name, Region: ref.Region, Outputs: map[string]any{"O": "v"}}, ""); err != nil {
 		t.Fatal(err)
 	}
 	if found, err := p.Read(t.Context(), req); err != nil || found.Attributes["Outputs.O"] != "v" {
@@ -37,8 +38,15 @@ func TestANestedStackIsThereAsLongAsItsRecord(t *testing.T) {
 			t.Errorf("a %s that has failed leaves it unfinished: %v, %v", action, left, err)
 		}
 	}
+	create := wave.Operation{Operation: plan.Operation{Action: plan.ActionCreate}}
+	for epoch, want := range []string{Failed, wave.StackUnfinished} {
+		failed, _ := errors.AsType[*provider.Error](p.failure(t.Context(), create, runlog.Header{Stack: ref.StackRef, Epoch: epoch}))
+		if failed.Code != want {
+			t.Errorf("a create whose run has failed in epoch %d has the code %s, want %s", epoch, failed.Code, want)
+		}
+	}
 	for command, fails := range map[runlog.Command]bool{runlog.CommandRollback: true, runlog.CommandDeploy: false} {
-		if _, err := p.ended(t.Context(), req, runlog.Header{Stack: ref, Command: command, Result: runlog.ResultPartial}); (err != nil) != fails {
+		if _, err := p.ended(t.Context(), req, runlog.Header{Stack: ref.StackRef, Command: command, Result: runlog.ResultPartial}); (err != nil) != fails {
 			t.Errorf("a %s that is partial: %v", command, err)
 		}
 	}

@@ -1,6 +1,7 @@
 package nested
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/assetname"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -26,10 +28,10 @@ func (p Provider) request(ctx context.Context, around request.Request, in wave.O
 	a, parent := acting.Of(ctx), around.Stacks[0]
 	req := around
 	req.RunID, req.Root = RunOf(a.RunID, step.Token), around.VaultRun()
-	req.Assets, req.After, req.PlanRun = nil, "", ""
+	req.Assets, req.After, req.PlanRun, req.ShownIn = nil, "", "", cmp.Or(around.PlanRun, around.ShownIn)
 	req.Options.RecreateVia, req.Options.Orphans = nil, nil // they name resources of the stacks that were asked for
 	s := request.Stack{
-		StackRef: RefOf(a.Stack, step.LogicalID), DisplayName: parent.DisplayName + "/" + step.LogicalID, Role: parent.Role,
+		StackRef: RefOf(a.Stack, step.LogicalID), AccountPrefix: parent.AccountPrefix, DisplayName: parent.DisplayName + "/" + step.LogicalID, Role: parent.Role,
 		Passed: &request.Passed{Parent: a.Stack.Name, LogicalID: step.LogicalID}, Constructs: parent.Constructs.In(step.LogicalID),
 	}
 	var err error
@@ -43,6 +45,9 @@ func (p Provider) request(ctx context.Context, around request.Request, in wave.O
 		req.Command = runlog.CommandDestroy
 	default:
 		req.Command, s.Tags, s.Passed.Hold = runlog.CommandDeploy, Tags(in.Properties["Tags"]), !in.Creates()
+		if parent.AssetNames != nil {
+			s.AssetNames = append([]string{}, assetname.Union(parent.AssetNames, parent.Nested[step.LogicalID].AssetNames)...)
+		}
 		s.NotificationARNs, _ = Topics(in.Properties, parent.NotificationARNs)
 		err = p.template(ctx, req.Root, &s, parent.Nested[step.LogicalID], in.Properties["Parameters"], step.Properties["Parameters"])
 	}
@@ -67,12 +72,18 @@ func (p Provider) undo(ctx context.Context, runID string, parent request.Stack, 
 	if err := stored.Get(ctx, p.Objects, stored.PlanKey(runID), &file); err != nil {
 		return err
 	}
-	for _, entry := range file.Replay.Entries {
-		if slices.Contains(entry.Operations, back.ID) {
-			passed.Deployment, _, _ = strings.Cut(file.Replay.Segments[entry.Segment].RunID, "-")
+	passed.Deployment = DeploymentUndoneBy(file.Replay, back.ID)
+	return nil
+}
+
+// DeploymentUndoneBy returns what the run IDs begin with of the deployment that an operation of a rollback reverts.
+func DeploymentUndoneBy(replay plan.Replay, opID string) (prefix string) {
+	for _, entry := range replay.Entries {
+		if slices.Contains(entry.Operations, opID) {
+			prefix, _, _ = strings.Cut(replay.Segments[entry.Segment].RunID, "-")
 		}
 	}
-	return nil
+	return prefix
 }
 
 // forward is the run that an operation of the stack around was: of this run, or of the one that this run belongs to. "" is an

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
@@ -70,6 +71,9 @@ func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runl
 	case deleting:
 		progress, err = p.Delete(ctx, stageRequest(req, before, true, input.FinalSnapshot))
 	default:
+		if op.Drifted == nil && input.Operation.Action == plan.ActionUpdate {
+			op.Drifted, op.Former = readBeforeUpdate(ctx, p, req, before, input.Recordable())
+		}
 		progress, err = start(ctx, p, input.Operation.Action, req)
 		if handedOver(err) && input.UpdatePolicy == nil && input.Route != provider.RouteCloudControl {
 			input.Route = provider.RouteCloudControl
@@ -179,6 +183,11 @@ func requestOf(in wave.Operation, op runlog.Op) (provider.Request, *state.Resour
 	req.Previous, req.Attributes = before.Properties, before.Attributes
 	if in.Attempted != nil {
 		req.Previous = in.Attempted
+	}
+	if len(in.Former) > 0 {
+		if err := format.Unmarshal(in.Former, &req.Former); err != nil {
+			return req, nil, fmt.Errorf("reading the former values of %s: %w", op.LogicalID, err)
+		}
 	}
 	if in.Operation.Action != plan.ActionReplace {
 		req.PhysicalID = before.PhysicalID

@@ -76,7 +76,7 @@ func (w Worker) fail(ctx context.Context, p provider.Provider, req provider.Requ
 
 // Failed is the operation as it is recorded once it has failed.
 func Failed(op runlog.Op, perr *provider.Error) runlog.Op {
-	op.Status, op.Handle = runlog.OpFailed, nil
+	op.Status, op.Handle, op.NoEffect = runlog.OpFailed, nil, perr.NoEffect
 	message := perr.Message
 	if message == "" && perr.Err != nil {
 		message = perr.Err.Error()

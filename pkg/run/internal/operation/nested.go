@@ -55,7 +55,7 @@ func (w Worker) secretOutputs(ctx context.Context, input wave.Operation, p *prov
 			wanted = append(wanted, strings.TrimPrefix(attribute, nested.OutputPrefix))
 		}
 	}
-	from := nested.RefOf(runlog.StackRef{Region: input.Region, Name: input.Stack}, input.Operation.LogicalID)
+	from := nested.StateOf(input.State(), input.Operation.LogicalID)
 	outputs, err := relay.Relay{States: w.States, Vault: w.Sealing.Vault}.Take(ctx, input.Root, from, wanted...)
 	if err != nil {
 		return "", nil, err

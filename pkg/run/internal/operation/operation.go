@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
@@ -19,7 +20,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Worker carries out operations.
@@ -28,7 +28,7 @@ type Worker struct {
 	Clock     clock.Clock
 	Providers live.Providers
 	Sealing   sealing.Vault
-	States    *state.Store
+	States    stackstate.Bucket
 	Events    events.Writer
 	Logger    *slog.Logger
 	// Holder names this process in leases, and AtWork has what it is working on.
@@ -69,7 +69,7 @@ func (w Worker) CarryOut(ctx context.Context, o Order, input wave.Operation) (ru
 	case err != nil:
 		return runlog.Op{}, fmt.Errorf("reading the journal of %s: %w", input.Operation.ID, err)
 	}
-	input.Repeats = op.Version != 0
+	input.Repeats = mayHaveHadEffect(op, input.Attempt)
 	switch {
 	case op.Version == 0:
 	case op.Attempt > input.Attempt || op.Wave > o.Wave:
@@ -124,6 +124,12 @@ func (w Worker) CarryOut(ctx context.Context, o Order, input wave.Operation) (ru
 	return recorded, nil
 }
 
+// mayHaveHadEffect reports whether an earlier request of an operation may have changed something. last is its entry in the run log, and
+// attempt is the attempt that begins or resumes now.
+func mayHaveHadEffect(last runlog.Op, attempt int) bool {
+	return last.Version != 0 && !(last.Status == runlog.OpFailed && last.NoEffect && last.Attempt < attempt)
+}
+
 // clean lets a provider remove what it kept to repeat the steps of an attempt whose result is recorded. What it can't
 // remove is of no further use to anybody, so a failure is only logged.
 func (w Worker) clean(ctx context.Context, input wave.Operation, op runlog.Op) {
@@ -172,7 +178,7 @@ func intent(runID string, input wave.Operation, last runlog.Op, now time.Time) r
 	if last.Stage == retry.StageDeleted {
 		op.Stage, op.Before = last.Stage, last.Before
 	}
-	op.Failures = retry.Failures(last)
+	op.Failures, op.Drifted, op.Former = retry.Failures(last), last.Drifted, last.Former
 	if input.Uncounted {
 		op.Failures = last.Failures
 	}

@@ -95,6 +95,7 @@ func (w Worker) succeeded(ctx context.Context, op runlog.Op, input wave.Operatio
 		}
 	}
 	after.SetResolved(w.Sealing.Plain(ctx, input.Root, input.Role, secret.Where{Account: input.Account, Region: input.Region}, after.Properties))
+	recordBaseline(after, before, input, op, p)
 	raw, err := format.Marshal(after)
 	if err != nil {
 		return op, fmt.Errorf("encoding the record of %s: %w", op.LogicalID, err)

@@ -1,4 +1,4 @@
-// Package orphans decides what becomes of the resources that a rollback has left standing.
+// Package orphans decides what becomes of the resources that a rollback or a replacement has left in AWS.
 package orphans
 
 import (
@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
@@ -26,6 +25,7 @@ const (
 	Adopted = "adopt"   // it becomes the resource of its logical id again
 	Dropped = "drop"    // it does not exist any more, or is recorded as a resource anyway
 	Cleaned = "cleanup" // it is deleted
+	Swapped = "swap"    // it takes the place of the resource of its logical id, which then awaits deletion
 )
 
 // Fate is what a run does with a resource that a rollback has left standing.
@@ -46,14 +46,17 @@ func fateOf(o state.Orphan, fate string) Fate {
 
 // Adoption is what a deploy does with the orphans of its stack.
 type Adoption struct {
+	stack   string
 	Fates   []Fate
 	adopted map[string]*state.Resource // by logical id
-	Diags   diag.Diagnostics
+	// tried are the resources that Swap has considered.
+	tried map[*state.Resource]bool
+	Diags diag.Diagnostics
 }
 
 // keep says that an orphan stays one.
 func (a *Adoption) keep(o state.Orphan, why string) {
-	a.Diags = append(a.Diags, stays(o, why))
+	a.Diags = append(a.Diags, stays(a.stack, o, why))
 }
 
 // Into returns a copy of a record that holds the adopted resources.
@@ -82,9 +85,15 @@ func (a *Adoption) Release(changes []diff.Change, orphans []state.Orphan) bool {
 		}
 		released = true
 		delete(a.adopted, c.LogicalID)
+		swapped := func(f Fate) bool { return f.LogicalID == c.LogicalID && f.Fate == Swapped }
+		if slices.ContainsFunc(a.Fates, swapped) {
+			a.Fates = slices.DeleteFunc(a.Fates, swapped)
+			continue
+		}
 		for _, o := range orphans {
 			if o.LogicalID == c.LogicalID {
 				a.Fates = slices.DeleteFunc(a.Fates, func(f Fate) bool { return f.means(o) })
+				a.tried[o.Resource] = true
 				a.keep(o, "what the template wants in its place can't be made of it")
 			}
 		}
@@ -94,6 +103,10 @@ func (a *Adoption) Release(changes []diff.Change, orphans []state.Orphan) bool {
 
 // Show marks the changes of adopted resources. One that is as it should be becomes a change of the record.
 func (a *Adoption) Show(result *diff.Result, t *template.Template) {
+	a.Diags = slices.DeleteFunc(a.Diags, func(d diag.Diagnostic) bool {
+		r := a.adopted[d.LogicalID]
+		return r != nil && d.Summary == stays(a.stack, state.Orphan{Resource: r}, "").Summary
+	})
 	for _, id := range names.Sorted(a.adopted) {
 		at := slices.IndexFunc(result.Changes, func(c diff.Change) bool { return c.LogicalID == id })
 		if at < 0 {
@@ -113,7 +126,7 @@ func (a *Adoption) Show(result *diff.Result, t *template.Template) {
 // the same type, and which still exist. The plan then starts from their record, as if they had never left it: creating
 // them again would collide with their names. One that has gone is dropped, and the resource is created.
 func (f Finder) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, l *ledger.Ledger) (Adoption, error) {
-	a := Adoption{adopted: map[string]*state.Resource{}}
+	a := Adoption{stack: s.Name, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}}
 	if l.Stands == nil {
 		return a, nil
 	}
@@ -149,17 +162,21 @@ func (f Finder) Adoptable(ctx context.Context, s request.Stack, t *template.Temp
 	return a, nil
 }
 
-func stays(o state.Orphan, why string) diag.Diagnostic {
+func stays(stack string, o state.Orphan, why string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
-		Detail:  why, Next: "Delete it by hand if nobody needs it.",
+		Detail:  why, Next: "If nobody needs it, delete it by hand and release it with `slipway state rm " + stack + " " + o.Resource.PhysicalID + "`.",
 	}
 }
 
 // Settle does what was planned for orphans, before anything else is folded. It may be repeated.
 func Settle(l *ledger.Ledger, fates []Fate) {
 	for _, f := range fates {
+		if f.Fate == Swapped {
+			swap(l, f)
+			continue
+		}
 		at := slices.IndexFunc(l.Record.Orphans, f.means)
 		if at < 0 {
 			continue
@@ -180,20 +197,16 @@ func Settle(l *ledger.Ledger, fates []Fate) {
 }
 
 // OfDestroy says what a destroy does with orphans: they stay, unless what is retained is to be deleted as well.
-func OfDestroy(l *ledger.Ledger, deleteRetained bool) (fates []Fate, old []plan.Leftover, diags diag.Diagnostics) {
+func OfDestroy(l *ledger.Ledger, deleteRetained bool) (fates []Fate, deleted []state.OldHalf, diags diag.Diagnostics) {
 	if l.Stands == nil {
 		return nil, nil, nil
 	}
 	for _, o := range l.Stands.Orphans {
 		if !deleteRetained {
-			diags = append(diags, stays(o, "its DeletionPolicy is Retain; the record of the stack stays too, to name it"))
+			diags = append(diags, stays(l.Stands.StackName, o, "its policy is Retain; the record of the stack stays too, to name it"))
 			continue
 		}
-		fates = append(fates, fateOf(o, Cleaned))
-		old = append(old, plan.Leftover{
-			LogicalID: o.LogicalID, Type: o.Resource.ResourceType, PhysicalID: o.Resource.PhysicalID,
-			Dependencies: o.Resource.Dependencies, Policy: o.Resource.DeletionPolicy,
-		})
+		fates, deleted = append(fates, fateOf(o, Cleaned)), append(deleted, state.OldHalf{LogicalID: o.LogicalID, Resource: o.Resource})
 	}
-	return fates, old, diags
+	return fates, deleted, diags
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
@@ -15,12 +14,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// All plans every stack of a deployment, in order: what a stack will publish is pending for the ones after it.
-func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
+// inOrder plans every stack of a deployment, in order: what a stack will publish is pending for the ones after it.
+func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
 	command := req.Command
 	if command == runlog.CommandPlan {
 		command = req.Of
 	}
+	destinations := planner.checkDestinations(ctx, req, command)
+	defer destinations.stop()
 	earlier := facts.None()
 	var plans []*Stack
 	var diags diag.Diagnostics
@@ -37,7 +38,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 		}
 		if more.HasErrors() {
 			// Nothing of its account can be read.
-			diags = append(diags, more...)
+			diags = append(diags, inAccount(s, more)...)
 			planner.Facts.Presume(ctx, s, earlier)
 			continue
 		}
@@ -52,7 +53,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 		if undecided {
 			p, more = notCompared(s, p)
 		}
-		diags = append(diags, more...)
+		diags = append(diags, inAccount(s, more)...)
 		if undecided || more.HasErrors() {
 			// What it would have published is not known: the stacks after it must not fail for that.
 			planner.Facts.Presume(ctx, s, earlier)
@@ -64,29 +65,47 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 			continue
 		}
 		plans = append(plans, p)
+		s.AccountPrefix = s.AccountPrefix || p.Occupant != "" // its nested stacks don't exist either
 		p.announce(s, earlier)
 		if more, err = planner.planNested(ctx, req, s, p, earlier); err != nil {
 			return nil, nil, err
 		}
-		diags = append(append(diags, more...), moved(append([]*Stack{p}, p.Children...), req.Options)...)
+		diags = append(diags, inAccount(s, append(more, moved(append([]*Stack{p}, p.Children...), req.Options)...))...)
 	}
 	if !diags.HasErrors() {
+		diags = append(diags, earlier.OpenClaims()...)
 		diags = append(diags, supply(plans, earlier)...)
 		diags = append(diags, proposed(plans)...)
+		diags = append(diags, destinations.problems(plans)...)
+		doubled, err := planner.checkCloudFormation(ctx, req, plans)
+		if err != nil {
+			return nil, nil, err
+		}
+		diags = append(diags, doubled...)
 		survey := &obstacles.Survey{Providers: planner.Providers, Account: planner.Facts.Account}
 		for i, s := range req.Stacks {
-			diags = append(diags, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], survey)...)
+			diags = append(diags, inAccount(s, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], survey))...)
 		}
 	}
 	return plans, append(diags, unmatched(req.Options.RecreateVia, plans)...), nil
 }
 
-// Exchanged lists, plan by plan, the stacks that values come from, and what is published.
-func Exchanged(plans []*Stack) (reads [][]string, outputs []diff.OutputSet) {
-	for _, p := range plans {
-		reads, outputs = append(reads, p.Reads), append(outputs, p.Outputs)
+// inAccount adds the account to the diagnostics of a stack whose name is not unique in its deployment.
+func inAccount(s request.Stack, diags diag.Diagnostics) diag.Diagnostics {
+	for i := range diags {
+		if s.Label != "" {
+			diags[i].Account = s.Account
+		}
 	}
-	return reads, outputs
+	return diags
+}
+
+// Occupants lists, plan by plan, the account whose stack uses the planned stack's state key, or "".
+func Occupants(plans []*Stack) (accounts []string) {
+	for _, p := range plans {
+		accounts = append(accounts, p.Occupant)
+	}
+	return accounts
 }
 
 // announce tells the stacks after a planned one what it will publish.
@@ -100,7 +119,7 @@ func (planner Planner) ahead(ctx context.Context, s request.Stack) context.Conte
 	if s.TemplateKey != "" {
 		ctx = ahead.Read(ctx, planner.Objects, s.TemplateKey)
 	}
-	return planner.States.AheadOfPlan(ctx, s.Name, s.Region)
+	return planner.States.Of(s.State()).AheadOfPlan(ctx)
 }
 
 // startOthers starts the macros of the stacks that are yet to be planned, so that all run at the same time. What is
@@ -112,7 +131,7 @@ func (planner Planner) startOthers(ctx context.Context, req request.Request, sta
 		if problem, err := planner.checkRole(ctx, s); err != nil || problem.HasErrors() {
 			continue
 		}
-		l, _, err := planner.ledger(ctx, s.StackRef, req.Options.Lenient)
+		l, _, _, err := planner.loadOwn(ctx, req, &s, false)
 		if err != nil {
 			continue
 		}
@@ -140,7 +159,7 @@ func (planner Planner) checkRole(ctx context.Context, s request.Stack) (diag.Dia
 func notCompared(s request.Stack, p *Stack) (*Stack, diag.Diagnostics) {
 	return &Stack{
 			View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: p.View.Command, Undecided: p.undecided},
-			Binding: p.Binding, undecided: p.undecided, Reads: p.Reads,
+			Binding: p.Binding, Occupant: p.Occupant, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads,
 		}, diag.Diagnostics{{
 			Severity: diag.Warning, Stack: s.Name, Summary: "the stack can't be compared before the deploy", Detail: p.undecided,
 		}}

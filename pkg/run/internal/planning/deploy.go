@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -38,12 +39,14 @@ type comparison struct {
 	places *sensitive.Places
 	in     diff.Input
 	result diff.Result
-	diags  diag.Diagnostics
+	// pending are the resources that await deletion, and displaced those of them that this deploy takes out of use.
+	pending, displaced []state.OldHalf
+	diags              diag.Diagnostics
 }
 
 // run takes one step after the other, until one finds an error in the stack. What it returns is a failure of a store.
 func (c *comparison) run(ctx context.Context) error {
-	for _, next := range []func(context.Context) error{c.gather, c.compare, c.refuse, c.write, c.publish} {
+	for _, next := range []func(context.Context) error{c.gather, c.compareWithSlots, c.refuse, c.spare, c.write, c.publish} {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {
 			return err
 		}
@@ -120,15 +123,29 @@ func (c *comparison) compare(ctx context.Context) error {
 		if recorded != nil && orphans.Release(c.result.Changes, recorded.Orphans) {
 			continue
 		}
+		if swapped, err := c.Orphans.Swap(ctx, &orphans, c.stack.StackRef, l, c.replaceable(recorded)); err != nil {
+			return err
+		} else if swapped {
+			continue
+		}
 		if c.add(append(found, more...)) {
 			return nil
 		}
 		break
 	}
 	c.plan.file.Orphans = orphans.Fates
-	c.add(orphans.Diags)
+	c.pending, c.displaced = orphans.Pending(l)
 	orphans.Show(&c.result, t)
+	c.add(orphans.Diags)
 	return nil
+}
+
+// replaceable returns the changes for which an earlier resource may be taken back. A resource that is recreated on request is not.
+func (c *comparison) replaceable(recorded *state.Record) []diff.Change {
+	if recorded == nil || len(c.req.Options.RecreateVia) > 0 {
+		return nil
+	}
+	return c.result.Changes
 }
 
 // refuse finds changes that can't be made, or that would lose data.
@@ -138,6 +155,8 @@ func (c *comparison) refuse(ctx context.Context) error {
 		c.add(c.routes(changes, c.result.Desired, rec, c.req.Options))
 	}
 	c.add(c.resourcePolicies())
+	c.add(c.places.InClear(c.result, rec))
+	c.add(c.places.Echoed(c.result, c.deps))
 	c.places.Answered = sensitive.Answering(changes)
 	if c.earlier != nil {
 		for _, id := range c.nestedStacks() {
@@ -160,6 +179,7 @@ func (c *comparison) refuse(ctx context.Context) error {
 	c.add(c.places.Missing(c.plan.needs...))
 	if !c.diags.HasErrors() && !c.req.Options.ForceStatefulRecreation {
 		c.add(guardStateful(changes, c.req.Options.Severity()))
+		c.add(guardDisplaced(leftoverChanges(c.displaced, rec, changes), c.req.Options.Severity()))
 	}
 	return nil
 }
@@ -169,14 +189,26 @@ func (c *comparison) write(context.Context) error {
 	l, file := c.ledger, &c.plan.file
 	file.Facts, file.Parameters, file.StackTags, file.Masked = c.facts, c.facts.Given, c.stack.Tags, l.Masked
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
+	unused := leftoverChanges(c.pending, l.Stands, c.result.Changes)
+	file.Assets = c.assets()
 	file.Plan = plan.Build(plan.Input{
 		Changes: c.result.Changes, Dependencies: c.result.Dependencies, Record: l.Stands, Unchanged: c.result.Unchanged,
-		DeleteEdges: template.DeleteEdges(deployed(l.Stands)), Leftovers: inTheWayFirst(c.facts.Types, l.Leftovers(), l, c.result.Changes),
+		DeleteEdges: template.DeleteEdges(deployed(l.Stands)), Leftovers: inTheWayFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
 	})
 	file.Plan.Operations = append(file.Plan.Operations, handlersChoice(file.Plan, l.Stands)...)
-	file.Plan = finishing(file.Plan, l.Stands)
+	file.Plan = finishing(c.plan.slots.asked.Order(file.Plan), l.Stands)
+	if c.req.DeferCleanup {
+		file.Plan.Operations = slices.DeleteFunc(file.Plan.Operations, isCleanup)
+	}
+	if c.req.Cleanup {
+		file.Plan.Unchanged = 0 // the first run has counted them
+	}
 	file.hold(c.stack.Passed, l.Stands)
-	c.plan.View.Changes, c.plan.View.Unchanged = c.result.Changes, c.result.Unchanged
+	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged
+	for i, change := range c.plan.View.Changes {
+		c.plan.View.Changes[i].MayReplace = change.Action == diff.ActionUpdate && template.IsCustomResource(change.Type)
+	}
+	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
 	c.plan.stands, c.plan.wanted = l.Stands, c.masked()
 	c.plan.View.Broadened = diff.Broadened(c.result.Changes, l.Stands, c.plan.wanted)
 	return nil
@@ -209,14 +241,19 @@ func (c *comparison) publish(ctx context.Context) error {
 	}
 	c.in.Scope = c.result.Scope
 	p.Outputs = c.evaluateOutputs(ctx, c.stack.StackRef, c.in)
+	if exceeded := budget.Exceeded(p.Outputs.Diagnostics); exceeded != nil {
+		c.add(exceeded[:1])
+		return nil
+	}
 	if err := c.secretOutputs(ctx); err != nil {
 		return err
 	}
 	p.View.Outputs = p.Outputs.Changes
-	more, err := c.Exports.Guard(ctx, c.req, c.stack, p.Outputs, exports.MovedOutputs(c.template, c.result.Changes))
+	importers, more, err := c.Exports.Guard(ctx, c.req, c.stack, p.Outputs, exports.MovedOutputs(c.template, c.result.Changes))
 	if err != nil {
 		return err
 	}
+	p.importers = append(p.importers, importers...)
 	c.add(more)
 	more, err = c.Exports.GuardOwners(ctx, c.req, c.stack, c.ledger.Stands, p.Outputs, c.earlier)
 	c.add(more)

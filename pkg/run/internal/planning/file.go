@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/identity"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/orphans"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/slots"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -30,6 +31,8 @@ type File struct {
 	Attributes   map[string][]string `json:"attributes,omitempty"`
 	// Masked are the digests of the places that the record before this run holds as "***": state.Generation.Masked.
 	Masked map[string]string `json:"masked,omitempty"`
+	// Assets are the assets of each resource of a deploy, as ledger.Assets has them.
+	Assets map[string][]string `json:"assets,omitempty"`
 	// Initial: the stack had no record.
 	Initial bool `json:"initial,omitempty"`
 	// Identity is who the stack is; a plan of a release that made no instance ids has none.
@@ -40,6 +43,10 @@ type File struct {
 	StackTags map[string]string `json:"stackTags,omitempty"`
 	// Orphans is what becomes of resources that a rollback has left standing.
 	Orphans []orphans.Fate `json:"orphans,omitempty"`
+	// Slots are the edits of the state with which resources take over slots, or leave them to other holders.
+	Slots []slots.Edit `json:"slots,omitempty"`
+	// SlotsHeld are the logical IDs that a rollback removes from the state without a call, because their slots have other holders.
+	SlotsHeld []string `json:"slotsHeld,omitempty"`
 	// Held is the cleanup of a nested stack, which waits for the stack around it, and Before what its record said of other stacks.
 	Held   []plan.Operation `json:"held,omitempty"`
 	Before *Published       `json:"before,omitempty"`

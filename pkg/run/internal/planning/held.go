@@ -27,13 +27,12 @@ func (f *File) hold(passed *request.Passed, rec *state.Record) {
 	if !passed.Hold {
 		return
 	}
-	cleanup := func(op plan.Operation) bool { return op.Phase == plan.PhaseCleanup }
 	for _, op := range f.Plan.Operations {
-		if cleanup(op) {
+		if isCleanup(op) {
 			f.Held = append(f.Held, op)
 		}
 	}
-	f.Plan.Operations = slices.DeleteFunc(f.Plan.Operations, cleanup)
+	f.Plan.Operations = slices.DeleteFunc(f.Plan.Operations, isCleanup)
 }
 
 // finishing plans the cleanup of the nested stacks that are updated: after that of what relied on them, and before that of what they
@@ -113,7 +112,7 @@ func (planner Planner) finish(ctx context.Context, of string) (File, error) {
 	}
 	held := file.Held
 	file.Plan = plan.Plan{Version: plan.Version, Operations: held}
-	file.Held, file.Initial, file.Orphans, file.Warnings = nil, false, nil, nil
+	file.Held, file.Initial, file.Orphans, file.Slots, file.Warnings = nil, false, nil, nil, nil
 	return file, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -22,19 +23,24 @@ type resident struct {
 	stateful bool
 	// properties may hold secrets.
 	properties map[string]any
+	// deployed is the state entry of one that goes, and change is the plan for one that comes.
+	deployed *state.Resource
+	change   diff.Change
 }
 
 // residents finds those that come and those that go. rec and desired are what a stack has and is to have.
 func residents(types schema.Registered, stack string, changes []diff.Change, rec *state.Record, desired map[string]map[string]any) (come, gone []resident) {
 	for _, c := range changes {
-		r := resident{stack: stack, id: c.LogicalID, typeName: c.Type}
+		r := resident{stack: stack, id: c.LogicalID, typeName: c.Type, change: c}
 		switch before := ledger.Recorded(rec, c.LogicalID); {
+		case before != nil && len(slot.Of("", c.Type, before.Properties)) > 0:
+			// A new holder takes it over, without a refactor.
 		case c.Action == diff.ActionCreate && !c.Adopted:
 			r.names, r.properties = givenNames(types, c.Type, desired[c.LogicalID]), desired[c.LogicalID]
 			come = append(come, r)
-		case c.Action == diff.ActionDelete && before != nil:
+		case c.Action == diff.ActionDelete && before != nil && c.Leftover == "":
 			r.names, r.stateful = append(givenNames(types, c.Type, before.Properties), before.PhysicalID), diff.Stateful(before)
-			r.properties = before.Properties
+			r.properties, r.deployed = before.Properties, before
 			gone = append(gone, r)
 		}
 	}

@@ -2,16 +2,20 @@ package planning
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
@@ -35,6 +39,8 @@ type nestedStack struct {
 	topicsPending  bool
 	// undecided says why nothing is known of its parameters.
 	undecided string
+	// reverts are the deployments whose changes a rollback reverts in it.
+	reverts []string
 }
 
 // nestedIn finds the nested stacks of a template, with what it passes to them, and those that only the record has
@@ -144,13 +150,12 @@ func (planner Planner) readsTopics(ctx context.Context, key string, inner map[st
 		slices.ContainsFunc(names.Sorted(inner), func(id string) bool { return planner.readsTopics(ctx, inner[id].TemplateKey, inner[id].Nested) })
 }
 
-// nestedRequest describes a nested stack as if it had been selected itself.
+// nestedRequest describes a nested stack as if it had been selected itself. Its ID is that of the outermost stack, which is what
+// other stacks wait for.
 func nestedRequest(s request.Stack, n nestedStack) request.Stack {
 	inner := s.Nested[n.logicalID]
-	ref := s.StackRef
-	ref.Name = state.NestedStackName(s.Name, n.logicalID)
 	return request.Stack{
-		StackRef: ref, DisplayName: s.DisplayName + "/" + n.logicalID,
+		StackRef: nested.RefOf(s.StackRef, n.logicalID), AccountPrefix: s.AccountPrefix, Label: s.ID(), DisplayName: s.DisplayName + "/" + n.logicalID,
 		TemplateKey: inner.TemplateKey, Defaults: inner.Defaults, Nested: inner.Nested, Parameters: n.parameters, Tags: n.tags,
 		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown, Same: n.same}, Constructs: s.Constructs.In(n.logicalID),
 	}
@@ -159,6 +164,12 @@ func nestedRequest(s request.Stack, n nestedStack) request.Stack {
 // planNested plans the nested stacks of a planned stack, and the stacks nested in them. Their plans are only looked
 // at: no run carries them out.
 func (planner Planner) planNested(ctx context.Context, req request.Request, s request.Stack, p *Stack, earlier *facts.Earlier) (diag.Diagnostics, error) {
+	return planner.planBelow(ctx, req, s, p, earlier, new(int))
+}
+
+// planBelow is planNested for one level. A few templates can describe thousands of nested stacks, whose plans are all held in memory, so
+// kept adds up the sizes of their values. The first exceeded limit ends the planning.
+func (planner Planner) planBelow(ctx context.Context, req request.Request, s request.Stack, p *Stack, earlier *facts.Earlier, kept *int) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
 	for _, n := range p.nested {
 		ctx = planner.ahead(ctx, nestedRequest(s, n))
@@ -169,27 +180,48 @@ func (planner Planner) planNested(ctx context.Context, req request.Request, s re
 		if err != nil {
 			return nil, fmt.Errorf("planning nested stack %s: %w", child.Name, err)
 		}
-		if diags = append(diags, more...); more.HasErrors() {
+		if !more.HasErrors() {
+			if *kept += cp.size(); *kept > limits.NestedValues {
+				more = append(more, budget.TooMuchNested(s.Name, n.logicalID))
+			}
+		}
+		if diags = append(diags, more...); budget.Exceeded(more) != nil {
+			return diags, nil
+		}
+		if more.HasErrors() {
 			continue
 		}
 		if cp.View.Nested == nil {
 			cp.View.Nested = &plan.NestedView{}
 		}
-		cp.View.Nested.Parent, cp.View.Nested.LogicalID, cp.View.Nested.Gone = s.Name, n.logicalID, n.gone && !destroys(req)
+		cp.View.Nested.Parent, cp.View.Nested.LogicalID, cp.View.Nested.Gone = s.Name, n.logicalID, n.gone && cp.View.Command == string(runlog.CommandDeploy)
 		if cp.View.Nested.Undecided == "" && !n.gone {
 			diags = append(diags, unreadable(s.Name, n.logicalID, p.file.Attributes[n.logicalID], cp.Outputs, cp.hidden, req.Options.Severity())...)
 		}
 		p.Children = append(p.Children, cp)
 		cp.nestIn(p)
 		cp.announce(child, earlier)
-		more, err = planner.planNested(ctx, req, child, cp, earlier)
+		more, err = planner.planBelow(ctx, req, child, cp, earlier, kept)
 		if err != nil {
 			return nil, err
 		}
-		diags = append(diags, more...)
+		if diags = append(diags, more...); budget.Exceeded(more) != nil {
+			return diags, nil
+		}
 		p.Children, p.Reads = append(p.Children, cp.Children...), append(p.Reads, cp.Reads...)
 	}
 	return diags, nil
+}
+
+// size is the size of the properties and outputs that a plan holds.
+func (p *Stack) size() (n int) {
+	for _, properties := range p.desired {
+		n += budget.Measure(properties).Total()
+	}
+	for _, value := range p.Outputs.Values {
+		n += budget.Measure(value).Total()
+	}
+	return n
 }
 
 // unreadable refuses to read outputs that a nested stack does not have, or that hold what a service has echoed of a secret.
@@ -221,6 +253,9 @@ func unreadable(parent, id string, attributes []string, outputs diff.OutputSet, 
 func (planner Planner) planOneNested(ctx context.Context, req request.Request, child request.Stack, n nestedStack, earlier *facts.Earlier) (*Stack, diag.Diagnostics, error) {
 	if n.gone {
 		return planner.planGone(ctx, req, child, n)
+	}
+	if n.reverts != nil {
+		return planner.planReverted(ctx, req, child, n, earlier)
 	}
 	why := n.undecided
 	if child.TemplateKey == "" && !req.Options.Lenient {
@@ -267,14 +302,14 @@ func viewOf(s request.Stack) plan.StackView {
 // planGone plans a nested stack that its parent does not have any more: everything goes, unless the parent's
 // DeletionPolicy keeps the nested stack.
 func (planner Planner) planGone(ctx context.Context, req request.Request, child request.Stack, n nestedStack) (*Stack, diag.Diagnostics, error) {
-	l, warnings, err := planner.ledger(ctx, child.StackRef, req.Options.Lenient)
+	l, warnings, err := planner.ledger(ctx, child.State(), req.Options.Lenient)
 	if err != nil {
 		diags, err := stored.Refusal(err)
 		return nil, diags.InStack(child.Name), err
 	}
 	cp := &Stack{View: viewOf(child)}
-	if destroys(req) {
-		cp.View.Command = string(runlog.CommandDestroy)
+	if command := cmp.Or(req.Of, req.Command); command == runlog.CommandDestroy || command == runlog.CommandRollback {
+		cp.View.Command = string(command)
 	}
 	warnings = append(warnings, cp.destroy(l, destroys(req) && req.Options.DeleteRetained)...)
 	_, cp.gone = residents(nil, child.Name, cp.View.Changes, l.Stands, nil)
@@ -283,7 +318,8 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 		c.Retain = c.Retain || n.retained
 	}
 	cp.nested = cp.goneNested()
-	return cp, warnings.InStack(child.Name), nil
+	more, err := planner.spareSlots(ctx, req, child, cp)
+	return cp, append(warnings, more...).InStack(child.Name), err
 }
 
 // destroys reports whether a request is to destroy its stacks, or for the plan of that.
@@ -295,7 +331,7 @@ func destroys(req request.Request) bool {
 func (p *Stack) goneNested() []nestedStack {
 	var out []nestedStack
 	for _, c := range p.View.Changes {
-		if c.Type == nested.Type {
+		if c.Type == nested.Type && (c.Leftover == "" || ledger.Recorded(p.stands, c.LogicalID) == nil) {
 			out = append(out, nestedStack{logicalID: c.LogicalID, gone: true, retained: c.Retain})
 		}
 	}

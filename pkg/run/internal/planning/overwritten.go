@@ -17,11 +17,11 @@ import (
 // this one has made then stand in AWS and in no record.
 //
 // It shows in the stack's list of deployments: cdkd's run began before the last one of Slipway did, and ended after it.
-func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StackRef, l *ledger.Ledger) diag.Diagnostics {
+func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddress, l *ledger.Ledger) diag.Diagnostics {
 	if l.Stands == nil || l.Generation != nil || l.Sidecar == nil || l.Sidecar.Next.RunID == "" {
 		return nil
 	}
-	list, _, err := planner.States.LoadDeployments(ctx, ref.Name, ref.Region)
+	list, _, err := planner.States.Of(ref).LoadDeployments(ctx)
 	if err != nil {
 		return nil // it is a story for people, and nothing depends on it
 	}

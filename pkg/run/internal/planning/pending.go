@@ -110,7 +110,7 @@ func (planner Planner) restores(ctx context.Context, f *File, s request.Stack, r
 	if s.Passed == nil || len(replay.Segments) == 0 {
 		return nil
 	}
-	standing, _, err := planner.States.LoadJournal(ctx, s.Name, s.Region)
+	standing, _, err := planner.States.Of(s.State()).LoadJournal(ctx)
 	if err != nil {
 		return err
 	}

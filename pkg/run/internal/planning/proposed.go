@@ -33,9 +33,10 @@ func proposed(plans []*Stack) (diags diag.Diagnostics) {
 	}
 	for _, p := range all {
 		for _, r := range p.come {
-			for _, text := range diff.Traits(r.id, r.typeName, r.properties) {
+			for rank, text := range diff.Traits(r.id, r.typeName, r.properties) {
 				t := trait{p.View.Account, p.View.Region, text}
-				if len(come[t]) != 1 || len(gone[t]) != 1 || gone[t][0].stack == r.stack || len(diags) == mostProposed {
+				if len(come[t]) != 1 || len(gone[t]) != 1 || gone[t][0].stack == r.stack || len(diags) == mostProposed ||
+					!diff.Conclusive(rank, gone[t][0].deployed, r.change.DeletionPolicy, r.change.UpdateReplacePolicy) {
 					continue
 				}
 				diags = append(diags, diag.Diagnostic{

@@ -1,7 +1,6 @@
 package planning
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -28,6 +27,16 @@ func guardStateful(changes []diff.Change, severity diag.Severity) diag.Diagnosti
 			Next:    "Pass --force-stateful-recreation if that is meant, set UpdateReplacePolicy: Retain, or undo the change.",
 		})
 	}
+	for _, c := range changes {
+		for _, index := range c.RebuiltIndexes {
+			diags = append(diags, diag.Diagnostic{
+				Severity: severity, LogicalID: c.LogicalID,
+				Summary: fmt.Sprintf("the index %s of %s would be deleted and rebuilt", index, c.LogicalID),
+				Detail:  "the keys and the projection of an index can't be changed in place, and its queries fail until it is backfilled",
+				Next:    "Add the new index under another name, or pass --force-stateful-recreation to accept the outage.",
+			})
+		}
+	}
 	return diags
 }
 
@@ -52,11 +61,12 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *ledg
 	if h := l.Stands.Handover(); h != nil {
 		return h.Refusal(s.Name, severity), nil
 	}
-	moving, err := planner.States.PendingMoves(ctx)
+	files := planner.States.Of(s.State())
+	moving, err := files.Refactoring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if moving[state.Ref{Stack: s.Name, Region: state.Region(s.Region)}] || l.Stands != nil && len(l.Stands.Moves()) > 0 {
+	if moving || l.Stands != nil && len(l.Stands.Moves()) > 0 {
 		return diag.Diagnostics{{
 			Severity: severity, Summary: "resources of stack " + s.Name + " are being moved to or from another stack",
 			Detail: "cdkd refactor has begun the move and not finished it",
@@ -66,8 +76,8 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *ledg
 	if l.Stands != nil {
 		return nil, nil
 	}
-	prefix, err := planner.States.PrefixOf(ctx, s.Name, s.Region)
-	if err != nil || prefix == "" || prefix == planner.States.OwnPrefix() {
+	prefix, err := files.PrefixOf(ctx)
+	if err != nil || prefix == "" || prefix == files.Prefix() {
 		return nil, err
 	}
 	return diag.Diagnostics{{
@@ -85,18 +95,6 @@ func checkProtection(l *ledger.Ledger, s request.Stack, o request.Options) diag.
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "stack " + s.Name + " is protected against termination",
 		Next: "Set terminationProtection to false in the app and deploy it, or pass --remove-protection.",
-	}}
-}
-
-// checkAccount refuses a rollback in another account than the stack's: it has no app that would tell, and would take for gone all that it
-// does not find.
-func checkAccount(s request.Stack, l *ledger.Ledger) diag.Diagnostics {
-	if l.Generation == nil || cmp.Or(l.Generation.Account, s.Account) == s.Account {
-		return nil
-	}
-	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "stack " + s.Name + " is deployed in account " + l.Generation.Account + ", not in " + s.Account,
-		Next: "Pass --account " + l.Generation.Account + ".",
 	}}
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
@@ -47,15 +46,7 @@ func (planner Planner) judge(ctx context.Context, req request.Request, p *Stack)
 	if planner.Judge == nil {
 		return diag.Diagnostics{{Severity: diag.Error, Stack: p.View.Stack, Summary: "policies can't be asked here"}}
 	}
-	view := p.View
-	view.Changes = slices.Clone(view.Changes)
-	for i, c := range view.Changes {
-		// What a destroy shows does not say so.
-		if before := ledger.Recorded(p.stands, c.LogicalID); before != nil && c.Action == diff.ActionDelete {
-			view.Changes[i].Stateful = diff.Stateful(before)
-		}
-	}
-	diags := planner.Judge(ctx, req.Options.Policies, view, p.wanted)
+	diags := planner.Judge(ctx, req.Options.Policies, p.View, p.wanted)
 	for i := range diags {
 		diags[i].Severity = req.Options.Severity()
 	}

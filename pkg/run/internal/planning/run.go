@@ -4,8 +4,6 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/shown"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -35,29 +33,8 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 	if diags = append(diags, more...); diags.HasErrors() {
 		return File{}, diags, nil
 	}
-	if req.PlanRun != "" {
-		var shown shown.Views
-		err := stored.Get(ctx, planner.Objects, stored.ViewsKey(req.PlanRun), &shown)
-		if stored.IsAbsent(err) {
-			return File{}, diag.Diagnostics{{
-				Severity: diag.Error, Stack: s.Name, Summary: "run " + req.PlanRun + " has no plan",
-				Detail: "it has not come to one, or it is no plan run",
-				Next:   "Run the command again and look at the new plan.",
-			}}, nil
-		}
-		if err != nil {
-			return File{}, nil, err
-		}
-		if was, ok := shown.Bindings[names.Stack(s.StackRef)]; ok && was != p.Binding {
-			next := "Run the command again and look at the new plan."
-			if req.Options.WaitForLock > 0 {
-				next += " With --yes a run that has waited for the lock plans anew, whatever the run before it has done."
-			}
-			return File{}, diag.Diagnostics{{
-				Severity: diag.Error, Stack: s.Name, Summary: "stack " + s.Name + " has changed since its plan was shown",
-				Detail: "another run has written its record, or the template or its parameters are others", Next: next,
-			}}, nil
-		}
+	if refused, err := planner.checkShown(ctx, h, req, p); err != nil || refused != nil {
+		return File{}, refused, err
 	}
 	if s.Passed == nil || h.Command == runlog.CommandDeploy { // a nested stack is also destroyed to undo its making
 		diags = append(diags, planner.judge(ctx, req, p)...)

@@ -61,7 +61,7 @@ func (c *comparison) readsOfNested() (needs []sensitive.Need) {
 // supply follows every secret that a deployment has to write to the stack that it comes from. It has the nested stacks on the way run,
 // and refuses what no stack will have.
 func supply(plans []*Stack, earlier *facts.Earlier) diag.Diagnostics {
-	s := supplier{promised: earlier.Secrets, plans: map[runlog.StackRef]*Stack{}, seen: map[source]bool{}}
+	s := supplier{earlier: earlier, plans: map[runlog.StackRef]*Stack{}, seen: map[source]bool{}}
 	all := withNested(plans)
 	for _, p := range all {
 		s.plans[p.ref()] = p
@@ -78,10 +78,10 @@ func supply(plans []*Stack, earlier *facts.Earlier) diag.Diagnostics {
 }
 
 type supplier struct {
-	promised map[string]facts.Promised
-	plans    map[runlog.StackRef]*Stack
-	seen     map[source]bool
-	diags    diag.Diagnostics
+	earlier *facts.Earlier
+	plans   map[runlog.StackRef]*Stack
+	seen    map[source]bool
+	diags   diag.Diagnostics
 }
 
 // source is a secret by the name that a stack has for it.
@@ -96,9 +96,9 @@ func (s *supplier) follow(p *Stack, name, why string) {
 	}
 	s.seen[source{p, name}] = true
 	s.diags = append(s.diags, p.places.Missing(sensitive.Need{Secret: name, Why: why}).InStack(p.View.Stack)...)
-	from, found := s.promised[name]
+	from, found := s.earlier.Promised(p.ref(), name)
 	if id, output, ok := strings.Cut(name, "."+nested.OutputPrefix); ok {
-		from, found = s.promised[facts.OutputName(nested.RefOf(p.ref(), id).Name, p.View.Region, output)]
+		from, found = s.earlier.Promised(p.ref(), facts.OutputName(nested.RefOf(p.ref(), id).Name, p.View.Region, output))
 	}
 	if !found {
 		return

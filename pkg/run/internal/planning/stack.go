@@ -3,8 +3,11 @@ package planning
 import (
 	"cmp"
 	"context"
-	"errors"
+	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/cfn"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -21,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/shown"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/slots"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -31,7 +35,7 @@ import (
 // Planner plans.
 type Planner struct {
 	Objects    objectstore.Store
-	States     *state.Store
+	States     stackstate.Bucket
 	Runs       runs.Log
 	Providers  live.Providers
 	Roles      acting.Roles
@@ -43,10 +47,16 @@ type Planner struct {
 	Exports    exports.Guard
 	Sealing    sealing.Vault
 	Judge      plan.Judge
+	Targets    asset.TargetChecker
+	// CloudFormation is nil in the simulated AWS, which has none.
+	CloudFormation cfn.Connector
 	// SettledFirst ends what a dead run has left of a stack, before its journal is replayed.
 	SettledFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
 	// Closed is diff.Input.Closed.
 	Closed bool
+
+	// holders finds the holders of slots for all stacks of a deployment. It is nil in a stack's own run.
+	holders *slots.Search
 }
 
 // Stack is everything that planning a stack yields.
@@ -54,6 +64,11 @@ type Stack struct {
 	file    File
 	View    plan.StackView
 	Binding shown.Binding
+	// Occupant is the account whose stack uses this stack's state key. The stack was planned as one that does not exist.
+	Occupant string
+	// isNew says that the plan is that of a stack's first deploy, and inCloudFormation what CloudFormation has under its name.
+	isNew            bool
+	inCloudFormation diag.Diagnostics
 	// outputs are what the stack will publish, as far as it is known.
 	Outputs diff.OutputSet
 	// expanded is the template with its macros run and its loops written out; nil when it has none.
@@ -73,12 +88,17 @@ type Stack struct {
 	Reads     []string
 	writes    map[string]facts.Written
 	secrets
+	slots   slotPlan
 	desired map[string]map[string]any
 	// parent is the plan of the stack around a nested one. again: that has to run it, whatever becomes of its resource.
 	parent *Stack
 	again  bool
 	// leftovers: earlier runs have left something to clean up.
 	leftovers bool
+	// importers are the stacks of the deployment that use what this plan changes or deletes.
+	importers []exports.Importer
+	// ownLeftovers are the physical IDs of what failed creates of this same deployment have left.
+	ownLeftovers []string
 }
 
 // Stack plans one stack: it loads the record, gathers the facts, diffs, and checks every type and property.
@@ -86,21 +106,21 @@ type Stack struct {
 // An error is a failure of a store, and the same call may succeed later; what is wrong with the stack is told by
 // diagnostics.
 func (planner Planner) Stack(ctx context.Context, req request.Request, s request.Stack, command runlog.Command, earlier *facts.Earlier) (*Stack, diag.Diagnostics, error) {
-	if command == runlog.CommandRollback {
+	if command == runlog.CommandRollback && (s.Passed == nil || earlier == nil) { // recovering a parent recovers its nested stacks
 		if diags, err := planner.SettledFirst(ctx, req, s); err != nil || diags.HasErrors() {
 			return nil, diags.InStack(s.Name), err
 		}
 	}
-	l, warnings, err := planner.ledger(ctx, s.StackRef, req.Options.Lenient)
+	l, occupant, warnings, err := planner.loadOwn(ctx, req, &s, earlier == nil)
 	if err != nil {
 		diags, err := stored.Refusal(err)
 		return nil, diags.InStack(s.Name), err
 	}
 	p := &Stack{
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(command)},
-		Binding: shown.Binding{StateETag: l.StateETag, TemplateKey: s.TemplateKey}, leftovers: len(l.Cleanup) > 0,
+		Binding: shown.Binding{StateETag: l.StateETag, TemplateKey: s.TemplateKey}, leftovers: len(l.Cleanup) > 0, Occupant: occupant,
 	}
-	warnings = append(warnings, planner.warnOverwritten(ctx, s.StackRef, l)...)
+	warnings = append(warnings, planner.warnOverwritten(ctx, s.State(), l)...)
 	claimed, err := planner.checkClaims(ctx, s, l, req.Options)
 	if err != nil {
 		return nil, nil, err
@@ -108,7 +128,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	if warnings = append(warnings, claimed...); claimed.HasErrors() {
 		return nil, warnings.InStack(s.Name), nil
 	}
-	who, err := planner.Identities.Identify(ctx, s.StackRef, l.Stands, req.Options.StateFormat)
+	who, err := planner.Identities.Identify(ctx, s.State(), l.Stands, req.Options.StateFormat)
 	if err != nil {
 		diags, err := stored.Refusal(err)
 		return nil, append(warnings, diags...).InStack(s.Name), err
@@ -127,11 +147,9 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		if earlier != nil {
 			p.nested = p.goneNested()
 		}
-		return p, append(warnings, from.locate(diags).InStack(s.Name)...), nil
+		more, err := planner.spareSlots(ctx, req, s, p)
+		return p, append(warnings, from.locate(append(diags, more...)).InStack(s.Name)...), err
 	case runlog.CommandRollback:
-		if diags := checkAccount(s, l); diags.HasErrors() {
-			return p, append(warnings, diags...).InStack(s.Name), nil
-		}
 		passed := request.Passed{}
 		if s.Passed != nil {
 			passed = *s.Passed
@@ -145,7 +163,11 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		if p.file.Facts.Types, unread = planner.Facts.Types(ctx, s.StackRef, facts.RecordedTypes(l.Record)); unread.HasErrors() {
 			return p, append(warnings, unread...).InStack(s.Name), nil
 		}
-		replay, etag, diags, err := planner.Journal.Replay(ctx, req.Options, s.StackRef, l, p.file.Facts.Types, cmp.Or(passed.Of, passed.Deployment))
+		of := passed.Deployments
+		if of == nil {
+			of = []string{cmp.Or(passed.Of, passed.Deployment)}
+		}
+		replay, etag, diags, err := planner.Journal.Replay(ctx, req.Options, s.State(), l, p.file.Facts.Types, of)
 		if passed.Of != "" {
 			diags = nil // the secrets of the run are still known
 		}
@@ -159,12 +181,16 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		p.Binding.Journal = etag
 		p.file.Initial, p.file.Plan, p.file.Replay = false, replay.Plan, &replay
 		p.View.Changes, p.View.Replay = journal.Changes(p.file.Facts.Types, replay, l.Stands), replay.Entries
-		return p, append(warnings, diags...).InStack(s.Name), err
+		if earlier != nil {
+			p.nested = nestedInReplay(replay)
+		}
+		return p, append(warnings, diags...).InStack(s.Name), planner.spareSlotsInReplay(ctx, req, s, p, l.Stands)
 	}
+	p.isNew = l.Stands == nil
 	if diags := checkStackName(s, l); diags.HasErrors() {
 		return nil, append(warnings, diags...).InStack(s.Name), nil
 	}
-	if _, _, err := planner.States.LoadJournal(ctx, s.Name, s.Region); err != nil && !state.IsNotFound(err) && !req.Options.Lenient {
+	if _, _, err := planner.States.Of(s.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) && !req.Options.Lenient {
 		// A failure could not be added to it.
 		diags, err := stored.Refusal(err)
 		return nil, append(warnings, diags...).InStack(s.Name), err
@@ -184,38 +210,30 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	return p, append(warnings, from.locate(c.diags)...).InStack(s.Name), nil
 }
 
-// ledger loads what a plan starts from. With lenient a damaged record is repaired for the eye, with a
-// warning: nothing is provisioned from such a plan.
-func (planner Planner) ledger(ctx context.Context, ref runlog.StackRef, lenient bool) (*ledger.Ledger, diag.Diagnostics, error) {
-	l, err := ledger.Load(ctx, planner.States, ref)
-	var newer *state.VersionError
-	if err == nil || !lenient || !state.IsDamaged(err) && !errors.As(err, &newer) {
-		return l, nil, err
-	}
-	rec, etag, warnings, err := planner.States.LoadLenient(ctx, ref.Name, ref.Region)
-	if err != nil {
-		return nil, nil, err
-	}
-	return &ledger.Ledger{Stands: rec, StateETag: etag, Record: ledger.Copy(rec, ref), Sidecar: &state.Sidecar{}}, warnings, nil
-}
-
 // destroy plans the deletion of everything that the record holds. What is retained leaves the record and
 // stays, unless it is to be deleted as well.
 func (p *Stack) destroy(l *ledger.Ledger, deleteRetained bool) diag.Diagnostics {
 	fates, orphans, diags := orphans.OfDestroy(l, deleteRetained)
 	p.file.Orphans, p.stands = fates, l.Stands
-	for _, o := range orphans {
-		p.View.Changes = append(p.View.Changes, diff.Change{LogicalID: o.LogicalID, Type: o.Type, Action: diff.ActionDelete, DeletionPolicy: o.Policy})
+	pending := slices.Concat(l.Cleanup, orphans)
+	unused := leftoverChanges(pending, l.Stands, nil)
+	for i := range unused {
+		unused[i].Retain = unused[i].Retain && !deleteRetained
 	}
-	p.file.Plan = plan.BuildDestroy(l.Stands, template.DeleteEdges(deployed(l.Stands)), append(l.Leftovers(), orphans...)...)
+	for i, o := range orphans {
+		unused[len(l.Cleanup)+i].DeletionPolicy, unused[len(l.Cleanup)+i].UpdateReplacePolicy = o.Resource.DeletionPolicy, ""
+	}
+	p.View.Changes = append(p.View.Changes, unused...)
+	p.file.Plan = plan.BuildDestroy(l.Stands, template.DeleteEdges(deployed(l.Stands)), leftovers(pending, unused)...)
 	for i := range p.file.Plan.Operations {
 		op := &p.file.Plan.Operations[i]
 		if op.Action == plan.ActionForget && deleteRetained {
 			op.Action = plan.ActionDelete
 		}
 		if !plan.RoleOf(op.ID).Old {
+			was := ledger.Recorded(l.Stands, op.LogicalID)
 			p.View.Changes = append(p.View.Changes, diff.Change{
-				LogicalID: op.LogicalID, Type: op.Type, Action: diff.ActionDelete,
+				LogicalID: op.LogicalID, Type: op.Type, Action: diff.ActionDelete, Stateful: was != nil && diff.Stateful(was),
 				Retain: op.Action == plan.ActionForget, DeletionPolicy: op.Policy,
 			})
 		}

@@ -21,13 +21,13 @@ func writes(v *sensitive.Places, rec *state.Record, result diff.Result) map[stri
 		}
 		if before := ledger.Recorded(rec, c.LogicalID); before != nil && c.Action != diff.ActionUpdate && !c.Retain {
 			// The physical id of a secret is its ARN, by which nobody looks here.
-			out[facts.NameOf(v.Stack.StackRef, before.ResourceType, before.PhysicalID)] = facts.Written{By: v.Stack.Name, Gone: true}
+			out[facts.NameOf(v.Stack.StackRef, before.ResourceType, before.PhysicalID)] = facts.Written{By: v.Stack.ID(), Gone: true}
 		}
 		name, named := result.Desired[c.LogicalID]["Name"].(string)
 		if c.Action == diff.ActionDelete || !named || secret.HasReference(name) {
 			continue
 		}
-		w := facts.Written{By: v.Stack.Name}
+		w := facts.Written{By: v.Stack.ID()}
 		if c.Type == facts.ParameterType {
 			w.Text, w.Known = plainText(result, c.LogicalID)
 		}

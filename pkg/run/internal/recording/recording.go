@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -27,7 +28,7 @@ import (
 // Recorder saves records.
 type Recorder struct {
 	Objects objectstore.Store
-	States  *state.Store
+	States  stackstate.Bucket
 	Clock   clock.Clock
 	Runs    runs.Log
 	Live    live.Reader
@@ -38,12 +39,12 @@ type Recorder struct {
 
 // Save saves what has changed, and looks after a first save whether it was this step's to make.
 func (r Recorder) Save(ctx context.Context, l *ledger.Ledger, h runlog.Header, gen state.Generation) error {
-	saved, err := l.Save(ctx, r.States, r.Clock.Now(), h.RunID, gen)
+	saved, err := l.Save(ctx, r.States.Of(h.State()), r.Clock.Now(), h.RunID, gen)
 	if err != nil || !saved.First {
 		return err
 	}
 	if l.Claimed {
-		if err := r.States.DeleteInstance(ctx, h.Stack.Name, h.Stack.Region); err != nil {
+		if err := r.States.Of(h.State()).DeleteInstance(ctx); err != nil {
 			return err
 		}
 	}
@@ -99,7 +100,7 @@ func (r Recorder) checkFirst(ctx context.Context, l *ledger.Ledger, h runlog.Hea
 		}
 	}
 	if len(l.Record.Resources) != len(l.Stands.Resources) {
-		if l.StateETag, err = r.States.Save(ctx, l.Record, l.StateETag); err != nil {
+		if l.StateETag, err = r.States.Of(h.State()).Save(ctx, l.Record, l.StateETag); err != nil {
 			return fmt.Errorf("taking back a part of the record of stack %s: %w", h.Stack.Name, err)
 		}
 		l.Stands = l.Record
@@ -109,7 +110,7 @@ func (r Recorder) checkFirst(ctx context.Context, l *ledger.Ledger, h runlog.Hea
 		return nil
 	}
 	if l.Empty() {
-		if err := r.States.Delete(ctx, h.Stack.Name, h.Stack.Region, l.StateETag); err != nil {
+		if err := r.States.Of(h.State()).Delete(ctx, l.StateETag); err != nil {
 			return fmt.Errorf("taking back the record of stack %s: %w", h.Stack.Name, err)
 		}
 	}

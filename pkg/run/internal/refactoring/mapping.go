@@ -50,7 +50,14 @@ func (r *refactoring) find(m tasks.Move, text string) (place, diag.Diagnostics) 
 		Next: "Select it too. A stack that is given up stays in the app, empty, until its resources have moved.",
 	}
 	if len(meant) > 1 {
+		var candidates []string
 		d.Summary, d.Next = "stack "+name+" is in several regions", "Select one of them, or name the environment in the mapping."
+		for _, st := range meant {
+			if candidates = append(candidates, "account "+st.Account+" in "+st.Region); st.Account != meant[0].Account {
+				d.Summary, d.Next = "stack "+name+" is in several accounts", "Choose one with --account, or name the environment in the mapping."
+			}
+		}
+		d.Detail = strings.Join(candidates, ", ")
 	}
 	return place{}, diag.Diagnostics{d}
 }

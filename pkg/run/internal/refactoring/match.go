@@ -8,8 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
 )
 
-// matcher pairs wanted resources with departed ones. A pair is certain when the two share a trait that no third resource has. What a
-// wanted resource is like depends on the pairs before it, so a rival may turn up late: the trait is then given up, and all begins anew.
+// matcher pairs wanted resources with departed ones. A pair is certain when the two share a conclusive trait that no third resource has.
+// What a wanted resource is like depends on the pairs before it, so a rival may turn up late.
+// The trait is then given up, and the matching starts again.
 type matcher struct {
 	// mapped are the given pairs, by where they go.
 	mapped map[place]place
@@ -30,8 +31,17 @@ type trait struct {
 	account, region, text string
 }
 
+// untagged is the rank of a trait that follows those of diff.Traits: the properties without the tags, which a deploy may have added
+// with --tags. It suggests a pair and never decides one.
+const untagged = 3
+
 func traits(p place, typeName string, properties map[string]any) (list []trait) {
-	for rank, text := range diff.Traits(p.id, typeName, properties) {
+	texts := diff.Traits(p.id, typeName, properties)
+	all := texts[:]
+	if texts[2] != "" {
+		all = append(all, diff.Traits("", typeName, properties)[1])
+	}
+	for rank, text := range all {
 		if text != "" {
 			list = append(list, trait{rank, p.stack.Account, p.stack.Region, text})
 		}
@@ -75,13 +85,17 @@ func (m *matcher) match(to place, want *drafting.Wanted) (place, bool) {
 	}
 	var doubt []move
 	for _, t := range traits(to, want.Type, properties) {
-		if len(m.having[t]) == 0 {
+		if len(m.having[t]) == 0 || t.rank == untagged && doubt != nil {
 			continue
 		}
 		from := m.having[t][0]
 		switch by, taken := m.taken[from]; {
 		case len(m.having[t]) > 1 || m.shared[t]:
 			doubt = []move{{from, to}}
+		case t.rank == untagged || !diff.Conclusive(t.rank, from.recorded(), want.Record.DeletionPolicy, want.Record.UpdateReplacePolicy):
+			if !taken {
+				doubt = []move{{from, to}}
+			}
 		case !taken:
 			m.taken[from], m.moves = t, append(m.moves, move{from, to})
 			return from, true

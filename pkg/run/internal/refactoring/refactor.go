@@ -96,7 +96,8 @@ func (r *refactoring) left(p place) bool {
 		return d.Template != nil && d.Wanted[p.id] == nil
 	}
 	return !slices.ContainsFunc(r.stacks, func(around *task.Stack) bool {
-		return strings.HasPrefix(p.stack.Name, around.Name+"~") && r.drafts[around] != nil && r.drafts[around].Template == nil
+		inside := around.Account == p.stack.Account && around.Region == p.stack.Region && strings.HasPrefix(p.stack.Name, around.Name+"~")
+		return inside && r.drafts[around] != nil && r.drafts[around].Template == nil
 	})
 }
 
@@ -174,5 +175,9 @@ func (r *refactoring) apply(ctx context.Context) error {
 }
 
 func (r *refactoring) warn(p place, summary, next string) {
-	r.session.Note(diag.Diagnostic{Severity: diag.Warning, Stack: p.stack.Name, LogicalID: p.id, Summary: summary, Next: next})
+	d := diag.Diagnostic{Severity: diag.Warning, Stack: p.stack.Name, LogicalID: p.id, Summary: summary, Next: next}
+	if slices.ContainsFunc(r.roots, func(st *task.Stack) bool { return st.Account != p.stack.Account }) {
+		d.Account = p.stack.Account
+	}
+	r.session.Note(d)
 }

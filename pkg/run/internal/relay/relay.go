@@ -8,11 +8,11 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Output is a secret output.
@@ -46,7 +46,7 @@ func Masked(v any) bool {
 
 // Relay passes secret outputs on within a deployment.
 type Relay struct {
-	States *state.Store
+	States stackstate.Bucket
 	Vault  *secret.Vault // nil where there is none
 }
 
@@ -71,12 +71,12 @@ func (r Relay) Give(ctx context.Context, root string, l *ledger.Ledger, outputs 
 }
 
 // Take returns what a deployment can know of some outputs of a stack. Those without a digest are left out.
-func (r Relay) Take(ctx context.Context, root string, from runlog.StackRef, wanted ...string) (Outputs, error) {
+func (r Relay) Take(ctx context.Context, root string, from runlog.StateAddress, wanted ...string) (Outputs, error) {
 	outputs := Outputs{}
 	if r.Vault == nil || len(wanted) == 0 {
 		return outputs, nil
 	}
-	l, err := ledger.Load(ctx, r.States, from)
+	l, err := ledger.Load(ctx, r.States.Of(from))
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -18,7 +19,7 @@ type Log struct {
 		Running(ctx context.Context, name string) (bool, error)
 	}
 	// Locks, when set, tells that the closed run of a stack is over before its execution is: it has freed its lock.
-	Locks *state.Store
+	Locks *stackstate.Bucket
 }
 
 // Header returns the header of a run.
@@ -62,7 +63,7 @@ func (l Log) Running(ctx context.Context, h runlog.Header) (bool, error) {
 	if !running || l.Locks == nil || h.Status != runlog.StatusClosed || h.Kind != runlog.KindStack {
 		return running, nil
 	}
-	held, err := l.Locks.ReadLock(ctx, h.Stack.Name, h.Stack.Region)
+	held, err := l.Locks.Of(h.State()).ReadLock(ctx)
 	if state.IsNotFound(err) {
 		return false, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
@@ -182,5 +183,5 @@ func Unresolvable(err error) *provider.Error {
 	case errors.Is(err, secret.ErrDenied):
 		kind = provider.KindAccessDenied
 	}
-	return &provider.Error{Kind: kind, Code: codeDynamicReference, Message: err.Error()}
+	return &provider.Error{Kind: kind, Code: codeDynamicReference, Message: budget.Message(err)}
 }

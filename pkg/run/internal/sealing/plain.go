@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
@@ -30,10 +31,12 @@ func Plain(ctx context.Context, resolver *secret.Resolver, in secret.Where, prop
 	})
 }
 
-// PlainBy is Plain with the values that a function knows. Other references stay as they are.
+// PlainBy is Plain with the values that a function knows. Other references stay as they are. The list ends before it would
+// be larger than one value may be: such properties are refused where they are sent.
 func PlainBy(properties map[string]any, value func(secret.Path, intrinsic.DynamicReference) (string, bool)) (found []state.Resolved) {
+	var size budget.Size
 	EachText(properties, nil, func(at secret.Path, text string) {
-		if !strings.Contains(text, "{{resolve:ssm:") {
+		if !size.Fits() || !strings.Contains(text, "{{resolve:ssm:") {
 			return
 		}
 		refs, _ := intrinsic.DynamicReferences(text, "") // malformed ones are refused where they are sent
@@ -43,6 +46,9 @@ func PlainBy(properties map[string]any, value func(secret.Path, intrinsic.Dynami
 				continue
 			}
 			if v, plain := value(at, ref); plain {
+				if size.Bytes += len(v); !size.Fits() {
+					return
+				}
 				pairs = append(pairs, ref.Text, v)
 			}
 		}

@@ -20,4 +20,12 @@ type Binding struct {
 type Views struct {
 	Views    []plan.StackView   `json:"views"`
 	Bindings map[string]Binding `json:"bindings"` // by names.Stack
+	// Deletions are all that each stack may delete, nested stacks too, by names.Stack. Release 0.2.0 did not store them.
+	Deletions map[string][]Deletion `json:"deletions,omitempty"`
+}
+
+// Deletion is an existing resource that a plan deletes or may delete.
+type Deletion struct {
+	LogicalID  string `json:"logicalId"`
+	PhysicalID string `json:"physicalId,omitempty"`
 }

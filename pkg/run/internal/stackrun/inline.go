@@ -3,6 +3,7 @@ package stackrun
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -19,6 +20,9 @@ import (
 func (s *Turn) endInline(ctx context.Context, planned plan.Operation) (bool, error) {
 	current := s.before(planned)
 	if planned.Action == plan.ActionDelete {
+		if s.slotStillHeld(planned, current) {
+			return true, s.end(ctx, planned, ledger.ReasonUnchanged, current, nil)
+		}
 		if idle, err := s.idle(ctx, planned); err != nil || current != nil && !idle {
 			return false, err
 		}
@@ -38,7 +42,7 @@ func (s *Turn) endInline(ctx context.Context, planned plan.Operation) (bool, err
 		}})
 	}
 	if current == nil {
-		return false, nil
+		return s.joinSlot(ctx, planned, in)
 	}
 	switch {
 	case planned.Action == plan.ActionUpdate && in.Operation.Action == plan.ActionReplace:
@@ -84,7 +88,7 @@ func (s *Turn) refuse(ctx context.Context, planned plan.Operation, cause error) 
 		return err
 	}
 	op := s.Ended(planned, runlog.OpFailed, "")
-	op.Error = &runlog.OpError{Kind: provider.KindInvalid, Code: wave.Unresolvable, Message: diag.From(cause).Error()}
+	op.Error = &runlog.OpError{Kind: provider.KindInvalid, Code: wave.Unresolvable, Message: budget.Message(diag.From(cause))}
 	if err := s.Put(ctx, op); err != nil {
 		return err
 	}

@@ -100,6 +100,9 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 		in.FinalSnapshot = s.finalSnapshot(planned, before, "")
 		return in, nil
 	case plan.RoleOf(planned.ID).Undo:
+		if planned.DeleteFirst && before != nil {
+			in.FinalSnapshot = s.finalSnapshot(planned, before, before.UpdateReplacePolicy)
+		}
 		err := s.undoInput(ctx, planned, &in)
 		if err == nil {
 			err = s.rollBack(ctx, &in)
@@ -218,14 +221,18 @@ func (s *Turn) finalSnapshot(planned plan.Operation, before *state.Resource, upd
 // logical id that was retained. Any other has the name that old releases of cdkd would give it again at an update.
 func nameFor(l *ledger.Ledger, in *wave.Operation, planned plan.Operation, replaced *state.Resource, suffix string) {
 	rec := l.Record
+	orphan := slices.IndexFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == planned.LogicalID })
 	if rec.StackInstanceID == "" {
-		if replaced != nil || slices.Contains(l.Sidecar.Retained, planned.LogicalID) {
+		if replaced != nil || orphan >= 0 || slices.Contains(l.Sidecar.Retained, planned.LogicalID) {
 			in.NameSuffix = suffix
 		}
 		return
 	}
 	if l.Stands != nil && rec.Resources[planned.LogicalID] == nil {
 		rec.Retire(planned.LogicalID, l.Stands.Resources[planned.LogicalID]) // it has left a moment ago
+	}
+	if orphan >= 0 {
+		rec.Retire(planned.LogicalID, rec.Orphans[orphan].Resource) // earlier releases did not note its generation
 	}
 	in.NameGeneration = rec.NextGeneration(planned.LogicalID, replaced)
 	in.NameEnd = state.NameSuffix(rec.StackInstanceID, planned.LogicalID, in.NameGeneration)

@@ -79,6 +79,7 @@ func (s *Turn) undoInput(ctx context.Context, planned plan.Operation, in *wave.O
 		return fmt.Errorf("the journal has no record of %s from before the run", planned.LogicalID)
 	}
 	in.Restore(was)
+	in.Former = undone.Former
 	if err := s.restoreSecrets(ctx, undone, in); err != nil {
 		return err
 	}

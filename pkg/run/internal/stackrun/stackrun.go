@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/orphans"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/recording"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/slots"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
@@ -46,7 +47,7 @@ type Turn struct {
 
 // Decide renews the lock, folds results, saves the state, and chooses the next wave.
 func (s *Turn) Decide(ctx context.Context) (step.Step, error) {
-	lock, err := s.States.Attach(ctx, s.Header.Stack.Name, s.Header.Stack.Region, s.Header.Owner)
+	lock, err := s.States.Of(s.Header.State()).Attach(ctx, s.Header.Owner)
 	if err != nil {
 		return step.Step{}, err
 	}
@@ -60,6 +61,7 @@ func (s *Turn) Decide(ctx context.Context) (step.Step, error) {
 		return step.Step{}, err
 	}
 	if s.Number == 1 {
+		slots.Apply(s.ledger, s.File.Slots)
 		orphans.Settle(s.ledger, s.File.Orphans)
 	}
 	s.foreign = s.ledger.StateETag != s.Header.StateETag
@@ -84,6 +86,9 @@ func (s *Turn) Decide(ctx context.Context) (step.Step, error) {
 	}
 	// A resource changes once in each direction, and what was made of the orphans is known now only.
 	turned := s.Number == 1 || s.Undo != nil && s.Last.Phase != plan.PhaseRollback
+	if next.Done && s.Undo == nil && s.Stop == nil {
+		s.File.EndAssets(s.ledger, s.Ops)
+	}
 	if next.Done || turned || s.Recorder.Due(s.ledger, len(s.byID)) {
 		if err := s.Recorder.Save(ctx, s.ledger, s.Header, s.File.Interim(s.ledger)); err != nil {
 			return step.Step{}, err

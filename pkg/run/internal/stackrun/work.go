@@ -37,7 +37,7 @@ type work struct {
 // it reads the record and the template.
 func (s *Turn) begin(ctx context.Context) error {
 	if left, ok := s.Work.(*work); ok {
-		etag, err := s.States.ETag(ctx, s.Header.Stack.Name, s.Header.Stack.Region)
+		etag, err := s.States.Of(s.Header.State()).ETag(ctx)
 		if err != nil {
 			return err
 		}
@@ -53,10 +53,11 @@ func (s *Turn) begin(ctx context.Context) error {
 	}
 	s.attached = attachedTo(s.byID)
 	var err error
-	if s.ledger, err = ledger.Load(ctx, s.States, s.Header.Stack); err != nil {
+	if s.ledger, err = ledger.Load(ctx, s.States.Of(s.Header.State())); err != nil {
 		return err
 	}
 	s.File.Identity.Begin(s.ledger)
+	s.File.BeginAssets(s.ledger)
 	s.ledger.Results.Begin(s.Last.Folded)
 	s.Recent = slices.Collect(maps.Values(s.Ops))
 	s.notice(s.Recent)

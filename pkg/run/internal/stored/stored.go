@@ -11,9 +11,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// Version is that of every document here.
+// Version is that of every document here. Only a request may have a later one.
 const Version = 1
 
 // Complete is a document that has members which its reader relies on: a run must not be taken for one that has nothing to do.
@@ -35,7 +36,11 @@ func Get(ctx context.Context, s objectstore.Store, key string, v any) error {
 
 // Decode reads the body of the document under key into v. One that is newer, damaged or incomplete is refused.
 func Decode(key string, body []byte, v any) error {
-	if err := document().Decode(key, body, v); err != nil {
+	kind := document()
+	if _, ok := v.(*request.Request); ok {
+		kind.Newest = request.AccountsVersion
+	}
+	if err := kind.Decode(key, body, v); err != nil {
 		return err
 	}
 	if c, ok := v.(Complete); ok {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
@@ -28,7 +29,7 @@ const (
 
 // Sweeper sweeps.
 type Sweeper struct {
-	States *state.Store
+	States stackstate.Bucket
 	Runs   runs.Log
 	Clock  clock.Clock
 	Desk   lock.Desk
@@ -46,21 +47,24 @@ func (s Sweeper) Locks(ctx context.Context) error {
 		return fmt.Errorf("looking for locks that were left: %w", err)
 	}
 	var errs []error
-	failed := func(stack runlog.StackRef, err error) {
+	failed := func(stack runlog.StateAddress, err error) {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("freeing what closed runs have left of the lock of stack %s: %w", stack.Name, err))
 		}
 	}
 	closed := map[string]runlog.Header{} // by the owner of the lock, which names the run
-	var stacks []runlog.StackRef
+	var stacks []runlog.StateAddress
 	for _, h := range runs {
 		if h.Status != runlog.StatusClosed || h.Kind != runlog.KindStack || s.Clock.Now().Sub(h.FinishedAt) > sweptFor {
 			continue
 		}
-		failed(h.Stack, s.Desk.Leave(ctx, lock.Of(h)))
+		failed(h.State(), s.Desk.Leave(ctx, lock.Of(h)))
 		closed[h.Owner] = h
-		if !slices.Contains(stacks, h.Stack) {
-			stacks = append(stacks, h.Stack)
+		if !slices.Contains(stacks, h.State()) {
+			stacks = append(stacks, h.State())
+		}
+		for _, moved := range h.Moving { // a late call may have taken this lock after the run had released its own
+			stacks = append(stacks, runlog.StateAddress{StackRef: moved, AccountPrefix: true})
 		}
 	}
 	for _, stack := range stacks {
@@ -70,8 +74,8 @@ func (s Sweeper) Locks(ctx context.Context) error {
 }
 
 // lock frees the lock of a stack if it is that of a closed run which does not go on to free it itself.
-func (s Sweeper) lock(ctx context.Context, stack runlog.StackRef, closed map[string]runlog.Header) error {
-	held, err := s.States.ReadLock(ctx, stack.Name, stack.Region)
+func (s Sweeper) lock(ctx context.Context, stack runlog.StateAddress, closed map[string]runlog.Header) error {
+	held, err := s.States.Of(stack).ReadLock(ctx)
 	if state.IsNotFound(err) {
 		return nil
 	}

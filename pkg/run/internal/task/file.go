@@ -15,8 +15,8 @@ import (
 // file is slipway/runs/{id}/task.json: where a task stands.
 type file struct {
 	// Locks are the stacks whose locks the run may have, Held those that it has had.
-	Locks []runlog.StackRef `json:"locks,omitempty"`
-	Held  []runlog.StackRef `json:"held,omitempty"`
+	Locks []runlog.StateAddress `json:"locks,omitempty"`
+	Held  []runlog.StateAddress `json:"held,omitempty"`
 	// Saves counts the saves. Changes and Events are what the last one still has to write.
 	Saves   int            `json:"saves,omitempty"`
 	Changes []change       `json:"changes,omitempty"`

@@ -1,7 +1,6 @@
 package task
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -19,7 +18,7 @@ type Holding struct {
 	state.Ref
 	// Called is its logical ID, with a word on why it is not among the resources of the record.
 	Called string
-	// Left: a rollback has left it, and its stack may take it back.
+	// Left is true if a rollback or a replacement has left it, so that its stack may take it back.
 	Left bool
 }
 
@@ -30,32 +29,32 @@ func (s *Session) Holdings(ctx context.Context, account string, visit func(Holdi
 	if err := s.unrecorded(ctx, account, visit); err != nil {
 		return false, err
 	}
-	refs, err := s.Planner.States.List(ctx)
+	stacks, err := s.Planner.States.ListAccount(ctx, account)
 	if err != nil {
 		return false, err
 	}
 	whole = true
-	for _, ref := range refs {
-		l, err := ledger.Load(ctx, s.Planner.States, runlog.StackRef{Name: ref.Stack, Region: ref.Region})
+	for _, at := range stacks {
+		ref := state.Ref{Stack: at.Name, Region: at.Region}
+		l, err := ledger.Load(ctx, s.Planner.States.Of(at))
 		if _, failed := stored.Refusal(err); failed != nil {
 			return false, failed
 		}
 		if err != nil {
-			if slices.ContainsFunc(s.opened, func(st *Stack) bool { return st.Name == ref.Stack && state.Region(st.Region) == ref.Region }) {
+			if slices.ContainsFunc(s.opened, func(st *Stack) bool {
+				return st.Account == account && st.Name == ref.Stack && state.Region(st.Region) == ref.Region
+			}) {
 				continue // the task knows
 			}
 			s.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it can't be told whether stack " + ref.Stack + " has these resources too", Detail: "its record can't be read"})
 			whole = false
 			continue
 		}
-		if cmp.Or(l.Sidecar.Next.Account, account) != account {
-			continue
-		}
 		for _, id := range names.Sorted(l.Record.Resources) {
 			visit(Holding{Ref: ref, Called: id}, l.Record.Resources[id])
 		}
 		for _, old := range l.Cleanup {
-			visit(Holding{Ref: ref, Called: "the replaced " + old.LogicalID}, old.Resource)
+			visit(Holding{Ref: ref, Called: "the replaced " + old.LogicalID, Left: true}, old.Resource)
 		}
 		for _, o := range l.Record.Orphans {
 			visit(Holding{Ref: ref, Called: o.LogicalID, Left: true}, o.Resource)

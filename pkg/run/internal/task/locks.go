@@ -22,14 +22,14 @@ var errLocked = errors.New("the run waits for a lock")
 func (s *Session) lockAll(ctx context.Context) error {
 	refs := slices.Clone(s.file.Held)
 	for _, stack := range s.Request.Stacks {
-		refs = append(refs, stack.StackRef)
+		refs = append(refs, stack.State())
 	}
-	slices.SortFunc(refs, func(a, b runlog.StackRef) int { return cmp.Compare(names.Stack(a), names.Stack(b)) })
+	slices.SortFunc(refs, func(a, b runlog.StateAddress) int { return cmp.Compare(a.String(), b.String()) })
 	return s.lock(ctx, slices.Compact(refs)...)
 }
 
 // lock takes locks, once the file names them.
-func (s *Session) lock(ctx context.Context, refs ...runlog.StackRef) error {
+func (s *Session) lock(ctx context.Context, refs ...runlog.StateAddress) error {
 	if s.DryRun {
 		return s.outwait(ctx, refs)
 	}
@@ -52,12 +52,12 @@ func (s *Session) lock(ctx context.Context, refs ...runlog.StackRef) error {
 	return nil
 }
 
-func (s *Session) take(ctx context.Context, ref runlog.StackRef) error {
+func (s *Session) take(ctx context.Context, ref runlog.StateAddress) error {
 	if slices.Contains(s.file.Held, ref) {
 		return s.renew(ctx, ref)
 	}
 	h := s.header
-	h.Stack = ref
+	h.Stack, h.AccountPrefix = ref.StackRef, ref.AccountPrefix
 	answer, err := s.runner.Desk.Take(ctx, lock.Of(h))
 	limit := s.patience()
 	if ref == owners {
@@ -86,9 +86,9 @@ func (s *Session) patience() time.Duration {
 }
 
 // outwait lets a run that takes no locks wait for those of others, for as long as it would.
-func (s *Session) outwait(ctx context.Context, refs []runlog.StackRef) error {
+func (s *Session) outwait(ctx context.Context, refs []runlog.StateAddress) error {
 	for _, ref := range refs {
-		if s.age() < s.patience() && !s.runner.Desk.Free(ctx, lock.Run{Stack: ref.Name, Region: ref.Region}) {
+		if s.age() < s.patience() && !s.runner.Desk.Free(ctx, lock.Run{Stack: ref}) {
 			return s.pause(ctx, 0)
 		}
 	}
@@ -105,8 +105,8 @@ func (s *Session) pause(ctx context.Context, seconds int) error {
 }
 
 // renew goes on with a lock, or finds it lost.
-func (s *Session) renew(ctx context.Context, ref runlog.StackRef) error {
-	held, err := s.Planner.States.Attach(ctx, ref.Name, ref.Region, s.header.Owner)
+func (s *Session) renew(ctx context.Context, ref runlog.StateAddress) error {
+	held, err := s.Planner.States.Of(ref).Attach(ctx, s.header.Owner)
 	if err != nil {
 		return err
 	}
@@ -122,9 +122,12 @@ func (r Runner) Unlock(ctx context.Context, h runlog.Header) error {
 	return r.release(ctx, h, f.Locks)
 }
 
-func (r Runner) release(ctx context.Context, h runlog.Header, refs []runlog.StackRef) error {
+func (r Runner) release(ctx context.Context, h runlog.Header, refs []runlog.StateAddress) error {
+	if err := r.Mover.Finish(ctx, h); err != nil {
+		return err
+	}
 	for _, ref := range slices.Backward(refs) {
-		held, err := r.States.Attach(ctx, ref.Name, ref.Region, h.Owner)
+		held, err := r.States.Of(ref).Attach(ctx, h.Owner)
 		if err == nil {
 			err = held.Release(ctx)
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // owners stands for a stack in the name of the lock that all stacks of a bucket share. No stack can be called so.
-var owners = runlog.StackRef{Name: "_owners", Region: "global"}
+var owners = runlog.StateAddress{StackRef: runlog.StackRef{Name: "_owners", Region: "global"}}
 
 // ownersPatience is for how long every run waits for that lock: longer than a turn takes.
 const ownersPatience = 5 * time.Minute
@@ -32,7 +32,7 @@ func (s *Session) unlockOwners(ctx context.Context) error {
 	if !slices.Contains(f.Locks, owners) {
 		return nil
 	}
-	held, err := s.Planner.States.Attach(ctx, owners.Name, owners.Region, s.header.Owner)
+	held, err := s.Planner.States.Of(owners).Attach(ctx, s.header.Owner)
 	if errors.Is(err, state.ErrLockLost) {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (s *Session) unlockOwners(ctx context.Context) error {
 		return err
 	}
 	// The file changes first: a repeat of this turn that relies on the lock can then save nothing.
-	f.Held = slices.DeleteFunc(f.Held, func(ref runlog.StackRef) bool { return ref == owners })
+	f.Held = slices.DeleteFunc(f.Held, func(ref runlog.StateAddress) bool { return ref == owners })
 	f.Saves++
 	if err := f.write(ctx, s.Planner.Objects); err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -37,6 +38,8 @@ type Kind struct {
 	Turn func(context.Context, *Session) error
 	// ReadOnly: every run of it is a dry run.
 	ReadOnly bool
+	// Creates is true if it may write the first state of a stack, and so needs the stack's key.
+	Creates bool
 }
 
 // Reports reach the caller of an admitted run. They may be written again.
@@ -50,6 +53,7 @@ type Runner struct {
 	Clock   clock.Clock
 	Events  events.Writer
 	Desk    lock.Desk
+	Mover   stackstate.Mover
 	Reports Reports // nil where nobody is reported to
 	// Linger waits in real time where the clock is scaled.
 	Linger func(context.Context, time.Duration) error
@@ -71,6 +75,7 @@ func (r Runner) Turn(ctx context.Context, h runlog.Header, kind Kind) (step.Step
 		return step.Step{}, err
 	}
 	s.DryRun = kind.ReadOnly || s.asked().DryRun
+	s.creates = kind.Creates && !s.DryRun
 	if s.file.Result == "" {
 		if err := s.conclude(ctx, s.work(ctx, kind)); err != nil {
 			return step.Step{}, err

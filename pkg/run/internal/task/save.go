@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -17,7 +19,7 @@ import (
 
 // change is what is to become of the files of one stack.
 type change struct {
-	Stack runlog.StackRef `json:"stack"`
+	Stack runlog.StateAddress `json:"stack"`
 	// From is the ETag of the record that it was made from.
 	From string `json:"from,omitempty"`
 	// Record is nil where the files are removed.
@@ -87,12 +89,12 @@ func (s *Session) changes() ([]change, error) {
 	for _, st := range s.opened {
 		l := st.Ledger
 		if st.Remove {
-			removed = append(removed, change{Stack: st.StackRef, From: l.StateETag})
+			removed = append(removed, change{Stack: st.State(), From: l.StateETag})
 		}
 		if st.Remove || !st.changed() {
 			continue
 		}
-		c := change{Stack: st.StackRef, From: l.StateETag, Generation: st.Generation, Cleanup: l.Cleanup, Retained: l.Sidecar.Retained, Claimed: l.Claimed}
+		c := change{Stack: st.State(), From: l.StateETag, Generation: st.Generation, Cleanup: l.Cleanup, Retained: l.Sidecar.Retained, Claimed: l.Claimed}
 		c.Generation.Masked = l.Masked
 		body, err := l.Record.Encode()
 		if err == nil {
@@ -138,7 +140,7 @@ func (s *Session) apply(ctx context.Context) error {
 func (s *Session) unchanged(ctx context.Context) ([]*ledger.Ledger, error) {
 	var ledgers []*ledger.Ledger
 	for _, c := range s.file.Changes {
-		st := &Stack{Stack: request.Stack{StackRef: c.Stack}, session: s, Ledger: &ledger.Ledger{}}
+		st := &Stack{Stack: request.Stack{StackRef: c.Stack.StackRef, AccountPrefix: c.Stack.AccountPrefix}, session: s, Ledger: &ledger.Ledger{}}
 		if err := st.load(ctx); err != nil {
 			return nil, err
 		}
@@ -154,42 +156,45 @@ func (s *Session) unchanged(ctx context.Context) ([]*ledger.Ledger, error) {
 
 // write carries out a change, or the rest of it.
 func (s *Session) write(ctx context.Context, c change, l *ledger.Ledger) error {
-	states, name, region := s.Planner.States, c.Stack.Name, c.Stack.Region
+	files, name, region := s.Planner.States.Of(c.Stack), c.Stack.Name, c.Stack.Region
 	var exports map[string]any
 	var err error
 	if c.Record == nil {
-		err = remove(ctx, states, c.Stack, l)
+		err = remove(ctx, s.Planner.Objects, files, l)
 	} else if exports = c.Record.ResolvedExports(); l.StateETag == c.From {
 		c.Record.StackName, c.Record.Region, c.Record.LegacyETag = name, region, l.Record.LegacyETag
 		l.Record, l.Masked, l.Cleanup, l.Sidecar.Retained, l.Changed = c.Record, c.Generation.Masked, c.Cleanup, c.Retained, true
-		_, err = l.Save(ctx, states, s.Clock.Now(), s.header.RunID, c.Generation)
+		_, err = l.Save(ctx, files, s.Clock.Now(), s.header.RunID, c.Generation)
 	}
 	if err == nil && c.Claimed {
-		err = states.DeleteInstance(ctx, name, region)
+		err = files.DeleteInstance(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	if err := states.UpdateExports(ctx, s.Request.Region, name, region, exports); err != nil {
+	if err := files.UpdateExports(ctx, s.Request.Region, exports); err != nil {
 		s.Note(diag.Diagnostic{Severity: diag.Warning, Stack: name, Summary: "the exports index was not updated", Detail: err.Error()})
 	}
 	return nil
 }
 
 // remove deletes the files of a stack, but for its history.
-func remove(ctx context.Context, states *state.Store, ref runlog.StackRef, l *ledger.Ledger) error {
+func remove(ctx context.Context, objects objectstore.Store, files stackstate.Files, l *ledger.Ledger) error {
+	if err := l.SaveRetainedAssets(ctx, files); err != nil {
+		return err
+	}
 	err := errors.Join(
-		stored.Drop(ctx, states.Objects, states.JournalKey(ref.Name, ref.Region)),
-		states.DeleteTokens(ctx, ref.Name, ref.Region), states.DeleteInstance(ctx, ref.Name, ref.Region),
+		stored.Drop(ctx, objects, files.JournalKey()),
+		files.DeleteTokens(ctx), files.DeleteInstance(ctx),
 	)
 	if err == nil {
-		err = states.Delete(ctx, ref.Name, ref.Region, l.StateETag)
+		err = files.Delete(ctx, l.StateETag)
 	}
 	if err == nil && l.SidecarETag != "" {
-		err = states.DeleteSidecar(ctx, ref.Name, ref.Region, l.SidecarETag)
+		err = files.DeleteSidecar(ctx, l.SidecarETag)
 	}
 	if err != nil {
 		return err
 	}
-	return states.Unregister(ctx, ref.Name, ref.Region)
+	return files.Unregister(ctx)
 }

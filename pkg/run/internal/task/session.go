@@ -40,6 +40,8 @@ type Session struct {
 	opened []*Stack
 	memo   any
 	again  time.Duration
+	// creates is true if this turn may write the first state of a stack.
+	creates bool
 }
 
 // mostNotes is how many problems of one severity a run keeps: they are in its header, whose size is limited.
@@ -103,7 +105,7 @@ func (s *Session) Token(parts ...string) string {
 func (s *Session) Stacks(ctx context.Context) ([]*Stack, error) {
 	var all []*Stack
 	for _, asked := range s.Request.Stacks {
-		st, err := s.Stack(ctx, asked.Name, asked.Region)
+		st, err := s.Stack(ctx, asked.StackRef)
 		if err != nil {
 			return nil, err
 		}
@@ -112,9 +114,9 @@ func (s *Session) Stacks(ctx context.Context) ([]*Stack, error) {
 	return all, nil
 }
 
-// Stack opens a stack of the request, or one that is nested in one: no others were admitted. An empty region is any.
-func (s *Session) Stack(ctx context.Context, name, region string) (*Stack, error) {
-	st, err := s.Salvage(ctx, name, region)
+// Stack opens a stack of the request, or one that is nested in one: no others were admitted. An empty account or region is any.
+func (s *Session) Stack(ctx context.Context, ref runlog.StackRef) (*Stack, error) {
+	st, err := s.Salvage(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
@@ -125,28 +127,30 @@ func (s *Session) Stack(ctx context.Context, name, region string) (*Stack, error
 var nesting = lazy.Regexp(`^(~[A-Za-z0-9]+)*$`)
 
 // Salvage is Stack for a kind that can do with a damaged record.
-func (s *Session) Salvage(ctx context.Context, name, region string) (*Stack, error) {
+func (s *Session) Salvage(ctx context.Context, ref runlog.StackRef) (*Stack, error) {
+	name := ref.Name
 	at := slices.IndexFunc(s.Request.Stacks, func(asked request.Stack) bool {
 		inner, within := strings.CutPrefix(name, asked.Name)
-		return within && nesting().MatchString(inner) && (region == "" || state.Region(region) == state.Region(asked.Region))
+		return within && nesting().MatchString(inner) && cmp.Or(ref.Account, asked.Account) == asked.Account &&
+			state.Region(cmp.Or(ref.Region, asked.Region)) == state.Region(asked.Region)
 	})
 	if at < 0 {
 		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("the run was not asked to work on stack %q", name), Next: "Name that stack too."}}
 	}
 	asked := s.Request.Stacks[at]
 	if asked.Name != name {
-		asked = request.Stack{StackRef: runlog.StackRef{Account: asked.Account, Region: asked.Region, Name: name}, DisplayName: name, Role: asked.Role}
+		asked = request.Stack{StackRef: asked.State().Named(name).StackRef, AccountPrefix: asked.AccountPrefix, DisplayName: name, Role: asked.Role}
 	}
 	if i := slices.IndexFunc(s.opened, func(st *Stack) bool { return st.StackRef == asked.StackRef }); i >= 0 {
 		return s.opened[i], nil
 	}
-	if !slices.Contains(s.file.Held, asked.StackRef) {
-		if err := s.lock(ctx, asked.StackRef); err != nil {
+	if !slices.Contains(s.file.Held, asked.State()) {
+		if err := s.lock(ctx, asked.State()); err != nil {
 			return nil, err
 		}
 	}
 	st := &Stack{Stack: asked, session: s, Ledger: &ledger.Ledger{}}
-	if err := st.load(ctx); err != nil {
+	if err := st.loadOwn(ctx); err != nil {
 		return nil, err
 	}
 	if err := st.check(ctx); err != nil {
@@ -163,7 +167,7 @@ func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
 		if !IsNested(st.Ledger.Record.Resources[id]) {
 			continue
 		}
-		inner, err := s.Stack(ctx, state.NestedStackName(st.Name, id), st.Region)
+		inner, err := s.Stack(ctx, st.NestedRef(id))
 		if err != nil {
 			return nil, err
 		}

@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -35,27 +37,62 @@ type Stack struct {
 	told    []runlog.Event
 }
 
+// Files returns the stack's files in the state bucket.
+func (st *Stack) Files() stackstate.Files { return st.session.Planner.States.Of(st.State()) }
+
+// NestedRef returns the identity of the nested stack that one of its resources is.
+func (st *Stack) NestedRef(logicalID string) runlog.StackRef {
+	return nested.RefOf(st.StackRef, logicalID)
+}
+
+// loadOwn loads the stack's state and makes sure that it is not another account's. If an earlier release stored another account's stack
+// under the key of a stack of the bucket's own account, a task that creates state moves it away. Any other task gets an empty address.
+func (st *Stack) loadOwn(ctx context.Context) error {
+	if err := st.load(ctx); err != nil {
+		return err
+	}
+	s, l, outermost := st.session, st.Ledger, st.Name == state.OutermostStack(st.Name)
+	if !outermost && l.Sidecar.Next.Account == "" {
+		return nil // a nested stack belongs to its parent's account
+	}
+	occupant, err := st.Files().Occupant(ctx, l.Stands, l.Sidecar, s.Request.Options.StateAccount)
+	switch {
+	case err != nil:
+		return err
+	case occupant == "" && s.DryRun:
+		return nil
+	case occupant == "":
+		return st.Files().Confirm(ctx, l.StateETag+l.SidecarETag != "")
+	case st.Account != s.Planner.States.Account() || s.creates && !outermost:
+		return st.Files().Occupied(occupant)
+	case s.creates:
+		if s.header, err = s.runner.Mover.MakeRoom(ctx, s.header, st.StackRef, occupant); err != nil {
+			return err
+		}
+	default:
+		st.AccountPrefix = true
+	}
+	return st.load(ctx)
+}
+
 func (st *Stack) load(ctx context.Context) error {
-	states := st.session.Planner.States
-	l, err := ledger.Load(ctx, states, st.StackRef)
+	l, err := ledger.Load(ctx, st.Files())
 	if st.Damage = nil; state.IsDamaged(err) {
 		st.Damage = err
-		l, err = ledger.Blank(ctx, states, st.StackRef)
+		l, err = ledger.Blank(ctx, st.Files())
 	}
 	if err != nil {
 		return err
 	}
 	*st.Ledger, st.Remove = *l, false
-	st.Generation = *cmp.Or(l.Generation, &state.Generation{Account: l.Sidecar.Next.Account})
+	st.Generation = *cmp.Or(l.Generation, &state.Generation{})
+	st.Generation.Account = st.Account
 	return nil
 }
 
-// check refuses a stack of another account, one whose role can't be had, and one that has changed since the dry run.
+// check refuses a stack whose role can't be assumed, and one that has changed since the dry run.
 func (st *Stack) check(ctx context.Context) error {
 	s, key, etag := st.session, names.Stack(st.StackRef), st.Ledger.StateETag
-	if in := cmp.Or(st.Generation.Account, st.Account); in != st.Account && etag != "" {
-		return st.Refusal("", "stack "+st.Name+" is deployed in account "+in+", not in "+st.Account, "Pass --account "+in+".")
-	}
 	if h := st.Ledger.Stands.Handover(); h != nil && s.Request.Command == tasks.DriftRevert {
 		return h.Refusal(st.Name, diag.Error) // the resources may be CloudFormation's
 	}
@@ -93,7 +130,7 @@ func (st *Stack) Context(ctx context.Context) context.Context {
 
 // Begin gives a record that is new its version, its instance id and its parent.
 func (st *Stack) Begin(ctx context.Context) error {
-	who, err := st.session.Planner.Identities.Identify(ctx, st.StackRef, st.Ledger.Stands, st.session.Request.Options.StateFormat)
+	who, err := st.session.Planner.Identities.Identify(ctx, st.State(), st.Ledger.Stands, st.session.Request.Options.StateFormat)
 	if err != nil {
 		return err
 	}
@@ -101,7 +138,6 @@ func (st *Stack) Begin(ctx context.Context) error {
 		who.Parent, who.LogicalID = st.Name[:i], st.Name[i+1:]
 	}
 	who.Begin(st.Ledger)
-	st.Generation.Account = st.Account
 	return nil
 }
 
@@ -110,7 +146,7 @@ func (st *Stack) Deployed() error {
 	if st.Ledger.Stands != nil || st.Damage != nil {
 		return nil
 	}
-	return st.Refusal("", fmt.Sprintf("no record of stack %q in %s", st.Name, st.Region), "`slipway state list` shows the stacks that have been deployed.")
+	return st.Refusal("", fmt.Sprintf("no record of stack %q in %s of account %s", st.Name, st.Region, st.Account), "`slipway state list` shows the stacks that have been deployed.")
 }
 
 // Settled refuses a stack in the midst of something that relies on its record as it is.
@@ -118,15 +154,14 @@ func (st *Stack) Settled(ctx context.Context) error {
 	if h := st.Ledger.Stands.Handover(); h != nil {
 		return h.Refusal(st.Name, diag.Error)
 	}
-	states := st.session.Planner.States
-	moving, err := states.PendingMoves(ctx)
+	moving, err := st.Files().Refactoring(ctx)
 	if err != nil {
 		return err
 	}
-	if moving[state.Ref{Stack: st.Name, Region: state.Region(st.Region)}] || len(st.Ledger.Record.Moves()) > 0 {
+	if moving || len(st.Ledger.Record.Moves()) > 0 {
 		return st.Refusal("", "resources of stack "+st.Name+" are being moved to or from another stack", "Run cdkd refactor again: it finishes the move.")
 	}
-	j, _, err := states.LoadJournal(ctx, st.Name, st.Region)
+	j, _, err := st.Files().LoadJournal(ctx)
 	if state.IsNotFound(err) {
 		return nil
 	}
@@ -153,24 +188,15 @@ func (st *Stack) Veil(ctx context.Context, r *state.Resource) sealing.Veil {
 	return st.session.Planner.Sealing.Veil(st.Context(ctx), r)
 }
 
-// Read reads a live resource, masked where its record has secrets. It is safe for concurrent use.
-func (st *Stack) Read(ctx context.Context, id string, r *state.Resource) (provider.Snapshot, error) {
-	return st.read(ctx, id, r, false)
-}
-
-// ReadAll is Read, also of what the record does not speak of. It is for types that their physical ID is enough to find.
-func (st *Stack) ReadAll(ctx context.Context, id string, r *state.Resource) (provider.Snapshot, error) {
-	return st.read(ctx, id, r, true)
-}
-
-func (st *Stack) read(ctx context.Context, id string, r *state.Resource, all bool) (provider.Snapshot, error) {
+// Read reads a live resource, masked where its state has secrets. also names properties to read although the template does not set
+// them. It is safe for concurrent use.
+func (st *Stack) Read(ctx context.Context, id string, r *state.Resource, also ...string) (provider.Snapshot, error) {
 	p, req, err := st.Call(id, r)
 	if err != nil {
 		return provider.Snapshot{}, err
 	}
-	if all {
-		req.Previous = nil
-	} else if len(r.Properties) == 0 {
+	req.AlsoRead = also
+	if len(r.Properties) == 0 {
 		// A provider reads all there is of a resource that it is told nothing of. Its deploy has known the generated name.
 		req.Previous = maps.Clone(r.ObservedProperties)
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })

@@ -16,16 +16,17 @@ import (
 // story is a stack that a task has something to tell of. It gets a run of its own, by which the task is found among the stack's
 // deploys. No execution carries that run: the task closes it.
 type story struct {
-	Stack  runlog.StackRef `json:"stack"`
-	Counts runlog.Counts   `json:"counts"`
+	Stack  runlog.StateAddress `json:"stack"`
+	Counts runlog.Counts       `json:"counts"`
 	// Changed: the task has changed the record, so cdkd is told too. Its list is short, and mere looks would push deploys out of it.
 	Changed bool `json:"changed,omitempty"`
 }
 
-func (s *Session) headerOf(ref runlog.StackRef) runlog.Header {
+func (s *Session) headerOf(ref runlog.StateAddress) runlog.Header {
 	root := s.header
 	return runlog.Header{
-		RunID: names.ChildRun(root.RunID, ref.Name, ref), Kind: runlog.KindStack, Command: root.Command, Stack: ref, Root: root.RunID, Parent: root.RunID,
+		RunID: names.ChildRun(root.RunID, ref.Name, ref.StackRef), Kind: runlog.KindStack, Command: root.Command, Stack: ref.StackRef, AccountPrefix: ref.AccountPrefix,
+		Root: root.RunID, Parent: root.RunID,
 		Owner: root.Owner, Status: runlog.StatusNew, CreatedAt: root.CreatedAt, StartedAt: cmp.Or(root.StartedAt, root.CreatedAt), Execution: root.Execution,
 	}
 }
@@ -38,10 +39,10 @@ func (s *Session) gatherEvents() {
 		if len(st.told) == 0 && !changed {
 			continue
 		}
-		h := s.headerOf(st.StackRef)
-		at := slices.IndexFunc(f.Stories, func(of story) bool { return of.Stack == st.StackRef })
+		h := s.headerOf(st.State())
+		at := slices.IndexFunc(f.Stories, func(of story) bool { return of.Stack == st.State() })
 		if at < 0 {
-			at, f.Stories = len(f.Stories), append(f.Stories, story{Stack: st.StackRef})
+			at, f.Stories = len(f.Stories), append(f.Stories, story{Stack: st.State()})
 			begun, named := events.OfRun(h, 0, runlog.RunStarted), s.ofStack(h, runlog.StackStarted)
 			begun.Time, named.Time = h.StartedAt, h.StartedAt
 			f.Events = append(f.Events, begun, named)
@@ -50,6 +51,7 @@ func (s *Session) gatherEvents() {
 		for i, ev := range st.told {
 			ev.ID = runlog.EventID(f.Saves, cmp.Or(ev.LogicalID, "stack"), ev.Type, i)
 			ev.RunID, ev.Root, ev.Stack, ev.Region, ev.Command = h.RunID, h.Root, st.Name, st.Region, h.Command
+			ev.Account = st.Account
 			f.Events = append(f.Events, ev)
 			count(&f.Stories[at].Counts, ev)
 		}
@@ -74,7 +76,7 @@ func (s *Session) ofStack(h runlog.Header, t runlog.EventType) runlog.Event {
 	ev := events.OfRun(s.header, 0, t)
 	ev.ID = runlog.EventID(s.file.Saves, h.RunID, t, 0)
 	ev.Stack, ev.Region, ev.LogicalID, ev.ResourceType, ev.Action = h.Stack.Name, h.Stack.Region, h.Stack.Name, "stack", string(h.Command)
-	ev.ChildRun, ev.Result = h.RunID, h.Result
+	ev.Account, ev.ChildRun, ev.Result = h.Stack.Account, h.RunID, h.Result
 	return ev
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -24,13 +25,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Turn is what a decision starts from: all that a run is and has done, as it stands.
 type Turn struct {
 	Objects objectstore.Store
-	States  *state.Store
+	States  stackstate.Bucket
 	Clock   clock.Clock
 	Runs    runs.Log
 	Events  events.Writer
@@ -44,9 +44,9 @@ type Turn struct {
 	File     planning.File
 	Ops      map[string]runlog.Op
 	Decision Decision
-	// rollback is the plan that undoes this run, once it is rolling back.
+	// Undo is the plan that undoes this run, once it is rolling back.
 	Undo *plan.Plan
-	// stop is who has cancelled the run: nothing new is begun.
+	// Stop says who cancelled the run. No new operation starts once it is set.
 	Stop *Cancellation
 	// Await tells the provisioners what may begin when operations of the wave have ended: groups of
 	// which each is what one thing waits for. nil where they are not told. Those in other processes find it with their inputs, as Awaited.
@@ -220,7 +220,7 @@ func (t *Turn) Ended(planned plan.Operation, status runlog.OpStatus, reason stri
 // About is the part of an operation's input that events need.
 func (t *Turn) About() wave.Operation {
 	in := wave.Operation{
-		Stack: t.Header.Stack.Name, Region: t.Header.Stack.Region, Account: t.Header.Stack.Account,
+		Stack: t.Header.Stack.Name, Region: t.Header.Stack.Region, Account: t.Header.Stack.Account, AccountPrefix: t.Header.AccountPrefix,
 		Root: t.Header.Root, Command: t.Header.Command, Mask: t.File.Facts.NoEcho.Handle,
 	}
 	if t.Header.Kind == runlog.KindStack && len(t.Request.Stacks) == 1 {

@@ -8,7 +8,7 @@ import (
 // Touched: the operation is an update that has failed, and may have come half-way before it did.
 func Touched(op runlog.Op) bool {
 	return op.Status == runlog.OpFailed && op.Action == string(plan.ActionUpdate) && op.Error != nil &&
-		op.Error.Code != Unresolvable && op.Error.Code != NotInvoked && !Unfinished(op)
+		op.Error.Code != Unresolvable && op.Error.Code != NotInvoked && !op.NoEffect && !Unfinished(op)
 }
 
 // Unfinished: the operation is about a nested stack, whose run has failed and has not brought it back to what it was. The stack's

@@ -42,6 +42,8 @@ type Operation struct {
 	Account   string         `json:"account"`
 	Region    string         `json:"region"`
 	Stack     string         `json:"stack"`
+	// AccountPrefix is that of the stack's runlog.StateAddress.
+	AccountPrefix bool `json:"accountPrefix,omitempty"`
 	// Role is what the calls are made under; nil for the credentials of the process.
 	Role *acting.Role `json:"role,omitempty"`
 	// Properties are the resolved desired properties.
@@ -52,6 +54,8 @@ type Operation struct {
 	Before json.RawMessage `json:"before,omitempty"`
 	// Attempted are the properties that a failed update may have left the resource with, in part or altogether.
 	Attempted map[string]any `json:"attempted,omitempty"`
+	// Former is the runlog.Op.Former of the update that this operation rolls back.
+	Former json.RawMessage `json:"former,omitempty"`
 	// Secrets tells which of the properties are secret.
 	Secrets *Secrets `json:"secrets,omitempty"`
 	// Mask is where the vault has the values of the run's NoEcho parameters: nothing that comes back may hold one.
@@ -134,9 +138,14 @@ func (in *Operation) RestoreUndone(u plan.Undone) error {
 	return nil
 }
 
+// State returns the address of the state of the operation's stack.
+func (in Operation) State() runlog.StateAddress {
+	return runlog.StateAddress{StackRef: runlog.StackRef{Account: in.Account, Region: in.Region, Name: in.Stack}, AccountPrefix: in.AccountPrefix}
+}
+
 // Acting is the context of the calls for an operation.
 func (in Operation) Acting(ctx context.Context, runID string) context.Context {
-	a := acting.Acting{RunID: runID, Stack: runlog.StackRef{Account: in.Account, Region: in.Region, Name: in.Stack}}
+	a := acting.Acting{RunID: runID, Stack: in.State().StackRef, AccountPrefix: in.AccountPrefix}
 	if in.Role != nil {
 		a.Role = *in.Role
 	}

@@ -24,15 +24,20 @@ var all = map[runlog.Command]task.Kind{
 	tasks.EventsPrune: {Turn: editing.Prune},
 	tasks.Scrub:       {Turn: editing.Scrub},
 	tasks.StatePull:   {Turn: editing.Pull, ReadOnly: true},
-	tasks.StatePush:   {Turn: editing.Push},
+	tasks.StatePush:   {Turn: editing.Push, Creates: true},
 	tasks.StateRemove: {Turn: editing.Remove},
 	tasks.StateMove:   {Turn: editing.Move},
-	tasks.Import:      drafting.Patient(adoption.Import),
+	tasks.Import:      creating(drafting.Patient(adoption.Import)),
 	tasks.Orphan:      {Turn: adoption.Orphan},
-	tasks.Migrate:     {Turn: handover.Migrate},
+	tasks.Migrate:     {Turn: handover.Migrate, Creates: true},
 	tasks.Export:      drafting.Patient(handover.Export),
-	tasks.Refactor:    drafting.Patient(refactoring.Refactor),
+	tasks.Refactor:    creating(drafting.Patient(refactoring.Refactor)),
 	tasks.History:     {Turn: history.Read, ReadOnly: true},
+}
+
+func creating(kind task.Kind) task.Kind {
+	kind.Creates = true
+	return kind
 }
 
 // Of returns the kind of task that a command is.

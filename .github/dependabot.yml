@@ -1,0 +1,18 @@
+version: 2
+updates:
+  - package-ecosystem: gomod
+    directory: /
+    schedule: { interval: weekly }
+    groups:
+      go: { patterns: ["*"] }
+  - package-ecosystem: npm
+    directories: [/examples/*, /internal/console/web, /pkg/diff/oracle, /pkg/emulators/sdk, /pkg/provider/oracle/framework]
+    schedule: { interval: weekly }
+    groups:
+      npm: { patterns: ["*"] }
+  - package-ecosystem: pip
+    directories: [/examples/apps, /infra, /pkg/emulators]
+    schedule: { interval: weekly }
+  - package-ecosystem: github-actions
+    directories: [/, /.github/actions/setup]
+    schedule: { interval: weekly }

@@ -1,0 +1,82 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+      - run: .ci/run
+
+  vulnerabilities:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+      - run: make vuln
+
+  # The suites that .ci/run samples or leaves out.
+  long:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        suite:
+          - test-emulators
+          - test-race SAMPLE=1
+          - test-apps
+          - test-install
+          - test-kill
+          - test-diff-oracle
+          - demo
+          - sim SEEDS=20000
+          - sim-mutants
+          - fuzz FUZZTIME=5m
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # test-install clones this repository
+      - uses: ./.github/actions/setup
+      - run: make ${{ matrix.suite }}
+
+  packages:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+    needs: ci
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - uses: goreleaser/goreleaser-action@v6
+        with:
+          install-only: true
+      - uses: anchore/sbom-action/download-syft@v0
+      - run: sudo apt-get update && sudo apt-get install -y libarchive-tools
+      - run: make test-packages
+      - if: github.ref_type == 'tag'
+        name: Attach the packages to a draft release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          make packages
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." dist/packages/slipway_*.{tar.gz,zip,deb,rpm,json} dist/packages/checksums.txt

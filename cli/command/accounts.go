@@ -1,0 +1,123 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/synth"
+)
+
+// This file has the flags about accounts: --account, --state-account and --role-arn.
+
+const accountVariable = "SLIPWAY_ACCOUNT"
+
+// roleFlag is the value of --role-arn. Its type stays "string", as it was released.
+type roleFlag struct{ g *globalFlags }
+
+func (f roleFlag) Type() string   { return "string" }
+func (f roleFlag) String() string { return strings.Join(f.g.roleARNs(), ",") }
+
+func (f roleFlag) Set(role string) error {
+	switch {
+	case role == "" || slices.Contains(f.g.roleARNs(), role):
+	case f.g.RoleARN == "":
+		f.g.RoleARN = role
+	default:
+		f.g.MoreRoleARNs = append(f.g.MoreRoleARNs, role)
+	}
+	return nil
+}
+
+// flagValues returns the values of a flag, one for each time that it has to be given.
+func flagValues(f *pflag.Flag) []string {
+	if roles, ok := f.Value.(roleFlag); ok {
+		return roles.g.roleARNs()
+	}
+	return []string{f.Value.String()}
+}
+
+func (g *globalFlags) roleARNs() []string {
+	if g.RoleARN == "" {
+		return nil
+	}
+	return append([]string{g.RoleARN}, g.MoreRoleARNs...)
+}
+
+func (g *globalFlags) checkRoles() error {
+	if g.RoleARN != "" && !g.Direct {
+		return usage("--role-arn needs --direct", "A control plane's policy chooses the roles, and the simulated AWS has none.")
+	}
+	seen := map[string]bool{}
+	for _, role := range g.roleARNs() {
+		account := synth.RoleAccount(role)
+		switch {
+		case account == "":
+			return usage(fmt.Sprintf("--role-arn can't be %q", role), "The ARN of a role is arn:aws:iam::ACCOUNT:role/NAME.")
+		case seen[account]:
+			return usage("--role-arn names two roles in account "+account, "Give one role for each account.")
+		}
+		seen[account] = true
+	}
+	return nil
+}
+
+func (g *globalFlags) checkAccounts(getenv func(string) string) error {
+	from := "--account"
+	if g.Account == "" {
+		g.Account, from = getenv(accountVariable), accountVariable
+	}
+	for _, given := range [][2]string{{from, g.Account}, {"--state-account", g.StateAccount}} {
+		if id := given[1]; id != "" && !synth.ValidAccount(id) {
+			return usage(fmt.Sprintf("%s can't be %q", given[0], id), "An account ID has 12 digits, such as 111122223333.")
+		}
+	}
+	return nil
+}
+
+// The commands that have --state-account.
+var (
+	// For these, --account was released as "the account of the stacks". It therefore also names the account of state that names none.
+	stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
+	stateAccountOthers  = []string{
+		"deploy", "diff", "plan", "rehearse", "destroy", "import", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
+	}
+)
+
+// takeStateAccount adds --state-account to the commands that read the state of stacks.
+func takeStateAccount(root *cobra.Command, global *globalFlags) {
+	for _, name := range slices.Concat(stateAccountImplied, stateAccountOthers) {
+		cmd, _, _ := root.Find(strings.Fields(name))
+		grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
+			fs.StringVar(&global.StateAccount, "state-account", "", "`ID` of the account of existing state that does not name its account")
+		})
+	}
+}
+
+// scopeOf returns the stacks that a command is about, as far as its flags say.
+func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
+	s := scope{account: g.Account, region: askedRegion(cmd, g), stateAccount: g.StateAccount}
+	// A control plane of release 0.2.0 refuses the option, so it is never implied there.
+	implied := slices.Contains(stateAccountImplied, strings.TrimPrefix(cmd.CommandPath(), "slipway ")) && (g.Local || g.Direct)
+	if implied && cmd.Flags().Changed("account") {
+		s.stateAccount = cmp.Or(s.stateAccount, g.Account)
+	}
+	return s
+}
+
+// onlyOwnAccount refuses --account for a command that can work only in the account of the credentials.
+func onlyOwnAccount(command, asked, own string) error {
+	if asked == "" || asked == own {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: command + " can't work in account " + asked,
+		Detail: "it works in the account of your credentials, which is " + own,
+		Next:   "Use credentials of account " + asked + ", or leave out --account and " + accountVariable + ".",
+	}}
+}

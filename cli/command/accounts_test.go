@@ -1,0 +1,270 @@
+//go:build !localonly
+
+package command
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+)
+
+const (
+	staging     = "222222222222"
+	production  = "333333333333"
+	stagingRole = "arn:aws:iam::" + staging + ":role/deploy"
+	// productionRole is the role of the account for which the tests also have a profile.
+	productionRole = "arn:aws:iam::" + production + ":role/deploy"
+	tracker        = `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "trucks"}}}}`
+)
+
+// organization runs the command, as a process of its own, against an in-memory AWS with several accounts. The credentials in the
+// environment are those of fakeaws.Account, and the profile "prod" has those of production.
+type organization struct {
+	*testing.T
+	dir, endpoint string
+	cloud         *fakeaws.Cloud
+	sandbox       *sandbox.Sandbox
+}
+
+// newOrganization writes an app with a stack "web" for each account. An empty account is a stack without env.
+func newOrganization(t *testing.T, accounts ...string) *organization {
+	t.Parallel()
+	o := &organization{T: t, dir: t.TempDir(), cloud: fakeaws.New(fakeplane.StateBucket, fakeplane.UploadsBucket)}
+	var err error
+	if o.sandbox, err = sandbox.Open(t.Context(), t.TempDir(), sandbox.Options{}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = o.sandbox.Close() })
+	o.cloud.Handle("cloudcontrolapi", o.sandbox)
+	server := httptest.NewServer(http.HandlerFunc(o.serve))
+	t.Cleanup(server.Close)
+	o.endpoint = server.URL
+
+	var artifacts []string
+	for _, account := range accounts {
+		artifacts = append(artifacts, fmt.Sprintf(`"web%s": {"type": "aws:cloudformation:stack", "environment": "aws://%s/unknown-region",
+			"properties": {"templateFile": "web.json", "stackName": "web"}}`, cmp.Or(account, "Anywhere"), cmp.Or(account, "unknown-account")))
+	}
+	o.write("app/manifest.json", `{"version": "48.0.0", "artifacts": {`+strings.Join(artifacts, ",")+`}}`)
+	o.write("app/web.json", tracker)
+	o.write(".aws/credentials", "[prod]\naws_access_key_id = "+production+"\naws_secret_access_key = test\n")
+	o.configure(`{}`)
+	return o
+}
+
+// serve keeps SSM parameters, and so the control plane's descriptor, in one region.
+func (o *organization) serve(w http.ResponseWriter, r *http.Request) {
+	if scope := r.Header.Get("Authorization"); strings.Contains(scope, "/ssm/") && !strings.Contains(scope, "/"+fakeaws.Region+"/") {
+		fakeaws.ServeJSON(w, r, func(string, struct{}) (any, *fakeaws.Error) { return nil, &fakeaws.Error{Code: "ParameterNotFound"} })
+		return
+	}
+	o.cloud.ServeHTTP(w, r)
+}
+
+func (o *organization) write(name, text string) {
+	o.Helper()
+	path := filepath.Join(o.dir, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+		o.Fatal(err)
+	}
+}
+
+// configure writes cdk.json with these accounts.
+func (o *organization) configure(accounts string) {
+	o.write("cdk.json", `{"app": "app", "context": {"slipway": {"stateBucket": "`+fakeplane.StateBucket+`", "accounts": `+accounts+`}}}`)
+}
+
+func (o *organization) command(line string) *exec.Cmd {
+	exe, _ := os.Executable()
+	cmd := exec.CommandContext(o.Context(), exe, strings.Fields(line)...)
+	cmd.Dir, cmd.Env = o.dir, []string{
+		processTest + "=1", "HOME=" + o.dir, "AWS_ENDPOINT_URL=" + o.endpoint, "AWS_EC2_METADATA_DISABLED=true",
+		"AWS_REGION=" + fakeaws.Region, "AWS_ACCESS_KEY_ID=" + fakeaws.Account, "AWS_SECRET_ACCESS_KEY=test",
+	}
+	return cmd
+}
+
+// run runs a command line, checks its exit code, and returns all that it has printed.
+func (o *organization) run(code int, line string) printed {
+	o.Helper()
+	cmd := o.command(line)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != code {
+		o.Fatalf("slipway %s: %v, want exit code %d:\n%s", line, err, code, out)
+	}
+	return printed{o.T, string(out)}
+}
+
+// hasResourcesIn checks which accounts have a resource, in ascending order.
+func (o *organization) hasResourcesIn(want ...string) {
+	o.Helper()
+	resources, err := o.sandbox.List(o.Context(), sandbox.Filter{})
+	var got []string
+	for _, r := range resources {
+		got = append(got, r.Account)
+	}
+	if slices.Sort(got); err != nil || !slices.Equal(got, want) {
+		o.Fatalf("there are resources in %v, want %v: %v", got, want, err)
+	}
+}
+
+func TestDirectDeploysWithARoleForEachAccount(t *testing.T) {
+	o := newOrganization(t, fakeaws.Account, staging, production)
+	o.run(exitFailed, "deploy --all --yes --direct").has("no credentials for account "+staging, "no credentials for account "+production, "web (account")
+	o.run(exitFailed, "deploy --all --yes --direct -r "+stagingRole).has("is not of account " + fakeaws.Account)
+	o.run(exitFailed, "deploy --all --yes --direct -r "+stagingRole+" -r "+stagingRole+"2").has("two roles in account " + staging)
+	o.hasResourcesIn()
+
+	roles := " --direct -r " + stagingRole + " -r " + productionRole
+	o.run(exitDone, "deploy --all --yes"+roles)
+	o.hasResourcesIn(fakeaws.Account, staging, production)
+	o.run(exitDone, "drift --all"+roles).has("web (" + production + ", us-east-1): 1 in sync")
+	o.run(exitPartial, "drift --all --direct -r "+stagingRole).
+		has("web ("+staging+", us-east-1): 1 in sync", "stack web was not checked: no credentials for account "+production)
+	o.run(exitDone, "destroy web --yes --account "+staging+roles)
+	o.hasResourcesIn(fakeaws.Account, production)
+}
+
+func TestDirectTakesRolesAndProfilesFromCdkJSON(t *testing.T) {
+	o := newOrganization(t, staging, production)
+	for accounts, says := range map[string]string{
+		`{"` + staging + `": {"role": "` + stagingRole + `"}}`: "role",
+		`{"` + staging + `": {"profile": "prod"}}`:             "profile prod has credentials of account " + production,
+		`{"` + staging + `": {"profile": "typo"}}`:             "profile typo can't be used",
+	} {
+		o.configure(accounts)
+		o.run(exitFailed, "deploy --all --yes --direct").has(says)
+	}
+	o.hasResourcesIn()
+
+	// The flag wins over the wrong profile, and the detached process finds the right one.
+	o.configure(`{"` + staging + `": {"profile": "typo"}, "` + production + `": {"profile": "prod"}}`)
+	started := o.run(exitDone, "deploy --all --yes --direct --detach -r "+stagingRole)
+	o.run(exitDone, "runs watch --direct "+regexp.MustCompile(`Started run (\S+)\.`).FindStringSubmatch(started.text)[1]).has(production + "/web/Tracker")
+	o.hasResourcesIn(staging, production)
+
+	o.configure(`{"` + staging + `": {"roleArn": "` + stagingRole + `"}, "` + production + `": {"profile": "prod"}}`)
+	o.run(exitDone, "destroy --all --yes --direct")
+	o.hasResourcesIn()
+}
+
+func TestADirectRolloutKeepsTheRolesThatItWasStartedWith(t *testing.T) {
+	o := newOrganization(t, "")
+	o.configure(`{"` + production + `": {"profile": "prod"}}`)
+	o.write("environments.json", `{"staging": {"account": "`+staging+`"}, "prod": {"account": "`+production+`"}}`)
+	o.write("flow.json", `{"environments": {"staging": {"services": {"web": {}}}, "prod": {"services": {"web": {}}}}, "steps": [
+		{"type": "com.gitlab.cd.steps.approval"},
+		{"type": "com.slipway.steps.deploy", "environment": "staging"}, {"type": "com.slipway.steps.deploy", "environment": "prod"}]}`)
+	o.run(exitDone, "rollout run flow.json --environments environments.json --until-approval --direct -r "+stagingRole)
+	o.run(exitDone, "rollout approve latest --direct")
+	o.run(exitDone, "rollout watch latest --direct")
+	o.hasResourcesIn(staging, production)
+}
+
+func TestARunUnderAProfileIsRecoveredOnlyWithCredentialsForItsAccount(t *testing.T) {
+	o := newOrganization(t, production)
+	o.configure(`{"` + production + `": {"profile": "prod"}}`)
+	o.write("app/web.json", `{"Resources": {"Stream": {"Type": "AWS::Kinesis::Stream"}}}`)
+	o.cloud.With(func(c *fakeaws.Contents) { c.Stalled = true })
+	streams := func() (n int) {
+		o.cloud.With(func(c *fakeaws.Contents) { n = len(c.Streams) })
+		return n
+	}
+	deploy := o.command("deploy --yes --direct")
+	if err := deploy.Start(); err != nil {
+		t.Fatal(err)
+	}
+	for began := time.Now(); streams() == 0; time.Sleep(10 * time.Millisecond) { // it is another process, with the machine's clock
+		if time.Since(began) > time.Minute {
+			t.Fatal("the deploy has not created the stream")
+		}
+	}
+	_, _ = deploy.Process.Kill(), deploy.Wait()
+	o.cloud.With(func(c *fakeaws.Contents) { c.Stalled = false })
+
+	o.configure(`{}`)
+	o.run(exitFailed, "cancel web --direct").has("can't be recovered here: no credentials for account " + production)
+	o.run(exitDone, "deploy --yes --direct -r "+productionRole)
+	if streams() != 1 {
+		t.Errorf("there are %d streams after the recovery", streams())
+	}
+}
+
+func TestAControlPlaneWorksInOtherAccountsAndRegions(t *testing.T) {
+	o := newOrganization(t, "")
+	plane, err := fakeplane.New(o.cloud, fakeplane.Config(o.cloud), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = plane.Close() })
+	descriptor, _ := json.Marshal(controlplane.Descriptor{
+		Version: controlplane.DescriptorVersion, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+		StateMachine: fakeplane.RunMachine, Table: fakeplane.Table, StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region,
+		UploadsBucket: fakeplane.UploadsBucket, Janitor: "arn:aws:lambda:us-east-1:123456789012:function:slipway-janitor",
+	})
+	o.cloud.With(func(c *fakeaws.Contents) {
+		name := controlplane.DescriptorParameter(controlplane.DefaultName)
+		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: string(descriptor)}
+		c.Buckets[fakeplane.StateBucket][admission.PolicyKey] = fakeaws.NewObject([]byte(`{"version": 1, "rules": [
+			{"principals": ["*"], "stacks": ["*"]},
+			{"principals": ["*"], "stacks": ["*"], "commands": ["deploy", "destroy", "drift", "refactor"],
+			 "accounts": ["` + staging + `"], "roles": [{"arn": "` + stagingRole + `"}]}]}`))
+	})
+
+	// A control plane of release 0.2.0 refuses keys that it does not know.
+	o.run(exitDone, "diff --account "+fakeaws.Account)
+	o.cloud.With(func(c *fakeaws.Contents) {
+		for key, object := range c.Buckets[fakeplane.UploadsBucket] {
+			if strings.Contains(key, "/submissions/") && bytes.Contains(bytes.ToLower(object.Body()), []byte("account")) {
+				t.Errorf("the submission for the control plane's own account is %s", object.Body())
+			}
+		}
+	})
+
+	const europe = " --region eu-west-1 --plane-region " + fakeaws.Region
+	o.run(exitFailed, "diff --region eu-west-1").has("no control plane", "--plane-region")
+	o.run(exitFailed, "deploy --yes --account "+production+europe).has(production)
+	o.run(exitDone, "deploy --yes --account "+staging+europe).has("Stack web (" + staging + ", eu-west-1)")
+	o.hasResourcesIn(staging)
+
+	o.run(exitFailed, "state rm web --yes"+europe).has(`stack "web" was deployed in account ` + staging)
+	o.run(exitDone, "drift web --account "+staging+europe).has("1 in sync")
+	o.run(exitDone, "events web"+europe).has("deploy of web (" + staging + ", eu-west-1)")
+	o.write("app/web.json", strings.Replace(tracker, `"Tracker":`, `"Trucks":`, 1))
+	o.run(exitDone, "refactor --yes --account "+staging+europe).has("to web.Trucks")
+	o.run(exitDone, "destroy --yes --account "+staging+europe)
+	o.hasResourcesIn()
+	o.cloud.With(func(c *fakeaws.Contents) {
+		for key, object := range c.Buckets[fakeplane.UploadsBucket] {
+			var s admission.Submission
+			if strings.Contains(key, "/submissions/") && json.Unmarshal(object.Body(), &s) == nil && s.Command == "destroy" && s.Account != staging {
+				t.Errorf("a control plane of release 0.2.0 would accept %s", object.Body())
+			}
+		}
+	})
+}
+
+func TestInstallingRefusesTheCredentialsOfAnotherAccount(t *testing.T) {
+	o := newOrganization(t, "")
+	o.run(exitFailed, "bootstrap --bucket-only --yes --account "+staging).has("bootstrap can't work in account "+staging, fakeaws.Account)
+	o.run(exitFailed, "doctor --region eu-west-1 --plane-region us-east-1").has("--region and --plane-region differ")
+	o.run(exitFailed, "state list --plane-region Ireland").has("not a valid region")
+}

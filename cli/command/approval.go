@@ -1,0 +1,39 @@
+package command
+
+import (
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// The levels that --require-approval and diff --fail-on take, as in the CDK.
+const (
+	approveNever       = "never"
+	approveAnyChange   = "any-change"
+	approveBroadening  = "broadening"
+	approveDestructive = "destructive"
+)
+
+// checkLevel refuses a value of flag that is not a level. An empty value is the flag's default.
+func checkLevel(flag, level string) error {
+	switch level {
+	case "", approveNever, approveAnyChange, approveBroadening, approveDestructive:
+		return nil
+	}
+	return usage(fmt.Sprintf("%s can't be %q", flag, level), "Choose any-change, broadening, destructive or never.")
+}
+
+// reachesLevel reports whether plans have, or may have, a change of the kind that level names. An empty level is any-change.
+func reachesLevel(level string, list []plan.StackView) bool {
+	switch risks := views.RisksOf(list); level {
+	case approveNever:
+		return false
+	case approveBroadening:
+		return risks.MayBroaden()
+	case approveDestructive:
+		return risks.MayDestroy()
+	default:
+		return views.CountPlan(list).Any() || len(risks.NotCompared) > 0
+	}
+}

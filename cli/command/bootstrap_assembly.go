@@ -1,0 +1,45 @@
+//go:build !localonly
+
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/slipway-cdk/slipway/internal/planebuild"
+	built "github.com/slipway-cdk/slipway/internal/version"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+)
+
+// planeAssembly returns the control plane's assembly: the named one, the one that was installed with the program, or one
+// that is built from the program's own source.
+func (env *environment) planeAssembly(ctx context.Context, named string) (*assembly.Assembly, error) {
+	program, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("finding slipway itself: %w", err)
+	}
+	workDir, err := os.Getwd()
+	if err != nil {
+		return nil, err
+	}
+	asm, err := bootstrap.FindAssembly(named, program, workDir)
+	if !errors.Is(err, bootstrap.ErrNoAssembly) {
+		return asm, err
+	}
+	cache, err := filepath.Abs(filepath.Join(processDir(), "control-plane"))
+	if err != nil {
+		return nil, err
+	}
+	dir, err := planebuild.Builder{
+		Program: built.Read(), Release: releaseName(), Clones: []string{planebuild.CompiledIn(), workDir},
+		Cache: cache, Progress: env.streams.Notice,
+	}.Assembly(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return bootstrap.FindAssembly(dir, program, workDir)
+}

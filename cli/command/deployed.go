@@ -1,0 +1,52 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/diagnosis"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// deployedWithNames returns the deployed stacks of all accounts and regions that have the name of one of the given stacks. The callers of
+// a control plane can't list state. For them the run log decides, which forgets old runs.
+func (env *environment) deployedWithNames(ctx context.Context, plane Plane, stacks []*assembly.Stack) (found []runlog.StackRef, err error) {
+	var names []string
+	for _, s := range stacks {
+		names = append(names, s.Name)
+	}
+	if plane.Capabilities().Reports == nil {
+		states := statesOf(plane)
+		all, err := scope{stateAccount: env.scope.stateAccount}.list(ctx, states, states.List, "")
+		return slices.DeleteFunc(identities(all), func(ref runlog.StackRef) bool { return !slices.Contains(names, ref.Name) }), err
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name}, Limit: listedRuns})
+		if err != nil {
+			return nil, fmt.Errorf("listing the runs of stack %s: %w", name, err)
+		}
+		found = append(found, deployedStacks(runs)...)
+	}
+	return found, nil
+}
+
+// targetOf returns where a stack goes if home is the place of the stacks that name no account or region.
+func targetOf(s *assembly.Stack, home diagnosis.Home) runlog.StackRef {
+	return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: state.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
+}
+
+// isAmong reports whether a stack is one of the deployed ones.
+func isAmong(deployed []runlog.StackRef, ref runlog.StackRef) bool {
+	return slices.ContainsFunc(deployed, func(at runlog.StackRef) bool {
+		return at.Name == ref.Name && scope{account: ref.Account, region: ref.Region}.has(at)
+	})
+}
+
+func describePlace(ref runlog.StackRef) string {
+	return "account " + ref.Account + inRegion(ref.Region)
+}

@@ -1,0 +1,156 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/synth"
+)
+
+// stacksToDestroy finds the stacks of a destroy. A name that the app does not have means the deployed stack of that name. asm is nil if
+// the app was not used.
+func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args []string, g globalFlags, f destroyFlags) (asm *assembly.Assembly, stacks []*assembly.Stack, err error) {
+	onlyNames := len(args) > 0 && !f.selection.All && !slices.ContainsFunc(args, isPattern)
+	if f.FromState && !onlyNames {
+		return nil, nil, usage("--from-state needs the names of stacks, without patterns and --all", "`slipway state list` shows the stacks that have been deployed.")
+	}
+	withApp := !f.FromState
+	if withApp && onlyNames {
+		app, _, err := synth.FindApp(synth.Options{App: f.app.App})
+		if err != nil {
+			return nil, nil, err
+		}
+		withApp = app != ""
+	}
+	if withApp {
+		if asm, err = env.synthesize(ctx, plane, f.app, g); err != nil {
+			return nil, nil, err
+		}
+	}
+	if err := env.ready(ctx, plane); err != nil {
+		return nil, nil, err
+	}
+	var patterns []string
+	var absent []*assembly.Stack
+	for _, arg := range args {
+		var unmatched error
+		if withApp {
+			if _, _, unmatched = assembly.Select(asm, []string{arg}, assembly.SelectOptions{}); unmatched == nil || isPattern(arg) || f.selection.All {
+				patterns = append(patterns, arg)
+				continue
+			}
+		}
+		s, err := env.deployedStack(ctx, plane, arg, f.FromState, unmatched)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !slices.ContainsFunc(absent, func(other *assembly.Stack) bool { return other.Name == s.Name }) {
+			absent = append(absent, s)
+		}
+	}
+	if len(absent) > 0 && len(patterns) > 0 {
+		return nil, nil, usage("stack "+absent[0].Name+" is not in the app, and can't be destroyed together with stacks of the app", "Destroy it with a command of its own.")
+	}
+	if len(absent) > 0 {
+		stacks, err = orderByState(ctx, plane, absent)
+		return nil, stacks, err
+	}
+	// Annotations are about what would be deployed: they don't concern a destroy.
+	opts := assembly.SelectOptions{All: f.selection.All, Exclusively: f.selection.Exclusively, Dependents: true}
+	if stacks, err = env.chooseWithStages(ctx, plane, asm, patterns, opts); err != nil {
+		return nil, nil, err
+	}
+	return asm, stacks, env.checkNotMoved(ctx, plane, g, asm, stacks)
+}
+
+func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!") }
+
+// deployedStack returns the stack with a name in the command's own account and region. It never chooses a stack elsewhere, because that
+// may belong to someone else. unmatched is the error of the search in the app, if there was one.
+func (env *environment) deployedStack(ctx context.Context, plane Plane, name string, fromState bool, unmatched error) (*assembly.Stack, error) {
+	if outer := state.OutermostStack(name); outer != name {
+		return nil, usage(name+" is a nested stack", "Destroy "+outer+", or remove the nested stack from the app and deploy it.")
+	}
+	ref := targetOf(&assembly.Stack{Name: name}, env.home)
+	s := stackAt(ref)
+	s.AccountAssigned = env.scope.account != ""
+	deployed, err := env.deployedWithNames(ctx, plane, []*assembly.Stack{s})
+	if err != nil {
+		return nil, err
+	}
+	onlyLog := plane.Capabilities().Reports != nil
+	if isAmong(deployed, ref) || onlyLog && fromState {
+		if unmatched != nil {
+			env.streams.Notice("The app has no stack %s. Using the state of the stack with that name in %s.", name, describePlace(ref))
+		}
+		return s, nil
+	}
+	d := diag.Diagnostic{
+		Severity: diag.Error, Summary: fmt.Sprintf("stack %q is not deployed in %s", name, describePlace(ref)),
+		Next: "`slipway state list` shows the stacks that have been deployed.",
+	}
+	switch {
+	case len(deployed) > 0:
+		d.Detail = "a stack with that name is deployed in " + describePlace(deployed[0])
+		d.Next = "To destroy that one, add --account " + deployed[0].Account + " --region " + deployed[0].Region + "."
+	case unmatched != nil:
+		return nil, unmatched
+	case onlyLog:
+		d.Summary = fmt.Sprintf("no recent run has deployed stack %q", name)
+		d.Next = "Check the name. If the stack's last deploy is older than the run log, add --from-state."
+	}
+	return nil, diag.Diagnostics{d}
+}
+
+// orderByState puts stacks of one account and region in dependency order, by the exports and outputs that their state says they read.
+func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (ordered []*assembly.Stack, err error) {
+	if len(stacks) == 1 {
+		return stacks, nil
+	}
+	if plane.Capabilities().Reports != nil {
+		return nil, usage("the order of the stacks is in their state, which the callers of a control plane can't read", "Destroy the stacks one at a time.")
+	}
+	reads := map[*assembly.Stack][]string{}
+	for _, s := range stacks {
+		files, err := statesOf(plane).Find(ctx, refOf(s))
+		if err != nil {
+			return nil, err
+		}
+		rec, err := files.Look(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, i := range rec.Imports {
+			reads[s] = append(reads[s], i.SourceStack)
+		}
+		for _, o := range rec.OutputReads {
+			reads[s] = append(reads[s], o.SourceStack)
+		}
+	}
+	visited := map[*assembly.Stack]bool{}
+	var visit func(*assembly.Stack)
+	visit = func(s *assembly.Stack) {
+		if visited[s] {
+			return
+		}
+		visited[s] = true
+		for _, source := range stacks {
+			if !slices.Contains(reads[s], source.Name) {
+				continue
+			}
+			if visit(source); slices.Contains(ordered, source) { // it is missing only if the stacks read each other
+				s.DependsOn = append(s.DependsOn, source.Name)
+			}
+		}
+		ordered = append(ordered, s)
+	}
+	for _, s := range stacks {
+		visit(s)
+	}
+	return ordered, nil
+}

@@ -1,0 +1,220 @@
+package command
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// assetApp is a stack whose assets are named only in text that the state redacts, so only the recorded lists can keep them.
+type assetApp struct{ kept }
+
+func newAssetApp(t *testing.T) assetApp {
+	t.Parallel()
+	a := assetApp{kept{newInside(t, "{}")}}
+	a.write("manifest.json", `{"version":"48.0.0","artifacts":{"App.assets":{"type":"cdk:asset-manifest","properties":{"file":"assets.json"}},
+		"App":{"type":"aws:cloudformation:stack","environment":"aws://unknown-account/unknown-region","dependencies":["App.assets"],
+		"properties":{"templateFile":"App.json"}}}}`)
+	return a
+}
+
+func assetKey(name string) string { return fmt.Sprintf("%x.sh", sha256.Sum256([]byte(name))) }
+
+// userOf returns a resource that refers to an asset. attributes are added to it.
+func userOf(id, asset, attributes string) string {
+	return fmt.Sprintf(`%q:{"Type":"AWS::SSM::Parameter"%s,"Properties":{"Type":"String","Value":{"Fn::Sub":"${Secret} s3://assets/%s"}}}`, id, attributes, assetKey(asset))
+}
+
+func secretTemplate(resources ...string) string {
+	return `{"Parameters":{"Secret":{"Type":"String","NoEcho":true,"Default":"hunter2hunter2"}},"Resources":{` + strings.Join(resources, ",") + `}}`
+}
+
+const (
+	retain = `,"DeletionPolicy":"Retain","UpdateReplacePolicy":"Retain"`
+	// failsLast fails after the resource A, because the parameter Taken has its name.
+	failsLast = `"Fails":{"Type":"AWS::SSM::Parameter","DependsOn":["A","Taken"],"Properties":{"Name":"taken","Type":"String","Value":"v"}}`
+	taken     = `"Taken":{"Type":"AWS::SSM::Parameter","Properties":{"Name":"taken","Type":"String","Value":"v"}}`
+)
+
+// synth writes the template, and a manifest with the assets in a list that is separated by spaces.
+func (a assetApp) synth(assets string, resources ...string) {
+	files := map[string]any{}
+	for name := range strings.FieldsSeq(assets) {
+		a.write(name+".sh", name)
+		files[strings.TrimSuffix(assetKey(name), ".sh")] = map[string]any{
+			"source":       map[string]string{"path": name + ".sh", "packaging": "file"},
+			"destinations": map[string]any{"d": map[string]string{"bucketName": "assets", "objectKey": assetKey(name)}},
+		}
+	}
+	manifest, err := json.Marshal(map[string]any{"version": "48.0.0", "files": files})
+	if err != nil {
+		a.Fatal(err)
+	}
+	a.write("assets.json", string(manifest))
+	a.write("App.json", secretTemplate(resources...))
+}
+
+func (a assetApp) deploy(assets string, resources ...string) {
+	a.Helper()
+	a.synth(assets, resources...)
+	a.does("deploy --yes --app @", exitDone)
+}
+
+// collectLater runs gc 40 days from now, and compares the assets that remain with a sorted list.
+func (a assetApp) collectLater(want string, says ...string) {
+	a.Helper()
+	a.attended(40, "", "gc --delete --yes", append(says, "assets deleted")...)
+	files, err := filepath.Glob(filepath.Join(a.dir, "local", "assets", "*", "*.sh"))
+	var left []string
+	for _, file := range files {
+		var body []byte
+		if body, err = os.ReadFile(file); err != nil {
+			break
+		}
+		left = append(left, string(body))
+	}
+	if slices.Sort(left); err != nil || strings.Join(left, " ") != want {
+		a.Errorf("gc left the assets %q, want %q: %v", left, want, err)
+	}
+}
+
+// forgetAssets makes the sidecar of a stack look like that of release 0.2.0.
+func (a assetApp) forgetAssets(stack string) {
+	a.behind(func(p *local.Plane, _ *state.Record) error {
+		sidecar, etag, err := p.States().LoadSidecar(a.Context(), stack, localRegion)
+		if err == nil {
+			sidecar.Assets = nil
+			_, err = p.States().SaveSidecar(a.Context(), sidecar, etag)
+		}
+		return err
+	})
+}
+
+func TestGCKeepsTheAssetsOfTheLastDeploy(t *testing.T) {
+	a := newAssetApp(t)
+	a.deploy("one removed", userOf("A", "one", ""), userOf("B", "removed", ""))
+	a.collectLater("one removed")
+	a.deploy("two", userOf("A", "two", ""))
+	a.collectLater("two")
+	a.does("deploy --yes --skip-assets --app @", exitDone)
+	a.collectLater("two")
+	a.does("destroy --yes --app @", exitDone)
+	a.collectLater("")
+}
+
+func TestGCKeepsTheAssetsOfRetainedResources(t *testing.T) {
+	a := newAssetApp(t)
+	renamed := strings.Replace(userOf("Replaced", "replacement", `,"UpdateReplacePolicy":"Retain"`), `"Type":"String"`, `"Type":"String","Name":"new"`, 1)
+	a.deploy("deleted destroyed removed replaced",
+		userOf("Deleted", "deleted", ""), userOf("Destroyed", "destroyed", retain), userOf("Removed", "removed", retain), userOf("Replaced", "replaced", retain))
+	a.deploy("added destroyed replacement", userOf("Added", "added", ""), userOf("Destroyed", "destroyed", retain), renamed)
+	a.collectLater("added destroyed removed replaced replacement")
+	a.does("destroy --yes --delete-retained=false --app @", exitDone)
+	// The lists are by logical ID, so the asset of the replacement is kept together with that of the resource that it replaced.
+	a.collectLater("destroyed removed replaced replacement")
+}
+
+func TestGCKeepsTheAssetsOfAStackWhoseStateWasRemoved(t *testing.T) {
+	a := newAssetApp(t)
+	a.deploy("one", userOf("A", "one", ""))
+	a.deploy("two", userOf("A", "two", ""))
+	a.does("state rm App --yes", exitDone)
+	a.collectLater("two")
+}
+
+func TestGCKeepsWhatARollbackNeeds(t *testing.T) {
+	a := newAssetApp(t)
+	a.deploy("one", userOf("A", "one", ""), taken)
+	a.synth("two", userOf("A", "two", ""), taken, failsLast)
+	a.does("deploy --yes --no-rollback --app @", exitFailed)
+	a.collectLater("one two")
+	a.deploy("three", userOf("A", "three", ""), taken)
+	a.collectLater("three")
+}
+
+func TestGCKeepsTheAssetsOfNestedStacks(t *testing.T) {
+	a := newAssetApp(t)
+	const child = `"A":{"Type":"AWS::CloudFormation::Stack","Metadata":{"aws:asset:path":"Child.json"},"Properties":{"TemplateURL":"https://s3.amazonaws.com/assets/%s.json"}}`
+	a.write("Child.json", secretTemplate(userOf("B", "one", "")))
+	a.deploy("one", fmt.Sprintf(child, "v1"), taken)
+	a.write("Child.json", secretTemplate(userOf("B", "two", "")))
+	a.deploy("two", fmt.Sprintf(child, "v2"), taken)
+	a.collectLater("two")
+
+	// The nested stack succeeds, and is rolled back because its parent fails.
+	a.write("Child.json", secretTemplate(userOf("B", "three", "")))
+	a.synth("three", fmt.Sprintf(child, "v3"), taken, failsLast)
+	a.does("deploy --yes --app @", exitFailed)
+	a.collectLater("three two")
+
+	// An unchanged nested stack of an earlier release is covered by the list of its parent.
+	a.write("Child.json", secretTemplate(userOf("B", "two", "")))
+	a.forgetAssets("App~A")
+	a.deploy("two", fmt.Sprintf(child, "v2"), taken)
+	a.collectLater("two")
+}
+
+func TestGCKeepsEverythingUntilAStackHasRecordedItsAssets(t *testing.T) {
+	for name, interfere := range map[string]func(assetApp){
+		"an earlier release deployed it": func(a assetApp) { a.forgetAssets("App") },
+		"another tool wrote its state": func(a assetApp) {
+			a.behind(func(p *local.Plane, rec *state.Record) error {
+				rec.Resources["A"].Attributes = map[string]any{"Other": "tool"}
+				body, err := rec.Encode()
+				if err == nil {
+					_, err = p.States().Objects.Put(a.Context(), appRecord, body, objectstore.Condition{})
+				}
+				return err
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newAssetApp(t)
+			a.deploy("one", userOf("A", "one", ""))
+			a.deploy("two", userOf("A", "two", ""))
+			interfere(a)
+			a.collectLater("one two", appRecord, "Deploy each of these stacks")
+			a.does("deploy --yes --app @", exitDone)
+			a.collectLater("two")
+		})
+	}
+}
+
+func TestGCKeepsTheAssetsOfASavedPlanUntilItIsOutdated(t *testing.T) {
+	a := newAssetApp(t)
+	a.deploy("one", userOf("A", "one", ""))
+	a.synth("two", userOf("A", "two", ""))
+	a.does("publish-assets --app @", exitDone)
+	a.does("plan --skip-assets -o @/plan.json --app @", exitDone)
+	a.collectLater("one two")
+	a.deploy("three", userOf("A", "three", ""), taken)
+	a.collectLater("three")
+}
+
+func TestAnAgeIsDaysOrADuration(t *testing.T) {
+	for text, want := range map[string]time.Duration{
+		"30": 30 * oneDay, "30d": 30 * oneDay, "720h": 30 * oneDay, "1h30m": 90 * time.Minute, "0": 0, "-1": -oneDay, "9999999999": mostDays * oneDay,
+	} {
+		var got time.Duration
+		if err := (age{value: &got}).Set(text); err != nil || got != want {
+			t.Errorf("%s is %s, want %s: %v", text, got, want, err)
+		}
+	}
+	k := newKept(t, keptApp)
+	for _, command := range []string{"gc", "gc --runs", "events prune App --dry-run"} {
+		for _, text := range []string{"30", "30d", "720h"} {
+			k.does(command+" --older-than "+text, exitDone)
+		}
+		k.does(command+" --older-than 4w", exitFailed, "30d or 720h")
+	}
+}

@@ -1,0 +1,201 @@
+//go:build !localonly
+
+package command
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/onboarding"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/direct"
+	"github.com/slipway-cdk/slipway/pkg/doctor"
+)
+
+// onboardFlags are the flags of onboard.
+type onboardFlags struct {
+	onboarding.Request
+	Yes, DryRun, JSON bool
+}
+
+func newOnboard(env *environment, global *globalFlags) *cobra.Command {
+	f := &onboardFlags{}
+	cmd := &cobra.Command{
+		Use:   "onboard",
+		Short: "Prepare an account for deploys: execution role and asset storage",
+		Long: `Onboard prepares an AWS account so that a control plane, or --direct from another account, can deploy to it. Run it with
+that account's credentials. It needs neither CloudFormation nor cdk bootstrap.
+
+It creates an execution role, and asset storage in each region. It shows the changes and asks first.
+Then it prints the rule to add to the control plane's admission policy.
+
+The role gets the policies that you name, and permission to publish assets. Each region gets two pairs of a bucket and an image
+repository: Slipway's own, which cdk gc does not delete from, and one with the names that CDK apps publish to, unless
+cdk bootstrap has created that. With --qualifier it gets only the pair with that qualifier.
+
+Repeat the command to add a region or change the role. A setting that you leave out keeps its value.
+
+--destroy deletes the role, and the storage that onboard created in the named regions if it is empty.`,
+		Example: `  # For the control plane in account 111122223333
+  slipway onboard --profile prod --trust 111122223333 \
+    --execution-policy arn:aws:iam::444455556666:policy/stacks \
+    --permissions-boundary arn:aws:iam::444455556666:policy/boundary
+
+  # For deploys with --direct --role-arn
+  slipway onboard --profile prod \
+    --trust-principal arn:aws:iam::111122223333:role/ci \
+    --execution-policy arn:aws:iam::444455556666:policy/stacks
+
+  # Only asset storage, in two regions
+  slipway onboard --assets-only --asset-region eu-west-1 --asset-region us-east-1
+
+  # Undo it
+  slipway onboard --profile prod --destroy`,
+		Args: noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := f.complete(*global); err != nil {
+				return err
+			}
+			cfg, err := awsConfig(cmd.Context(), *global)
+			if err != nil {
+				return err
+			}
+			if len(f.Regions) == 0 {
+				if cfg.Region == "" {
+					return usage("no region is known for the asset storage", "Give --region or --asset-region, or set AWS_REGION.")
+				}
+				f.Regions = []string{cfg.Region}
+			}
+			cfg.Region = cmp.Or(cfg.Region, f.Regions[0])
+			if f.Account, err = direct.Account(cmd.Context(), cfg); err != nil {
+				return err
+			}
+			return env.onboard(cmd.Context(), cfg, f)
+		},
+	}
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.StringVar(&f.PlaneAccount, "trust", "", "let the control plane in this `account` assume the role; --plane names it")
+		fs.StringArrayVar(&f.Principals, "trust-principal", nil, "`ARN` of a role or user, or an account ID, that may assume the role with --direct; none removes all; may be repeated")
+		fs.StringArrayVar(&f.Policies, "execution-policy", nil, "`ARN` of an IAM policy that says which resources stacks may have; may be repeated")
+		fs.StringVar(&f.Boundary, "permissions-boundary", "", "`ARN` of the role's permissions boundary; none removes it")
+		fs.StringVar(&f.RoleName, "role-name", "", "`name` of the role, with its path if it has one (default slipway-execution-PLANE)")
+		fs.StringVar(&f.ExternalID, "external-id", "", "external `ID` that the control plane must send (default: a random one)")
+		fs.StringArrayVar(&f.PlaneRoles, "control-plane-roles", nil, "`pattern` for the names of the control plane's function roles, if its stack has a name of your own; may be repeated")
+		fs.StringArrayVar(&f.Regions, "asset-region", nil, "`region` that gets asset storage (default: the current region); may be repeated")
+		fs.StringVar(&f.Qualifier, "qualifier", "", "work only on the storage with this `qualifier` (default: slipway, and that of cdk.json or hnb659fds)")
+		fs.BoolVar(&f.AssetsOnly, "assets-only", false, "work on the asset storage only, and leave the role alone")
+		fs.BoolVar(&f.Destroy, "destroy", false, "delete the role, and the storage that is empty")
+		fs.BoolVar(&f.DeleteAssets, "delete-assets", false, "with --destroy: also delete storage that contains assets")
+		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
+		fs.BoolVar(&f.DryRun, "dry-run", false, "stop after it is shown what would be done")
+	})
+	jsonFlag(cmd, &f.JSON, "print one JSON document")
+	return cmd
+}
+
+// complete fills in the defaults, and refuses flags that are invalid or contradict each other.
+func (f *onboardFlags) complete(g globalFlags) error {
+	forRole := slices.Concat([]string{f.PlaneAccount, f.Boundary, f.RoleName, f.ExternalID}, f.Principals, f.Policies, f.PlaneRoles)
+	switch {
+	case g.Local:
+		return usage("onboard does not work with --local", "The simulated AWS needs no roles and no asset storage.")
+	case g.RoleARN != "":
+		return usage("onboard does not work with --role-arn", "Choose the account with --profile, and name the new role with --role-name.")
+	case f.DeleteAssets && !f.Destroy:
+		return usage("--delete-assets needs --destroy", "")
+	case f.AssetsOnly && strings.Join(forRole, "") != "":
+		return usage("--assets-only does not go with the flags that configure the role", "Leave out --assets-only to create the role too.")
+	}
+	f.Plane = g.Plane
+	f.RoleName = cmp.Or(f.RoleName, onboarding.DefaultRoleName(g.Plane))
+	if f.OwnStorage = f.Qualifier == ""; f.OwnStorage {
+		var err error
+		if f.Qualifier, err = projectQualifier(); err != nil {
+			return err
+		}
+	}
+	return f.Check()
+}
+
+// projectQualifier returns the bootstrap qualifier that the project in the current directory sets, or "".
+func projectQualifier() (string, error) {
+	appContext, err := projectContext()
+	qualifier, _ := appContext["@aws-cdk/core:bootstrapQualifier"].(string)
+	return qualifier, err
+}
+
+// onboard shows the plan, asks, applies it, and prints the admission rule.
+func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardFlags) error {
+	plan, err := onboarding.NewPlan(ctx, cfg, env.clock, f.Request)
+	if err != nil {
+		return err
+	}
+	doc := views.OnboardDocument{Account: f.Account, DryRun: f.DryRun, Resources: []views.OnboardResource{}}
+	for _, s := range plan.Steps {
+		doc.Resources = append(doc.Resources, views.OnboardResource{Action: string(s.Action), Type: s.Type, Name: s.Name, Region: s.Region, Details: s.Details})
+	}
+	env.streams.OnboardPlan(doc)
+	if role := plan.Role; role != nil {
+		doc.RoleARN = role.ARN
+		doc.ExecutionRole = doctor.ProposedRole(ctx, cfg, doctor.Proposal{
+			ARN: role.ARN, Inline: role.Base, Policies: role.Policies, Boundary: role.Boundary, Region: f.Regions[0], Qualifier: f.Qualifier,
+		})
+		env.streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
+		// A dry run that changes the role may have drawn an external ID, and the real run would draw another.
+		if !f.DryRun || plan.Steps[0].Action == onboarding.Keep {
+			doc.Rule = role.Rule(f.Account)
+		}
+	}
+	switch {
+	case !plan.Changes():
+		env.streams.Notice("There is nothing to change.")
+	case !f.DryRun:
+		if !f.Yes {
+			if err := env.confirm(ctx, "Apply these changes to account "+f.Account+"?"); err != nil {
+				return err
+			}
+		}
+		err := plan.Apply(ctx, func(s onboarding.Step) { env.streams.Notice("The %s %s was %sd.", s.Type, s.Name, s.Action) })
+		if err != nil {
+			return err
+		}
+	}
+	if f.JSON {
+		return views.WriteJSON(env.streams.Out, doc)
+	}
+	return env.printOnboarded(doc, plan.Role)
+}
+
+// printOnboarded says how to use the role.
+func (env *environment) printOnboarded(doc views.OnboardDocument, role *onboarding.Role) error {
+	if role != nil && len(role.Principals) > 0 && !doc.DryRun {
+		env.streams.Notice("To deploy from your machine, pass --direct --role-arn %s", role.ARN)
+	}
+	if doc.Rule == nil {
+		return nil
+	}
+	env.streams.Notice("Add this rule to \"rules\" in %s, in the state bucket of account %s. It admits every caller of the control plane, "+
+		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private.", admission.PolicyKey, role.PlaneAccount)
+	return views.WriteJSON(env.streams.Out, doc.Rule)
+}
+
+// roleNameWarning warns of a name that a control plane with default parameters may not assume. The control plane's actual
+// parameters can't be read from this account.
+func roleNameWarning(role *onboarding.Role) diag.Diagnostics {
+	if role.PlaneAccount == "" || strings.Contains(role.ARN, ":role/"+onboarding.RoleNamePrefix) {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Warning, Summary: "the control plane may not be allowed to assume " + role.ARN,
+		Detail: "its parameter ExecutionRoleNames must match the role's path and name, and the default is " + onboarding.RoleNamePrefix + "*",
+		Next:   "After you have added the rule, `slipway doctor` in the control plane's account checks this.",
+	}}
+}

@@ -1,0 +1,106 @@
+package command
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/shapes"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+)
+
+// emptyAccount responds as an account that has no role and no storage. It counts the requests that are not reads.
+func emptyAccount(t *testing.T) *atomic.Int32 {
+	var writes atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch action := r.FormValue("Action"); {
+		case action == "GetCallerIdentity":
+			fmt.Fprint(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>444455556666</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`)
+		case action == "GetPolicy":
+			w.WriteHeader(http.StatusForbidden)
+		case action == "GetRole", r.Method == http.MethodHead:
+			w.WriteHeader(http.StatusNotFound)
+			fmt.Fprint(w, `<ErrorResponse><Error><Code>NoSuchEntity</Code></Error></ErrorResponse>`)
+		case strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DescribeRepositories"):
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"__type":"RepositoryNotFoundException"}`)
+		default:
+			writes.Add(1)
+			w.WriteHeader(http.StatusForbidden)
+		}
+	}))
+	t.Cleanup(server.Close)
+	for name, value := range map[string]string{
+		"AWS_ENDPOINT_URL": server.URL, "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b", "AWS_PROFILE": "", "AWS_EC2_METADATA_DISABLED": "true",
+	} {
+		t.Setenv(name, value)
+	}
+	return &writes
+}
+
+func runOnboard(t *testing.T, args string) (code int, stdout, stderr string) {
+	var out, errs bytes.Buffer
+	env := &environment{
+		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
+		getenv:  func(string) string { return "" }, clock: clock.Real{}, open: openPlane,
+	}
+	code = execute(t.Context(), env, strings.Fields("onboard --region eu-west-1 "+args))
+	return code, out.String(), strings.Join(strings.Fields(errs.String()), " ")
+}
+
+const onboardForPlane = "--trust 111122223333 --execution-policy arn:aws:iam::444455556666:policy/stacks"
+
+func TestOnboardChangesNothingForBadInputOrWithoutApproval(t *testing.T) {
+	writes := emptyAccount(t)
+	for args, want := range map[string]string{
+		"":                                     "nobody could assume the execution role",
+		"--trust 111122223333":                 "--execution-policy",
+		"--trust prod":                         `"prod" is not a valid account ID`,
+		"--trust-principal *":                  "not a valid principal",
+		"--permissions-boundary boundary":      "not the ARN of an IAM policy",
+		"--control-plane-roles *":              "not a valid pattern",
+		"--external-id short":                  "not a valid external ID",
+		"--role-name a:b":                      "not a valid role name",
+		"--assets-only --asset-region a,b":     "not a valid region",
+		"--assets-only --qualifier UPPER":      "not a valid qualifier",
+		"--assets-only --trust 111122223333":   "--assets-only does not go with",
+		"--delete-assets":                      "needs --destroy",
+		"--local":                              "does not work with --local",
+		onboardForPlane:                        "repeat the command with --yes",
+		onboardForPlane + " --role-name other": "ExecutionRoleNames",
+	} {
+		if code, out, errs := runOnboard(t, args); code != exitFailed || out != "" || !strings.Contains(errs, want) || writes.Load() > 0 {
+			t.Errorf("onboard %s: exit code %d after %d writes, want %q:\n%s%s", args, code, writes.Load(), want, out, errs)
+		}
+	}
+}
+
+func TestADryRunOfOnboardListsEveryRegionAndPrintsNoRule(t *testing.T) {
+	writes := emptyAccount(t)
+	code, out, errs := runOnboard(t, onboardForPlane+" --asset-region us-east-1 --asset-region eu-north-1 --dry-run --yes --json")
+	var doc views.OnboardDocument
+	if err := json.Unmarshal([]byte(out), &doc); err != nil || code != exitDone || writes.Load() > 0 {
+		t.Fatalf("exit code %d after %d writes: %v\n%s", code, writes.Load(), err, errs)
+	}
+	if err := shapes.CheckPrinted("onboarded", []byte(out)); err != nil {
+		t.Error(err)
+	}
+	if len(doc.Resources) != 9 || doc.Resources[3].Name != "cdk-slipway-assets-444455556666-eu-north-1" ||
+		doc.Resources[1].Name != "cdk-hnb659fds-assets-444455556666-eu-north-1" || doc.Rule != nil ||
+		doc.RoleARN != "arn:aws:iam::444455556666:role/slipway-execution-slipway" {
+		t.Errorf("it printed %s", out)
+	}
+}
+
+func TestOnboardNamesTheStepThatFailed(t *testing.T) {
+	emptyAccount(t)
+	if code, out, errs := runOnboard(t, onboardForPlane+" --yes"); code != exitFailed || out != "" || !strings.Contains(errs, "could not create role slipway-execution-slipway") {
+		t.Errorf("exit code %d:\n%s%s", code, out, errs)
+	}
+}

@@ -1,0 +1,26 @@
+package command
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/testscript"
+)
+
+// advisedCommand matches a command that a message tells its reader to run.
+var advisedCommand = regexp.MustCompile("`slipway ([^`]+)`")
+
+// followAdvice is the script command `follow WORD [ARGUMENT…]`. It runs the command that the last one has advised and that begins with
+// WORD, exactly as it was printed, with the arguments added.
+func followAdvice(ts *testscript.TestScript, negated bool, args []string) {
+	if negated || len(args) == 0 {
+		ts.Fatalf("usage: follow WORD [ARGUMENT…]")
+	}
+	for _, match := range advisedCommand.FindAllStringSubmatch(ts.ReadFile("stderr")+ts.ReadFile("stdout"), -1) {
+		if words := strings.Fields(match[1]); words[0] == args[0] {
+			ts.Check(ts.Exec("slipway", append(words, args[1:]...)...))
+			return
+		}
+	}
+	ts.Fatalf("the output does not advise `slipway %s`", args[0])
+}

@@ -1,0 +1,186 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/synth"
+)
+
+// appliedSettings says which settings of cdk.json are in effect. Each string describes its setting, or is empty.
+type appliedSettings struct {
+	profile, region, requireApproval string
+	// tags are the stack tags themselves, for the commands that compare the app with what was deployed and have no --tags.
+	tags map[string]string
+}
+
+func (a appliedSettings) place() string {
+	return strings.Join(slices.DeleteFunc([]string{a.profile, a.region}, func(s string) bool { return s == "" }), " and ")
+}
+
+func describeSetting(key string, s synth.Setting) string {
+	return fmt.Sprintf("%q: %q in %s", key, s.Values[0], s.File)
+}
+
+// applySettings takes from cdk.json what neither a flag nor an environment variable has set, and names the settings that are ignored.
+func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error {
+	command, _, _ := strings.Cut(strings.TrimPrefix(cmd.CommandPath(), "slipway "), " ")
+	if slices.Contains([]string{"slipway", "help", "version", "schema", "completion"}, command) || cmd.Hidden {
+		return nil
+	}
+	home, _ := os.UserHomeDir() // without one there is no .cdk.json of the user's
+	settings, err := synth.ReadSettings("", home)
+	hasApp := cmd.Flags().Lookup("app") != nil
+	if err != nil {
+		if !hasApp && (g.Local || command == "doctor" || command == "sandbox") {
+			return nil // these change nothing in AWS, and may be needed while the project is broken
+		}
+		return err
+	}
+	if err := env.applyPlace(cmd, g, settings); err != nil {
+		return err
+	}
+	if slices.Contains([]string{"deploy", "plan", "rehearse"}, command) {
+		if err := env.applyDeploySettings(cmd, &settings); err != nil {
+			return err
+		}
+	} else if hasApp {
+		if env.settings.tags, err = parseTags(settings.Flags["tags"].Values); err != nil {
+			return err
+		}
+	}
+	if hasApp && len(settings.Ignored) > 0 {
+		env.streams.Notice("Slipway ignores %s.", strings.Join(settings.Ignored, ", "))
+	}
+	return nil
+}
+
+func (env *environment) applyPlace(cmd *cobra.Command, g *globalFlags, settings synth.Settings) error {
+	if s, ok := settings.Flags["profile"]; ok && !g.Local && !cmd.Flags().Changed("profile") {
+		switch other := cmp.Or(env.getenv("AWS_PROFILE"), env.getenv("AWS_DEFAULT_PROFILE")); {
+		case other == "":
+			g.Profile, env.settings.profile = s.Values[0], describeSetting("profile", s)
+		case other != s.Values[0]:
+			env.streams.Notice("Using the profile %q of the environment instead of %s.", other, describeSetting("profile", s))
+		}
+	}
+	if s, ok := settings.Flags["region"]; ok && !cmd.Flags().Changed("region") {
+		switch other := cmp.Or(env.getenv("AWS_REGION"), env.getenv("AWS_DEFAULT_REGION")); {
+		case other == "" && !regionName.MatchString(s.Values[0]):
+			return usage(describeSetting("region", s)+" is not a valid region", "Set it to a region such as eu-west-1.")
+		case other == "":
+			g.Region, env.settings.region = s.Values[0], describeSetting("region", s)
+		case other != s.Values[0]:
+			env.streams.Notice("Using the region %s of the environment instead of %s.", other, describeSetting("region", s))
+		}
+	}
+	if place := env.settings.place(); place != "" {
+		env.streams.Notice("Using %s.", place)
+	}
+	return nil
+}
+
+func (env *environment) applyDeploySettings(cmd *cobra.Command, settings *synth.Settings) error {
+	detached, _ := cmd.Flags().GetBool("detach")
+	for _, pair := range [][2]string{{"tags", "tags"}, {"outputsFile", "outputs-file"}, {"requireApproval", "require-approval"}, {"progress", "progress"}} {
+		key, flag := pair[0], cmd.Flags().Lookup(pair[1])
+		s, ok := settings.Flags[key]
+		switch {
+		case !ok || flag == nil || flag.Changed:
+			continue
+		case key == "outputsFile" && detached:
+			settings.Ignored = append(settings.Ignored, `"outputsFile" in `+s.File+" with --detach")
+			continue
+		case key == "requireApproval":
+			if err := checkLevel(`"requireApproval" in `+s.File, s.Values[0]); err != nil {
+				return err
+			}
+			env.settings.requireApproval = describeSetting(key, s)
+		}
+		for _, value := range s.Values {
+			if err := flag.Value.Set(value); err != nil {
+				return fmt.Errorf("applying %q of %s: %w", key, s.File, err)
+			}
+		}
+	}
+	return nil
+}
+
+// checkNotMoved refuses stacks that have no state where "profile" and "region" of cdk.json send them, and have state where they would go
+// without those settings. Earlier releases ignored both, so a deploy would create a second copy and a destroy would miss the stack.
+func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g globalFlags, asm *assembly.Assembly, stacks []*assembly.Stack) error {
+	if env.settings.place() == "" {
+		return nil
+	}
+	deployed, err := env.deployedWithNames(ctx, plane, stacks)
+	if err != nil {
+		return err
+	}
+	fresh := slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return isAmong(deployed, targetOf(s, env.home)) })
+	if len(fresh) == 0 {
+		return nil
+	}
+	before := env.home
+	if g.Local {
+		before.Region = localRegion
+	} else {
+		if env.settings.profile != "" {
+			g.Profile = ""
+		}
+		if env.settings.region != "" {
+			g.Region = ""
+		}
+		// If no credentials, bucket or control plane can be found without the settings, an earlier release could not deploy from here.
+		former, unusable := env.open(ctx, g)
+		if unusable != nil {
+			return ctx.Err()
+		}
+		defer former.Close() //nolint:errcheck // it has only been read
+		if before, err = homeOf(ctx, former, &g); err == nil {
+			deployed, err = env.deployedWithNames(ctx, former, fresh)
+		}
+		if err != nil {
+			env.streams.Diagnostics(diag.Diagnostics{{
+				Severity: diag.Warning, Summary: "it is not known whether the stacks were deployed without " + env.settings.place(), Detail: err.Error(),
+			}})
+			return ctx.Err()
+		}
+	}
+	var moved diag.Diagnostics
+	for _, s := range fresh {
+		// An app may pass CDK_DEFAULT_ACCOUNT and CDK_DEFAULT_REGION to a stack, so even a stack with an env may have moved.
+		now := targetOf(s, env.home)
+		for _, was := range deployed {
+			sameStack := was.Name == now.Name &&
+				(was.Account == now.Account || was.Account == before.Account && now.Account == env.home.Account) &&
+				(was.Region == now.Region || was.Region == before.Region && now.Region == env.home.Region)
+			ofAnother := slices.ContainsFunc(asm.Stacks, func(other *assembly.Stack) bool { return other != s && targetOf(other, env.home) == was })
+			if sameStack && !ofAnother {
+				moved = append(moved, env.movedStack(was, now))
+			}
+		}
+	}
+	return moved.Err()
+}
+
+func (env *environment) movedStack(was, now runlog.StackRef) diag.Diagnostic {
+	d := diag.Diagnostic{
+		Severity: diag.Error, Summary: env.settings.place() + " would move stack " + now.Name,
+		Detail: "the stack is deployed in " + describePlace(was) + ", and the setting sends it to " + describePlace(now) + ", where it has no state",
+		Next:   "Correct or remove the setting to keep the stack where it is. To work in the new place, pass the same values as --profile or --region.",
+	}
+	if was == now {
+		d.Detail = "the state of the stack in " + describePlace(was) + " is in the bucket or control plane that is used without the setting, " +
+			"and not in the one that the setting leads to"
+	}
+	return d
+}

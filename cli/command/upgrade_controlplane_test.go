@@ -1,0 +1,167 @@
+//go:build unix && !localonly
+
+package command
+
+import (
+	"encoding/json"
+	"log/slog"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/sfn"
+
+	"github.com/slipway-cdk/slipway/internal/releases"
+	"github.com/slipway-cdk/slipway/internal/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	stores "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/remote"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/trigger"
+	"github.com/slipway-cdk/slipway/pkg/upload"
+	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
+)
+
+// These are the steps of TestUpgradeWithControlPlane that the other modes do not have.
+
+func (u *upgrade) largeEventIsReadable() {
+	events, err := u.plane.Engine.Log.Events(u.Context(), releases.LargeEventRun, "")
+	u.check(err)
+	if len(events) != 1 || events[0].Message != strings.Repeat("x", releases.LargeEventSize) {
+		u.Errorf("the event that is too large for DynamoDB was not returned in full; there are %d events", len(events))
+	}
+}
+
+// uploadsAreReadable decodes the documents that callers and the control plane have exchanged.
+func (u *upgrade) uploadsAreReadable() {
+	var descriptor string
+	u.cloud.With(func(c *fakeaws.Contents) { descriptor = c.Parameters["/slipway/control-plane"].Value })
+	d, err := controlplane.ParseDescriptor([]byte(descriptor))
+	u.check(err)
+	u.wantSameJSON("the descriptor", []byte(descriptor), d)
+
+	uploads := u.bucket(fakeplane.UploadsBucket)
+	objects, err := uploads.List(u.Context(), "uploads/")
+	u.check(err)
+	for _, info := range objects {
+		var document any
+		switch path.Base(path.Dir(info.Key)) {
+		case "submissions":
+			document = &admission.Submission{}
+		case "rollouts":
+			document = &order.Message{}
+		default:
+			continue
+		}
+		object, err := uploads.Get(u.Context(), info.Key)
+		u.check(err)
+		u.check(json.Unmarshal(object.Body, document))
+		u.wantSameJSON(info.Key, object.Body, document)
+	}
+
+	// Callers get plans and outputs from reports.
+	caller := remote.Connect(fakeplane.Config(u.cloud), d, fakeaws.UserID)
+	network := runlog.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "network"}
+	runs, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{})
+	u.check(err)
+	first := runs[len(runs)-1]
+	if plans, err := caller.PlanViews(u.Context(), first.RunID); err != nil || len(plans) < 5 {
+		u.Errorf("the report of the first plan has %d stacks: %v", len(plans), err)
+	}
+	head, err := u.plane.Engine.Log.Head(u.Context(), network)
+	u.check(err)
+	if outputs, err := caller.Outputs(u.Context(), head); err != nil || outputs["Id"] == nil {
+		u.Errorf("the reported outputs of the stack network are %v: %v", outputs, err)
+	}
+}
+
+// openRunsFinish lets the current functions continue the release's executions: a deploy, a second deploy that waits for the lock,
+// and a migration from CloudFormation.
+func (u *upgrade) openRunsFinish() {
+	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
+	u.check(err)
+	if len(open) != 6 { // Each command has a run of its own and a run for its stack.
+		u.Fatalf("%d runs are open, want 6: %+v", len(open), open)
+	}
+	u.check(u.plane.Resume(u.Context()))
+	for _, h := range open {
+		u.run("runs watch " + h.RunID)
+	}
+	// The password was sealed by the release, and is not given again.
+	u.interruptedStackIsComplete()
+	u.cloud.With(func(c *fakeaws.Contents) {
+		if len(c.Stacks) > 0 {
+			u.Errorf("CloudFormation still has the stacks %v", c.Stacks)
+		}
+	})
+	// The migrated stacks keep the AWS::StackId that they had in CloudFormation.
+	u.change("deploy interrupted migrated migrating"+releasedPassword, runlog.Counts{Unchanged: 8})
+}
+
+// olderInboxUploadIsSkipped reports an upload that S3 has ordered before the one that the release deployed.
+func (u *upgrade) olderInboxUploadIsSkipped() {
+	if h := u.notifyInbox("01"); h.Result != runlog.ResultPartial {
+		u.Errorf("the run of an older upload ended as %s: %v", h.Result, h.Diagnostics)
+	}
+}
+
+// uploadedImagesArePublished empties the registry twice. The image then has to come from what the release uploaded: first from the
+// archive in the inbox, and then from the caller's layers. The test's command line has no image builder.
+func (u *upgrade) uploadedImagesArePublished() {
+	registry := filepath.Join(u.dir, "registry")
+	u.check(os.RemoveAll(registry))
+	if h := u.notifyInbox("FF"); h.Result != runlog.ResultSucceeded {
+		u.Errorf("the run of a newer upload ended as %s: %v", h.Result, h.Diagnostics)
+	}
+	u.imageIsPublished(registry)
+	u.wantResource(releasedHome + "packaged from-inbox")
+
+	u.check(os.RemoveAll(registry))
+	u.run("publish-assets packaged")
+	u.imageIsPublished(registry)
+}
+
+// notifyInbox sends the trigger an S3 event for the release's archive, and returns the header of the finished run.
+func (u *upgrade) notifyInbox(sequencer string) runlog.Header {
+	var event trigger.Event
+	event.Detail.Bucket.Name, event.Detail.Object.Key, event.Detail.Object.Sequencer = fakeplane.UploadsBucket, releases.InboxKey, sequencer
+	payload, err := json.Marshal(event)
+	u.check(err)
+	cfg := fakeplane.Config(u.cloud)
+	started, err := (&trigger.Trigger{
+		Objects: stores.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Clock: u.clock, Logger: slog.New(slog.DiscardHandler),
+		Bucket: fakeplane.UploadsBucket, Account: fakeaws.Account, Machine: fakeplane.RunMachine,
+	}).Handle(u.Context(), payload)
+	u.check(err)
+	time.Sleep(time.Minute) // The time is virtual.
+	h, err := u.plane.Engine.Log.Header(u.Context(), started.RunID)
+	u.check(err)
+	return h
+}
+
+// interruptedUploadResumes recreates the multipart upload that the release began, and expects only the second part to be sent.
+func (u *upgrade) interruptedUploadResumes() {
+	bucket, key, owner := &uploadtest.Bucket{}, new(releases.UploadKey), new(fakeaws.Account)
+	begun, err := bucket.CreateMultipartUpload(u.Context(), &s3.CreateMultipartUploadInput{Key: key, ExpectedBucketOwner: owner})
+	u.check(err)
+	_, err = bucket.UploadPart(u.Context(), &s3.UploadPartInput{
+		Key: key, ExpectedBucketOwner: owner, UploadId: begun.UploadId, PartNumber: new(int32(1)),
+		Body: strings.NewReader(releases.UploadBody[:releases.UploadPartSize]),
+	})
+	u.check(err)
+	client := &upload.Client{
+		API: bucket, Bucket: fakeplane.UploadsBucket, Owner: *owner, Notes: filepath.Join(processDir(), "uploads"), PartSize: releases.UploadPartSize,
+	}
+	body := strings.NewReader(releases.UploadBody)
+	outcome, err := client.File(u.Context(), *key, body, body.Size(), releases.UploadDigest(), nil)
+	u.check(err)
+	if stored, _ := bucket.Body(*key); string(stored) != releases.UploadBody || outcome.Sent != body.Size()-releases.UploadPartSize {
+		u.Errorf("the upload sent %d bytes and stored %q", outcome.Sent, stored)
+	}
+}

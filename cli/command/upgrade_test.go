@@ -1,0 +1,364 @@
+//go:build unix && !localonly
+
+package command
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/releases"
+	"github.com/slipway-cdk/slipway/internal/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/image"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// These tests continue the work of a release with the current code. The package internal/releases/generate shows what the release
+// did. The steps of a test share one copy of the data, because each copy costs CPU time.
+
+const (
+	releasedPassword = " --parameters Password=" + releases.Password
+	// releasedHome starts the line of a resource in the caller's own account and region.
+	releasedHome = fakeaws.Account + " " + fakeaws.Region + " "
+)
+
+func TestUpgradeWithLocal(t *testing.T) {
+	afterUpgrade(t, releases.Local, func(u *upgrade) {
+		u.historyIsReadable()
+		u.interruptedRunIsRecovered()
+		u.sharedSteps()
+		u.waitingRolloutFinishes()
+		u.imageIsPublished(".slipway/assets/_images")
+		u.change("deploy packaged", runlog.Counts{Unchanged: 1})
+		u.change("destroy packaged", runlog.Counts{Deleted: 1})
+		u.lookupIsNotRepeated()
+		u.stacksAreDestroyed()
+	})
+}
+
+func TestUpgradeWithDirect(t *testing.T) {
+	afterUpgrade(t, releases.Direct, func(u *upgrade) {
+		u.lastAccountIsRecognized()
+		u.historyIsReadable()
+		u.interruptedRunIsRecovered()
+		u.sharedSteps()
+		u.change("deploy prefixed --state-prefix team", runlog.Counts{Unchanged: 1})
+		u.change("destroy prefixed --state-prefix team", runlog.Counts{Deleted: 1})
+		u.assetStorageIsReadable()
+		u.stacksAreDestroyed()
+		u.keptResourcesAreAdopted()
+	})
+}
+
+// With --direct a rollout runs its program in a child process, and virtual time does not advance while a child process runs. This
+// test therefore uses the machine's clock, and the release gave this rollout an approval timeout of 100 years.
+func TestUpgradeOfARolloutWithDirect(t *testing.T) {
+	forEachRelease(t, releases.Direct, func(u *upgrade, _ time.Time) {
+		u.startCloud()
+		u.waitingRolloutFinishes()
+	})
+}
+
+func TestUpgradeWithControlPlane(t *testing.T) {
+	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
+		u.historyIsReadable()
+		u.largeEventIsReadable()
+		u.uploadsAreReadable()
+		u.openRunsFinish()
+		u.sharedSteps()
+		u.waitingRolloutFinishes()
+		u.olderInboxUploadIsSkipped()
+		u.uploadedImagesArePublished()
+		u.interruptedUploadResumes()
+		u.change("destroy packaged migrated migrating", runlog.Counts{Deleted: 1})
+		u.stacksAreDestroyed(
+			releasedHome+"AWS::Location::Tracker "+fakeaws.StackID("migrated"), releasedHome+"AWS::Location::Tracker "+fakeaws.StackID("migrating"))
+		u.keptResourcesAreAdopted()
+	})
+}
+
+func (u *upgrade) sharedSteps() {
+	u.deployedStacksHaveNoChanges()
+	u.ownAccountGetsTheKeyOfAnother()
+	u.failedDeployRollsBack()
+	u.savedPlanDeploys()
+	u.retainedResourcesStayListed()
+}
+
+// historyIsReadable reads the run log and the event files before any command has changed them.
+func (u *upgrade) historyIsReadable() {
+	u.withStores(func(states *state.Store, log runlog.Store) {
+		runs, err := log.ListRuns(u.Context(), runlog.Filter{})
+		u.check(err)
+		events := map[string]runlog.Event{}
+		for _, h := range runs {
+			_, err := log.Ops(u.Context(), h.RunID)
+			u.check(err)
+			list, err := log.Events(u.Context(), h.RunID, "")
+			u.check(err)
+			for _, e := range list {
+				events[e.RunID+e.ID] = e
+			}
+		}
+
+		// The release also printed the events of its first deploy. They must equal the stored ones, and lose no field when decoded.
+		printed, err := os.ReadFile("events.jsonl")
+		u.check(err)
+		for line := range bytes.Lines(printed) {
+			var e runlog.Event
+			u.check(runlog.Decode("events.jsonl", line, &e))
+			u.wantSameJSON("an event of --json-into", line, events[e.RunID+e.ID])
+		}
+
+		partner := runlog.StackRef{Account: releases.PartnerAccount, Region: fakeaws.Region, Name: "partner"}
+		head, err := log.Head(u.Context(), partner)
+		u.check(err)
+		h, err := log.Header(u.Context(), head)
+		u.check(err)
+		ops, err := log.Ops(u.Context(), head)
+		u.check(err)
+		if h.Stack != partner || h.Result != runlog.ResultSucceeded || h.Counts.Created != 1 || len(ops) != 1 || ops[0].LogicalID != "App" {
+			u.Errorf("the last run of the stack partner is %+v with the operations %+v", h, ops)
+		}
+
+		index, _, err := states.LoadDeployments(u.Context(), "rolled-back", fakeaws.Region)
+		u.check(err)
+		if len(index.Runs) != 1 || index.Runs[0].Result != "FAILED" {
+			u.Fatalf("the deployments of the stack rolled-back are %+v", index.Runs)
+		}
+		stored, err := states.LoadDeploymentEvents(u.Context(), "rolled-back", fakeaws.Region, index.Runs[0].RunID)
+		u.check(err)
+		if len(stored) != index.Runs[0].EventCount {
+			u.Errorf("the deployment has %d events, and its index says %d", len(stored), index.Runs[0].EventCount)
+		}
+
+		exports, _, err := states.LoadExports(u.Context(), fakeaws.Region)
+		u.check(err)
+		network, _, err := states.Load(u.Context(), "network", fakeaws.Region)
+		u.check(err)
+		if got := exports.Exports["network-id"]; got.ProducerStack != "network" || got.Value != network.Resources["App"].PhysicalID {
+			u.Errorf("the exports index has %+v for network-id", got)
+		}
+	})
+	u.run("events rolled-back", "Second")
+	u.run("rollout list", "WAITING")
+}
+
+// wantSameJSON checks that a decoded value still has everything that the stored document has.
+func (u *upgrade) wantSameJSON(what string, stored []byte, decoded any) {
+	u.Helper()
+	encoded, err := json.Marshal(decoded)
+	u.check(err)
+	var want, got map[string]any
+	u.check(json.Unmarshal(stored, &want))
+	u.check(json.Unmarshal(encoded, &got))
+	for key := range want {
+		if !reflect.DeepEqual(got[key], want[key]) {
+			u.Errorf("%s has %s = %v, want %v", what, key, got[key], want[key])
+		}
+	}
+}
+
+// interruptedRunIsRecovered deploys the stack whose process was killed. Only its last resource is left to create.
+func (u *upgrade) interruptedRunIsRecovered() {
+	want := runlog.Counts{Created: 1, Unchanged: 5}
+	if u.mode == releases.Local {
+		want.Unchanged = 3
+	}
+	u.change("deploy interrupted"+releasedPassword, want)
+	u.interruptedStackIsComplete()
+}
+
+// interruptedStackIsComplete also checks that no resource that was in flight has been created a second time.
+func (u *upgrade) interruptedStackIsComplete() {
+	u.wantResource(releasedHome + "interrupted-last " + releases.Password)
+	if u.mode == releases.Local {
+		u.wantResource(releasedHome + "AWS::RDS::DBInstance")
+		return
+	}
+	u.wantResource(releasedHome + "AWS::CodeDeploy::Application")
+	u.cloud.With(func(c *fakeaws.Contents) {
+		if len(c.Streams) != 1 || len(c.CustomRequests) != 1 {
+			u.Errorf("want one stream and one request for a custom resource, have %v and %v", c.Streams, c.CustomRequests)
+		}
+	})
+}
+
+func (u *upgrade) deployedStacksHaveNoChanges() {
+	// The parameter Size of the stack network is not given, so it must come from the sidecar.
+	u.change("deploy network web europe"+releasedPassword, runlog.Counts{Unchanged: 7})
+	u.change("deploy partner partner-web --exclusively"+releasedPassword+u.inAccount(releases.PartnerAccount), runlog.Counts{Unchanged: 3})
+	u.wantResource(releasedHome + "network large")
+	u.wantResource(releasedHome + "worker nested")
+	u.wantResource(fakeaws.Account + " eu-west-1 europe small")
+
+	// The digest of the NoEcho value was really compared: another value is a change.
+	u.change("deploy partner --parameters Password=another"+u.inAccount(releases.PartnerAccount), runlog.Counts{Updated: 1})
+	u.wantResource(releases.PartnerAccount + " us-east-1 partner another")
+
+	if code, stdout, stderr := u.try("destroy network --exclusively --yes"); code != exitFailed || !strings.Contains(stdout+stderr, "network-id") {
+		u.Errorf("destroying a stack whose export is imported exited with %d:\n%s%s", code, stdout, stderr)
+	}
+}
+
+// ownAccountGetsTheKeyOfAnother deploys a stack named partner to the own account. The release stored the partner account's stack under
+// that key.
+func (u *upgrade) ownAccountGetsTheKeyOfAnother() {
+	app := u.appWith("partner", "service", fakeaws.Account, fakeaws.Region)
+	u.change("deploy partner --app "+app+releasedPassword, runlog.Counts{Created: 1})
+	u.change("deploy partner partner-web --exclusively --parameters Password=another"+u.inAccount(releases.PartnerAccount), runlog.Counts{Unchanged: 3})
+	u.change("destroy partner --app "+app, runlog.Counts{Deleted: 1})
+	u.wantResource(releases.PartnerAccount + " us-east-1 partner another")
+}
+
+func (u *upgrade) failedDeployRollsBack() {
+	u.wantResource(releasedHome + "first created")
+	u.change("rollback failed", runlog.Counts{Deleted: 1})
+}
+
+func (u *upgrade) savedPlanDeploys() {
+	rehearsals := filepath.Join(processDir(), "rehearsals", "*.json")
+	before, _ := filepath.Glob(rehearsals) // The pattern is valid.
+	u.change("deploy --plan plan.json", runlog.Counts{Updated: 1})
+	u.wantResource(releasedHome + "planned large")
+	// A deploy removes the rehearsal of its plan after it has read it.
+	if after, _ := filepath.Glob(rehearsals); len(before) != 1 || len(after) != 0 {
+		u.Errorf("the rehearsals were %v before the deploy, and are %v after it", before, after)
+	}
+}
+
+// waitingRolloutFinishes approves the rollout, and then destroys the stack that it has deployed to production.
+func (u *upgrade) waitingRolloutFinishes() {
+	u.run("rollout show latest", "passed", "Deploy to production?")
+	u.run("rollout approve latest")
+	u.run("rollout watch latest", "SUCCEEDED")
+	u.background.Wait()
+	// The password was sealed by the release, and is not given again.
+	u.wantResource(releases.PartnerAccount + " eu-central-1 service " + releases.Password)
+	u.destroyService(releases.PartnerAccount, "eu-central-1")
+}
+
+// destroyService destroys the stack of the rollout in one environment. In the release's app that stack is environment-agnostic.
+func (u *upgrade) destroyService(account, region string) {
+	u.change("destroy service --app "+u.appWith("service", "service", account, region)+u.inAccount(account), runlog.Counts{Deleted: 1})
+}
+
+// appWith returns a cloud assembly with one stack, which has the template of one of the release's stacks.
+func (u *upgrade) appWith(stack, template, account, region string) string {
+	app := u.TempDir()
+	u.check(os.CopyFS(app, os.DirFS("cdk.out")))
+	u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(`{"version": "48.0.0", "artifacts": {"`+stack+`": {"type": "aws:cloudformation:stack",
+		"environment": "aws://`+account+"/"+region+`", "properties": {"templateFile": "`+template+`.template.json"}}}}`), 0o600))
+	return app
+}
+
+// retainedResourcesStayListed adds to retained.json. Slipway reads that file for nothing else.
+func (u *upgrade) retainedResourcesStayListed() {
+	u.withStores(func(states *state.Store, _ runlog.Store) {
+		u.check(states.KeepRetained(u.Context(), "retained", fakeaws.Region, []state.Retained{{LogicalID: "Later", PhysicalID: "later"}}))
+		file, err := states.Objects.Get(u.Context(), "cdkd/retained/us-east-1/retained.json")
+		u.check(err)
+		if !bytes.Contains(file.Body, []byte(`"App"`)) || !bytes.Contains(file.Body, []byte(`"Later"`)) {
+			u.Errorf("retained.json is %s", file.Body)
+		}
+	})
+}
+
+// stacksAreDestroyed destroys all stacks. Only retained resources may be left, and no state, lock or open run.
+func (u *upgrade) stacksAreDestroyed(alsoRetained ...string) {
+	u.change("destroy partner partner-web --exclusively"+u.inAccount(releases.PartnerAccount), runlog.Counts{Deleted: 3})
+	u.wantResource(releases.StagingAccount + " eu-west-1 service " + releases.Password)
+	u.destroyService(releases.StagingAccount, "eu-west-1")
+	u.run("destroy network web europe planned interrupted --exclusively --yes")
+	if got, want := u.resources(), append(alsoRetained, releasedHome+"retained"); !slices.Equal(got, want) {
+		u.Errorf("the remaining resources are %q, want %q", got, want)
+	}
+	if u.cloud != nil {
+		u.cloud.With(func(c *fakeaws.Contents) {
+			if last := c.CustomRequests[len(c.CustomRequests)-1]; len(c.Streams) > 0 || last.RequestType != "Delete" {
+				u.Errorf("the streams %v are left, and the last request for the custom resource is %+v", c.Streams, last)
+			}
+		})
+	}
+	u.withStores(func(states *state.Store, log runlog.Store) {
+		stacks, err := stackstate.New(states, log).List(u.Context())
+		u.check(err)
+		open, err := log.ListRuns(u.Context(), runlog.Filter{Open: true})
+		u.check(err)
+		if len(stacks) > 0 || len(open) > 0 {
+			u.Errorf("the stacks %v and the open runs %+v are left", stacks, open)
+		}
+		objects, err := states.Objects.List(u.Context(), "")
+		u.check(err)
+		for _, o := range objects {
+			if name := filepath.Base(o.Key); name == "lock.json" || name == "rollback-journal.json" || strings.Contains(o.Key, "/queue/") {
+				u.Errorf("%s is left", o.Key)
+			}
+		}
+	})
+}
+
+func (u *upgrade) imageIsPublished(registry string) {
+	u.Helper()
+	place := image.Place{Account: fakeaws.Account, Region: fakeaws.Region, Repository: "images", Tag: "server"}
+	if has, err := (image.Folder{Dir: registry}).Has(u.Context(), place); err != nil || !has {
+		u.Errorf("the image is not in %s: %v", registry, err)
+	}
+}
+
+// lookupIsNotRepeated synthesizes an app that would run twice if cdk.context.json did not answer its lookup.
+func (u *upgrade) lookupIsNotRepeated() {
+	u.Chdir("lookup")
+	defer u.Chdir("..")
+	for _, name := range []string{"runs", "built", "assembly"} {
+		u.check(os.RemoveAll(name))
+	}
+	u.run("synth --local-dir ../.slipway")
+	if runs, err := os.ReadFile("runs"); err != nil || string(runs) != "run\n" {
+		u.Errorf("the app recorded the runs %q, want one: %v", runs, err)
+	}
+	for _, name := range []string{"built", "assembly/manifest.json"} { // cdk.json asks for both.
+		_, err := os.Stat(name)
+		u.check(err)
+	}
+}
+
+// lastAccountIsRecognized relies on the file being rewritten only when it does not name the account of the credentials.
+func (u *upgrade) lastAccountIsRecognized() {
+	file, old := filepath.Join(processDir(), "account"), time.Unix(1e9, 0)
+	u.check(os.Chtimes(file, old, old))
+	u.run("state list", "partner-web", "europe")
+	if info, err := os.Stat(file); err != nil || !info.ModTime().Equal(old) {
+		u.Errorf("the file with the last account was rewritten: %v", err)
+	}
+}
+
+func (u *upgrade) assetStorageIsReadable() {
+	got, err := assetstore.Read(u.Context(), u.bucket(fakeplane.StateBucket), "eu-north-1")
+	if want := (assetstore.Storage{Bucket: "own-assets", Repository: "own-images"}); err != nil || got != want {
+		u.Errorf("the asset storage is %+v, want %+v: %v", got, want, err)
+	}
+}
+
+// keptResourcesAreAdopted does what `bootstrap` does after a control plane was removed.
+func (u *upgrade) keptResourcesAreAdopted() {
+	u.check(bootstrap.Recall(u.Context(), &state.Store{Objects: u.bucket(fakeplane.StateBucket)}, "retained", fakeaws.Region))
+	u.run("deploy retained --yes")
+	u.wantResource(releasedHome + "retained")
+	u.withStores(func(states *state.Store, _ runlog.Store) {
+		if stack, _, err := states.Load(u.Context(), "retained", fakeaws.Region); err != nil || stack.Resources["App"] == nil {
+			u.Errorf("the state of the stack is %+v: %v", stack, err)
+		}
+	})
+}

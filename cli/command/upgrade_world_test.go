@@ -1,0 +1,265 @@
+//go:build unix && !localonly
+
+package command
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/releases"
+	"github.com/slipway-cdk/slipway/internal/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/direct"
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/remote"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// upgradeDelay is the time between the last write of a release and the first command of a test, whatever today's date is. It is
+// long enough for the sandbox to finish creating a database, and for a killed process of --direct to count as dead. It is short
+// enough that no lock has expired.
+const upgradeDelay = 25 * time.Minute
+
+// upgrade runs the current command line on the data that a release has left in one mode.
+type upgrade struct {
+	*testing.T
+	mode releases.Mode
+	// dir holds the extracted archive. Its subdirectory project is the working directory.
+	dir   string
+	clock clock.Clock
+	// cloud and sandbox are nil with --local. plane is nil without a control plane.
+	cloud   *fakeaws.Cloud
+	sandbox *sandbox.Sandbox
+	plane   *fakeplane.Plane
+	// background counts the commands that stand in for detached processes.
+	background sync.WaitGroup
+}
+
+// afterUpgrade runs a test on a fresh copy of each release's data, with the clock set to upgradeDelay after the data was written.
+func afterUpgrade(t *testing.T, mode releases.Mode, test func(*upgrade)) {
+	forEachRelease(t, mode, func(u *upgrade, written time.Time) {
+		if mode == releases.Local {
+			u.clock = shiftedClock{by: time.Until(written.Add(upgradeDelay))}
+			test(u)
+			return
+		}
+		// The other modes read the machine's clock. They use no network here, so they can run in virtual time.
+		synctest.Test(u.T, func(t *testing.T) {
+			time.Sleep(time.Until(written.Add(upgradeDelay)))
+			u.T = t
+			u.startCloud()
+			test(u)
+		})
+	})
+}
+
+// forEachRelease runs a subtest in a fresh copy of each release's data, with the machine's clock and without a cloud.
+func forEachRelease(t *testing.T, mode releases.Mode, test func(u *upgrade, written time.Time)) {
+	const data = "../../internal/releases/testdata"
+	versions, err := releases.Versions(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, version := range versions {
+		t.Run(version, func(t *testing.T) {
+			u := &upgrade{T: t, mode: mode, dir: t.TempDir(), clock: clock.Real{}}
+			written, err := releases.Unpack(data, version, mode, u.dir)
+			u.check(err)
+			t.Chdir(filepath.Join(u.dir, "project"))
+			u.useCache()
+			test(u, written)
+		})
+	}
+}
+
+// shiftedClock runs like the machine's clock, at another date.
+type shiftedClock struct {
+	clock.Real
+	by time.Duration
+}
+
+func (c shiftedClock) Now() time.Time { return time.Now().Add(c.by) }
+
+// useCache makes the release's cache directory the one of this process.
+func (u *upgrade) useCache() {
+	u.Setenv("HOME", u.TempDir())
+	for _, name := range []string{"XDG_CACHE_HOME", "SLIPWAY_STATE_BUCKET", "CDKD_STATE_BUCKET"} {
+		u.Setenv(name, "")
+	}
+	u.check(os.CopyFS(processDir(), os.DirFS(filepath.Join(u.dir, "cache", "slipway"))))
+	// Without these files, only the state bucket shows that the release's process is dead, as it does to other machines.
+	u.check(os.RemoveAll(filepath.Join(processDir(), "processes")))
+}
+
+func (u *upgrade) startCloud() {
+	var err error
+	u.cloud, err = fakeaws.Load(filepath.Join(u.dir, "aws.json"))
+	u.check(err)
+	u.cloud.With(func(c *fakeaws.Contents) {
+		for _, request := range c.CustomRequests { // The handler has responded since the release sent them.
+			c.Respond(request)
+		}
+	})
+	u.sandbox, err = sandbox.Open(u.Context(), filepath.Join(u.dir, "sandbox"), sandbox.Options{})
+	u.check(err)
+	u.Cleanup(func() { u.check(u.sandbox.Close()) })
+	u.cloud.Handle("cloudcontrolapi", u.sandbox)
+	if u.mode == releases.ControlPlane {
+		u.plane, err = fakeplane.New(u.cloud, fakeplane.Config(u.cloud), filepath.Join(u.dir, "registry"))
+		u.check(err)
+		u.Cleanup(func() { u.check(u.plane.Close()) })
+	}
+}
+
+func (u *upgrade) check(err error) {
+	u.Helper()
+	if err != nil {
+		u.Fatal(err)
+	}
+}
+
+// open does what openPlane does, with the test's clock and the fake AWS.
+func (u *upgrade) open(ctx context.Context, g globalFlags) (Plane, error) {
+	switch u.mode {
+	case releases.Local:
+		return local.Open(ctx, local.Options{Dir: g.LocalDir, Clock: u.clock, Carrier: u.carry})
+	case releases.Direct:
+		bucket, err := stateBucketChoice(g)
+		if err != nil {
+			return nil, err
+		}
+		return direct.Open(ctx, direct.Options{Config: fakeplane.Config(u.cloud), Bucket: bucket, Dir: processDir(), Role: g.RoleARN, Carrier: u.carry})
+	default:
+		return remote.Open(ctx, fakeplane.Config(u.cloud), g.Plane)
+	}
+}
+
+// carry runs the command of a detached process in a goroutine.
+func (u *upgrade) carry(_ context.Context, id string) (<-chan struct{}, error) {
+	ended := make(chan struct{})
+	u.background.Go(func() {
+		defer close(ended)
+		if code, stdout, stderr := u.try("runs carry " + id); code != exitDone {
+			u.Errorf("the detached process exited with %d:\n%s%s", code, stdout, stderr)
+		}
+	})
+	return ended, nil
+}
+
+func (u *upgrade) try(line string) (code int, stdout, stderr string) {
+	var out, errs strings.Builder
+	variables := map[releases.Mode]map[string]string{releases.Local: {"SLIPWAY_LOCAL": "1"}, releases.Direct: {"SLIPWAY_DIRECT": "1"}}[u.mode]
+	env := &environment{
+		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
+		getenv:  func(name string) string { return variables[name] }, clock: u.clock, open: u.open,
+	}
+	ctx, cancel := context.WithTimeout(u.Context(), 20*time.Minute)
+	defer cancel()
+	code = execute(ctx, env, strings.Fields(line))
+	return code, out.String(), errs.String()
+}
+
+// run runs a command that must succeed, and checks that its standard output contains each of the texts.
+func (u *upgrade) run(line string, texts ...string) string {
+	u.Helper()
+	code, stdout, stderr := u.try(line)
+	if code != exitDone {
+		u.Fatalf("slipway %s exited with %d:\n%s%s", line, code, stdout, stderr)
+	}
+	for _, text := range texts {
+		if !strings.Contains(stdout, text) {
+			u.Errorf("the output of slipway %s lacks %q:\n%s", line, text, stdout)
+		}
+	}
+	return stdout
+}
+
+// change runs a deploy, destroy or rollback, and checks the sum of what it did to all stacks.
+func (u *upgrade) change(line string, want runlog.Counts) {
+	u.Helper()
+	var result views.ResultDocument
+	u.check(json.Unmarshal([]byte(u.run(line+" --yes --json")), &result))
+	var got runlog.Counts
+	for _, r := range result.Runs {
+		got.Created += r.Counts.Created
+		got.Updated += r.Counts.Updated
+		got.Replaced += r.Counts.Replaced
+		got.Deleted += r.Counts.Deleted
+		got.Unchanged += r.Counts.Unchanged
+	}
+	if got != want {
+		u.Errorf("slipway %s counted %+v, want %+v", line, got, want)
+	}
+}
+
+// inAccount returns the flag with which --direct works in another account. The other modes need none.
+func (u *upgrade) inAccount(account string) string {
+	if u.mode != releases.Direct {
+		return ""
+	}
+	return " --role-arn " + releases.Role(account)
+}
+
+// resources lists the live resources as "account region name description", sorted.
+func (u *upgrade) resources() []string {
+	u.Helper()
+	var live []sandbox.Resource
+	if u.mode == releases.Local {
+		u.check(json.Unmarshal([]byte(u.run("sandbox list --json")), &live))
+	} else {
+		var err error
+		live, err = u.sandbox.List(u.Context(), sandbox.Filter{})
+		u.check(err)
+	}
+	var lines []string
+	for _, r := range live {
+		name, _ := r.Properties["Name"].(string)
+		if name == "" {
+			name = r.Type
+		}
+		description, _ := r.Properties["Description"].(string)
+		lines = append(lines, strings.TrimSpace(fmt.Sprint(r.Account, " ", r.Region, " ", name, " ", description)))
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// wantResource checks that exactly one live resource matches a line of resources.
+func (u *upgrade) wantResource(want string) {
+	u.Helper()
+	live := u.resources()
+	if i := slices.Index(live, want); i < 0 || slices.Contains(live[i+1:], want) {
+		u.Errorf("want exactly one resource %q, have:\n%s", want, strings.Join(live, "\n"))
+	}
+}
+
+// withStores gives f the state and the run log, which callers of a control plane could not read in full.
+func (u *upgrade) withStores(f func(*state.Store, runlog.Store)) {
+	u.Helper()
+	if u.plane != nil {
+		f(u.plane.Engine.States, u.plane.Engine.Log)
+		return
+	}
+	p, err := u.open(u.Context(), globalFlags{LocalDir: ".slipway"})
+	u.check(err)
+	defer func() { u.check(p.Close()) }()
+	f(p.States(), p.Log())
+}
+
+func (u *upgrade) bucket(name string) *s3.Store {
+	return &s3.Store{Client: s3.NewClient(fakeplane.Config(u.cloud), ""), Bucket: name}
+}

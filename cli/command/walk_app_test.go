@@ -1,0 +1,166 @@
+package command
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// This file has the app that a random walk edits: stacks A and B, and a stack nested in A. B imports from A. Both accounts have
+// the same stacks under the same names.
+
+const (
+	walkNested = "A~N"
+	// walkSecret starts every value of the NoEcho parameter.
+	walkSecret = "zqSECRETqz"
+)
+
+var (
+	walkAccounts = []string{"123456789012", "222222222222"}
+	walkStacks   = []string{"A", "B", walkNested}
+)
+
+// walkKind is a resource type, with the property that names a resource and one that is updated in place.
+type walkKind struct{ typeName, name, value string }
+
+var (
+	walkParameter = walkKind{"AWS::SSM::Parameter", "Name", "Value"}
+	walkQueue     = walkKind{"AWS::SQS::Queue", "QueueName", "VisibilityTimeout"}
+	walkTopic     = walkKind{"AWS::SNS::Topic", "TopicName", "DisplayName"}
+	walkTable     = walkKind{"AWS::DynamoDB::Table", "TableName", "TableClass"}
+	walkKinds     = []walkKind{walkParameter, walkParameter, walkParameter, walkQueue, walkTopic, walkTable, walkTable}
+)
+
+type walkResource struct {
+	walkKind
+	id, stack  string
+	customName string
+	version    int
+	// otherShape changes a property that requires replacement: the key of a table, or whether a queue is FIFO.
+	otherShape     bool
+	retain, secret bool
+	// source is the resource whose physical ID is this one's value: by Ref in the same stack, or by an export from A to B.
+	source *walkResource
+}
+
+type walkApp struct {
+	resources []*walkResource
+	serial    int
+	password  int
+}
+
+type jsonObject = map[string]any
+
+func (a *walkApp) next() int {
+	a.serial++
+	return a.serial
+}
+
+// reads returns the resource that r refers to, or nil if that one was removed or is out of its reach.
+func (a *walkApp) reads(r *walkResource) *walkResource {
+	if s := r.source; slices.Contains(a.resources, s) && (s.stack == r.stack || s.stack == "A" && r.stack == "B") {
+		return s
+	}
+	return nil
+}
+
+// literal returns the value of a resource that has neither a source nor the secret.
+func (r *walkResource) literal() any {
+	switch r.walkKind {
+	case walkQueue:
+		return r.version
+	case walkTable:
+		return []string{"STANDARD", "STANDARD_INFREQUENT_ACCESS"}[r.version%2]
+	}
+	return fmt.Sprint("v", r.version)
+}
+
+func (a *walkApp) render(r *walkResource, outputs jsonObject) jsonObject {
+	properties := jsonObject{r.value: r.literal()}
+	// Fn::Base64 keeps the sandbox from counting the value as a use of the source.
+	switch source := a.reads(r); {
+	case r.secret:
+		properties[r.value] = jsonObject{"Ref": "Password"}
+	case source != nil && source.stack == r.stack:
+		properties[r.value] = jsonObject{"Fn::Base64": jsonObject{"Ref": source.id}}
+	case source != nil:
+		// The export is named after the logical ID, as in the CDK, so a rename of the source renames it.
+		outputs[source.id] = jsonObject{"Value": jsonObject{"Ref": source.id}, "Export": jsonObject{"Name": "A-" + source.id}}
+		properties[r.value] = jsonObject{"Fn::Base64": jsonObject{"Fn::ImportValue": "A-" + source.id}}
+	}
+	if r.customName != "" {
+		properties[r.name] = r.customName
+	}
+	switch r.walkKind {
+	case walkParameter:
+		properties["Type"] = "String"
+	case walkQueue:
+		if r.otherShape {
+			properties["FifoQueue"] = true
+		}
+	case walkTable:
+		key := fmt.Sprint("key", r.otherShape)
+		maps.Copy(properties, jsonObject{
+			"BillingMode": "PAY_PER_REQUEST", "KeySchema": []any{jsonObject{"AttributeName": key, "KeyType": "HASH"}},
+			"AttributeDefinitions": []any{jsonObject{"AttributeName": key, "AttributeType": "S"}},
+		})
+	}
+	out := jsonObject{"Type": r.typeName, "Properties": properties}
+	if r.retain {
+		out["DeletionPolicy"], out["UpdateReplacePolicy"] = "Retain", "Retain"
+	}
+	return out
+}
+
+// write puts the assembly and the parameters file into dir. The stack named by failing gets a resource that fails after all others.
+func (a *walkApp) write(dir, failing string) error {
+	resources, outputs := map[string]jsonObject{"A": {}, "B": {}, walkNested: {}}, jsonObject{}
+	for _, r := range a.resources {
+		resources[r.stack][r.id] = a.render(r, outputs)
+	}
+	if len(resources[walkNested]) > 0 || failing == walkNested {
+		resources["A"]["N"] = jsonObject{
+			"Type": "AWS::CloudFormation::Stack", "Metadata": jsonObject{"aws:asset:path": walkNested + ".json"},
+			"Properties": jsonObject{"TemplateURL": "https://s3.amazonaws.com/b/n.json", "Parameters": jsonObject{"Password": jsonObject{"Ref": "Password"}}},
+		}
+	}
+	files := map[string]any{"password.json": jsonObject{"Password": fmt.Sprint(walkSecret, a.password)}}
+	for _, stack := range walkStacks {
+		resources[stack]["Pin"] = jsonObject{"Type": walkTopic.typeName, "Properties": jsonObject{"DisplayName": stack}}
+		if stack == failing {
+			resources[stack][walkFailing] = jsonObject{"Type": walkTopic.typeName, "DependsOn": slices.Sorted(maps.Keys(resources[stack]))}
+		}
+		template := jsonObject{"Resources": resources[stack], "Parameters": jsonObject{"Password": jsonObject{"Type": "String", "NoEcho": true}}}
+		if stack == "A" && len(outputs) > 0 {
+			template["Outputs"] = outputs
+		}
+		files[stack+".json"] = template
+	}
+	artifacts := jsonObject{}
+	for _, account := range walkAccounts {
+		for _, stack := range []string{"A", "B"} {
+			artifact := jsonObject{
+				"type": "aws:cloudformation:stack", "environment": "aws://" + account + "/us-east-1",
+				"properties": jsonObject{"templateFile": stack + ".json", "stackName": stack},
+			}
+			if stack == "B" && len(outputs) > 0 {
+				artifact["dependencies"] = []string{"A" + account}
+			}
+			artifacts[stack+account] = artifact
+		}
+	}
+	files["manifest.json"] = jsonObject{"version": "48.0.0", "artifacts": artifacts}
+	for name, content := range files {
+		body, err := json.Marshal(content)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, name), body, 0o600)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,334 @@
+package command
+
+import (
+	"encoding/base64"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/sample"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+var (
+	walkCount = flag.Int("walks", 0, "take this many random walks, from -walk-seed on")
+	walkSeed  = flag.Uint64("walk-seed", 1, "the seed of the first random walk")
+)
+
+// TestRandomWalks edits an app at random and runs commands on it with --local. A failure prints every step; `make walks` takes
+// more walks, or repeats one.
+func TestRandomWalks(t *testing.T) {
+	const steps = 16
+	count := *walkCount
+	if count == 0 {
+		count = sample.Count(t, 10)
+	}
+	for seed := *walkSeed; seed < *walkSeed+uint64(count); seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			w := &walk{walkWorld: newWalkWorld(t), rng: rand.New(rand.NewPCG(seed, 0)), kept: map[*walkResource]map[string]string{}}
+			for range 4 {
+				w.add()
+			}
+			w.deploy()
+			choices := w.steps()
+			for range steps {
+				choose(w, choices)()
+			}
+			w.end()
+			if *walkCount == 1 {
+				t.Log(strings.Join(w.log, "\n"))
+			}
+		})
+	}
+}
+
+type walk struct {
+	*walkWorld
+	app walkApp
+	rng *rand.Rand
+	// kept has the physical IDs, by account, of the resources that no edit has replaced since the last successful deploy.
+	kept map[*walkResource]map[string]string
+}
+
+func choose[T any](w *walk, from []T) T { return from[w.rng.IntN(len(from))] }
+
+func (w *walk) chance(percent int) bool { return w.rng.IntN(100) < percent }
+
+// steps lists each kind of step as often as its weight says.
+func (w *walk) steps() (all []func()) {
+	for _, s := range []struct {
+		weight int
+		step   func()
+	}{
+		{5, w.add}, {3, w.edit("change", w.update)}, {5, w.edit("replace", w.replace)}, {2, w.edit("remove", w.remove)},
+		{1, w.edit("change the policies of", w.switchPolicy)}, {3, w.edit("rename", w.rename)}, {2, w.edit("release", w.release)},
+		{1, w.rotate}, {3, w.deploy}, {5, w.deployAndFail}, {4, w.deployWithFailingDeletes}, {6, w.rollback}, {1, w.deploySavedPlan}, {1, w.destroyOneAccount},
+	} {
+		all = append(all, slices.Repeat([]func(){s.step}, s.weight)...)
+	}
+	return all
+}
+
+// edit returns a step that edits a random resource.
+func (w *walk) edit(verb string, do func(*walkResource)) func() {
+	return func() {
+		if len(w.app.resources) > 0 {
+			r := choose(w, w.app.resources)
+			w.log = append(w.log, fmt.Sprintf("%s %s/%s", verb, r.stack, r.id))
+			do(r)
+		}
+	}
+}
+
+func (w *walk) add() {
+	n := w.app.next()
+	r := &walkResource{walkKind: choose(w, walkKinds), id: fmt.Sprint("R", n), stack: choose(w, walkStacks), version: n, retain: w.chance(25)}
+	if w.chance(40) {
+		r.customName = fmt.Sprint("name", n)
+	}
+	switch {
+	case r.walkKind == walkParameter && len(w.app.resources) > 0 && w.chance(75):
+		r.source = choose(w, w.app.resources)
+		if r.stack = r.source.stack; r.stack == "A" && w.chance(75) {
+			r.stack = "B"
+		}
+	case r.walkKind == walkParameter || r.walkKind == walkTopic:
+		r.secret = w.chance(30)
+	}
+	w.app.resources = append(w.app.resources, r)
+	w.log = append(w.log, fmt.Sprintf("add %+v", *r))
+}
+
+func (w *walk) update(r *walkResource) { r.version = w.app.next() }
+
+func (w *walk) replace(r *walkResource) {
+	delete(w.kept, r)
+	if r.customName == "" && (r.walkKind == walkQueue || r.walkKind == walkTable) {
+		r.otherShape = !r.otherShape
+	} else {
+		r.customName = fmt.Sprint("name", w.app.next())
+	}
+}
+
+func (w *walk) remove(r *walkResource) {
+	w.app.resources = slices.DeleteFunc(w.app.resources, func(other *walkResource) bool { return other == r })
+}
+
+func (w *walk) switchPolicy(r *walkResource) { r.retain = !r.retain }
+
+func (w *walk) rotate() {
+	w.app.password++
+	w.log = append(w.log, "change the secret")
+}
+
+// rename gives a resource another logical ID or stack. Without the refactor that usually follows, the next deploy replaces it.
+func (w *walk) rename(r *walkResource) {
+	was := *r
+	r.id, r.stack = fmt.Sprint("R", w.app.next()), choose(w, walkStacks)
+	w.log = append(w.log, fmt.Sprintf("\tto %s/%s", r.stack, r.id))
+	moved := w.chance(75)
+	for _, account := range walkAccounts {
+		if id := w.current[walkPlace{account, was.stack, was.id}]; id != "" && moved {
+			w.run(w.withApp("", "refactor", "--account", account, "--yes", "--only-mapped", "--move", was.stack+"."+was.id+"="+r.stack+"."+r.id)...)
+			moved = w.current[walkPlace{account, r.stack, r.id}] == id
+		}
+	}
+	if !moved {
+		w.replace(r) // a custom name would be taken
+	}
+}
+
+// release removes a resource from the state of one account, and imports it again or leaves it.
+func (w *walk) release(r *walkResource) {
+	account := choose(w, walkAccounts)
+	at := walkPlace{account, r.stack, r.id}
+	physical := walkPlace{account: account, id: w.current[at]}
+	if physical.id == "" {
+		return
+	}
+	wasReleased := w.released[physical]
+	w.released[physical] = true
+	root, path := state.OutermostStack(r.stack), r.id
+	if r.stack == walkNested {
+		path = "N/" + r.id
+	}
+	if w.chance(50) {
+		w.run(w.withApp("", "orphan", root+account, path, "--yes")...)
+	} else {
+		w.run("state", "rm", r.stack, r.id, "--account", account, "--yes")
+	}
+	if w.current[at] == "" && w.chance(60) {
+		w.run(w.withApp("", "import", root+account, "--resource", path+"="+physical.id, "--yes")...)
+	}
+	if w.current[at] != "" {
+		w.released[physical] = wasReleased
+		return
+	}
+	w.deletable[physical] = false
+	w.replace(r)
+}
+
+// withApp writes the app, and adds the flags that name it to a command.
+func (w *walk) withApp(failing string, args ...string) []string {
+	w.must(w.app.write(w.dir, failing))
+	if args = append(args, "--app", w.dir); args[0] == "destroy" {
+		return args
+	}
+	for _, r := range w.app.resources {
+		for _, account := range walkAccounts {
+			for _, id := range w.held[walkPlace{account, r.stack, r.id}] {
+				at := walkPlace{account: account, id: id}
+				// A replaced resource obeys the policy of the template, which the state may not have yet.
+				w.released[at], w.deletable[at] = w.released[at] || r.retain, w.deletable[at] || !r.retain
+			}
+		}
+	}
+	return append(args, "--parameters-file", filepath.Join(w.dir, "password.json"))
+}
+
+// deploying returns the arguments of a deploy of everything, or of one account.
+func (w *walk) deploying(failing string, whole bool) []string {
+	args := w.withApp(failing, "deploy", "--all", "--force-stateful-recreation")
+	if !whole && w.chance(50) {
+		args = append(args, "--account", choose(w, walkAccounts))
+	}
+	return args
+}
+
+// deploy must succeed, whatever happened before. Only a custom name that a retained resource still has may be in its way.
+func (w *walk) deploy() {
+	for {
+		code, printed := w.change(w.deploying("", true)...)
+		if code == exitDone {
+			w.checkDeployed()
+			return
+		}
+		taken := slices.IndexFunc(w.app.resources, func(r *walkResource) bool {
+			return r.customName != "" && regexp.MustCompile(`\b`+r.customName+`'? already exists`).MatchString(printed) &&
+				slices.ContainsFunc(walkAccounts, func(account string) bool { return w.nameIsRetained(account, r) })
+		})
+		if taken < 0 {
+			w.broken("the app can't be deployed")
+		}
+		w.replace(w.app.resources[taken])
+	}
+}
+
+// nameIsRetained reports whether a released resource that is not r itself has r's custom name.
+func (w *walk) nameIsRetained(account string, r *walkResource) bool {
+	for at, properties := range w.live {
+		if at.account == account && w.released[at] && properties[r.name] == r.customName && w.current[walkPlace{account, r.stack, r.id}] != at.id {
+			return true
+		}
+	}
+	return false
+}
+
+// checkDeployed compares the sandbox with the app after a successful deploy of everything.
+func (w *walk) checkDeployed() {
+	if code, _, _ := w.run(w.withApp("", "diff", "--all", "--fail")...); code != exitDone {
+		w.broken("a successful deploy has left differences")
+	}
+	for _, r := range w.app.resources {
+		before := w.kept[r]
+		w.kept[r] = map[string]string{}
+		for _, account := range walkAccounts {
+			id, want := w.current[walkPlace{account, r.stack, r.id}], fmt.Sprint(r.literal())
+			if source := w.app.reads(r); source != nil {
+				want = base64.StdEncoding.EncodeToString([]byte(w.current[walkPlace{account, source.stack, source.id}]))
+			} else if r.secret {
+				want = fmt.Sprint(walkSecret, w.app.password)
+			}
+			if got := fmt.Sprint(w.live[walkPlace{account: account, id: id}][r.value]); got != want {
+				w.broken("%s/%s in account %s has the value %s, want %s", r.stack, r.id, account, got, want)
+			}
+			if w.kept[r][account] = id; before[account] != "" && before[account] != id {
+				w.broken("%s/%s in account %s was %s and is %s, although no edit replaces it", r.stack, r.id, account, before[account], id)
+			}
+		}
+	}
+}
+
+func (w *walk) deployAndFail() {
+	args := w.deploying(choose(w, walkStacks), false)
+	if w.chance(55) {
+		args = append(args, "--no-rollback")
+	}
+	if code, _ := w.change(args...); code == exitDone {
+		w.broken("a deploy with a failing resource has succeeded")
+	}
+}
+
+func (w *walk) deployWithFailingDeletes() {
+	w.log = append(w.log, "every delete fails during the next command")
+	w.protected = true
+	failing := ""
+	if w.chance(30) {
+		failing = choose(w, walkStacks)
+	}
+	w.change(w.deploying(failing, false)...)
+	w.protected = false
+}
+
+// rollback rolls back a stack whose last deploy has failed, if there is one.
+func (w *walk) rollback() {
+	failed, err := stackstate.New(w.plane.States(), nil).ListJournals(w.Context())
+	if w.must(err); len(failed) == 0 {
+		return
+	}
+	at := choose(w, failed)
+	args := []string{"rollback", state.OutermostStack(at.Name), "--account", at.Account}
+	if w.chance(30) {
+		args = append(args, "--revert-failed")
+	}
+	w.change(args...)
+}
+
+func (w *walk) deploySavedPlan() {
+	file := filepath.Join(w.dir, "plan.json")
+	if code, _, _ := w.run(w.withApp("", "plan", "--all", "--force-stateful-recreation", "--out", file)...); code != exitDone {
+		return
+	}
+	if code, _, _ := w.run(w.withApp("", "deploy", "--plan", file)...); code == exitDone {
+		w.checkDeployed()
+	}
+}
+
+// destroyOneAccount must empty the account's state, and leave the other account's as it is.
+func (w *walk) destroyOneAccount() { w.destroy(choose(w, walkAccounts)) }
+
+func (w *walk) destroy(account string) {
+	before := w.current
+	w.change(w.withApp("", "destroy", "--all", "--delete-retained=false", "--account", account)...)
+	for at, id := range before {
+		if gone := w.current[at] == ""; gone != (at.account == account) || !gone && w.current[at] != id {
+			w.broken("after the destroy of account %s, %+v is %q", account, at, w.current[at])
+		}
+	}
+	for _, ids := range w.kept {
+		delete(ids, account)
+	}
+}
+
+// end destroys everything. Only released resources may be left.
+func (w *walk) end() {
+	if w.chance(70) {
+		w.deploy()
+	}
+	for _, account := range walkAccounts {
+		w.destroy(account)
+	}
+	for at := range w.live {
+		if !w.released[at] {
+			w.broken("%s is left in account %s", at.id, at.account)
+		}
+	}
+	w.checkNoSecretIsStored()
+}

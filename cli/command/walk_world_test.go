@@ -1,0 +1,243 @@
+package command
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// This file runs the commands of a random walk against the sandbox, and holds the invariants that apply after every one of them.
+
+// walkFailing is the logical ID of the resource whose create always fails.
+const walkFailing = "Failing"
+
+// walkPlace is a logical or physical ID in an account. stack is empty for a physical ID.
+type walkPlace struct{ account, stack, id string }
+
+type walkWorld struct {
+	*testing.T
+	dir   string
+	plane Plane
+	log   []string
+	// live has the properties of the sandbox's resources, and current the physical IDs in the state.
+	live    map[walkPlace]jsonObject
+	current map[walkPlace]string
+	// held adds the old resources that await deletion to current.
+	held map[walkPlace][]string
+	// released are resources that may exist without an owner, because a policy or a command has let go of them.
+	released map[walkPlace]bool
+	// deletable says for each resource that was ever in the state whether it ever had a policy other than Retain.
+	deletable map[walkPlace]bool
+
+	mu sync.Mutex
+	// protected makes every delete of an existing resource fail. sent are the deletes of the last command.
+	protected bool
+	sent      []provider.Request
+}
+
+// keptOpen is a plane that serves many commands, because opening one takes longer than most of them.
+type keptOpen struct{ Plane }
+
+func (keptOpen) Close() error { return nil }
+
+func newWalkWorld(t *testing.T) *walkWorld {
+	w := &walkWorld{T: t, dir: t.TempDir(), released: map[walkPlace]bool{}, deletable: map[walkPlace]bool{}}
+	plane, err := local.Open(t.Context(), local.Options{
+		Dir: filepath.Join(w.dir, "local"), Region: "us-east-1", WrapProvider: func(p provider.Provider) provider.Provider { return walkFaults{p, w} },
+	})
+	w.must(err)
+	t.Cleanup(func() { _ = plane.Close() })
+	w.plane = plane
+	return w
+}
+
+func (w *walkWorld) must(err error) {
+	w.Helper()
+	if err != nil {
+		w.broken("%v", err)
+	}
+}
+
+// broken ends the walk and prints its steps.
+func (w *walkWorld) broken(format string, args ...any) {
+	w.Helper()
+	w.Fatalf("%s\n\n%s", fmt.Sprintf(format, args...), strings.Join(w.log, "\n"))
+}
+
+// walkFaults fails the creates and deletes that the walk wants to fail, and notes every delete.
+type walkFaults struct {
+	provider.Provider
+	w *walkWorld
+}
+
+func (f walkFaults) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if req.LogicalID == walkFailing {
+		return provider.Progress{}, &provider.Error{Kind: provider.KindInvalid, Code: "ValidationException", Message: "the create is refused"}
+	}
+	return f.Provider.Create(ctx, req)
+}
+
+func (f walkFaults) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	f.w.mu.Lock()
+	f.w.sent = append(f.w.sent, req)
+	protected := f.w.protected
+	f.w.mu.Unlock()
+	if protected {
+		return provider.Progress{}, &provider.Error{Kind: provider.KindInvalid, Code: "ValidationException", Message: "the resource is protected"}
+	}
+	return f.Provider.Delete(ctx, req)
+}
+
+// run runs a command and checks what it has left. It returns the exit code, the standard output, and all that was printed.
+func (w *walkWorld) run(args ...string) (code int, stdout, all string) {
+	var out, errs bytes.Buffer
+	env := &environment{
+		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
+		getenv:  func(string) string { return "" }, clock: clock.Real{},
+		open: func(context.Context, globalFlags) (Plane, error) { return keptOpen{w.plane}, nil },
+	}
+	w.sent = nil
+	code = execute(w.Context(), env, append(slices.Clone(args), "--local"))
+	all = out.String() + errs.String()
+	w.log = append(w.log, strings.ReplaceAll(fmt.Sprintf("$ slipway %s: exit code %d", strings.Join(args, " "), code), w.dir, "app"))
+	if !slices.Contains(args, "--json") || code != exitDone {
+		w.log = append(w.log, "\t"+strings.ReplaceAll(strings.TrimSpace(all), "\n", "\n\t"))
+	}
+	if strings.Contains(all, walkSecret) {
+		w.broken("the command has printed a secret")
+	}
+	if code > 2 || strings.Contains(strings.ToLower(all), "internal error") {
+		w.broken("the command has crashed")
+	}
+	w.checkOwners()
+	return code, out.String(), all
+}
+
+// change runs a deploy, destroy or rollback after a dry run of it, and checks that each delete was in the plan of the dry run.
+// A resource that did not exist before the command may be deleted, because that rolls back its create.
+func (w *walkWorld) change(args ...string) (code int, all string) {
+	_, stdout, _ := w.run(append(slices.Clone(args), "--dry-run", "--json")...)
+	var shown views.ResultDocument
+	w.must(json.Unmarshal([]byte(stdout), &shown))
+	existed, current := w.live, w.current
+	code, _, all = w.run(append(args, "--yes")...)
+	for _, req := range w.sent {
+		isCurrent := current[walkPlace{req.Account, req.Stack, req.LogicalID}] == req.PhysicalID || args[0] == "rollback"
+		if existed[walkPlace{account: req.Account, id: req.PhysicalID}] != nil && !planDeletes(shown.Plan, req, isCurrent) {
+			w.broken("%s of %s in account %s was deleted, and the plan was %s", req.PhysicalID, req.Stack, req.Account, stdout)
+		}
+	}
+	return code, all
+}
+
+// planDeletes reports whether a plan shows a delete. isCurrent says that the resource is the one that its logical ID stands for.
+func planDeletes(views []plan.StackView, req provider.Request, isCurrent bool) bool {
+	return slices.ContainsFunc(views, func(v plan.StackView) bool {
+		return v.Account == req.Account && slices.ContainsFunc(v.Changes, func(c diff.Change) bool {
+			switch {
+			case c.Retain || v.Stack != req.Stack || c.LogicalID != req.LogicalID:
+				return false
+			case c.Leftover != "":
+				return c.Leftover == req.PhysicalID
+			}
+			return isCurrent && (c.Action == diff.ActionDelete || c.Action == diff.ActionReplace)
+		})
+	})
+}
+
+// checkOwners reads the sandbox and the state. Every resource in the state must exist and have one owner. Every other resource
+// must await deletion or have been released. A resource whose policy was always Retain must still exist.
+func (w *walkWorld) checkOwners() {
+	list, err := w.plane.Capabilities().Simulation.List(w.Context(), sandbox.Filter{})
+	w.must(err)
+	w.live, w.current, w.held = map[walkPlace]jsonObject{}, map[walkPlace]string{}, map[walkPlace][]string{}
+	for _, r := range list {
+		w.live[walkPlace{account: r.Account, id: r.Identifier}] = r.Properties
+	}
+	bucket := stackstate.New(w.plane.States(), nil)
+	stacks, err := bucket.List(w.Context())
+	w.must(err)
+	owners := map[walkPlace]string{}
+	for _, at := range stacks {
+		w.readState(bucket.Of(at), owners)
+	}
+	for at := range w.live {
+		if owners[at] == "" && !w.released[at] {
+			w.broken("%s in account %s exists and has no owner", at.id, at.account)
+		}
+	}
+	for at, deletable := range w.deletable {
+		if !deletable && w.live[at] == nil {
+			w.broken("%s in account %s always had the policy Retain, and was deleted", at.id, at.account)
+		}
+	}
+}
+
+// readState adds the resources of a stack to owners.
+func (w *walkWorld) readState(files stackstate.Files, owners map[walkPlace]string) {
+	rec, err := files.Look(w.Context())
+	w.must(err)
+	for id, r := range rec.Resources {
+		at, owner := walkPlace{account: files.Account, id: r.PhysicalID}, files.Name+"/"+id
+		switch {
+		case r.ResourceType == "AWS::CloudFormation::Stack":
+			continue
+		case w.live[at] == nil:
+			w.broken("%s in account %s is %s, which does not exist", owner, at.account, at.id)
+		case owners[at] != "":
+			w.broken("%s in account %s belongs to %s and to %s", at.id, at.account, owners[at], owner)
+		}
+		logical := walkPlace{at.account, files.Name, id}
+		owners[at], w.current[logical], w.held[logical] = owner, r.PhysicalID, []string{r.PhysicalID}
+		retained := r.DeletionPolicy == "Retain"
+		w.released[at], w.deletable[at] = w.released[at] || retained, w.deletable[at] || !retained
+	}
+	for _, o := range rec.Orphans {
+		w.released[walkPlace{account: files.Account, id: o.Resource.PhysicalID}] = true
+	}
+	sidecar, _, err := files.LoadSidecar(w.Context())
+	if state.IsNotFound(err) {
+		return
+	}
+	w.must(err)
+	for _, old := range sidecar.Cleanup {
+		at := walkPlace{account: files.Account, id: old.Resource.PhysicalID}
+		if owners[at] == files.Name+"/"+old.LogicalID {
+			continue // it was taken back, and the next save drops the entry
+		}
+		if owners[at] != "" {
+			w.broken("%s in account %s belongs to %s, and awaits deletion in %s", at.id, at.account, owners[at], files.Name)
+		}
+		logical := walkPlace{at.account, files.Name, old.LogicalID}
+		owners[at], w.held[logical] = files.Name+"/"+old.LogicalID+" (old)", append(w.held[logical], at.id)
+	}
+}
+
+// checkNoSecretIsStored searches the database that has the state, the runs and their events.
+func (w *walkWorld) checkNoSecretIsStored() {
+	files, err := filepath.Glob(filepath.Join(w.dir, "local", "slipway.db*"))
+	w.must(err)
+	for _, name := range files {
+		body, err := os.ReadFile(name)
+		if w.must(err); bytes.Contains(body, []byte(walkSecret)) {
+			w.broken("%s contains a secret", filepath.Base(name))
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package command
+
+import (
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// shownWarnings is a views.Renderer that remembers the warnings that a run has emitted as events. A run emits those of its plan.
+// Those that arise when it closes, such as an old resource that could not be deleted, are only in its header.
+type shownWarnings map[[2]string]bool
+
+// Events implements views.Renderer.
+func (s shownWarnings) Events(list []runlog.Event) {
+	for _, e := range list {
+		if e.Type == runlog.Warned {
+			s[[2]string{e.RunID, e.Message}] = true
+		}
+	}
+}
+
+// Tick implements views.Renderer.
+func (shownWarnings) Tick(time.Time) {}
+
+// Finish implements views.Renderer.
+func (shownWarnings) Finish() {}
+
+// others returns the warnings of a deployment and its stacks that were not events.
+func (s shownWarnings) others(root runlog.Header, outcomes []views.Outcome) (list diag.Diagnostics) {
+	names := views.StacksOf(outcomes)
+	add := func(h runlog.Header) {
+		for _, d := range h.Diagnostics {
+			if d.Severity == diag.Warning && !s[[2]string{h.RunID, d.Error()}] {
+				s[[2]string{h.RunID, d.Error()}] = true
+				list = append(list, inAccount(diag.Diagnostics{d}, names.Account(h.Stack))...)
+			}
+		}
+	}
+	for _, o := range outcomes {
+		add(o.Header)
+	}
+	add(root)
+	return list
+}

@@ -1,0 +1,207 @@
+package views
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// Risks are the parts of a plan that an approval is about.
+type Risks struct {
+	// Broadened counts the IAM and security group changes that may allow more than before.
+	Broadened int
+	// Destructive are the changes that delete, replace or orphan a resource, or may do so.
+	Destructive []StackChange
+	// NotCompared are the stacks that the deploy may change and that the plan can't compare.
+	NotCompared []NotCompared
+}
+
+// StackChange is a change and the name of its stack, which includes the account where the plans are for several.
+type StackChange struct {
+	Stack string
+	diff.Change
+}
+
+// NotCompared is a stack whose changes are not known before the deploy.
+type NotCompared struct {
+	Stack, Why string
+	// New is true for a nested stack that the deploy creates. It has no resources to lose.
+	New bool
+}
+
+// RisksOf finds the risks in the plans of all stacks.
+func RisksOf(list []plan.StackView) Risks {
+	var r Risks
+	among := stacknames.OfPlans(list)
+	for _, v := range list {
+		stack := among.Label(stacknames.Planned(v))
+		r.Broadened += len(v.Broadened)
+		for _, c := range v.Changes {
+			if c.Destructive() {
+				r.Destructive = append(r.Destructive, StackChange{stack, c})
+			}
+		}
+		if why := undecided(v); why != "" {
+			if action := actionInParent(v, list); action != diff.ActionNone {
+				r.NotCompared = append(r.NotCompared, NotCompared{Stack: stack, Why: why, New: action == diff.ActionCreate})
+			}
+		}
+	}
+	return r
+}
+
+// actionInParent is what the parent's plan does to a nested stack. Every other stack is deployed, which counts as an update.
+func actionInParent(v plan.StackView, list []plan.StackView) diff.Action {
+	parent := slices.IndexFunc(list, func(p plan.StackView) bool {
+		return v.Nested != nil && p.Stack == v.Nested.Parent && p.Account == v.Account && p.Region == v.Region
+	})
+	if parent < 0 {
+		return diff.ActionUpdate
+	}
+	action := diff.ActionNone
+	for _, c := range list[parent].Changes {
+		switch {
+		case c.LogicalID != v.Nested.LogicalID || c.Action == diff.ActionNone:
+		case c.Action != diff.ActionCreate:
+			return c.Action
+		default:
+			action = c.Action
+		}
+	}
+	return action
+}
+
+// MayBroaden reports whether the deploy may allow more than before. What is not compared may.
+func (r Risks) MayBroaden() bool { return r.Broadened > 0 || len(r.NotCompared) > 0 }
+
+// MayDestroy reports whether the deploy may delete, replace or orphan a resource.
+func (r Risks) MayDestroy() bool {
+	return len(r.Destructive) > 0 || slices.ContainsFunc(r.NotCompared, func(n NotCompared) bool { return !n.New })
+}
+
+// deletesData reports whether a change deletes a stateful resource from AWS, alone or as part of a replacement.
+func deletesData(c diff.Change) bool {
+	return c.Stateful && !c.Retain && (c.Action == diff.ActionDelete || c.Action == diff.ActionReplace)
+}
+
+// losses names the stateful resources that are deleted.
+func (r Risks) losses() (names []string) {
+	for _, c := range r.Destructive {
+		if deletesData(c.Change) {
+			names = append(names, stackTitle(c.Stack)+"/"+Clean(c.Label(c.LogicalID)))
+		}
+	}
+	return names
+}
+
+// namedLosses is how many stateful resources the sentence about them names. The plan marks all of them.
+const namedLosses = 5
+
+// lossWarning is a sentence that names the stateful resources that are deleted, or "" if there are none.
+func (r Risks) lossWarning() string {
+	names := r.losses()
+	if len(names) == 0 {
+		return ""
+	}
+	named := strings.Join(names[:min(len(names), namedLosses)], ", ")
+	if len(names) > namedLosses {
+		named += " and " + plural(len(names)-namedLosses, "other")
+	}
+	return "This deletes " + plural(len(names), "stateful resource") + ": " + named + "."
+}
+
+// Broadened counts the new permissions in some plans.
+func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
+
+// Security prints only the IAM and security group changes of plans, and the stacks that may have some and were not compared.
+func (s *Streams) Security(to Stream, list []plan.StackView) {
+	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: Detail, verbose: s.Verbose}
+	among := stacknames.OfPlans(list)
+	for _, v := range list {
+		if len(v.Broadened) > 0 {
+			heading := p.bold("Stack " + title(v))
+			if among.SeveralAccounts() {
+				heading += p.dim(" (" + Clean(among.Environment(stacknames.Planned(v))) + ")")
+			}
+			p.line(heading)
+			p.broadened(v.Broadened)
+			p.line("")
+		}
+	}
+	r := RisksOf(list)
+	total := plural(r.Broadened, "new permission")
+	for _, n := range r.NotCompared {
+		p.line(p.bold("Stack " + stackTitle(n.Stack)))
+		p.line("  not compared: " + Clean(n.Why))
+		p.line("")
+	}
+	if len(r.NotCompared) > 0 {
+		total += ", and " + plural(len(r.NotCompared), "stack") + " not compared, which counts as broadening"
+	}
+	p.line(p.bold(total + "."))
+}
+
+// Destructive prints one line for each destructive change, and for each stack that may have some and was not compared.
+func (s *Streams) Destructive(to Stream, r Risks) {
+	p := planPrinter{to: to, palette: to.palette(), width: to.Width()}
+	p.line(p.bold("Destructive changes"))
+	for _, c := range r.Destructive {
+		impact := "will be deleted"
+		switch {
+		case c.Action == diff.ActionUpdate, c.Action == diff.ActionReplace && c.Speculative:
+			impact = "may be replaced"
+		case c.Action == diff.ActionReplace:
+			impact = "will be replaced"
+		case c.Retain:
+			impact = "will be removed from the stack and stay in AWS"
+		case c.Speculative:
+			impact = "may be deleted"
+		}
+		if deletesData(c.Change) {
+			impact += "  " + p.dataLoss(c.Change)
+		}
+		p.line("  " + stackTitle(c.Stack) + "/" + p.bold(Clean(c.Label(c.LogicalID))) + "  " + p.dim(Clean(cmp.Or(c.OldType, c.Type))) + "  " + impact)
+	}
+	for _, n := range r.NotCompared {
+		if !n.New {
+			p.line("  " + stackTitle(n.Stack) + "  not compared: " + Clean(n.Why))
+		}
+	}
+}
+
+// dataLoss is the mark of a change that deletes a stateful resource.
+func (p planPrinter) dataLoss(c diff.Change) string {
+	policy := c.DeletionPolicy
+	if c.Action == diff.ActionReplace || c.Leftover != "" && c.UpdateReplacePolicy != "" {
+		policy = c.UpdateReplacePolicy
+	}
+	if policy == "Snapshot" {
+		return p.red("(stateful: its policy asks for a final snapshot)")
+	}
+	return p.red("(stateful: its data is deleted)")
+}
+
+// broadened prints the IAM and security group changes of a stack where details are wanted, and otherwise their number.
+func (p planPrinter) broadened(list []diff.Broadening) {
+	if len(list) == 0 {
+		return
+	}
+	if p.style != Detail && !p.verbose {
+		p.line("  " + p.yellow("!") + " " + plural(len(list), "new permission") + p.dim(": `slipway diff --security-only` lists them"))
+		return
+	}
+	p.line("  IAM and security group changes")
+	for _, b := range list {
+		line := "    " + p.yellow("＋") + " " + p.bold(Clean(b.LogicalID)) + "  " + Clean(b.Allows)
+		for _, part := range []struct{ word, text string }{{"to", b.To}, {"on", b.On}, {"if", b.If}, {"for", b.Holder}} {
+			if part.text != "" {
+				line += "  " + p.dim(part.word) + " " + Clean(part.text)
+			}
+		}
+		p.line(line)
+	}
+}

@@ -1,0 +1,48 @@
+package views
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+func TestTheQuestionCountsTheStatefulResourcesThatAreDeleted(t *testing.T) {
+	s, _, errs := buffers()
+	s.In = strings.NewReader("n\n")
+	plans := []plan.StackView{{Stack: "App", Changes: []diff.Change{
+		{LogicalID: "Deleted", Action: diff.ActionDelete, Stateful: true},
+		{LogicalID: "Replaced", Action: diff.ActionReplace, Stateful: true},
+		{LogicalID: "Retained", Action: diff.ActionDelete, Stateful: true, Retain: true},
+		{LogicalID: "Stateless", Action: diff.ActionDelete},
+	}}}
+	if yes, err := s.Approve(t.Context(), "Deploy?", plans); yes || err != nil || !strings.HasPrefix(errs.String(), "2 stateful resources will be deleted. Deploy? [y/N]") {
+		t.Errorf("%t, %v: %s", yes, err, errs)
+	}
+}
+
+func TestWhatOnlyTheDeployDecidesIsARisk(t *testing.T) {
+	update := func(r schema.Replacement) []plan.StackView {
+		return []plan.StackView{{Changes: []diff.Change{{Action: diff.ActionUpdate, Speculative: true, Changes: []diff.PropertyChange{{Replacement: r}}}}}}
+	}
+	for _, c := range []struct {
+		name               string
+		plans              []plan.StackView
+		broadens, destroys bool
+	}{
+		{"an update in place", update(schema.ReplaceNever), false, false},
+		{"an update that may replace", update(schema.ReplaceMaybe), false, true},
+		{"an update of a custom resource", []plan.StackView{{Changes: []diff.Change{{Action: diff.ActionUpdate, MayReplace: true}}}}, false, true},
+		{"a speculative deletion", []plan.StackView{{Changes: []diff.Change{{Action: diff.ActionDelete, Speculative: true}}}}, false, true},
+		{"a stack that waits for another", []plan.StackView{{Undecided: "why"}}, true, true},
+		{"a nested stack whose parent is in another account", []plan.StackView{
+			{Stack: "A", Account: "1"}, {Stack: "A~N", Account: "2", Nested: &plan.NestedView{Parent: "A", LogicalID: "N", Undecided: "why"}},
+		}, true, true},
+	} {
+		if r := RisksOf(c.plans); r.MayBroaden() != c.broadens || r.MayDestroy() != c.destroys {
+			t.Errorf("%s: %+v", c.name, r)
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package accounts
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ecr"
+	"github.com/google/go-containerregistry/pkg/authn"
+	"github.com/google/go-containerregistry/pkg/name"
+
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/image"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// registries are the ECR registries of the stacks' accounts. A registry gives everybody it knows a password for twelve
+// hours, which is kept for who got it.
+type registries struct {
+	aws *Accounts
+
+	mu   sync.Mutex
+	kept map[registryUser]registryLogin
+}
+
+type registryUser struct {
+	role            run.Role
+	account, region string
+}
+
+type registryLogin struct {
+	host  string
+	auth  authn.AuthConfig
+	until time.Time
+}
+
+// Registry keeps images in the registries of the stacks' accounts.
+func (a *Accounts) Registry() image.Remote {
+	r := &registries{aws: a, kept: map[registryUser]registryLogin{}}
+	return image.Remote{Find: r.find, Slots: make(chan struct{}, asset.Uploads)}
+}
+
+func (r *registries) find(ctx context.Context, at image.Place) (name.Repository, authn.Authenticator, error) {
+	l, err := r.login(ctx, at)
+	if err != nil {
+		return name.Repository{}, nil, err
+	}
+	repository, err := name.NewRepository(l.host + "/" + at.Repository)
+	return repository, authn.FromConfig(l.auth), err
+}
+
+func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, error) {
+	who := registryUser{run.ActingOf(r.aws.abroad(ctx)).Role, at.Account, at.Region}
+	r.mu.Lock()
+	have, ok := r.kept[who]
+	r.mu.Unlock()
+	if ok && time.Until(have.until) > early {
+		return have, nil
+	}
+	out, err := ecr.NewFromConfig(r.aws.Config(at.Account, at.Region)).GetAuthorizationToken(ctx, &ecr.GetAuthorizationTokenInput{})
+	if err != nil {
+		return have, fmt.Errorf("asking ECR for access: %w", err)
+	}
+	if len(out.AuthorizationData) == 0 {
+		return have, errors.New("asking ECR for access: it gives none")
+	}
+	given := out.AuthorizationData[0]
+	plain, err := base64.StdEncoding.DecodeString(aws.ToString(given.AuthorizationToken))
+	user, password, both := strings.Cut(string(plain), ":")
+	if err != nil || !both {
+		return have, errors.New("asking ECR for access: its token can't be read") // the error could quote it
+	}
+	_, host, _ := strings.Cut(aws.ToString(given.ProxyEndpoint), "://")
+	have = registryLogin{host: strings.TrimSuffix(host, "/"), auth: authn.AuthConfig{Username: user, Password: password}, until: aws.ToTime(given.ExpiresAt)}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.kept) >= maxSessions {
+		clear(r.kept)
+	}
+	r.kept[who] = have
+	return have, nil
+}

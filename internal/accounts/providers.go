@@ -1,0 +1,30 @@
+//go:build !noproviders
+
+package accounts
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/provider/custom"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/pace"
+	"github.com/slipway-cdk/slipway/pkg/provider/services"
+)
+
+// Providers returns the SDK providers, and Cloud Control for every other type that it can provision. There is no fallback:
+// a type that neither can provision is refused before anything is changed.
+func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provider.Registry {
+	buckets := &pace.Buckets{Clock: clk}
+	own := services.Providers(direct.Env{Config: a.Config, Clock: clk})
+	for typeName, p := range own {
+		own[typeName] = buckets.Wrap(p)
+	}
+	return &provider.Registry{
+		Custom:        &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk},
+		Direct:        own,
+		Unhandled:     services.Unhandled(),
+		CloudControl:  buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}),
+		Provisionable: cloudcontrol.Provisionable,
+	}
+}

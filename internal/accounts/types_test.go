@@ -1,0 +1,34 @@
+package accounts
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+)
+
+func TestTheRegistryOfAnAccountIsAskedForAType(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.FormValue("Action") != "DescribeType" || r.FormValue("Type") != "RESOURCE" {
+			t.Errorf("it asks %v", r.Form)
+		}
+		if name := r.FormValue("TypeName"); name == "LIVE" || name == "DEPRECATED" {
+			fmt.Fprintf(w, "<R><DescribeTypeResult><Schema>{}</Schema><DeprecatedStatus>%s</DeprecatedStatus></DescribeTypeResult></R>", name)
+		} else {
+			http.Error(w, "<ErrorResponse><Error><Code>"+name+"</Code></Error></ErrorResponse>", http.StatusBadRequest)
+		}
+	}))
+	defer server.Close()
+	f := facts{&Accounts{Own: "111122223333", Base: aws.Config{
+		BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""),
+	}}}
+	for answer, want := range map[string]string{"LIVE": "{}", "DEPRECATED": "", "TypeNotFoundException": "", "AccessDenied": ""} {
+		got, err := f.TypeSchema(t.Context(), "111122223333", "eu-west-1", answer)
+		if string(got) != want || (err != nil) != (answer == "AccessDenied") {
+			t.Errorf("%s: %q, %v", answer, got, err)
+		}
+	}
+}

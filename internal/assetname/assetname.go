@@ -1,0 +1,134 @@
+// Package assetname finds the names of assets in templates and other documents. The name of an asset is its object key or its image
+// tag.
+package assetname
+
+import (
+	"encoding/base64"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+)
+
+const (
+	// digestLength is the length of the SHA-256, in hex, that the CDK puts into the name of every asset.
+	digestLength = 64
+	// shortestEncoded is the length from which a word is also decoded as Base64.
+	shortestEncoded = 24
+)
+
+// Key returns the part of a name that every reference to the asset contains. That is its digest, or else its base name without
+// extensions. Assets with the same key count as one.
+func Key(name string) string {
+	for run := range strings.FieldsFuncSeq(name, notHex) {
+		if len(run) >= digestLength {
+			return run[len(run)-digestLength:]
+		}
+	}
+	name = path.Base(name)
+	if i := strings.IndexByte(name, '.'); i > 0 {
+		name = name[:i]
+	}
+	return name
+}
+
+// Set is a set of names to search for. It is safe for concurrent use.
+type Set struct {
+	// digests and words map keys to names.
+	digests, words map[string][]string
+}
+
+// NewSet returns the set of the given names.
+func NewSet(names []string) Set {
+	s := Set{digests: map[string][]string{}, words: map[string][]string{}}
+	for _, name := range names {
+		if key := Key(name); len(key) == digestLength && !strings.ContainsFunc(key, notHex) {
+			s.digests[key] = append(s.digests[key], name)
+		} else {
+			s.words[key] = append(s.words[key], name)
+		}
+	}
+	return s
+}
+
+// In returns the sorted names that the values refer to, in plain text or in Base64. A value is a string, or decoded JSON.
+func (s Set) In(values ...any) []string {
+	if len(s.digests)+len(s.words) == 0 {
+		return nil
+	}
+	found := map[string]bool{}
+	s.walk(values, found)
+	return slices.Sorted(maps.Keys(found))
+}
+
+func (s Set) walk(value any, found map[string]bool) {
+	switch v := value.(type) {
+	case []any:
+		for _, item := range v {
+			s.walk(item, found)
+		}
+	case map[string]any:
+		for key, item := range v {
+			s.search(key, found)
+			s.walk(item, found)
+		}
+	case string:
+		s.search(v, found)
+		for word := range strings.FieldsFuncSeq(v, notBase64) {
+			if len(word) < shortestEncoded {
+				continue
+			}
+			if decoded, err := base64.RawStdEncoding.DecodeString(word); err == nil {
+				s.search(string(decoded), found)
+			}
+		}
+	}
+}
+
+func (s Set) search(text string, found map[string]bool) {
+	for run := range strings.FieldsFuncSeq(text, notHex) {
+		for ; len(run) >= digestLength; run = run[1:] {
+			for _, name := range s.digests[run[:digestLength]] {
+				found[name] = true
+			}
+		}
+	}
+	for word, names := range s.words {
+		if hasWord(text, word) {
+			for _, name := range names {
+				found[name] = true
+			}
+		}
+	}
+}
+
+// hasWord reports whether word occurs in text with no letter or digit next to it. The letter of an escape such as \n doesn't count.
+func hasWord(text, word string) bool {
+	for from := 0; from < len(text); from++ {
+		i := strings.Index(text[from:], word)
+		if i < 0 {
+			break
+		}
+		from += i
+		end := from + len(word)
+		begins := from == 0 || !alphanumeric(rune(text[from-1])) || from > 1 && text[from-2] == '\\'
+		if begins && (end == len(text) || !alphanumeric(rune(text[end]))) {
+			return true
+		}
+	}
+	return false
+}
+
+func alphanumeric(r rune) bool {
+	return r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
+}
+
+func notHex(r rune) bool    { return !(r >= '0' && r <= '9' || r >= 'a' && r <= 'f') }
+func notBase64(r rune) bool { return !alphanumeric(r) && r != '+' && r != '/' }
+
+// Union returns the names of all lists, sorted and each once.
+func Union(lists ...[]string) []string {
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	return slices.Compact(all)
+}

@@ -1,0 +1,142 @@
+// Package budget bounds the evaluation of a template. A few functions that each repeat their argument can describe a value of
+// any size, so the size of the template says nothing about the memory and the time that its evaluation needs.
+//
+// There are two limits. No value may be larger than limits.Value, and one pass over a template may not do more work than
+// limits.Evaluation. Both are counted and not timed, so a template gets the same result on every machine.
+package budget
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"sync/atomic"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+)
+
+const (
+	// PerValue is what every string, number, list and object costs in addition to its text, in bytes. It is about the memory
+	// that an item of a list takes.
+	PerValue = 32
+	// perReference is how many values a dynamic reference counts as, because it is parsed into that many fields.
+	perReference = 8
+)
+
+// Size is the size of a value as if it were written out. A part that occurs several times counts each time, even if the
+// occurrences share their memory, because the value is later copied, compared and serialized.
+type Size struct {
+	// Bytes is the length of all strings, numbers and keys.
+	Bytes int
+	// Values is the number of strings, numbers, lists and objects.
+	Values int
+}
+
+// Text is the size of one string of n bytes.
+func Text(n int) Size { return Size{Bytes: n, Values: 1} }
+
+// Add adds another size.
+func (s *Size) Add(other Size) {
+	s.Bytes += other.Bytes
+	s.Values += other.Values
+}
+
+// Total is the size in the unit of the limits.
+func (s Size) Total() int { return s.Bytes + PerValue*s.Values }
+
+// Fits reports whether one value may have this size.
+func (s Size) Fits() bool { return s.Total() <= limits.Value }
+
+// Measure returns the size of a value. It stops counting once the size does not fit, which bounds its own work.
+func Measure(v any) Size {
+	var s Size
+	s.measure(v)
+	return s
+}
+
+func (s *Size) measure(v any) (fits bool) {
+	s.Values++
+	switch v := v.(type) {
+	case string:
+		s.Bytes += len(v)
+		s.Values += perReference * strings.Count(v, "{{resolve:")
+	case json.Number:
+		s.Bytes += len(v)
+	case []any:
+		for _, item := range v {
+			if !s.measure(item) {
+				return false
+			}
+		}
+	case map[string]any:
+		for key, item := range v {
+			if s.Bytes += len(key); !s.measure(item) {
+				return false
+			}
+		}
+	default:
+		// A value that is not known until the deploy counts as one byte, so that repeating it has a cost.
+		s.Bytes++
+	}
+	return s.Fits()
+}
+
+// Work counts the work of one pass over a template, in bytes. The zero value is ready, and it is safe for concurrent use.
+type Work struct{ spent atomic.Int64 }
+
+// Spend counts n bytes and reports whether the pass is still within its limit. Once it returns false it always does.
+func (w *Work) Spend(n int) bool { return w.spent.Add(int64(n)) <= limits.Evaluation }
+
+const (
+	tooLarge      = "the value is too large"
+	tooMuchWork   = "the template takes too much work to evaluate"
+	tooMuchNested = "the nested stacks are too large"
+)
+
+// TooLarge is the error for a value that does not fit.
+func TooLarge(path string) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Error, Path: path, Summary: tooLarge,
+		Detail: fmt.Sprintf("it would exceed the limit of %d MiB for one value", limits.Value>>20),
+		Next:   "Look for functions that repeat a value many times. Store large content in S3 and pass its location.",
+	}
+}
+
+// TooMuchWork is the error for a pass that has used up its work at the path.
+func TooMuchWork(path string) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Error, Path: path, Summary: tooMuchWork,
+		Detail: fmt.Sprintf("the values computed up to this point exceed the limit of %d MiB for one template", limits.Evaluation>>20),
+		Next:   "Look for large values that are used many times and for mappings that refer to themselves, or split the stack.",
+	}
+}
+
+// TooMuchNested is the error for the nested stack with which the values of all nested stacks of one stack exceed limits.NestedValues.
+func TooMuchNested(parent, logicalID string) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Error, Stack: parent, LogicalID: logicalID, Summary: tooMuchNested,
+		Detail: fmt.Sprintf("their properties and outputs together exceed the limit of %d MiB", limits.NestedValues>>20),
+		Next:   "Look for large values that are used many times, or deploy some of the nested stacks as stacks of their own.",
+	}
+}
+
+// Message is the text of an error for places that have no field for the next step, such as the failure of an operation. It ends
+// with that step if a limit was exceeded.
+func Message(err error) string {
+	if exceeded := Exceeded(diag.From(err)); exceeded != nil {
+		return err.Error() + ". " + exceeded[0].Next
+	}
+	return err.Error()
+}
+
+// Exceeded returns the diagnostics that report an exceeded limit, as errors. A caller that gets any should stop evaluating
+// the template, and must not treat the value as one that the deploy will supply.
+func Exceeded(ds diag.Diagnostics) (found diag.Diagnostics) {
+	for _, d := range ds {
+		if d.Summary == tooLarge || d.Summary == tooMuchWork || d.Summary == tooMuchNested {
+			d.Severity = diag.Error
+			found = append(found, d)
+		}
+	}
+	return found
+}

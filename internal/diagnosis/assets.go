@@ -1,0 +1,39 @@
+package diagnosis
+
+import (
+	"regexp"
+	"strings"
+)
+
+// kindAssetStorage is the kind of a cause where the bucket or repository of an asset does not exist.
+const kindAssetStorage = "missing-asset-storage"
+
+var (
+	// missingStorage matches the text of asset.MissingTargetError, which ends with the advice.
+	missingStorage = regexp.MustCompile(`the asset (?:bucket|repository) \S+ does not exist in account \d+, region [\w-]+(?:\. (.+))?`)
+	// storageNotFound matches what S3 and ECR return for missing storage, and what earlier releases recorded.
+	storageNotFound = regexp.MustCompile(`finding the region of bucket .*StatusCode: 404|asset .*NoSuchBucket|refuses image .*(?:NAME_UNKNOWN|404)`)
+	quotedCommand   = regexp.MustCompile("`(slipway (?:bootstrap|onboard) [a-z0-9 -]+)`")
+)
+
+// assetStorage explains the error of an asset whose bucket or repository does not exist.
+func assetStorage(message string) (finding, bool) {
+	f := finding{kind: kindAssetStorage, why: "its bucket or repository does not exist"}
+	if m := missingStorage.FindStringSubmatch(message); m != nil && m[1] != "" {
+		f.advice, f.commands = m[1], commandsIn(m[1])
+		return f, true
+	}
+	f.advice = "Create asset storage in the stack's account and region: run `slipway onboard --assets-only` with credentials of that account. " +
+		"With --direct in your own account, run `slipway bootstrap --bucket-only --assets`."
+	return f, storageNotFound.MatchString(message)
+}
+
+// commandsIn returns the command that an advice quotes. The reader's flags are not added: the command may need other credentials,
+// and then it is left in the advice, which says so.
+func commandsIn(advice string) []string {
+	m := quotedCommand.FindStringSubmatch(advice)
+	if m == nil || strings.Contains(advice, "with credentials of") {
+		return nil
+	}
+	return []string{m[1]}
+}

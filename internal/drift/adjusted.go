@@ -1,0 +1,64 @@
+package drift
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// AWS changes some values by itself, as the template asks it to. That is not drift, and a revert leaves those values alone.
+
+func (s Subject) isTable() bool {
+	return s.ResourceType == "AWS::DynamoDB::Table" || s.ResourceType == "AWS::DynamoDB::GlobalTable"
+}
+
+// withAdjustedIndexes returns the value of a property with the live warm throughput of each global secondary index, and with its live
+// capacity if the table is auto scaled. It returns the value of any other property as it is.
+func (s Subject) withAdjustedIndexes(name string, value, live any) any {
+	indexes, isList := value.([]any)
+	if !s.isTable() || name != "GlobalSecondaryIndexes" || !isList {
+		return value
+	}
+	fields := []string{"WarmThroughput"}
+	if s.hasAutoScaling() {
+		fields = append(fields, "ProvisionedThroughput")
+	}
+	liveIndexes, _ := live.([]any)
+	indexes = slices.Clone(indexes)
+	for i, item := range indexes {
+		for _, liveItem := range liveIndexes {
+			index, _ := item.(map[string]any)
+			current, _ := liveItem.(map[string]any)
+			if index == nil || text(index["IndexName"]) != text(current["IndexName"]) {
+				continue
+			}
+			index = maps.Clone(index)
+			for _, field := range fields {
+				put(index, field, current[field])
+			}
+			indexes[i] = index
+		}
+	}
+	return indexes
+}
+
+// minorUpgrade reports whether a property is the engine version of a database that RDS upgrades by itself, and only its minor version
+// differs from the baseline. RDS can't go back to an earlier version.
+func (s Subject) minorUpgrade(name string, live map[string]any) bool {
+	if name != "EngineVersion" || !strings.HasPrefix(s.ResourceType, "AWS::RDS::") || text(live["AutoMinorVersionUpgrade"]) != text(true) {
+		return false
+	}
+	was, _ := s.ObservedProperties[name].(string)
+	now, _ := live[name].(string)
+	engine, _ := live["Engine"].(string)
+	return was != "" && was != now && majorVersion(engine, was) == majorVersion(engine, now)
+}
+
+// majorVersion is "16" for PostgreSQL 16.3, and "8.0" for MySQL 8.0.42.
+func majorVersion(engine, version string) string {
+	parts, length := strings.Split(version, "."), 2
+	if strings.Contains(engine, "postgres") {
+		length = 1
+	}
+	return strings.Join(parts[:min(length, len(parts))], ".")
+}

@@ -1,0 +1,226 @@
+package drift
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// initiallyUnset lists properties that an SDK provider reads with an extra API call, and that a new resource does not have unless its
+// template sets them. A deploy saves those calls and records the properties as unset. Drift detection makes them.
+var initiallyUnset = map[string][]string{
+	"AWS::AutoScaling::AutoScalingGroup": {"NotificationConfigurations"},
+	"AWS::CloudFront::Distribution":      {"Tags"},
+	"AWS::DynamoDB::Table":               {"KinesisStreamSpecification", "PointInTimeRecoverySpecification", "ResourcePolicy", "TimeToLiveSpecification"},
+	"AWS::ECR::Repository":               {"LifecyclePolicy", "RepositoryPolicyText"},
+	"AWS::EFS::FileSystem":               {"FileSystemPolicy", "LifecyclePolicies"},
+	"AWS::Events::EventBus":              {"Policy"},
+	"AWS::IAM::Group":                    {"ManagedPolicyArns", "Policies"},
+	"AWS::IAM::Role":                     {"ManagedPolicyArns", "Policies"},
+	"AWS::IAM::User":                     {"Groups", "ManagedPolicyArns", "Policies"},
+	"AWS::KMS::Key":                      {"EnableKeyRotation"},
+	"AWS::S3::Bucket": {
+		"AccelerateConfiguration", "CorsConfiguration", "InventoryConfigurations", "LifecycleConfiguration", "LoggingConfiguration",
+		"NotificationConfiguration", "ObjectLockConfiguration", "ReplicationConfiguration", "VersioningConfiguration", "WebsiteConfiguration",
+	},
+}
+
+// AlsoRead lists the properties that drift detection requests although the template may not set them.
+func (s Subject) AlsoRead() []string {
+	if s.byCloudControl() {
+		return nil // Cloud Control always returns the whole model.
+	}
+	return initiallyUnset[s.ResourceType]
+}
+
+func (s Subject) byCloudControl() bool { return s.ProvisionedBy == "cc-api" }
+
+// knownUnset reports whether a property that is missing from the baseline was unset, as opposed to not read.
+func (s Subject) knownUnset(name string) bool {
+	if slices.Contains(grants[s.ResourceType], name) {
+		return true
+	}
+	if complete, unread := s.Baseline(); complete {
+		return !slices.Contains(unread, name)
+	}
+	return s.ObservedProperties != nil && s.shape().isTags([]string{name}) && !slices.Contains(s.AlsoRead(), name)
+}
+
+// AfterCreate marks the ObservedProperties of a new resource as its complete baseline. unread is what its provider skipped.
+func AfterCreate(r *state.Resource, unread []string) {
+	r.SetBaseline(r.ObservedProperties, true, slices.DeleteFunc(slices.Clone(unread), func(name string) bool {
+		return slices.Contains(initiallyUnset[r.ResourceType], name)
+	}))
+}
+
+// MayHaveSideEffects reports whether an update can make AWS change other properties than those that it writes. For example, a KMS key
+// on a queue turns SqsManagedSseEnabled off. The two most frequent updates can't: those of tags and of a function's code.
+func MayHaveSideEffects(before *state.Resource, desired map[string]any) bool {
+	t := Subject{Resource: before}.shape()
+	return len(before.UnsettledProperties) > 0 || secret.HasReference(desired) || slices.ContainsFunc(keys(before.Properties, desired), func(name string) bool {
+		harmless := t.isTags([]string{name}) || name == "Code" && before.ResourceType == "AWS::Lambda::Function"
+		return !harmless && (text(before.Properties[name]) != text(desired[name]) || strings.Contains(text(desired[name]), secret.Mask))
+	})
+}
+
+// Changed lists the properties in which a live model differs from the baseline. The result is never nil.
+func Changed(r *state.Resource, live map[string]any) []string {
+	t, changed := Subject{Resource: r}.shape(), []string{}
+	for _, name := range keys(r.ObservedProperties, live) {
+		if !t.same(name, r.ObservedProperties[name], live[name]) {
+			changed = append(changed, name)
+		}
+	}
+	return changed
+}
+
+// AfterUpdate sets the baseline of an updated resource. On entry, after.ObservedProperties is the model that was read after the update,
+// and unread is what the provider skipped. drifted is the result of Changed before the update, or nil if the resource was not read.
+//
+// A property takes its new value if the update wrote it, or if it had not drifted before. Every other property keeps its baseline.
+func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
+	live := after.ObservedProperties
+	if live == nil {
+		after.SetBaseline(nil, false, nil)
+		return
+	}
+	u := update{Subject: Subject{Resource: before}, sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties()}
+	// Cloud Control returns properties that an SDK provider does not, so their absence from the old baseline means nothing.
+	sameReader := u.byCloudControl() == Subject{Resource: after}.byCloudControl()
+	t, baseline := u.shape(), maps.Clone(live)
+	var stillUnread []string
+	for _, name := range unread {
+		if was := before.ObservedProperties[name]; t.plain([]string{name}, was) != nil {
+			baseline[name] = was
+		} else if !u.knownUnset(name) {
+			stillUnread = append(stillUnread, name)
+		}
+	}
+	for _, name := range keys(before.ObservedProperties, live) {
+		was, now := before.ObservedProperties[name], live[name]
+		inSync := t.same(name, was, now) || drifted != nil && !slices.Contains(drifted, name)
+		neverRecorded := t.plain([]string{name}, was) == nil && u.sentBefore[name] == nil && !(sameReader && u.knownUnset(name))
+		if !inSync && !neverRecorded && !slices.Contains(unread, name) {
+			put(baseline, name, u.baselineOf(name, was, now))
+		}
+	}
+	after.SetBaseline(baseline, true, stillUnread)
+}
+
+// update is a resource before its update, with the properties that were sent before and now.
+type update struct {
+	Subject
+	sentBefore, sent map[string]any
+}
+
+// baselineOf returns the new baseline of a property that may have drifted. was is its old baseline, and now is its live value.
+func (u update) baselineOf(name string, was, now any) any {
+	t, sent := u.shape(), u.sent[name]
+	written := text(u.sentBefore[name]) != text(sent) || slices.Contains(u.UnsettledProperties, name)
+	switch {
+	case was != nil && redacted(now) && !redacted(was):
+		return now // The old baseline may contain a value that is now known to be secret.
+	case t.isTags([]string{name}) && u.ObservedProperties != nil:
+		return u.mergeTags(name, was, now)
+	case written && slices.Contains(itemLists, name):
+		return u.mergeItems(name, was, now)
+	case written:
+		return now
+	case slices.Contains(itemLists, name):
+		return was
+	case sent != nil && t.satisfies([]string{name}, sent, now) && !t.satisfies([]string{name}, sent, was):
+		return now // Some APIs take all properties with every update.
+	}
+	return was
+}
+
+// mergeTags keeps the baseline of each tag that the update did not write. Providers add and remove tags one by one.
+func (u update) mergeTags(name string, was, now any) any {
+	old, live, sentBefore, sent := tagsByKey(was), tagsByKey(now), tagsByKey(u.sentBefore[name]), tagsByKey(u.sent[name])
+	if old == nil || live == nil {
+		return now
+	}
+	merged := map[string]any{}
+	for _, key := range keys(old, live) {
+		written := text(sentBefore[key]) != text(sent[key])
+		// Cloud Control replaces the whole list, which removes tags that were accepted earlier.
+		overwritten := live[key] == nil && sent[key] == nil && text(sentBefore) != text(sent)
+		if written || overwritten || foreignTag().MatchString(key) || sent[key] != nil && covers(sent[key], live[key]) {
+			put(merged, key, live[key])
+		} else {
+			put(merged, key, old[key])
+		}
+	}
+	_, wasMap := was.(map[string]any)
+	if _, isMap := now.(map[string]any); isMap || now == nil && wasMap {
+		return merged
+	}
+	list := []any{}
+	for _, key := range keys(merged) {
+		tag, ok := merged[key].(map[string]any)
+		if !ok {
+			tag = map[string]any{"Key": key, "Value": merged[key]}
+		}
+		list = append(list, tag)
+	}
+	return list
+}
+
+// tagsByKey returns the tags of a list or a map. It returns nil for a value of any other form.
+func tagsByKey(v any) map[string]any {
+	if byKey, ok := v.(map[string]any); ok {
+		return byKey
+	}
+	list, ok := v.([]any)
+	if !ok && v != nil {
+		return nil
+	}
+	byKey, _ := tags(list)
+	return byKey
+}
+
+// mergeItems keeps the baseline of the items that the update did not write. Providers add and remove policies and rules one by one, so
+// an item that somebody added outside of Slipway survives the update.
+func (u update) mergeItems(name string, was, now any) any {
+	t, path := u.shape(), []string{name, "*"}
+	old, _ := was.([]any)
+	live, _ := now.([]any)
+	sent, _ := u.sent[name].([]any)
+	sentBefore, _ := u.sentBefore[name].([]any)
+	declared := func(in []any, item any) bool {
+		return slices.ContainsFunc(in, func(want any) bool { return t.satisfies(path, want, item) })
+	}
+	among := func(list []any, item any) bool {
+		return slices.ContainsFunc(list, func(other any) bool { return text(t.plain(path, other)) == text(t.plain(path, item)) })
+	}
+	for _, want := range sent {
+		if (len(old) == 0 || !among(sentBefore, want)) && !slices.ContainsFunc(live, func(item any) bool { return t.satisfies(path, want, item) }) {
+			return now // AWS returns the new item in another form, so it can't be told from an item that was added outside.
+		}
+	}
+	merged := slices.DeleteFunc(slices.Clone(live), func(item any) bool { return !declared(sent, item) && !among(old, item) })
+	for _, item := range old {
+		// The SDK providers read back only the inline policies that the template names, and not those that were accepted.
+		accepted := name == "Policies" && !u.byCloudControl() && !declared(sentBefore, item)
+		if (declared(sent, item) || accepted) && !among(merged, item) {
+			merged = append(merged, item)
+		}
+	}
+	return merged
+}
+
+// redacted reports whether a value has a placeholder for a secret.
+func redacted(v any) bool { return strings.Contains(text(v), secret.Mask) || secret.HasReference(v) }
+
+// keys returns the keys of all the objects, sorted.
+func keys(objects ...map[string]any) []string {
+	var all []string
+	for _, object := range objects {
+		all = slices.AppendSeq(all, maps.Keys(object))
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}

@@ -1,0 +1,70 @@
+package planpolicy
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/ast"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// A type error is stored in the header of a run, whose size is limited.
+const (
+	mostMistakes      = 10
+	longestExpression = 4096 // bytes
+)
+
+// mistake is one finding of typeCheck. correction replaces the text at its place, and is empty when nothing obvious does.
+type mistake struct {
+	at                  literal
+	message, correction string
+}
+
+// typeError reports the mistakes of a policy. corrected is the expression without them, if each of them has a correction.
+type typeError struct{ message, corrected string }
+
+func (e *typeError) Error() string { return e.message }
+
+func newTypeError(env *cel.Env, p plan.Policy, tree *ast.AST, mistakes []mistake) *typeError {
+	var lines []string
+	for _, m := range mistakes[:min(len(mistakes), mostMistakes)] {
+		at := tree.SourceInfo().GetStartLocation(m.at.id)
+		lines = append(lines, fmt.Sprintf("%s:%d:%d: %s", p.Name, at.Line(), at.Column()+1, m.message))
+	}
+	if len(p.CEL) > longestExpression {
+		return &typeError{message: strings.Join(lines, "\n")}
+	}
+	e := &typeError{message: strings.Join(append(lines, "The expression is:", strings.TrimSpace(p.CEL)), "\n")}
+	// A correction is offered only if it passes the check.
+	corrected := correct(p.CEL, tree.SourceInfo(), mistakes)
+	if again, issues := env.Compile(corrected); issues.Err() == nil && len(typeCheck(again.NativeRep())) == 0 {
+		e.corrected = strings.TrimSpace(corrected)
+	}
+	return e
+}
+
+// correct applies the corrections to the text of a policy, from its end to its start so that the positions stay valid.
+func correct(source string, positions *ast.SourceInfo, mistakes []mistake) string {
+	start := func(m mistake) int {
+		at, _ := positions.GetOffsetRange(m.at.id)
+		return int(at.Start)
+	}
+	for _, m := range slices.SortedFunc(slices.Values(mistakes), func(a, b mistake) int { return cmp.Compare(start(b), start(a)) }) {
+		runes := []rune(source) // CEL counts code points
+		from := min(max(start(m), 0), len(runes))
+		head, tail := string(runes[:from]), string(runes[from:])
+		// The position of a field is that of its dot or of the has() around it, so the name comes at or after it.
+		found := regexp.MustCompile(`["']?\b` + regexp.QuoteMeta(m.at.text) + `\b["']?`).FindStringIndex(tail)
+		if found == nil || m.correction == "" {
+			continue
+		}
+		// A string keeps the quotes that its author chose.
+		source = head + tail[:found[0]] + strings.ReplaceAll(m.correction, "'", tail[found[0]:found[0]+1]) + tail[found[1]:]
+	}
+	return source
+}

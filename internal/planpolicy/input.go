@@ -1,0 +1,84 @@
+package planpolicy
+
+import (
+	"encoding/json"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// unknown stands for a value that the deploy decides.
+const unknown = "(known after deploy)"
+
+// input has the variables of a policy. The type check takes its fields from these structs, and docs/plans.md describes them.
+type input struct {
+	Command   string              `json:"command"`
+	Stack     stack               `json:"stack"`
+	Changes   []change            `json:"changes"`
+	Outputs   []diff.OutputChange `json:"outputs"`
+	Broadened []diff.Broadening   `json:"broadened"`
+}
+
+type stack struct {
+	Name    string `json:"name"`
+	Account string `json:"account"`
+	Region  string `json:"region"`
+}
+
+// change always has all its fields, so that a policy needs no has() for them.
+type change struct {
+	LogicalID           string                `json:"logicalId"`
+	Type                string                `json:"type"`
+	Action              diff.Action           `json:"action"`
+	Destructive         bool                  `json:"destructive"`
+	Speculative         bool                  `json:"speculative"`
+	Leftover            string                `json:"leftover"`
+	Stateful            bool                  `json:"stateful"`
+	Retain              bool                  `json:"retain"`
+	DeletionPolicy      string                `json:"deletionPolicy"`
+	UpdateReplacePolicy string                `json:"updateReplacePolicy"`
+	Changes             []diff.PropertyChange `json:"changes"`
+	Properties          any                   `json:"properties"`
+}
+
+// variables returns the input of a policy as JSON values.
+func variables(view plan.StackView, properties map[string]map[string]any) (values map[string]any, err error) {
+	in := input{
+		Command: view.Command, Stack: stack{Name: view.Stack, Account: view.Account, Region: view.Region},
+		Changes: []change{}, Outputs: append([]diff.OutputChange{}, view.Outputs...), Broadened: append([]diff.Broadening{}, view.Broadened...),
+	}
+	for _, c := range view.Changes {
+		in.Changes = append(in.Changes, change{
+			LogicalID: c.LogicalID, Type: c.Type, Action: c.Action, Destructive: c.Destructive(), Speculative: c.Speculative, Leftover: c.Leftover,
+			Stateful: c.Stateful, Retain: c.Retain, DeletionPolicy: c.DeletionPolicy, UpdateReplacePolicy: c.UpdateReplacePolicy,
+			Changes: append([]diff.PropertyChange{}, c.Changes...), Properties: known(properties[c.LogicalID]),
+		})
+	}
+	body, err := json.Marshal(in)
+	if err == nil {
+		err = json.Unmarshal(body, &values)
+	}
+	return values, err
+}
+
+// known is a value with a text in place of what is not known yet.
+func known(v any) any {
+	switch v := v.(type) {
+	case intrinsic.Unknown:
+		return unknown
+	case []any:
+		out := []any{}
+		for _, item := range v {
+			out = append(out, known(item))
+		}
+		return out
+	case map[string]any:
+		out := map[string]any{}
+		for name, field := range v {
+			out[name] = known(field)
+		}
+		return out
+	}
+	return v
+}

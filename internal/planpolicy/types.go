@@ -1,0 +1,108 @@
+package planpolicy
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+)
+
+// kind is the JSON kind of a value, as messages name it.
+type kind string
+
+const (
+	kindBool   kind = "a bool"
+	kindNumber kind = "a number"
+	kindString kind = "a string"
+	kindList   kind = "a list"
+	kindObject kind = "an object"
+	// kindNothing is the kind of the items of an empty list.
+	kindNothing kind = "nothing"
+)
+
+// valueType is what is known about the value of an expression before it is evaluated. A nil *valueType means that nothing is known.
+type valueType struct {
+	kind kind
+	// field is the name of the input's field that the value comes from.
+	field string
+	// allowed lists all the values that a string can have, where they are few.
+	allowed []string
+	// literals are the string literals of the policy that the value can be.
+	literals []literal
+	// item is the type of the items of a list, or of the keys of a map that the policy writes.
+	item *valueType
+	// fields are those of an object of the input.
+	fields map[string]*valueType
+}
+
+// literal is a name or a string in the text of a policy. id is its node in the syntax tree.
+type literal struct {
+	text string
+	id   int64
+}
+
+// allowedValues lists the values of the input's enumerations, by the name of their field.
+func allowedValues(field string) []string {
+	switch field {
+	case "action":
+		return []string{string(diff.ActionCreate), string(diff.ActionUpdate), string(diff.ActionReplace), string(diff.ActionDelete), string(diff.ActionNone)}
+	case "command":
+		// Policies see only deploy and destroy. The other two are commands as well, so a policy that exempts them is not misspelled.
+		return []string{"deploy", "destroy", "plan", "rollback"}
+	case "deletionPolicy", "updateReplacePolicy":
+		return []string{"Delete", "Retain", "RetainExceptOnCreate", "Snapshot", ""}
+	case "kind":
+		return []string{"add", "modify", "remove"}
+	case "replacement":
+		return []string{"always", "maybe", ""}
+	}
+	return nil
+}
+
+// typeOf describes a Go type of the input as it appears in JSON.
+func typeOf(t reflect.Type, field string) *valueType {
+	switch t.Kind() {
+	case reflect.Bool:
+		return &valueType{kind: kindBool, field: field}
+	case reflect.String:
+		return &valueType{kind: kindString, field: field, allowed: allowedValues(field)}
+	case reflect.Slice:
+		return &valueType{kind: kindList, field: field, item: typeOf(t.Elem(), "")}
+	case reflect.Struct:
+		object := &valueType{kind: kindObject, field: field, fields: map[string]*valueType{}}
+		for f := range t.Fields() {
+			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+			object.fields[name] = typeOf(f.Type, name)
+		}
+		return object
+	default:
+		return nil
+	}
+}
+
+// union is the type of a value that has one of two types.
+func union(a, b *valueType) *valueType {
+	switch {
+	case a == nil || b == nil:
+		return nil
+	case a == b || b.kind == kindNothing:
+		return a
+	case a.kind == kindNothing:
+		return b
+	case a.kind != b.kind:
+		return nil
+	case a.kind == kindList:
+		return &valueType{kind: kindList, item: union(a.item, b.item)}
+	case a.literals != nil && b.literals != nil:
+		return &valueType{kind: kindString, literals: slices.Concat(a.literals, b.literals)}
+	case a.allowed != nil && b.literals != nil:
+		// A default, as in p.?replacement.orValue("never"), is one more value.
+		wider := &valueType{kind: kindString, field: a.field, allowed: slices.Clone(a.allowed)}
+		for _, l := range b.literals {
+			wider.allowed = append(wider.allowed, l.text)
+		}
+		return wider
+	}
+	return &valueType{kind: a.kind}
+}

@@ -1,0 +1,99 @@
+package fakeaws
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// This file has one service for an SDK provider and one for custom resources. With them, saved data can hold an operation in
+// flight for each kind of provider. The sandbox serves the third kind, Cloud Control.
+
+// Stream is a Kinesis stream with default settings.
+type Stream struct {
+	Tags map[string]string `json:"tags"`
+}
+
+type kinesisRequest struct {
+	StreamName, StreamARN string
+	Tags                  map[string]string
+}
+
+func (c *Contents) kinesis(operation string, in kinesisRequest) (any, *Error) {
+	name := cmp.Or(in.StreamName, in.StreamARN[strings.LastIndex(in.StreamARN, "/")+1:])
+	stream, exists := c.Streams[name]
+	switch {
+	case operation == "CreateStream" && exists:
+		return nil, &Error{Code: "ResourceInUseException"}
+	case operation == "CreateStream":
+		stream = Stream{Tags: map[string]string{}}
+		c.Streams[name] = stream
+		fallthrough
+	case operation == "AddTagsToStream" && exists:
+		maps.Copy(stream.Tags, in.Tags)
+		return struct{}{}, nil
+	case !exists:
+		return nil, &Error{Code: "ResourceNotFoundException"}
+	case operation == "DeleteStream":
+		delete(c.Streams, name)
+		return struct{}{}, nil
+	case operation == "ListTagsForStream":
+		tags := []map[string]string{}
+		for key, value := range stream.Tags {
+			tags = append(tags, map[string]string{"Key": key, "Value": value})
+		}
+		return map[string]any{"Tags": tags}, nil
+	case operation == "DescribeStreamSummary":
+		status := "ACTIVE"
+		if c.Stalled {
+			status = "CREATING"
+		}
+		return map[string]any{"StreamDescriptionSummary": map[string]any{
+			"StreamName": name, "StreamARN": "arn:aws:kinesis:" + Region + ":" + Account + ":stream/" + name,
+			"StreamStatus": status, "OpenShardCount": 1, "RetentionPeriodHours": 24,
+		}}, nil
+	}
+	return nil, NotImplemented(operation)
+}
+
+// CustomRequest is a request to the handler of a custom resource.
+type CustomRequest struct {
+	RequestType       string
+	ResponseURL       string
+	StackID           string `json:"StackId"`
+	RequestID         string `json:"RequestId"`
+	LogicalResourceID string `json:"LogicalResourceId"`
+}
+
+// sns treats every topic as the handler of a custom resource, which responds with success.
+func (c *Contents) sns(w http.ResponseWriter, r *http.Request) {
+	var request CustomRequest
+	if r.FormValue("Action") != "Publish" || json.Unmarshal([]byte(r.FormValue("Message")), &request) != nil {
+		queryError(w, "InvalidAction", "only requests for custom resources can be published")
+		return
+	}
+	location, err := url.Parse(request.ResponseURL)
+	if err != nil {
+		queryError(w, "InvalidParameter", "the ResponseURL is not valid")
+		return
+	}
+	request.ResponseURL = location.Path
+	c.CustomRequests = append(c.CustomRequests, request)
+	if !c.Stalled {
+		c.Respond(request)
+	}
+	queryResult(w, "Publish", "")
+}
+
+// Respond writes the response of a custom resource's handler to S3.
+func (c *Contents) Respond(request CustomRequest) {
+	bucket, key, _ := strings.Cut(strings.TrimPrefix(request.ResponseURL, "/"), "/")
+	body, _ := json.Marshal(map[string]string{ // Strings can always be encoded.
+		"Status": "SUCCESS", "PhysicalResourceId": "custom",
+		"StackId": request.StackID, "RequestId": request.RequestID, "LogicalResourceId": request.LogicalResourceID,
+	})
+	c.Buckets[bucket][key] = NewObject(body)
+}

@@ -1,0 +1,92 @@
+package fakeaws
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"html"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// Object is the latest version of an S3 object. Text is kept apart from binary data so that a snapshot is readable.
+type Object struct {
+	Text     string    `json:"text,omitempty"`
+	Binary   []byte    `json:"binary,omitempty"`
+	Modified time.Time `json:"modified"`
+}
+
+// NewObject returns an object that was written just now.
+func NewObject(body []byte) Object {
+	o := Object{Modified: time.Now().UTC().Truncate(time.Second)}
+	if utf8.Valid(body) {
+		o.Text = string(body)
+	} else {
+		o.Binary = body
+	}
+	return o
+}
+
+// Body returns the content of the object.
+func (o Object) Body() []byte { return append([]byte(o.Text), o.Binary...) }
+
+// Version returns the version ID, which depends only on the content.
+func (o Object) Version() string { return fmt.Sprintf("%.16x", sha256.Sum256(o.Body())) }
+
+func (o Object) etag() string { return `"` + o.Version() + `"` }
+
+// s3 serves a path-style request.
+func (c *Contents) s3(w http.ResponseWriter, r *http.Request, body []byte) {
+	fail := func(status int, code string) {
+		w.WriteHeader(status)
+		fmt.Fprintf(w, "<Error><Code>%s</Code></Error>", code)
+	}
+	name, key, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+	bucket, bucketExists := c.Buckets[name]
+	object, exists := bucket[key]
+	ifMatch := r.Header.Get("If-Match")
+	switch {
+	case !bucketExists:
+		fail(http.StatusNotFound, "NoSuchBucket")
+	case key == "" && r.Method == http.MethodHead:
+		w.Header().Set("X-Amz-Bucket-Region", Region)
+	case key == "" && r.URL.Query().Has("list-type"):
+		list(w, bucket, r.URL.Query().Get("prefix"))
+	case key == "" || r.Method == http.MethodPost:
+		fail(http.StatusBadRequest, "NotImplemented")
+	case !exists && (ifMatch != "" || r.Method == http.MethodGet || r.Method == http.MethodHead):
+		fail(http.StatusNotFound, "NoSuchKey")
+	case ifMatch != "" && ifMatch != object.etag(), exists && r.Header.Get("If-None-Match") == "*":
+		fail(http.StatusPreconditionFailed, "PreconditionFailed")
+	case r.Method == http.MethodDelete:
+		delete(bucket, key)
+		w.WriteHeader(http.StatusNoContent)
+	case r.Method == http.MethodPut:
+		bucket[key] = NewObject(body)
+		identify(w, bucket[key])
+	default:
+		identify(w, object)
+		http.ServeContent(w, r, "", object.Modified, bytes.NewReader(object.Body()))
+	}
+}
+
+func identify(w http.ResponseWriter, o Object) {
+	w.Header().Set("ETag", o.etag())
+	w.Header().Set("X-Amz-Version-Id", o.Version())
+}
+
+// list responds to ListObjectsV2 with a single page.
+func list(w http.ResponseWriter, bucket map[string]Object, prefix string) {
+	fmt.Fprint(w, "<ListBucketResult>")
+	for _, key := range slices.Sorted(maps.Keys(bucket)) {
+		if o := bucket[key]; strings.HasPrefix(key, prefix) {
+			fmt.Fprintf(w, "<Contents><Key>%s</Key><ETag>%s</ETag><Size>%d</Size><LastModified>%s</LastModified></Contents>",
+				html.EscapeString(key), o.etag(), len(o.Text)+len(o.Binary), o.Modified.Format(time.RFC3339))
+		}
+	}
+	fmt.Fprint(w, "</ListBucketResult>")
+}

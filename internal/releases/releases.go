@@ -1,0 +1,121 @@
+// Package releases gives tests the data that released versions of Slipway have stored. The script make.sh writes that data, and
+// docs/compatibility.md explains when to run it.
+//
+// A release has one archive for each mode. An archive holds:
+//
+//	written     the time at which the release stopped writing
+//	project/    the working directory: the cloud assembly, cdk.json, a saved plan and, with --local, the folder .slipway
+//	cache/      the user's cache directory
+//	aws.json    the contents of a fakeaws.Cloud (not with --local)
+//	sandbox/    the simulated resources behind that cloud's Cloud Control API (not with --local)
+//
+// The file generate/app.go describes the stacks, and generate/scenario.go describes what was done to them.
+package releases
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// Mode is the mode in which a release was used.
+type Mode string
+
+// The modes. Each is the name of an archive.
+const (
+	Local        Mode = "local"
+	Direct       Mode = "direct"
+	ControlPlane Mode = "controlplane"
+)
+
+// Values that the generator uses and the tests expect.
+const (
+	// Password is the value of every NoEcho parameter. It protects nothing.
+	Password = "test-only-password"
+	// PartnerAccount has the stacks partner and partner-web, and the production environment of the rollout.
+	PartnerAccount = "222222222222"
+	// StagingAccount has the staging environment of the rollout.
+	StagingAccount = "111111111111"
+	// LargeEventRun is a run of the control plane with one event, whose message has LargeEventSize bytes.
+	LargeEventRun  = "20260101T000000000Z-0000b16e"
+	LargeEventSize = 400 << 10
+	// UploadKey, UploadBody and UploadPartSize describe a multipart upload that was interrupted after its first part.
+	UploadKey      = "uploads/developer/assemblies/interrupted.zip"
+	UploadBody     = "part one,part two"
+	UploadPartSize = 9
+	// InboxKey is the archive that was uploaded to an inbox, and InboxSequencer is the sequencer of its S3 event.
+	InboxKey       = "inbox/pipeline/app.zip"
+	InboxSequencer = "0A"
+)
+
+// Role returns the ARN of the execution role in an account.
+func Role(account string) string { return "arn:aws:iam::" + account + ":role/slipway-execution" }
+
+// UploadDigest returns the SHA-256 digest of UploadBody in hexadecimal.
+func UploadDigest() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(UploadBody))) }
+
+// Versions returns the releases that have data in dir, which is this package's directory testdata.
+func Versions(dir string) ([]string, error) {
+	entries, err := os.ReadDir(dir)
+	var versions []string
+	for _, e := range entries {
+		if e.IsDir() {
+			versions = append(versions, e.Name())
+		}
+	}
+	if err == nil && len(versions) == 0 {
+		err = fmt.Errorf("%s has no data of a release: %w", dir, fs.ErrNotExist)
+	}
+	return versions, err
+}
+
+// Unpack extracts an archive from dir, which is this package's directory testdata, into another directory. It returns the time at
+// which the data was written. Locks and approvals expire, so tests must set their clock relative to that time.
+func Unpack(dir, version string, mode Mode, into string) (written time.Time, err error) {
+	archive := filepath.Join(dir, version, string(mode)+".tar.gz")
+	if err := extract(archive, into); err != nil {
+		return written, fmt.Errorf("extracting %s: %w", archive, err)
+	}
+	text, err := os.ReadFile(filepath.Join(into, "written"))
+	if err != nil {
+		return written, err
+	}
+	return time.Parse(time.RFC3339, strings.TrimSpace(string(text)))
+}
+
+func extract(archive, into string) error {
+	file, err := os.Open(archive)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	plain, err := gzip.NewReader(file)
+	if err != nil {
+		return err
+	}
+	for entries := tar.NewReader(plain); ; {
+		entry, err := entries.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if entry.Typeflag != tar.TypeReg {
+			continue
+		}
+		body, err := io.ReadAll(entries)
+		path := filepath.Join(into, filepath.FromSlash(entry.Name))
+		if err := errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, body, entry.FileInfo().Mode())); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package sample
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+)
+
+var cases = []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}
+
+func TestEveryCaseRunsUnlessASampleIsRequested(t *testing.T) {
+	for _, stride := range []string{"", "0", "1"} {
+		t.Setenv(strideVariable, stride)
+		if got := Of(t, cases); !slices.Equal(got, cases) || Count(t, 7) != 7 {
+			t.Errorf("with %q it takes %v", stride, got)
+		}
+	}
+}
+
+func TestConsecutiveSeedsCoverEveryCaseOnce(t *testing.T) {
+	t.Setenv(strideVariable, "4")
+	var all []int
+	for seed := range 4 {
+		t.Setenv(seedVariable, strconv.Itoa(seed+17))
+		all = append(all, Of(t, cases)...)
+	}
+	if slices.Sort(all); !slices.Equal(all, cases) {
+		t.Errorf("four samples have %v", all)
+	}
+}
+
+func TestAShortSweepKeepsOneCase(t *testing.T) {
+	t.Setenv(strideVariable, "100")
+	if got := Of(t, cases); len(got) != 1 || Count(t, 0) != 0 {
+		t.Errorf("it takes %v", got)
+	}
+}

@@ -1,0 +1,189 @@
+// Package slot identifies resources that occupy a slot of another resource, the target: the policy of a queue, an inline policy of a
+// role, a rule of a security group. AWS knows such a resource only by its slot, so two resources with the same slot are the same thing
+// whatever their logical IDs, stacks or types are. The package does no I/O.
+package slot
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Slot is one place that a resource occupies.
+type Slot struct {
+	// Key is equal for the same slot within one account.
+	Key string
+	// Kind is equal for slots that differ only in their Parts.
+	Kind string
+	// Parts are the values that identify the slot, the target first. A slot of the account itself has none.
+	Parts []string
+	// Shared is true if the slot may have several holders.
+	Shared bool
+	// Pending is true if a part is a Placeholder. The Key then equals only that of a slot with the same placeholders.
+	Pending bool
+	// Secret is true if a part is redacted. The Key then says nothing.
+	Secret bool
+
+	// list is the list property that names the target, or "".
+	list string
+}
+
+// Placeholder stands for a value that only the deploy determines. Equal placeholders must resolve to equal values.
+type Placeholder string
+
+// redacted is what state has in place of a NoEcho value.
+const redacted = "***"
+
+// Occupies reports whether resources of a type occupy slots.
+func Occupies(typeName string) bool { return rules[typeName] != nil }
+
+// Of returns the slots of a resource in a region. It leaves out a slot if a property that identifies it is missing, or is neither a
+// scalar nor a Placeholder.
+func Of(region, typeName string, properties map[string]any) []Slot {
+	var slots []Slot
+	for _, r := range rules[typeName] {
+		names := strings.Fields(r.on)
+		targets, list := []any{nil}, ""
+		if len(names) > 0 {
+			targets = []any{properties[names[0]]}
+			if items, isList := targets[0].([]any); isList {
+				targets, list = items, names[0]
+			}
+		}
+		for _, target := range targets {
+			s, ok := r.slot(region, typeName, names, target, properties)
+			if s.list = list; ok && !slices.ContainsFunc(slots, s.Same) {
+				slots = append(slots, s)
+			}
+		}
+	}
+	return slots
+}
+
+// Same reports whether two slots have one key.
+func (s Slot) Same(other Slot) bool { return s.Key == other.Key }
+
+// MayBe reports whether a pending slot can turn out to be a known one.
+func (s Slot) MayBe(known Slot) bool {
+	return s.Kind == known.Kind && !slices.ContainsFunc(s.Parts, func(part string) bool { return !slices.Contains(known.Parts, part) })
+}
+
+func (r rule) slot(region, typeName string, names []string, target any, properties map[string]any) (Slot, bool) {
+	s := Slot{Kind: cmp.Or(r.kind, typeName), Shared: r.shared}
+	if r.global {
+		region = ""
+	}
+	key := []string{s.Kind, region}
+	for i, name := range names {
+		name, optional := strings.CutSuffix(name, "?")
+		value := properties[name]
+		if i == 0 {
+			value = target
+		}
+		switch value := value.(type) {
+		case Placeholder:
+			s.Pending, key = true, append(key, "?"+string(value))
+		case nil:
+			if !optional {
+				return s, false
+			}
+			key = append(key, canonical(typeName, name, "", properties))
+		default:
+			part, ok := text(value)
+			if !ok {
+				return s, false
+			}
+			s.Parts, key = append(s.Parts, part), append(key, canonical(typeName, name, part, properties))
+			s.Secret = s.Secret || strings.Contains(part, redacted)
+		}
+	}
+	s.Key = strings.Join(key, "\x00")
+	return s, true
+}
+
+func text(v any) (string, bool) {
+	switch v := v.(type) {
+	case string:
+		return v, true
+	case json.Number, int, float64:
+		return fmt.Sprint(v), true
+	}
+	return "", false
+}
+
+// protocols are the other spellings of protocols (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_IpPermission.html).
+var protocols = map[string]string{"1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6", "all": "-1"}
+
+func protocol(name string) string {
+	name = strings.ToLower(name)
+	return cmp.Or(protocols[name], name)
+}
+
+// canonical returns one spelling for the values of a property that AWS takes for the same.
+func canonical(typeName, property, value string, properties map[string]any) string {
+	switch property {
+	case "IpProtocol":
+		return protocol(value)
+	case "FromPort", "ToPort":
+		// A rule for all protocols covers all ports, whichever it names.
+		if name, _ := text(properties["IpProtocol"]); value == "" || protocol(name) == "-1" {
+			return "-1"
+		}
+	case "FunctionName", "TargetFunctionArn":
+		if _, name, isARN := strings.Cut(value, ":function:"); isARN {
+			return name
+		}
+	case "EventBusName":
+		return cmp.Or(value, "default")
+	}
+	if strings.HasPrefix(typeName, "AWS::IAM::") && property != "PolicyName" {
+		// The names of roles, users and groups are not case-sensitive.
+		return strings.ToLower(value)
+	}
+	return value
+}
+
+// Inline returns the slots that a resource fills on itself: the Policies of a role, the rules of a security group.
+func Inline(region, typeName, physicalID string, properties map[string]any) []Slot {
+	var slots []Slot
+	for _, r := range inlineRules[typeName] {
+		items, _ := properties[r.property].([]any)
+		for _, item := range items {
+			if fields, ok := item.(map[string]any); ok {
+				fields = maps.Clone(fields)
+				fields[r.target] = physicalID
+				slots = append(slots, Of(region, r.like, fields)...)
+			}
+		}
+	}
+	return slots
+}
+
+// Without returns the properties of a resource that no longer lists the targets of some of its slots. ok is false if one of these
+// targets is not an item of a list.
+func Without(properties map[string]any, slots []Slot) (rest map[string]any, ok bool) {
+	rest = maps.Clone(properties)
+	for _, s := range slots {
+		items, isList := rest[s.list].([]any)
+		if !isList {
+			return nil, false
+		}
+		rest[s.list] = slices.DeleteFunc(slices.Clone(items), func(item any) bool { return item == s.Parts[0] })
+	}
+	return rest, true
+}
+
+// String describes the slot for a message: "queue policy (https://sqs…)".
+func (s Slot) String() string {
+	if s.Pending || len(s.Parts) == 0 {
+		return s.Kind
+	}
+	parts := s.Parts
+	if s.Kind == "AWS::SNS::Subscription" {
+		parts = parts[:2] // the endpoint may be a URL with a password
+	}
+	return s.Kind + " (" + strings.Join(parts, ", ") + ")"
+}

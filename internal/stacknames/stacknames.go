@@ -1,0 +1,120 @@
+// Package stacknames names stacks for people. A stack is identified by its account, region and name, but most teams have one account
+// in view at a time. Output therefore shows the account only if the stacks that it lists are in several.
+package stacknames
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Set is the stacks that are shown together. The zero value is empty and ready to use.
+type Set struct {
+	accounts map[string]bool
+	byName   map[string][]runlog.StackRef
+}
+
+// Of returns the set of the given stacks.
+func Of(refs ...runlog.StackRef) *Set {
+	s := &Set{}
+	for _, ref := range refs {
+		s.Add(ref)
+	}
+	return s
+}
+
+// OfRuns returns the set of the stacks that the runs worked on.
+func OfRuns(runs []runlog.Header) *Set {
+	s := &Set{}
+	for _, h := range runs {
+		s.Add(h.Stack)
+	}
+	return s
+}
+
+// OfPlans returns the set of the planned stacks.
+func OfPlans(plans []plan.StackView) *Set {
+	s := &Set{}
+	for _, v := range plans {
+		s.Add(Planned(v))
+	}
+	return s
+}
+
+// Planned returns the stack that a plan is for.
+func Planned(v plan.StackView) runlog.StackRef {
+	return runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}
+}
+
+// OfEvent returns the stack that an event is about. Events of release 0.2.0 and earlier have no account.
+func OfEvent(e runlog.Event) runlog.StackRef {
+	return runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
+}
+
+var identity = regexp.MustCompile(`([0-9]{12})/([a-z0-9-]+)/([^/]+)$`)
+
+// OfOperation returns the stack that an operation of a deployment works on, if the operation's ID says so. It does for a stack whose name
+// occurs twice in the deployment. A stack that was skipped has no run and no events of its own that would name its account.
+func OfOperation(id string) (stack runlog.StackRef, ok bool) {
+	m := identity.FindStringSubmatch(id)
+	if m == nil {
+		return stack, false
+	}
+	return runlog.StackRef{Account: m[1], Region: m[2], Name: m[3]}, true
+}
+
+// Add adds a stack. It ignores one without a name or without an account.
+func (s *Set) Add(ref runlog.StackRef) {
+	if ref.Name == "" || ref.Account == "" || slices.Contains(s.byName[ref.Name], ref) {
+		return
+	}
+	if s.byName == nil {
+		s.accounts, s.byName = map[string]bool{}, map[string][]runlog.StackRef{}
+	}
+	s.accounts[ref.Account], s.byName[ref.Name] = true, append(s.byName[ref.Name], ref)
+}
+
+// SeveralAccounts reports whether the stacks are in more than one account.
+func (s *Set) SeveralAccounts() bool { return len(s.accounts) > 1 }
+
+// Account returns the stack's account if it has to be shown, and otherwise "".
+func (s *Set) Account(ref runlog.StackRef) string {
+	if !s.SeveralAccounts() {
+		return ""
+	}
+	return ref.Account
+}
+
+// Label returns the stack's name if all stacks are in one account. Otherwise it returns "account/name", or "account/region/name" if the
+// account has that name in several regions.
+func (s *Set) Label(ref runlog.StackRef) string {
+	if s.Account(ref) == "" || ref.Name == "" {
+		return ref.Name
+	}
+	otherRegion := func(other runlog.StackRef) bool { return other.Account == ref.Account && other.Region != ref.Region }
+	if ref.Region != "" && slices.ContainsFunc(s.byName[ref.Name], otherRegion) {
+		return ref.String()
+	}
+	return ref.Account + "/" + ref.Name
+}
+
+// Environment returns the stack's region, or "account, region" if the account has to be shown.
+func (s *Set) Environment(ref runlog.StackRef) string {
+	if s.Account(ref) == "" {
+		return ref.Region
+	}
+	return ref.Account + ", " + ref.Region
+}
+
+// Key returns a text that no other stack of the set has: the name if it is unique, and otherwise "account/region/name".
+func (s *Set) Key(ref runlog.StackRef) string {
+	if len(s.byName[ref.Name]) > 1 {
+		return ref.String()
+	}
+	return ref.Name
+}
+
+// Named returns the stacks that have a name, in the order in which they were added.
+func (s *Set) Named(name string) []runlog.StackRef { return slices.Clone(s.byName[name]) }

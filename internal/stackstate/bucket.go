@@ -1,0 +1,140 @@
+// Package stackstate finds the state of a stack by its account, region and name. Package state knows the files and their formats,
+// but its keys have no account. The engine and the command line therefore reach state only through this package.
+//
+// Stacks of the bucket's own account use cdkd's keys, which this package calls the shared keys. Stacks of another account use the same
+// keys below a prefix for that account. Releases up to 0.2.0 stored every stack under the shared keys. Such a stack stays there until
+// the own account deploys a stack with the same name and region, and is then moved to its account's prefix.
+//
+// A run looks up the address of each stack once, with Locate, and keeps it. It confirms the address under the stack's lock.
+package stackstate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// concurrentReads limits the requests of a search through the bucket.
+const concurrentReads = 16
+
+// Runs reads the headers of runs. They name the account of state that does not name one itself.
+type Runs interface {
+	Header(ctx context.Context, runID string) (runlog.Header, error)
+}
+
+// Bucket holds the state of the stacks of all accounts. It is safe for concurrent use.
+type Bucket struct {
+	shared *state.Store
+	runs   Runs
+}
+
+// New returns the bucket behind a store. If the store names no account, every stack uses the shared keys.
+func New(store *state.Store, runs Runs) Bucket { return Bucket{shared: store, runs: runs} }
+
+// Account returns the bucket's own account.
+func (b Bucket) Account() string { return b.shared.Account }
+
+// Prefix returns the prefix of the shared keys.
+func (b Bucket) Prefix() string { return b.shared.OwnPrefix() }
+
+// Through returns the same bucket with its objects wrapped.
+func (b Bucket) Through(wrap func(objectstore.Store) objectstore.Store) Bucket {
+	store := *b.shared
+	store.Objects = wrap(store.Objects)
+	return New(&store, b.runs)
+}
+
+// Of returns the files at an address.
+func (b Bucket) Of(at runlog.StateAddress) Files {
+	store := b.shared
+	if at.AccountPrefix {
+		store = store.OfAccount(at.Account)
+	}
+	return Files{StateAddress: at, bucket: b, store: store}
+}
+
+func (b Bucket) isOwn(account string) bool { return b.Account() == "" || account == b.Account() }
+
+// List returns the addresses of all stacks that have state, ordered by name, account and region. State that names no account is listed
+// for the own account.
+func (b Bucket) List(ctx context.Context) ([]runlog.StateAddress, error) {
+	return b.list(ctx, "state.json", b.shared.List)
+}
+
+// ListJournals is List for the stacks that have a rollback journal.
+func (b Bucket) ListJournals(ctx context.Context) ([]runlog.StateAddress, error) {
+	return b.list(ctx, "rollback-journal.json", b.shared.ListJournals)
+}
+
+// ListLocks is List for the locked stacks of one name. It includes stacks whose first deploy has not saved any state.
+func (b Bucket) ListLocks(ctx context.Context, name string) ([]runlog.StateAddress, error) {
+	all, err := b.list(ctx, "lock.json", func(ctx context.Context) (refs []state.Ref, err error) {
+		regions, err := b.shared.LockedRegions(ctx, name)
+		for _, region := range regions {
+			refs = append(refs, state.Ref{Stack: name, Region: region})
+		}
+		return refs, err
+	})
+	return slices.DeleteFunc(all, func(at runlog.StateAddress) bool { return at.Name != name }), err
+}
+
+// list returns the stacks that have a file below an account's prefix, and those that listShared finds under the shared keys.
+func (b Bucket) list(ctx context.Context, file string, listShared func(context.Context) ([]state.Ref, error)) ([]runlog.StateAddress, error) {
+	refs, err := listShared(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]runlog.StateAddress, len(refs))
+	var prefixed []runlog.StateAddress
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(concurrentReads)
+	group.Go(func() (err error) {
+		prefixed, err = b.listPrefixed(ctx, file)
+		return err
+	})
+	for i, ref := range refs {
+		group.Go(func() error {
+			account, _, err := b.sharedAccount(ctx, ref.Stack, ref.Region)
+			all[i].StackRef = runlog.StackRef{Account: cmp.Or(account, b.Account()), Region: ref.Region, Name: ref.Stack}
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	// An interrupted move leaves a stack at both addresses. The one below the account's prefix counts.
+	all = append(prefixed, all...)
+	slices.SortStableFunc(all, func(x, y runlog.StateAddress) int {
+		return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.Account, y.Account), cmp.Compare(x.Region, y.Region))
+	})
+	return slices.CompactFunc(all, func(x, y runlog.StateAddress) bool { return x.StackRef == y.StackRef }), nil
+}
+
+func (b Bucket) listPrefixed(ctx context.Context, file string) ([]runlog.StateAddress, error) {
+	base := b.Prefix() + "/" + state.AccountsFolder + "/"
+	infos, err := b.shared.Objects.List(ctx, base)
+	if err != nil {
+		return nil, fmt.Errorf("listing the stacks of other accounts: %w", err)
+	}
+	var all []runlog.StateAddress
+	for _, info := range infos {
+		if parts := strings.Split(strings.TrimPrefix(info.Key, base), "/"); len(parts) == 4 && parts[3] == file {
+			all = append(all, runlog.StateAddress{StackRef: runlog.StackRef{Account: parts[0], Name: parts[1], Region: parts[2]}, AccountPrefix: true})
+		}
+	}
+	return all, nil
+}
+
+// ListAccount is List for the stacks of one account.
+func (b Bucket) ListAccount(ctx context.Context, account string) ([]runlog.StateAddress, error) {
+	all, err := b.List(ctx)
+	return slices.DeleteFunc(all, func(at runlog.StateAddress) bool { return cmp.Or(at.Account, account) != account }), err
+}

@@ -1,0 +1,67 @@
+package stackstate
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const exportedVersion = 1
+
+// exportedFile records that `slipway export` has handed a stack to CloudFormation. It outlives the stack's state.
+type exportedFile struct {
+	Version int `json:"version"`
+	// StackID identifies CloudFormation's stack, so the file has no effect once that stack is deleted.
+	StackID string `json:"stackId"`
+}
+
+// exportedKey has the account in it for every stack, because the file must stay in place when a state is moved.
+func (f Files) exportedKey() string {
+	return "slipway/exported/" + f.Account + "/" + state.Region(f.Region) + "/" + f.Name + ".json"
+}
+
+// ExportedTo returns the ID of the CloudFormation stack that this stack was last exported to, or "".
+func (f Files) ExportedTo(ctx context.Context) (string, error) {
+	id, _, err := f.loadExported(ctx)
+	return id, err
+}
+
+func (f Files) loadExported(ctx context.Context) (stackID, etag string, err error) {
+	obj, err := f.store.Objects.Get(ctx, f.exportedKey())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return "", "", nil
+	}
+	if err != nil {
+		return "", "", fmt.Errorf("reading %s: %w", f.exportedKey(), err)
+	}
+	var file exportedFile
+	if json.Unmarshal(obj.Body, &file) != nil || file.Version != exportedVersion || file.StackID == "" {
+		return "", "", diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the record of the stack's export to CloudFormation can't be read",
+			Detail: fmt.Sprintf("the object %s of the state bucket is damaged, or its version is not %d", f.exportedKey(), exportedVersion),
+			Next:   "Use the release that exported the stack. If CloudFormation no longer has the stack, delete that object.",
+		}}
+	}
+	return file.StackID, obj.ETag, nil
+}
+
+// MarkExported records the CloudFormation stack that now has the stack's resources. It is idempotent.
+func (f Files) MarkExported(ctx context.Context, stackID string) error {
+	before, etag, err := f.loadExported(ctx)
+	if err != nil || before == stackID {
+		return err
+	}
+	body, err := json.Marshal(exportedFile{Version: exportedVersion, StackID: stackID})
+	if err == nil {
+		_, err = f.store.Objects.Put(ctx, f.exportedKey(), body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
+	}
+	if err != nil {
+		return fmt.Errorf("writing %s: %w", f.exportedKey(), err)
+	}
+	return nil
+}

@@ -1,0 +1,95 @@
+package stackstate
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// UpdateExports records the stack's exports in the index of its region; nil removes them. cdkd reads the index of its command's region
+// instead, so that one is updated too.
+func (f Files) UpdateExports(ctx context.Context, commandRegion string, exports map[string]any) error {
+	err := f.store.UpdateExports(ctx, f.Region, f.Name, f.Region, exports)
+	if commandRegion == "" || state.Region(commandRegion) == state.Region(f.Region) {
+		return err
+	}
+	return errors.Join(err, f.store.UpdateExports(ctx, commandRegion, f.Name, f.Region, exports))
+}
+
+// searched is a store, and the stacks in it that a search may consider.
+type searched struct {
+	*state.Store
+	scope    state.Scope
+	prefixed bool
+}
+
+// accountStores returns the stores that hold the stacks of this stack's account. With sameRegion the scopes leave out other regions.
+func (f Files) accountStores(sameRegion bool) []searched {
+	regionFits := func(ref state.Ref) bool { return !sameRegion || ref.Region == state.Region(f.Region) }
+	inRegion := func(_ context.Context, ref state.Ref) (bool, error) { return regionFits(ref), nil }
+	inAccount := func(ctx context.Context, ref state.Ref) (bool, error) {
+		other, err := f.bucket.notOf(ctx, f.Account, ref)
+		return !other, err
+	}
+	if f.bucket.isOwn(f.Account) {
+		// Nearly all stacks under the shared keys are in scope, so only the matches are checked.
+		return []searched{{Store: f.bucket.shared, scope: state.Scope{Read: inRegion, Match: inAccount}}}
+	}
+	inBoth := func(ctx context.Context, ref state.Ref) (bool, error) {
+		if !regionFits(ref) {
+			return false, nil
+		}
+		return inAccount(ctx, ref)
+	}
+	return []searched{
+		{Store: f.bucket.shared.OfAccount(f.Account), scope: state.Scope{Read: inRegion}, prefixed: true},
+		{Store: f.bucket.shared, scope: state.Scope{Read: inBoth}},
+	}
+}
+
+// LookupExport finds an export in the stack's account and region, and the address of the stack that has it. The stack's own exports do
+// not count. It returns state.ErrNotFound if there is none.
+func (f Files) LookupExport(ctx context.Context, name string) (found state.Export, at runlog.StateAddress, err error) {
+	stores := f.accountStores(true)
+	if len(stores) > 1 {
+		stores = append(stores, stores[0]) // the producer may be moved to the account's prefix during the search
+	}
+	for _, s := range stores {
+		if found, err = s.LookupExportIn(ctx, s.scope, f.Region, name, f.ref()); !state.IsNotFound(err) {
+			ref := runlog.StackRef{Account: f.Account, Region: found.ProducerRegion, Name: found.ProducerStack}
+			return found, runlog.StateAddress{StackRef: ref, AccountPrefix: s.prefixed}, err
+		}
+	}
+	return found, at, err
+}
+
+// ExportOwners returns the other stacks of the account and region that already export some of these names.
+func (f Files) ExportOwners(ctx context.Context, names []string) (map[string]state.Ref, error) {
+	owners := map[string]state.Ref{}
+	for _, s := range f.accountStores(true) {
+		found, err := s.ExportOwnersIn(ctx, s.scope, names, f.ref())
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(owners, found)
+	}
+	return owners, nil
+}
+
+// FindImporters returns the stacks of the account that import some of the named exports of this stack, or any of them if no name is
+// given. unread are the stacks whose imports can't be read.
+func (f Files) FindImporters(ctx context.Context, exportNames []string) (found []state.Importer, unread []state.Unread, err error) {
+	// The shared keys come first, so that a stack is not missed while it is moved.
+	for _, s := range slices.Backward(f.accountStores(false)) {
+		more, moreUnread, err := s.FindImportersIn(ctx, s.scope, f.Name, f.Region, exportNames)
+		if err != nil {
+			return nil, nil, err
+		}
+		found, unread = slices.Concat(found, more), slices.Concat(unread, moreUnread)
+	}
+	return found, unread, nil
+}

@@ -1,0 +1,238 @@
+package stackstate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Locate returns the address of a stack's state. A nested stack is stored like its outermost parent. Locate reads nothing for a stack of
+// the own account, so the caller has to ask Files.Occupant whether the state at that address is really the stack's.
+//
+// assumed is the account that the user has named for state without an account. Without it such state is returned, and Occupant
+// asks for it.
+func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string) (runlog.StateAddress, error) {
+	at := runlog.StateAddress{StackRef: ref}
+	if folder, _, _ := strings.Cut(ref.Name, "/"); folder == state.AccountsFolder || strings.Contains(ref.Account+ref.Region, "/") {
+		return at, diag.Diagnostics{{
+			Severity: diag.Error, Summary: fmt.Sprintf("%q does not name a stack", state.Printable(ref.String())),
+			Next: "Check the stack's name, account and region.",
+		}}
+	}
+	if b.isOwn(ref.Account) {
+		return at, nil
+	}
+	outermost := state.OutermostStack(ref.Name)
+	// The shared keys are read first. A move that finishes in between is then seen at the account's prefix.
+	account, used, err := b.sharedAccount(ctx, outermost, ref.Region)
+	if err != nil {
+		return at, err
+	}
+	if !used || cmp.Or(account, assumed, ref.Account) != ref.Account {
+		at.AccountPrefix = true
+		return at, nil
+	}
+	etag, err := b.shared.OfAccount(ref.Account).ETag(ctx, outermost, ref.Region)
+	at.AccountPrefix = etag != ""
+	return at, err
+}
+
+// Find returns the files of a stack for a caller that only reads them. Where the shared keys hold another account's stack, it returns
+// files that are empty. State that names no account counts as the own account's.
+func (b Bucket) Find(ctx context.Context, ref runlog.StackRef) (Files, error) {
+	at, err := b.Locate(ctx, ref, b.Account())
+	if err != nil || !b.isOwn(ref.Account) {
+		return b.Of(at), err
+	}
+	at.AccountPrefix, err = b.notOf(ctx, ref.Account, state.Ref{Stack: ref.Name, Region: ref.Region})
+	return b.Of(at), err
+}
+
+// notOf reports whether the shared keys of a stack hold the state of another account than the given one.
+func (b Bucket) notOf(ctx context.Context, account string, ref state.Ref) (bool, error) {
+	owner, _, err := b.sharedAccount(ctx, ref.Stack, ref.Region)
+	return cmp.Or(owner, b.Account(), account) != account, err
+}
+
+// Occupant returns the account whose stack is stored at this address, if that is not the address's own account. rec and sidecar are
+// what the caller has loaded from the address. assumed is as for Locate.
+func (f Files) Occupant(ctx context.Context, rec *state.Record, sidecar *state.Sidecar, assumed string) (string, error) {
+	if f.AccountPrefix {
+		return "", nil
+	}
+	account, err := f.bucket.accountOf(ctx, rec, sidecar)
+	if err != nil {
+		return "", err
+	}
+	if account == "" && rec != nil {
+		if account = assumed; account == "" && !f.bucket.isOwn(f.Account) {
+			return "", f.unknownAccount()
+		}
+	}
+	if account == f.Account {
+		return "", nil
+	}
+	return account, nil
+}
+
+func (f Files) unknownAccount() error {
+	return diag.Diagnostics{{
+		Severity: diag.Error, Stack: f.Name, Account: f.Account,
+		Summary: fmt.Sprintf("the state of stack %s in %s does not say which account it belongs to", f.Name, f.Region),
+		Detail:  "an earlier release or cdkd wrote it, and its resources have no ARNs that name one account",
+		Next: fmt.Sprintf("Find the resources that `slipway state show %s` lists. Then repeat the command with --state-account and their account: "+
+			"%s to use this state, or %s to keep it for the bucket's own account.", f.Name, f.Account, f.bucket.Account()),
+	}}
+}
+
+// Confirm checks under the stack's lock that Locate would still return this address. exists says whether the address has state or a
+// sidecar.
+// Without the check, a run that has waited for the lock could create a second copy of a stack that was moved or deployed meanwhile.
+func (f Files) Confirm(ctx context.Context, exists bool) error {
+	nested := f.Name != state.OutermostStack(f.Name)
+	if f.bucket.isOwn(f.Account) || f.AccountPrefix && (exists || nested) {
+		return nil
+	}
+	assumed := f.Account // for state without an account, the choice that led to this address still holds
+	if f.AccountPrefix {
+		assumed = f.bucket.Account()
+	}
+	now, err := f.bucket.Locate(ctx, f.StackRef, assumed)
+	if err == nil && (now.AccountPrefix != f.AccountPrefix || !exists && !f.AccountPrefix && !nested) {
+		err = f.moved()
+	}
+	return err
+}
+
+func (f Files) moved() diag.Diagnostics {
+	return diag.Diagnostics{{
+		Severity: diag.Error, Stack: f.Name, Account: f.Account,
+		Summary: fmt.Sprintf("the state of stack %s in %s has changed its place since the run was submitted", f.Name, f.Region),
+		Next:    "Nothing was changed. Run the command again.",
+	}}
+}
+
+// Occupied is the error for a run that finds another account's stack at this address and can't move it.
+func (f Files) Occupied(occupant string) diag.Diagnostics {
+	if f.bucket.Account() != "" {
+		return f.moved()
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Stack: f.Name, Summary: "stack " + f.Name + " is deployed in account " + occupant + ", not in " + f.Account,
+		Detail: "the store does not name the bucket's own account, so it holds one stack for a name and region",
+		Next:   "Pass --account " + occupant + ".",
+	}}
+}
+
+// sharedAccount returns the account of the stack under the shared keys, or "" if nothing names it. used is false if the keys are free.
+// The state itself is read only if the sidecar names no account.
+func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account string, used bool, err error) {
+	sidecar, _, err := b.shared.LoadSidecar(ctx, name, region)
+	if err != nil && !unreadable(err) && !state.IsNotFound(err) {
+		return "", false, err
+	}
+	if sidecar != nil && sidecar.Next.Account != "" {
+		return sidecar.Next.Account, true, nil
+	}
+	rec, _, _, err := b.shared.LoadLenient(ctx, name, region)
+	switch {
+	case state.IsNotFound(err):
+		// A move or a destroy deletes the sidecar after the state.
+		if account, err = b.accountOf(ctx, nil, sidecar); account == "" && err == nil {
+			account, err = b.lockAccount(ctx, name, region)
+		}
+		return account, account != "", err
+	case err != nil && !unreadable(err):
+		return "", false, err
+	}
+	if sidecar == nil {
+		// A first deploy may have saved both files since the sidecar was read. It saves the sidecar first.
+		if sidecar, _, err = b.shared.LoadSidecar(ctx, name, region); err != nil && !unreadable(err) && !state.IsNotFound(err) {
+			return "", false, err
+		}
+	}
+	account, err = b.accountOf(ctx, rec, sidecar)
+	return account, true, err
+}
+
+// lockAccount returns the account of the run that holds a shared lock. A first deploy has resources before it has state.
+func (b Bucket) lockAccount(ctx context.Context, name, region string) (string, error) {
+	held, err := b.shared.ReadLock(ctx, name, region)
+	if state.IsNotFound(err) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	runID, _ := state.RunOfOwner(held.Owner)
+	return b.runAccount(ctx, runID)
+}
+
+// accountOf works out the account of state under the shared keys: from the sidecar, else from the run that saved it, else from the
+// ARNs of its resources. It returns "" if none of them names one.
+func (b Bucket) accountOf(ctx context.Context, rec *state.Record, sidecar *state.Sidecar) (string, error) {
+	if sidecar != nil {
+		if sidecar.Next.Account != "" {
+			return sidecar.Next.Account, nil
+		}
+		runID := sidecar.Next.RunID
+		if runID == "" && len(sidecar.Cleanup) > 0 {
+			runID = sidecar.Cleanup[0].RunID // a failed first deploy can leave a resource to clean up and no state
+		}
+		if account, err := b.runAccount(ctx, runID); account != "" || err != nil {
+			return account, err
+		}
+	}
+	if rec == nil {
+		return "", nil
+	}
+	return arnAccount(rec, b.Account()), nil
+}
+
+func (b Bucket) runAccount(ctx context.Context, runID string) (string, error) {
+	if runID == "" || b.runs == nil {
+		return "", nil
+	}
+	h, err := b.runs.Header(ctx, runID)
+	if errors.Is(err, runlog.ErrNotFound) || format.IsRefused(err) {
+		return "", nil
+	}
+	return h.Stack.Account, err
+}
+
+// arnAccount returns the account that the ARNs of a stack's resources name: own if any of them does, and "" if they name none or several.
+func arnAccount(rec *state.Record, own string) string {
+	found, several := "", false
+	for _, r := range rec.Resources {
+		id, _ := r.Attributes["Arn"].(string)
+		parsed, err := arn.Parse(cmp.Or(id, r.PhysicalID))
+		// A custom resource may return any ARN, and the ARN of a subscription has the topic's account.
+		if err != nil || len(parsed.AccountID) != len("123456789012") || provider.IsCustom(r.ResourceType) || r.ResourceType == "AWS::SNS::Subscription" {
+			continue
+		}
+		if parsed.AccountID == own {
+			return own
+		}
+		found, several = parsed.AccountID, several || found != "" && found != parsed.AccountID
+	}
+	if several {
+		return ""
+	}
+	return found
+}
+
+// unreadable reports whether a file exists and is damaged or too new.
+func unreadable(err error) bool {
+	_, newer := errors.AsType[*state.VersionError](err)
+	return newer || state.IsDamaged(err)
+}

@@ -1,0 +1,247 @@
+package stackstate
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Mover moves a stack of another account, with its nested stacks, from the shared keys to its account's prefix.
+//
+// The run that moves it holds the shared lock, lists the stack in its header, and takes the lock at the new address. Whoever ends that
+// run calls Finish before releasing the shared lock, so no other run sees a partial move. The files are copied byte for byte. The
+// outermost stack's state is copied last, which makes Locate return the new address. Then the old files are deleted. Every step is
+// conditional and idempotent.
+type Mover struct {
+	Bucket Bucket
+	Log    runlog.Store
+}
+
+// MakeRoom moves the stack of account occupant that has the keys of a stack of the own account. h is the run that holds the shared lock.
+// MakeRoom returns its current header. A diag.Diagnostics error means that nothing was moved.
+func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.StackRef, occupant string) (runlog.Header, error) {
+	if stack.Account = occupant; !slices.Contains(h.Moving, stack) {
+		if err := m.checkIdle(ctx, stack); err != nil {
+			return h, err
+		}
+		next := h
+		next.Moving = append(slices.Clone(h.Moving), stack)
+		stored, err := m.Log.UpdateHeader(ctx, next)
+		if err != nil {
+			return h, fmt.Errorf("recording that run %s moves stack %s: %w", h.RunID, stack.Name, err)
+		}
+		h = stored
+	}
+	return h, move{m.Bucket, stack, h.Owner}.run(ctx)
+}
+
+// checkIdle refuses to move a stack that still has a run whose lock was forced. Recovering that run writes the state without a lock.
+func (m Mover) checkIdle(ctx context.Context, stack runlog.StackRef) error {
+	open, err := m.Log.ListRuns(ctx, runlog.Filter{Stack: stack, Open: true})
+	if err != nil {
+		return fmt.Errorf("listing the open runs of stack %s: %w", stack, err)
+	}
+	for _, h := range open {
+		if h.Status != runlog.StatusNew && h.Result == "" && !h.AccountPrefix {
+			return move{Stack: stack}.refusal("its run "+h.RunID+" has lost the lock and has not ended",
+				"Wait until that run has ended or has been recovered, then run the command again.")
+		}
+	}
+	return nil
+}
+
+// Finish completes the moves that a run has begun, and releases their locks at the new addresses.
+func (m Mover) Finish(ctx context.Context, h runlog.Header) error {
+	for _, stack := range h.Moving {
+		if err := (move{m.Bucket, stack, h.Owner}).complete(ctx); !ended(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// ended reports whether a move that returned err is over, so that another attempt would change nothing.
+func ended(err error) bool {
+	_, refused := errors.AsType[diag.Diagnostics](err)
+	return err == nil || refused || errors.Is(err, state.ErrLockLost)
+}
+
+// move is the move of one stack by the run whose lock owner is Owner.
+type move struct {
+	Bucket Bucket
+	Stack  runlog.StackRef
+	Owner  string
+}
+
+func (m move) ends() (from, to Files) {
+	return m.Bucket.Of(runlog.StateAddress{StackRef: m.Stack}), m.Bucket.Of(runlog.StateAddress{StackRef: m.Stack, AccountPrefix: true})
+}
+
+func (m move) run(ctx context.Context) error {
+	_, to := m.ends()
+	_, err := to.Acquire(ctx, m.Owner, "move")
+	if locked := state.AsLocked(err); locked != nil && locked.Holder.Owner != m.Owner {
+		return m.refusal("its lock in that account is held by "+locked.Standing.Who(), "Wait for that run to end, then run the command again.")
+	} else if locked == nil && err != nil {
+		return err
+	}
+	return m.complete(ctx)
+}
+
+func (m move) complete(ctx context.Context) error {
+	from, to := m.ends()
+	lock, err := to.Attach(ctx, m.Owner)
+	if err != nil {
+		return err
+	}
+	if _, err = from.Attach(ctx, m.Owner); err == nil {
+		err = m.transfer(ctx)
+	}
+	if !ended(err) {
+		return err // the lock stays, so that the next attempt continues
+	}
+	if released := lock.Release(ctx); released != nil && !errors.Is(released, state.ErrLockLost) {
+		return released
+	}
+	return err
+}
+
+// movedFile is an object under the shared keys, and its new key.
+type movedFile struct {
+	objectstore.Object
+	from, to string
+}
+
+func (m move) transfer(ctx context.Context) error {
+	from, to := m.ends()
+	files, stacks, err := m.read(ctx)
+	if err != nil {
+		return err
+	}
+	// This is asked after the files were read. A late repeat of the move must not take the files of the stack that has the key by now.
+	account, _, err := m.Bucket.sharedAccount(ctx, m.Stack.Name, m.Stack.Region)
+	if err != nil || len(files) == 0 || cmp.Or(account, m.Stack.Account) != m.Stack.Account {
+		return err
+	}
+	// The outermost stack's sidecar and state come last, and the others keep their order.
+	last := []string{from.store.SidecarKey(from.Name, from.Region), from.StateKey()}
+	slices.SortStableFunc(files, func(a, b movedFile) int { return slices.Index(last, a.from) - slices.Index(last, b.from) })
+	copied, err := to.store.Objects.Get(ctx, to.StateKey())
+	switch outermost := files[len(files)-1]; {
+	case errors.Is(err, objectstore.ErrNotFound):
+		err = m.copy(ctx, files)
+	case err == nil && outermost.from == from.StateKey() && !bytes.Equal(outermost.Body, copied.Body):
+		err = m.refusal(fmt.Sprintf("it has different state at %s and at %s, probably because an earlier release deployed it again", outermost.from, outermost.to),
+			"Upgrade every user of --direct. Compare both files, and remove the one that you don't need from the bucket, with its sidecar.")
+	}
+	if err != nil {
+		return err
+	}
+	for _, name := range stacks {
+		// The index is a cache, and a lookup that misses it searches the state.
+		if rec, err := to.store.Look(ctx, name, to.Region); err == nil && len(rec.Exports()) > 0 {
+			_ = to.store.UpdateExports(ctx, to.Region, name, to.Region, rec.ResolvedExports())
+			_ = from.store.UpdateExports(ctx, from.Region, name, from.Region, nil)
+		}
+	}
+	if n := len(files); n > 1 && files[n-2].from == last[0] {
+		files[n-2], files[n-1] = files[n-1], files[n-2] // the sidecar names the account, so it is deleted after the state
+	}
+	return m.delete(ctx, files)
+}
+
+// read returns the files of the stack and of its nested stacks, without locks and queues, and the names of these stacks.
+func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err error) {
+	from, to := m.ends()
+	for _, key := range []func(*state.Store, string, string) string{(*state.Store).StateKey, (*state.Store).SidecarKey} {
+		oldBase, _, _ := strings.Cut(key(from.store, "\x00", from.Region), "\x00")
+		newBase, _, _ := strings.Cut(key(to.store, "\x00", to.Region), "\x00")
+		infos, err := from.store.Objects.List(ctx, oldBase+from.Name)
+		if err != nil {
+			return nil, nil, fmt.Errorf("listing the files of stack %s: %w", from.Name, err)
+		}
+		for _, info := range infos {
+			rest := strings.TrimPrefix(info.Key, oldBase)
+			parts := strings.SplitN(rest, "/", 3)
+			if len(parts) < 3 || state.OutermostStack(parts[0]) != from.Name || parts[1] != state.Region(from.Region) ||
+				path.Dir(parts[2]) == "queue" || info.Key == from.LockKey() {
+				continue
+			}
+			if parts[2] == "lock.json" {
+				return nil, nil, m.refusal("its nested stack "+parts[0]+" is locked", "Wait for the run that holds the lock, or run `slipway force-unlock`.")
+			}
+			object, err := from.store.Objects.Get(ctx, info.Key)
+			if errors.Is(err, objectstore.ErrNotFound) {
+				continue
+			}
+			if err != nil {
+				return nil, nil, fmt.Errorf("reading %s: %w", info.Key, err)
+			}
+			if files = append(files, movedFile{object, info.Key, newBase + rest}); parts[2] == "state.json" {
+				stacks = append(stacks, parts[0])
+			}
+		}
+	}
+	return files, stacks, nil
+}
+
+// copy writes the files in order. The new address has no state yet, so a file that is there is history of an earlier life of the stack,
+// or an earlier attempt's copy, and is replaced.
+func (m move) copy(ctx context.Context, files []movedFile) error {
+	for _, f := range files {
+		if err := m.copyFile(ctx, f); err != nil {
+			return fmt.Errorf("copying %s to %s: %w", f.from, f.to, err)
+		}
+	}
+	return nil
+}
+
+// copyTimeout limits the time between the check of the lock and the write that relies on it.
+const copyTimeout = time.Minute
+
+// copyFile writes one file while the move still has its lock. A process that is held up may continue after another one has finished the
+// move and the stack has changed. The lock is checked after the read, so the condition keeps such a process from replacing a newer file.
+// No condition tells a deleted file from one that was never copied, so the timeout keeps it from restoring one.
+func (m move) copyFile(ctx context.Context, f movedFile) error {
+	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
+	defer cancel()
+	_, to := m.ends()
+	current, err := to.store.Objects.Get(ctx, f.to)
+	absent := errors.Is(err, objectstore.ErrNotFound)
+	if !absent && (err != nil || bytes.Equal(current.Body, f.Body)) {
+		return err
+	}
+	if _, err := to.Attach(ctx, m.Owner); err != nil {
+		return err
+	}
+	_, err = to.store.Objects.Put(ctx, f.to, f.Body, objectstore.Condition{IfNoneMatch: absent, IfMatch: current.ETag})
+	return err
+}
+
+func (m move) delete(ctx context.Context, files []movedFile) error {
+	for _, f := range files {
+		err := m.Bucket.shared.Objects.Delete(ctx, f.from, objectstore.Condition{IfMatch: f.ETag})
+		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+			return fmt.Errorf("deleting %s after it was copied: %w", f.from, err)
+		}
+	}
+	return nil
+}
+
+func (m move) refusal(detail, next string) diag.Diagnostics {
+	return diag.Diagnostics{{
+		Severity: diag.Error, Stack: m.Stack.Name, Detail: detail, Next: next,
+		Summary: fmt.Sprintf("stack %s of account %s uses this stack's state key and can't be moved", m.Stack.Name, m.Stack.Account),
+	}}
+}

@@ -1,0 +1,90 @@
+package assembly
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// AssignAccount puts the stacks that name no account into the given one.
+func (a *Assembly) AssignAccount(account string) {
+	for _, s := range a.Stacks {
+		if s.Account == "" && account != "" {
+			s.Account, s.AccountAssigned = account, true
+		}
+	}
+}
+
+// DependsOnAmong returns DependsOn for a run on the selected stacks. It leaves out a name if the dependency is not selected and a stack
+// of another account or region with that name is, because the run would wait for the wrong stack.
+func (s *Stack) DependsOnAmong(selected []*Stack) []string {
+	return slices.DeleteFunc(slices.Clone(s.DependsOn), func(name string) bool {
+		named := slices.DeleteFunc(slices.Clone(selected), func(other *Stack) bool { return other.Name != name })
+		meant := func(other *Stack) bool {
+			return slices.ContainsFunc(s.deps, func(dep *Stack) bool { return dep.ID == other.ID })
+		}
+		return s.deps != nil && len(named) > 0 && !slices.ContainsFunc(named, meant)
+	})
+}
+
+// InOneAccount decides which stacks a literal name means, given the stacks that have it as their name, path or artifact ID. It returns all
+// of them if they are in one account. Otherwise it returns the stack that has the name as its path or ID, or an error that lists the
+// candidates. home is the account of stacks that name none.
+func InOneAccount(name string, matches []*Stack, home string) ([]*Stack, error) {
+	account := func(s *Stack) string { return cmp.Or(s.Account, home) }
+	if !slices.ContainsFunc(matches, func(s *Stack) bool { return account(s) != account(matches[0]) }) {
+		return matches, nil
+	}
+	exact := slices.DeleteFunc(slices.Clone(matches), func(s *Stack) bool { return s.DisplayName != name && s.ID != name })
+	if len(exact) == 1 {
+		return exact, nil
+	}
+	return nil, diag.Diagnostics{{
+		Severity: diag.Error, Summary: fmt.Sprintf("stack %q is in several accounts", name), Detail: withAccounts(matches, home),
+		Next: "Name the stack by its path, such as " + matches[0].DisplayName + ", or choose the account with --account.",
+	}}
+}
+
+// withAccounts lists stacks by their paths and accounts.
+func withAccounts(stacks []*Stack, home string) string {
+	var list []string
+	for _, s := range stacks {
+		list = append(list, s.DisplayName+" in account "+cmp.Or(s.Account, home, "(any)"))
+	}
+	return strings.Join(list, ", ")
+}
+
+// inAccount returns the stacks that are in the account of the options, or all of them if the options name none.
+func (o SelectOptions) inAccount(stacks []*Stack) []*Stack {
+	return slices.DeleteFunc(slices.Clone(stacks), func(s *Stack) bool { return o.Account != "" && cmp.Or(s.Account, o.Account) != o.Account })
+}
+
+// narrow applies the options about accounts to the stacks that a pattern matches.
+func (o SelectOptions) narrow(pattern string, matches []*Stack) ([]*Stack, error) {
+	if len(matches) == 0 {
+		return nil, nil
+	}
+	within := o.inAccount(matches)
+	first := matches[0]
+	literal := pattern == first.Name || pattern == first.DisplayName || pattern == first.ID
+	switch {
+	case o.OtherAccounts && (!literal || len(within) == 0):
+		within = matches
+	case len(within) == 0:
+		return nil, o.elsewhere(fmt.Sprintf("%q matches no stack in account %s", pattern, o.Account), matches)
+	}
+	if literal && o.Unambiguous {
+		return InOneAccount(pattern, within, o.Home)
+	}
+	return within, nil
+}
+
+func (o SelectOptions) elsewhere(summary string, stacks []*Stack) error {
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: summary, Detail: "the app has " + withAccounts(stacks, o.Home),
+		Next: "Check --account and SLIPWAY_ACCOUNT. They don't override the account in a stack's env.",
+	}}
+}

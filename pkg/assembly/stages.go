@@ -1,0 +1,69 @@
+package assembly
+
+import (
+	"bytes"
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Stage returns the construct path of the innermost Stage that contains the stack, or "" for a top-level stack.
+func (s *Stack) Stage() string { return s.stage }
+
+// PipelineStages returns the paths of the Stages that belong to a pipeline: those that lie inside a stack, and those with a template that
+// a CodePipeline of the app deploys. A Stage inside such a Stage is included.
+func (a *Assembly) PipelineStages() []string {
+	staged := slices.DeleteFunc(slices.Clone(a.Stacks), func(s *Stack) bool { return s.stage == "" })
+	if len(staged) == 0 {
+		return nil
+	}
+	var templates, owners, stages []string
+	for _, s := range a.Stacks {
+		templates, owners = append(templates, deployedTemplates(s.Template)...), append(owners, s.DisplayName)
+	}
+	for _, s := range staged {
+		// An action names the template relative to its input artifact, which may begin above the assembly or inside it.
+		own := filepath.ToSlash(strings.TrimPrefix(s.TemplatePath, a.Dir))
+		if slices.ContainsFunc(templates, func(t string) bool { return strings.HasSuffix(own, t) || strings.HasSuffix(t, own) }) {
+			owners = append(owners, s.stage)
+		}
+	}
+	for _, s := range staged {
+		owned := slices.ContainsFunc(owners, func(owner string) bool { return strings.HasPrefix(s.stage+"/", owner+"/") })
+		if owned && !slices.Contains(stages, s.stage) {
+			stages = append(stages, s.stage)
+		}
+	}
+	return stages
+}
+
+const pipelineType = "AWS::CodePipeline::Pipeline"
+
+// deployedTemplates returns the files that the CloudFormation actions of a template's pipelines deploy, each with a leading slash.
+func deployedTemplates(template []byte) (paths []string) {
+	if !bytes.Contains(template, []byte(pipelineType)) {
+		return nil
+	}
+	var t struct {
+		Resources map[string]struct {
+			Type       string
+			Properties struct {
+				Stages []struct {
+					Actions []struct{ Configuration struct{ TemplatePath string } }
+				}
+			}
+		}
+	}
+	_ = json.Unmarshal(template, &t) // a value of another shape, such as an intrinsic function, is skipped and the rest is decoded
+	for _, r := range t.Resources {
+		for _, stage := range r.Properties.Stages {
+			for _, action := range stage.Actions {
+				if _, file, ok := strings.Cut(action.Configuration.TemplatePath, "::"); ok && r.Type == pipelineType {
+					paths = append(paths, "/"+file)
+				}
+			}
+		}
+	}
+	return paths
+}

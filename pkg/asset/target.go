@@ -1,0 +1,80 @@
+package asset
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+)
+
+// Target is the bucket or the image repository that a destination names. Exactly one of Bucket and Repository is set.
+type Target struct {
+	Account, Region    string
+	Bucket, Repository string
+}
+
+// String returns "bucket NAME" or "repository NAME".
+func (t Target) String() string {
+	if t.Repository != "" {
+		return "repository " + t.Repository
+	}
+	return "bucket " + t.Bucket
+}
+
+// TargetOf returns the target of a destination, and the context for requests about it (see To).
+func TargetOf(ctx context.Context, d assembly.Destination, env Env) (context.Context, Target, error) {
+	loc, err := Resolve(d, env)
+	if err != nil {
+		return ctx, Target{}, err
+	}
+	ctx, there, err := To(ctx, d, env)
+	if err != nil {
+		return ctx, Target{}, fmt.Errorf("the role of destination %s: %w", d.ID, err)
+	}
+	t := Target{Account: there.Account, Region: loc.Region, Repository: loc.Repository}
+	if t.Repository == "" {
+		t.Bucket = loc.Bucket
+	}
+	return ctx, t, nil
+}
+
+// TargetChecker checks that buckets and repositories exist. Implementations must be safe for concurrent use.
+type TargetChecker interface {
+	// CheckTarget returns nil if the target exists, a *MissingTargetError if it does not, and a *CheckDeniedError if the
+	// credentials may not find out. Any other error also leaves the question open.
+	CheckTarget(ctx context.Context, t Target) error
+}
+
+// MissingTargetError reports that a bucket or repository does not exist.
+type MissingTargetError struct {
+	Target Target
+	// Next says how to create it.
+	Next string
+}
+
+// Summary names the target, its account and its region.
+func (e *MissingTargetError) Summary() string {
+	return fmt.Sprintf("the asset %s does not exist in account %s, region %s", e.Target, e.Target.Account, e.Target.Region)
+}
+
+// Error implements error.
+func (e *MissingTargetError) Error() string { return e.Summary() + ". " + e.Next }
+
+// CheckDeniedError reports that AWS denied the request that checks a target.
+type CheckDeniedError struct {
+	Target Target
+	// Action is the IAM action that the check needs.
+	Action string
+	Err    error
+}
+
+// Error implements error.
+func (e *CheckDeniedError) Error() string {
+	if e.Target.Bucket != "" { // S3 gives the same response in both cases
+		return e.Action + " is denied, or the bucket belongs to another account"
+	}
+	return e.Action + " is denied"
+}
+
+// Unwrap returns the error of AWS.
+func (e *CheckDeniedError) Unwrap() error { return e.Err }

@@ -1,0 +1,57 @@
+package assetstore
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/asset"
+)
+
+// DefaultQualifier is the qualifier that the CDK puts into the names of asset storage unless an app sets another.
+const DefaultQualifier = "hnb659fds"
+
+// CDKNames returns the storage that CDK apps publish to by default. An empty qualifier means DefaultQualifier.
+func CDKNames(qualifier, account, region string) Storage {
+	return named("cdk-"+cmp.Or(qualifier, DefaultQualifier), account, region)
+}
+
+// OwnNames returns the storage that `slipway bootstrap --assets` and cdkd's bootstrap create.
+func OwnNames(account, region string) Storage { return named("cdkd", account, region) }
+
+// OnboardedQualifier is the qualifier of Slipway's own storage in accounts other than that of the state bucket. Its names match the
+// IAM policies that are written for the CDK's storage, but no bootstrap stack names it, so `cdk gc` does not find it.
+const OnboardedQualifier = "slipway"
+
+// OnboardedNames returns Slipway's own storage in an account other than that of the state bucket. `slipway onboard` creates it.
+func OnboardedNames(account, region string) Storage {
+	return CDKNames(OnboardedQualifier, account, region)
+}
+
+func named(prefix, account, region string) Storage {
+	end := "assets-" + account + "-" + region
+	return Storage{Bucket: prefix + "-" + end, Repository: prefix + "-container-" + end}
+}
+
+// Targets returns the bucket and the repository of the storage, which is in the given account and region.
+func (s Storage) Targets(account, region string) []asset.Target {
+	return []asset.Target{{Account: account, Region: region, Bucket: s.Bucket}, {Account: account, Region: region, Repository: s.Repository}}
+}
+
+// HowToCreate returns a sentence that names the command which creates a missing target. redirected says that the deploy would
+// use storage of one's own in place of the CDK's, as --direct does in the account of the state bucket.
+func HowToCreate(t asset.Target, redirected bool) string {
+	is := func(s Storage) bool { return t.Bucket == s.Bucket || t.Repository == s.Repository }
+	qualifier, _, _ := strings.Cut(strings.TrimPrefix(cmp.Or(t.Bucket, t.Repository), "cdk-"), "-")
+	cdk := is(CDKNames(qualifier, t.Account, t.Region))
+	switch {
+	case cdk && redirected, is(OwnNames(t.Account, t.Region)):
+		return "Run `slipway bootstrap --bucket-only --assets --region " + t.Region + "` to create asset storage."
+	case !cdk:
+		return "Create the " + t.String() + ", or deploy the stack that creates it first. The app's stack synthesizer chooses this name."
+	}
+	command := "slipway onboard --assets-only --region " + t.Region
+	if qualifier != DefaultQualifier {
+		command += " --qualifier " + qualifier
+	}
+	return "Run `" + command + "` with credentials of account " + t.Account + ". It creates the same asset storage as cdk bootstrap."
+}

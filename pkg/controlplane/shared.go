@@ -1,0 +1,62 @@
+package controlplane
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/internal/accounts"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+)
+
+// The names in this file are shared with the command line. They are defined in internal packages so that the command line
+// does not import the Lambda runtime, whose RPC server makes the linker keep every method of every AWS client.
+
+type (
+	// Accounts creates and caches the AWS clients that work in a stack's account and region, under the stack's role.
+	Accounts = accounts.Accounts
+	// RoleError reports that a stack's role is missing or can't be assumed.
+	RoleError = accounts.RoleError
+	// Descriptor says where the parts of a control plane are. It is stored in an SSM parameter.
+	Descriptor = descriptor.Descriptor
+	// ParameterReader is the part of the SSM client that ReadDescriptor calls.
+	ParameterReader = descriptor.ParameterReader
+	// CallerScope names the resources that the IAM policy of callers refers to.
+	CallerScope = descriptor.CallerScope
+)
+
+const (
+	// StackTag is the session tag that holds the stack's name when a role is assumed.
+	StackTag = accounts.StackTag
+	// RunTag is the session tag that holds the run's ID when a role is assumed.
+	RunTag = accounts.RunTag
+	// DescriptorVersion is the version of descriptors that this release writes, and the newest that it reads.
+	DescriptorVersion = descriptor.Version
+	// DefaultName is the name of a control plane that was given none.
+	DefaultName = descriptor.DefaultName
+	// UploadsPrefix is where callers upload assemblies, each below their own ID.
+	UploadsPrefix = descriptor.UploadsPrefix
+	// InboxPrefix is where an uploaded assembly triggers its own deployment, below the name of the inbox.
+	InboxPrefix = descriptor.InboxPrefix
+	// UploadsKeyStatement is the Sid of the callers' statement for a customer managed key of the uploads bucket.
+	UploadsKeyStatement = descriptor.UploadsKeyStatement
+	// TableKeyStatement is the Sid of the callers' statement for a customer managed key of the table.
+	TableKeyStatement = descriptor.TableKeyStatement
+)
+
+// ErrNoPlane reports that an account has no control plane of a given name in a region.
+var ErrNoPlane = descriptor.ErrNoPlane
+
+// DescriptorParameter returns the name of the SSM parameter that holds the descriptor of a control plane.
+func DescriptorParameter(plane string) string { return descriptor.Parameter(plane) }
+
+// ReadDescriptor reads the descriptor of a control plane ("" is DefaultName) in the client's account and region.
+// The error wraps ErrNoPlane if there is none.
+func ReadDescriptor(ctx context.Context, client ParameterReader, plane string) (Descriptor, error) {
+	return descriptor.Read(ctx, client, plane)
+}
+
+// ParseDescriptor parses and checks a descriptor. It refuses a newer version.
+func ParseDescriptor(b []byte) (Descriptor, error) { return descriptor.Parse(b) }
+
+// CallerPolicy returns the IAM policy that callers need to deploy through a control plane.
+func CallerPolicy(s CallerScope) iampolicy.Document { return descriptor.CallerPolicy(s) }

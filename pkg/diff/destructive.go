@@ -1,0 +1,17 @@
+package diff
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// Destructive reports whether the change deletes or replaces a deployed resource, or may do so. As in the CDK, a resource that is retained
+// counts too, because the stack loses it. So does an index that is rebuilt.
+func (c Change) Destructive() bool {
+	if c.Action == ActionUpdate {
+		return c.MayReplace || len(c.RebuiltIndexes) > 0 ||
+			slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return pc.Replacement != schema.ReplaceNever })
+	}
+	return c.Action == ActionDelete || c.Action == ActionReplace
+}

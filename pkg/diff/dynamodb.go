@@ -1,0 +1,81 @@
+package diff
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// tableUpdate completes the verdict on the update of a DynamoDB table. It does nothing for other types.
+func (d *differ) tableUpdate(c *Change, old, desired map[string]any) {
+	if c.Type != "AWS::DynamoDB::Table" && c.Type != "AWS::DynamoDB::GlobalTable" {
+		return
+	}
+	c.RebuiltIndexes = rebuiltIndexes(old, desired)
+	if was, is := ttlAttribute(old), ttlAttribute(desired); was != "" && is != "" && was != is {
+		d.diags = append(d.diags, diag.Diagnostic{
+			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties.TimeToLiveSpecification.AttributeName",
+			Summary: "the TTL attribute of " + c.LogicalID + " can't be changed while the TTL is enabled",
+			Detail:  "DynamoDB has to disable the TTL first, and then rejects further changes to it for up to an hour",
+			Next:    "Deploy with the TTL disabled, wait an hour, and then enable it with the new attribute.",
+		})
+	}
+}
+
+// ttlAttribute returns the attribute of an enabled TTL, or "" if the TTL is disabled or not known yet.
+func ttlAttribute(properties map[string]any) string {
+	spec, _ := properties["TimeToLiveSpecification"].(map[string]any)
+	if enabled, _ := text(spec["Enabled"]); enabled != "true" {
+		return ""
+	}
+	name, _ := text(spec["AttributeName"])
+	return name
+}
+
+// rebuiltIndexes lists the global secondary indexes that keep their name and get other keys or another projection. DynamoDB can change
+// neither. A key or a projection that is not known yet counts as changed.
+func rebuiltIndexes(old, desired map[string]any) []string {
+	var rebuilt []string
+	was := indexLayouts(old)
+	for name, layout := range indexLayouts(desired) {
+		if before, existed := was[name]; existed && !slices.Equal(before, layout) {
+			rebuilt = append(rebuilt, name)
+		}
+	}
+	slices.Sort(rebuilt)
+	return rebuilt
+}
+
+// indexLayouts returns the keys and the projection of each global secondary index by its name, in a form that can be compared.
+func indexLayouts(properties map[string]any) map[string][]string {
+	layouts := map[string][]string{}
+	indexes, _ := properties["GlobalSecondaryIndexes"].([]any)
+	for _, item := range indexes {
+		index, _ := item.(map[string]any)
+		name, known := text(index["IndexName"])
+		if !known {
+			continue
+		}
+		projection, _ := index["Projection"].(map[string]any)
+		attributes, _ := projection["NonKeyAttributes"].([]any)
+		layout := texts(attributes...)
+		slices.Sort(layout)
+		layout = append(layout, texts(projection["ProjectionType"])...)
+		keys, _ := index["KeySchema"].([]any)
+		for _, item := range keys {
+			key, _ := item.(map[string]any)
+			layout = append(layout, texts(key["KeyType"], key["AttributeName"])...)
+		}
+		layouts[name] = layout
+	}
+	return layouts
+}
+
+// texts returns scalars as text, and "" for any other value.
+func texts(values ...any) []string {
+	out := make([]string, len(values))
+	for i, v := range values {
+		out[i], _ = text(v)
+	}
+	return out
+}

@@ -1,0 +1,42 @@
+package direct
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/slipway-cdk/slipway/internal/accounts"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// useCredentials gives each account its role or profile.
+//
+// A run stores the roles of its stacks, so every process that continues or recovers it uses the same ones. It stores no profile, because
+// a profile's name means something only on one machine. A process that takes over such a run uses its own profile or role for the account.
+func (p *Plane) useCredentials(opts Options) {
+	p.Roles, p.accounts.Roles, p.accounts.Profiles = map[string]string{}, map[string]string{}, map[string]*accounts.Profile{}
+	if opts.Role != "" {
+		p.Role = &run.Role{ARN: opts.Role}
+	}
+	for account, name := range opts.Profiles {
+		if opts.Roles[account] == "" {
+			p.Roles[account], p.accounts.Profiles[account] = "", &accounts.Profile{Name: name, Load: p.profileLoader(opts)}
+		}
+	}
+	maps.Copy(p.Roles, opts.Roles)
+	maps.Copy(p.accounts.Roles, opts.Roles)
+}
+
+func (p *Plane) profileLoader(opts Options) func(context.Context, string) (aws.Config, error) {
+	return func(ctx context.Context, name string) (aws.Config, error) {
+		if opts.LoadProfile == nil {
+			return aws.Config{}, errors.New("the option LoadProfile is not set")
+		}
+		cfg, err := opts.LoadProfile(ctx, name)
+		cfg.Region = cmp.Or(cfg.Region, p.Region)
+		return cfg, err
+	}
+}

@@ -1,0 +1,175 @@
+package doctor
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+
+	"github.com/slipway-cdk/slipway/internal/accounts"
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// otherAccount is an account, other than the caller's, in which the admission policy names a role.
+type otherAccount struct {
+	id    string
+	roles []admission.Role
+	// regions are those that its rules name without a wildcard, and those that it has stacks in.
+	regions []string
+}
+
+// otherAccountsOf lists the other accounts of a policy, in the policy's order.
+func (x *examination) otherAccountsOf(policy admission.Policy, stacks []deployedStack) []*otherAccount {
+	var all []*otherAccount
+	byID := map[string]*otherAccount{}
+	for _, rule := range policy.Rules {
+		for _, role := range rule.Roles {
+			id := accountOf(role.ARN)
+			if id == x.account {
+				continue
+			}
+			a := byID[id]
+			if a == nil {
+				a = &otherAccount{id: id}
+				byID[id], all = a, append(all, a)
+			}
+			if !slices.ContainsFunc(a.roles, func(have admission.Role) bool { return have.ARN == role.ARN }) {
+				a.roles = append(a.roles, role)
+			}
+			a.regions = append(a.regions, slices.DeleteFunc(slices.Clone(rule.Regions), func(r string) bool { return strings.ContainsAny(r, `*?[\`) })...)
+		}
+	}
+	for _, s := range stacks {
+		if a := byID[s.account]; a != nil {
+			a.regions = append(a.regions, s.Region)
+		}
+	}
+	for _, a := range all {
+		if a.regions = slices.Compact(slices.Sorted(slices.Values(a.regions))); len(a.regions) == 0 {
+			a.regions = []string{x.Config.Region}
+		}
+	}
+	return all
+}
+
+// otherAccounts checks each onboarded account as far as the caller's credentials allow.
+func (x *examination) otherAccounts(ctx context.Context, policy admission.Policy, stacks []deployedStack, planner []iampolicy.Document) {
+	for _, a := range x.otherAccountsOf(policy, stacks) {
+		name := "account " + a.id
+		var inside *aws.Config
+		for _, role := range a.roles {
+			if !x.planeMayAssume(name, role.ARN, planner) {
+				continue
+			}
+			cfg, err := x.assume(ctx, role)
+			if err != nil {
+				x.say(name, Unknown, role.ARN+" could not be checked, because "+whyNotAssumed(err)+". Whether it exists, trusts the control plane "+
+					"and has enough permissions is not known", checkFromInside(role.ARN))
+				continue
+			}
+			inside = &cfg
+			x.say(name, OK, role.ARN+" exists, and your credentials can assume it", "")
+			x.roleFromInside(ctx, name, cfg, role.ARN, a.regions[0], resourcesUnder(policy, stacks, role.ARN))
+		}
+		for _, region := range a.regions {
+			x.otherStorage(ctx, name+": "+assetStorage, inside, a.id, region)
+		}
+	}
+}
+
+// checkFromInside says how to check what can't be checked from the control plane's account.
+func checkFromInside(role string) string {
+	_, name, _ := strings.Cut(role, ":role/")
+	return "If slipway onboard created the role, run `slipway onboard --dry-run --role-name " + name + "` with credentials of account " + accountOf(role) + "."
+}
+
+func whyNotAssumed(err error) string {
+	if awscall.Code(err) == "AccessDenied" {
+		return "your credentials can't assume it, which is expected for a role that trusts only the control plane"
+	}
+	return "assuming it failed: " + err.Error()
+}
+
+// assume returns a configuration with the role's credentials.
+func (x *examination) assume(ctx context.Context, role admission.Role) (aws.Config, error) {
+	cfg := x.Config.Copy()
+	cfg.Credentials = aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(sts.NewFromConfig(x.Config), role.ARN, func(o *stscreds.AssumeRoleOptions) {
+		o.RoleSessionName = "slipway-doctor"
+		if role.ExternalID != "" {
+			o.ExternalID = &role.ExternalID
+		}
+	}))
+	_, err := cfg.Credentials.Retrieve(ctx)
+	return cfg, err
+}
+
+// planeMayAssume reports a role that the control plane's own permissions exclude. planner are the policies of the planner's role;
+// without them nothing is reported.
+func (x *examination) planeMayAssume(name, role string, planner []iampolicy.Document) bool {
+	if len(planner) == 0 {
+		return true
+	}
+	d, err := iampolicy.Evaluate(iampolicy.Call{Action: "sts:AssumeRole", Resource: role}, planner...)
+	if err != nil || d.Allowed {
+		return true
+	}
+	x.say(name, Failed, "the control plane may not assume "+role+", because its parameter ExecutionRoleNames does not match that name",
+		"Use a role whose name matches, or run `slipway bootstrap --parameter ExecutionRoleNames=PATTERN`.")
+	return false
+}
+
+// plannerPolicies returns the inline policies of the planner's role as bootstrap deployed them, or nil if they are not known.
+func (x *examination) plannerPolicies(ctx context.Context, states *state.Store) []iampolicy.Document {
+	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), x.Config.Region)
+	if err != nil || rec.Resources["PlannerRole"] == nil {
+		return nil // drift reports why
+	}
+	var documents []iampolicy.Document
+	policies, _ := rec.Resources["PlannerRole"].Properties["Policies"].([]any)
+	for _, p := range policies {
+		policy, _ := p.(map[string]any)
+		text, err := json.Marshal(policy["PolicyDocument"])
+		d, invalid := iampolicy.Parse(text)
+		if errors.Join(err, invalid) != nil {
+			return nil
+		}
+		documents = append(documents, d)
+	}
+	return documents
+}
+
+// otherStorage checks the asset storage of another account in one region. inside has credentials of that account, or is nil.
+func (x *examination) otherStorage(ctx context.Context, name string, inside *aws.Config, account, region string) {
+	targets := assetstore.CDKNames(x.Qualifier, account, region).Targets(account, region)
+	if inside != nil {
+		checker := accounts.NewAssetStorage(&accounts.Accounts{Base: *inside, Own: account}, false)
+		if own := assetstore.OnboardedNames(account, region).Targets(account, region); !x.cdkStorageOnly && checker.CheckTarget(ctx, own[0]) == nil {
+			x.storage(ctx, name, checker, own, false)
+			return
+		}
+		x.storage(ctx, name, checker, targets, false)
+		x.sharedStorage(ctx, name, *inside, account, region)
+		return
+	}
+	// S3 tells everybody whether a bucket name is taken. This request uses the caller's own credentials.
+	bucket, repository := targets[0], targets[1]
+	err := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: account}, false).CheckTarget(ctx, bucket)
+	var missing *asset.MissingTargetError
+	if errors.As(err, &missing) {
+		x.say(name, Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)
+		return
+	}
+	x.say(name, Unknown, bucket.String()+" and "+repository.String()+" can't be checked without access to the account",
+		"Run `slipway onboard --dry-run --assets-only --region "+region+"` with credentials of account "+account+".")
+}

@@ -1,0 +1,119 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/internal/accounts"
+	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/internal/onboarding"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// assetStorage is the name of the checks here.
+const assetStorage = "asset storage"
+
+// ownStorage checks the storage that deploys to the caller's account and region publish to: the one that the state bucket
+// names, or the CDK's where it names none or the control plane does not use it. objects is nil without a state bucket.
+func (x *examination) ownStorage(ctx context.Context, objects objectstore.Store) {
+	region := x.Config.Region
+	checker := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: x.account}, false)
+	var own assetstore.Storage
+	if objects != nil {
+		var err error
+		// Callers of a control plane may not read the state bucket.
+		if own, err = assetstore.Read(ctx, objects, region); err != nil && !x.cdkStorageOnly {
+			x.say(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
+			return
+		}
+	}
+	if own != (assetstore.Storage{}) {
+		x.storage(ctx, assetStorage, checker, own.Targets(x.account, region), true)
+		if !x.cdkStorageOnly {
+			return
+		}
+	}
+	x.storage(ctx, assetStorage, checker, assetstore.CDKNames(x.Qualifier, x.account, region).Targets(x.account, region), !x.cdkStorageOnly)
+	x.sharedStorage(ctx, assetStorage, x.Config, x.account, region)
+}
+
+// sharedStorage warns if the storage under the CDK's names belongs to a stack of cdk bootstrap. `cdk gc` finds its bucket and
+// repository through that stack, and deletes every asset that no CloudFormation stack uses. The stack is recognized by its version
+// parameter, which storage from `slipway onboard` doesn't have. cfg has credentials of the account.
+func (x *examination) sharedStorage(ctx context.Context, name string, cfg aws.Config, account, region string) {
+	parameter := "/cdk-bootstrap/" + cmp.Or(x.Qualifier, assetstore.DefaultQualifier) + "/version"
+	_, err := ssm.NewFromConfig(cfg, func(o *ssm.Options) { o.Region = region }).GetParameter(ctx, &ssm.GetParameterInput{Name: &parameter})
+	if awscall.Code(err) == "ParameterNotFound" {
+		return
+	}
+	next := "Don't run `cdk gc` in account " + account + " in " + region + ". "
+	var commands []string
+	if account != x.account {
+		commands = append(commands, "`slipway onboard --assets-only --region "+region+"` with credentials of that account")
+	}
+	if x.cdkStorageOnly {
+		commands = append(commands, "`slipway bootstrap --parameter AssetStorage=slipway` for the control plane")
+	}
+	next += "Or run " + cmp.Or(strings.Join(commands, " and "), "`slipway bootstrap --bucket-only --assets --region "+region+"`") + ", and deploy each stack again."
+	bucket := assetstore.CDKNames(x.Qualifier, account, region).Bucket
+	if err != nil {
+		x.say(name, Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would tell, but failed: "+err.Error(), next)
+		return
+	}
+	x.say(name, Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)
+}
+
+// storage reports which targets exist. A missing one is a warning, because stacks without assets don't need it.
+func (x *examination) storage(ctx context.Context, name string, checker asset.TargetChecker, targets []asset.Target, redirected bool) {
+	var exist, missing []string
+	next := ""
+	for _, t := range targets {
+		var absent *asset.MissingTargetError
+		switch err := checker.CheckTarget(ctx, t); {
+		case err == nil:
+			exist = append(exist, t.String())
+		case errors.As(err, &absent):
+			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected)
+		default:
+			x.say(name, Unknown, t.String()+" could not be checked: "+err.Error(), "")
+		}
+	}
+	if len(exist) > 0 {
+		x.say(name, OK, "found "+strings.Join(exist, " and "), "")
+	}
+	if len(missing) > 0 {
+		x.say(name, Warning, "missing "+strings.Join(missing, " and ")+", so a deploy that publishes assets there fails", next)
+	}
+}
+
+// publishing reports the actions that a role lacks to publish files and images to the CDK's storage.
+func (x *examination) publishing(name, role string, g iampolicy.Grants, region string) {
+	account := accountOf(role)
+	var lacks []string
+	for _, call := range onboarding.PublishCalls(partition(role), account, region, assetstore.CDKNames(x.Qualifier, account, region)) {
+		// A policy that is not understood is reported by judge.
+		if reach, _, err := g.Reaches(call); err == nil && reach == iampolicy.Denied {
+			lacks = append(lacks, call.Action)
+		}
+	}
+	if len(lacks) > 0 {
+		x.say(name, Warning, role+" can't publish every kind of asset in "+region+": it lacks "+strings.Join(lacks, ", "),
+			"Allow these actions in a policy of the role, and in its permissions boundary if it has one.")
+	}
+}
+
+// accountOf returns the account of an ARN.
+func accountOf(arn string) string {
+	if parts := strings.SplitN(arn, ":", 6); len(parts) == 6 {
+		return parts[4]
+	}
+	return ""
+}

@@ -1,0 +1,68 @@
+package intrinsic
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// ipv6Associations names, for a VPC and a subnet, the type that associates an IPv6 block with it and the property that refers to it.
+var ipv6Associations = map[string]struct{ typeName, target string }{
+	"AWS::EC2::VPC":    {"AWS::EC2::VPCCidrBlock", "VpcId"},
+	"AWS::EC2::Subnet": {"AWS::EC2::SubnetCidrBlock", "SubnetId"},
+}
+
+// ipv6Blocks evaluates the attribute Ipv6CidrBlocks of a VPC or a subnet. The state has the blocks from when the resource was last
+// written. CloudFormation also returns those that other resources have associated since, and the CDK's dual-stack VPC relies on that.
+//
+// The result is Unknown while the first block is yet to be created. ok is false if the stack associates no block with the resource.
+func (e *evaluation) ipv6Blocks(name string, r Resource) (value any, ok bool) {
+	association, applies := ipv6Associations[r.Type]
+	t := e.scope.Template
+	if !applies || t == nil {
+		return nil, false
+	}
+	recorded, _ := r.Attributes["Ipv6CidrBlocks"].([]any)
+	blocks := slices.Clone(recorded)
+	var pending []string
+	for _, id := range t.Order {
+		declared := t.Resources[id]
+		if declared.Type != association.typeName || !refersTo(declared.Properties[association.target], name) ||
+			!asksForIPv6(declared) || !t.Live(id, e.scope.Conditions) {
+			continue
+		}
+		associated, exists := e.scope.Resources[id]
+		if !exists || associated.Pending {
+			pending = append(pending, id+".Ipv6CidrBlock")
+		} else if block := associatedBlock(associated); block != "" && !slices.Contains(blocks, any(block)) {
+			blocks = append(blocks, block)
+		}
+	}
+	if len(blocks) == 0 && len(pending) > 0 {
+		return unknown(pending), true
+	}
+	return blocks, len(blocks) > len(recorded)
+}
+
+// refersTo reports whether an expression is a Ref or an Fn::GetAtt of a resource.
+func refersTo(expression any, name string) bool {
+	call, _ := expression.(map[string]any)
+	target, _, _ := template.GetAttTarget(call["Fn::GetAtt"])
+	return call["Ref"] == name || target == name
+}
+
+func asksForIPv6(association *template.Resource) bool {
+	return slices.ContainsFunc([]string{"AmazonProvidedIpv6CidrBlock", "Ipv6CidrBlock", "Ipv6IpamPoolId", "Ipv6Pool"}, func(property string) bool {
+		v := association.Properties[property]
+		return v != nil && v != false && v != "false"
+	})
+}
+
+func associatedBlock(association Resource) string {
+	for _, values := range []map[string]any{association.Attributes, association.Observed, association.Properties} {
+		if block, _ := values["Ipv6CidrBlock"].(string); block != "" {
+			return block
+		}
+	}
+	return ""
+}

@@ -1,0 +1,388 @@
+package local
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const (
+	ownAccount, devAccount, prodAccount = sandbox.DefaultAccount, "111111111111", "222222222222"
+	usRegion, euRegion                  = "us-east-1", "eu-west-1"
+)
+
+// placed is a stack of an app with several environments. Its template may use the nested template "inner".
+type placed struct {
+	name, account, region string
+	template              object
+}
+
+func placedApp(t *testing.T, stacks ...placed) *assembly.Assembly {
+	t.Helper()
+	dir, artifacts := t.TempDir(), object{}
+	write(t, filepath.Join(dir, "inner.template.json"), object{
+		"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": holding(ref("Value"))},
+	})
+	for i, s := range stacks {
+		id := fmt.Sprintf("s%02d", i)
+		write(t, filepath.Join(dir, id+".json"), s.template)
+		artifacts[id] = object{
+			"type": "aws:cloudformation:stack", "environment": "aws://" + s.account + "/" + s.region,
+			"properties": object{"templateFile": id + ".json", "stackName": s.name},
+		}
+	}
+	write(t, filepath.Join(dir, assembly.ManifestFile), object{"version": "48.0.0", "artifacts": artifacts})
+	return readAssembly(t, dir)
+}
+
+func exporting(value string) object {
+	return object{"Resources": object{"P": holding(value)}, "Outputs": object{"Host": object{"Value": value, "Export": object{"Name": "DbHost"}}}}
+}
+
+func holdingAndNested(value any) object {
+	return object{"Resources": object{"P": holding(value), "Inner": nestedIn("inner", object{"Value": value})}}
+}
+
+func importOf(name string) object { return object{"Fn::ImportValue": name} }
+
+// accounts runs commands on a sandbox with several accounts.
+type accounts struct {
+	*testing.T
+	plane *Plane
+}
+
+func newAccounts(t *testing.T) accounts {
+	t.Parallel()
+	return accounts{t, openPlane(t, Options{Dir: t.TempDir()})}
+}
+
+// do runs a command that must end with a result. It returns the header and all diagnostics.
+func (a accounts) do(sub run.Submission, want runlog.Result, stacks ...placed) (runlog.Header, string) {
+	a.Helper()
+	h := submit(a.T, a.plane, placedApp(a.T, stacks...), sub)
+	told := story(a.T, a.plane, h)
+	if h.Result != want {
+		a.Fatalf("%s ended as %s, want %s", sub.Command, told, want)
+	}
+	return h, told
+}
+
+func (a accounts) succeed(command runlog.Command, stacks ...placed) runlog.Counts {
+	a.Helper()
+	h, _ := a.do(run.Submission{Command: command}, runlog.ResultSucceeded, stacks...)
+	return h.Counts
+}
+
+// deployAsRelease stores stacks under the shared keys whatever their account, as release 0.2.0 did.
+func (a accounts) deployAsRelease(stacks ...placed) {
+	a.Helper()
+	a.plane.States().Account = ""
+	a.succeed(runlog.CommandDeploy, stacks...)
+	a.plane.States().Account = ownAccount
+}
+
+// wantValues checks the values of all SSM parameters of an account and region.
+func (a accounts) wantValues(account, region string, want ...string) {
+	a.Helper()
+	var got []string
+	for _, r := range must(a.plane.Sandbox().List(a.Context(), sandbox.Filter{}))(a.T) {
+		if r.Account == account && r.Region == region {
+			got = append(got, fmt.Sprint(r.Properties["Value"]))
+		}
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		a.Errorf("account %s has %q in %s, want %q", account, got, region, want)
+	}
+}
+
+// wantState checks the keys of all state files, without the prefix "cdkd/" and the file name.
+func (a accounts) wantState(want ...string) {
+	a.Helper()
+	var got []string
+	for _, info := range must(a.plane.Engine.Objects.List(a.Context(), ""))(a.T) {
+		if key, ok := strings.CutSuffix(info.Key, "/state.json"); ok {
+			got = append(got, strings.TrimPrefix(key, "cdkd/"))
+		} else if strings.HasSuffix(info.Key, "/lock.json") || strings.HasPrefix(info.Key, "_cdkd-registry/") {
+			a.Errorf("%s is left", info.Key)
+		}
+	}
+	if !slices.Equal(got, want) {
+		a.Errorf("the state is at %q, want %q", got, want)
+	}
+}
+
+func TestStacksOfTheSameNamesLiveApartInThreeAccountsAndTwoRegions(t *testing.T) {
+	a := newAccounts(t)
+	all, regions := []string{ownAccount, devAccount, prodAccount}, []string{usRegion, euRegion}
+	app := func(version string, accounts ...string) (stacks []placed) {
+		for _, account := range accounts {
+			for _, region := range regions {
+				stacks = append(stacks, placed{"db", account, region, exporting(account + region + version)}, placed{"web", account, region, holdingAndNested(importOf("DbHost"))})
+			}
+		}
+		return stacks
+	}
+	want := func(version string, accounts ...string) {
+		t.Helper()
+		for _, account := range accounts {
+			for _, region := range regions {
+				a.wantValues(account, region, slices.Repeat([]string{account + region + version}, min(len(version), 1)*3)...)
+			}
+		}
+	}
+	a.succeed(runlog.CommandDeploy, app("v1", all...)...)
+	want("v1", all...)
+	if counts := a.succeed(runlog.CommandDeploy, app("v1", all...)...); counts != (runlog.Counts{Unchanged: 18}) {
+		t.Errorf("the second deploy has the counts %+v", counts)
+	}
+
+	a.succeed(runlog.CommandDeploy, app("v2", all...)...)
+	want("v2", all...)
+
+	failing := app("v2", all...)
+	failing[4].template["Resources"].(object)["P"] = holding("broken")
+	failing[4].template["Resources"].(object)["First"] = with(resource("AWS::SSM::Parameter", object{"Type": "String", "Value": "taken"}), "DependsOn", "P")
+	failing[4].template["Resources"].(object)["Second"] = resource("AWS::SSM::Parameter", object{"Name": ref("First"), "Type": "String", "Value": "x"})
+	a.do(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}}, runlog.ResultFailed, failing...)
+	a.wantValues(devAccount, usRegion, devAccount+usRegion+"v2", devAccount+usRegion+"v2", "broken", "taken")
+	want("v2", ownAccount, prodAccount)
+	a.succeed(runlog.CommandRollback, failing[4])
+	want("v2", all...)
+
+	for i, account := range all {
+		a.succeed(runlog.CommandDestroy, app("v2", account)...)
+		want("", all[:i+1]...)
+		want("v2", all[i+1:]...)
+	}
+	a.wantState()
+}
+
+func TestTwoStacksWithOneIdentityAreRefused(t *testing.T) {
+	a := newAccounts(t)
+	app := placedApp(t, placed{"db", ownAccount, usRegion, exporting("a")}, placed{"db", "unknown-account", "unknown-region", exporting("b")})
+	_, err := a.plane.Submit(t.Context(), app, app.Stacks, run.Submission{Command: runlog.CommandDeploy})
+	if want := "two stacks are both db in account " + ownAccount; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("the error is %v, want %q", err, want)
+	}
+}
+
+func TestANewReferenceDoesNotLeaveItsScope(t *testing.T) {
+	a := newAccounts(t)
+	a.deployAsRelease(placed{"old", devAccount, euRegion, exporting("old")})
+	a.succeed(runlog.CommandDeploy, placed{"db", ownAccount, usRegion, exporting("own")}, placed{"db", prodAccount, usRegion, exporting("prod")})
+	output := func(stack, region, role string) object {
+		arguments := object{"StackName": stack, "OutputName": "Host", "Region": region}
+		if role != "" {
+			arguments["RoleArn"] = "arn:aws:iam::" + role + ":role/reader"
+		}
+		return object{"Fn::GetStackOutput": arguments}
+	}
+	for i, c := range []struct {
+		account, region string
+		reference       object
+		want            string // "" is a refusal
+	}{
+		{devAccount, usRegion, importOf("DbHost"), ""},
+		{ownAccount, euRegion, importOf("DbHost"), ""},
+		{prodAccount, euRegion, importOf("DbHost"), ""},
+		{devAccount, euRegion, importOf("DbHost"), "old"},
+		{devAccount, usRegion, output("db", usRegion, ""), ""},
+		{ownAccount, usRegion, output("old", euRegion, ""), ""},
+		{prodAccount, euRegion, output("db", usRegion, ""), "prod"},
+		{devAccount, usRegion, output("db", usRegion, prodAccount), "prod"},
+		{prodAccount, usRegion, output("db", usRegion, ownAccount), "own"},
+		{ownAccount, usRegion, output("old", euRegion, devAccount), "old"},
+	} {
+		reader := placed{fmt.Sprint("reader", i), c.account, c.region, object{"Resources": object{"P": holding(c.reference)}}}
+		if c.want == "" {
+			a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed, reader)
+			continue
+		}
+		a.succeed(runlog.CommandDeploy, reader)
+		if got := a.state(reader).Resources["P"].Properties["Value"]; got != c.want {
+			t.Errorf("%v in %s and %s is %v, want %s", c.reference, c.account, c.region, got, c.want)
+		}
+	}
+	// An export is taken, and protected by its importers, in one account and region, wherever that account's state is.
+	if _, told := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed, placed{"new", devAccount, euRegion, exporting("x")}); !strings.Contains(told, "already exported by stack old") {
+		t.Errorf("a second exporter was refused with %s", told)
+	}
+	a.do(run.Submission{Command: runlog.CommandDestroy}, runlog.ResultFailed, placed{"old", devAccount, euRegion, exporting("old")})
+	a.succeed(runlog.CommandDeploy, placed{"new", ownAccount, euRegion, exporting("x")})
+}
+
+func (a accounts) files(s placed) stackstate.Files {
+	return must(stackstate.New(a.plane.States(), a.plane.Log()).Find(a.Context(), runlog.StackRef{Account: s.account, Region: s.region, Name: s.name}))(a.T)
+}
+
+func (a accounts) state(s placed) *state.Record {
+	a.Helper()
+	return must(a.files(s).Look(a.Context()))(a.T)
+}
+
+func TestADeployedReferenceOutOfScopeKeepsItsValue(t *testing.T) {
+	const value = "a:1,b:2"
+	part := func(i int, delimiter string, of any) object {
+		return object{"Fn::Select": []any{i, object{"Fn::Split": []any{delimiter, of}}}}
+	}
+	for name, c := range map[string]struct {
+		reference object
+		use       func(reference any) any
+		want      string
+	}{
+		"import": {importOf("DbHost"), func(r any) any { return r }, value},
+		"output": {object{"Fn::GetStackOutput": object{"StackName": "db", "OutputName": "Host"}}, func(r any) any { return r }, value},
+		"joined": {importOf("DbHost"), func(r any) any { return object{"Fn::Join": []any{"", []any{"https://", r, "/", ref("AWS::Region")}}} }, "https://" + value + "/" + usRegion},
+		"list":   {importOf("DbHost"), func(r any) any { return part(1, ",", r) }, "b:2"},
+		"ARN":    {importOf("DbHost"), func(r any) any { return part(2, ":", r) }, "2"},
+		"base64": {importOf("DbHost"), func(r any) any { return object{"Fn::Base64": r} }, base64.StdEncoding.EncodeToString([]byte(value))},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newAccounts(t)
+			db := placed{"db", prodAccount, usRegion, exporting(value)}
+			web := placed{"web", prodAccount, usRegion, object{"Resources": object{"P": holding(c.use(c.reference))}}}
+			a.succeed(runlog.CommandDeploy, db)
+			a.succeed(runlog.CommandDeploy, web)
+			// The reference now leads nowhere in prod, as if release 0.2.0 had found the stack in dev.
+			if err := a.plane.Engine.Objects.Delete(t.Context(), a.files(db).StateKey(), objectstore.Condition{}); err != nil {
+				t.Fatal(err)
+			}
+			a.succeed(runlog.CommandDeploy, placed{"db", devAccount, usRegion, exporting("dev")})
+
+			h, told := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultSucceeded, web)
+			if h.Counts != (runlog.Counts{Unchanged: 1}) || !strings.Contains(told, "keeps the value") {
+				t.Errorf("the deploy has the counts %+v and says %s", h.Counts, told)
+			}
+			for _, description := range []string{"one", "two"} {
+				web.template["Resources"].(object)["P"].(object)["Properties"].(object)["Description"] = description
+				a.succeed(runlog.CommandDeploy, web)
+			}
+			if got := a.state(web).Resources["P"].Properties; got["Value"] != c.want || got["Description"] != "two" {
+				t.Errorf("after two updates the properties are %v, want the value %s", got, c.want)
+			}
+		})
+	}
+}
+
+func TestAStackOfAnEarlierReleaseStaysUntilTheOwnAccountNeedsItsKey(t *testing.T) {
+	a := newAccounts(t)
+	in := func(account, value string) placed { return placed{"web", account, usRegion, holdingAndNested(value)} }
+	a.deployAsRelease(in(devAccount, "dev"))
+	if counts := a.succeed(runlog.CommandDeploy, in(devAccount, "dev")); counts != (runlog.Counts{Unchanged: 2}) {
+		t.Errorf("the deploy after the upgrade has the counts %+v", counts)
+	}
+	a.succeed(runlog.CommandDeploy, in(devAccount, "dev2"), in(prodAccount, "prod"))
+	prod := []string{"_accounts/" + prodAccount + "/web/us-east-1", "_accounts/" + prodAccount + "/web~Inner/us-east-1"}
+	shared := []string{"web/us-east-1", "web~Inner/us-east-1"}
+
+	// Commands that create nothing in the own account neither see the stack nor move it.
+	h, _ := a.do(run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}, runlog.ResultSucceeded, in(ownAccount, "own"))
+	if got := brief(must(a.plane.PlanViews(t.Context(), h.RunID))(t)); strings.Count(got, "create") != 3 {
+		t.Errorf("the plan for the own account is\n%s", got)
+	}
+	if counts := a.succeed(runlog.CommandDestroy, in(ownAccount, "own")); counts != (runlog.Counts{}) {
+		t.Errorf("the destroy in the own account has the counts %+v", counts)
+	}
+	for _, command := range []runlog.Command{tasks.StatePull, tasks.StateRemove} {
+		task := &request.Task{Input: json.RawMessage(`{"stack":"web"}`)}
+		a.do(run.Submission{Command: command, Options: run.Options{Task: task}}, runlog.ResultFailed, in(ownAccount, "own"))
+	}
+	a.wantState(slices.Concat(prod, shared)...)
+
+	a.do(run.Submission{Command: runlog.CommandDeploy, PlanRun: h.RunID}, runlog.ResultSucceeded, in(ownAccount, "own"))
+	a.wantState(slices.Concat([]string{"_accounts/" + devAccount + "/web/us-east-1", "_accounts/" + devAccount + "/web~Inner/us-east-1"}, prod, shared)...)
+	a.wantValues(ownAccount, usRegion, "own", "own")
+	if counts := a.succeed(runlog.CommandDeploy, in(devAccount, "dev2")); counts != (runlog.Counts{Unchanged: 2}) {
+		t.Errorf("the deploy after the move has the counts %+v", counts)
+	}
+	a.succeed(runlog.CommandDestroy, in(devAccount, "dev2"))
+	a.wantValues(devAccount, usRegion)
+	a.wantState(slices.Concat(prod, shared)...)
+}
+
+func TestBothStacksOfAKeyAreDeployedTogether(t *testing.T) {
+	for name, dependent := range map[string]int{"independent": -1, "own after dev": 0, "dev after own": 1} {
+		t.Run(name, func(t *testing.T) {
+			a := newAccounts(t)
+			in := func(account, value string) placed { return placed{"web", account, usRegion, holdingAndNested(value)} }
+			a.deployAsRelease(in(devAccount, "dev"))
+			app := placedApp(t, in(ownAccount, "own"), in(devAccount, "dev2"))
+			if dependent >= 0 {
+				app.Stacks[dependent].DependsOn = []string{"web"}
+			}
+			shown := submit(t, a.plane, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy})
+			if h := submit(t, a.plane, app, run.Submission{Command: runlog.CommandDeploy, PlanRun: shown.RunID}); h.Result != runlog.ResultSucceeded {
+				t.Fatal(story(t, a.plane, h))
+			}
+			a.wantValues(ownAccount, usRegion, "own", "own")
+			a.wantValues(devAccount, usRegion, "dev2", "dev2")
+		})
+	}
+}
+
+func TestADeferredCleanupFindsAStackThatItsDeploymentHasMoved(t *testing.T) {
+	a := newAccounts(t)
+	dev := func(name string) []placed {
+		db := object{"Resources": object{name: holding(name)}, "Outputs": object{name: object{"Value": name, "Export": object{"Name": name}}}}
+		return []placed{{"db", devAccount, usRegion, db}, {"web", devAccount, usRegion, holdingAndNested(importOf(name))}}
+	}
+	a.deployAsRelease(dev("Old")...)
+	a.succeed(runlog.CommandDeploy, append(dev("New"), placed{"db", ownAccount, usRegion, exporting("own")})...)
+	a.wantValues(devAccount, usRegion, "New", "New", "New")
+	a.wantValues(ownAccount, usRegion, "own")
+}
+
+func TestATaskThatCreatesStateMovesTheOccupant(t *testing.T) {
+	a := newAccounts(t)
+	dev := placed{"db", devAccount, usRegion, exporting("dev")}
+	a.deployAsRelease(dev)
+	input := must(json.Marshal(tasks.PushInput{Stack: "db", Record: []byte(`{"version":8,"stackName":"db","region":"us-east-1","resources":{},"outputs":{}}`)}))(t)
+	a.do(run.Submission{Command: tasks.StatePush, Options: run.Options{Task: &request.Task{Input: input}}}, runlog.ResultSucceeded, placed{"db", ownAccount, usRegion, exporting("own")})
+	a.wantState("_accounts/"+devAccount+"/db/us-east-1", "db/us-east-1")
+	a.succeed(runlog.CommandDeploy, dev, placed{"web", devAccount, usRegion, holdingAndNested(importOf("DbHost"))})
+	a.wantValues(devAccount, usRegion, "dev", "dev", "dev")
+}
+
+func TestStateWithoutAnAccountIsAssignedByTheUser(t *testing.T) {
+	for _, owner := range []string{ownAccount, devAccount} {
+		t.Run(owner, func(t *testing.T) {
+			a := newAccounts(t)
+			in := func(account string) placed { return placed{"db", account, usRegion, exporting(account)} }
+			a.deployAsRelease(in(owner))
+			// cdkd writes no sidecar, and an SSM parameter has no ARN in the state.
+			states := a.plane.States()
+			rec, etag, err := states.Load(t.Context(), "db", usRegion)
+			if err != nil {
+				t.Fatal(err)
+			}
+			rec.Resources["P"].Attributes = nil
+			must(states.Save(t.Context(), rec, etag))(t)
+			if err := states.Objects.Delete(t.Context(), states.SidecarKey("db", usRegion), objectstore.Condition{}); err != nil {
+				t.Fatal(err)
+			}
+			if _, told := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed, in(devAccount)); !strings.Contains(told, "does not say which account") {
+				t.Errorf("the deploy was refused with %s", told)
+			}
+			a.do(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{StateAccount: owner}}, runlog.ResultSucceeded, in(devAccount))
+			// The answer is needed only once.
+			a.succeed(runlog.CommandDeploy, in(devAccount))
+			a.succeed(runlog.CommandDeploy, in(ownAccount))
+			a.wantValues(devAccount, usRegion, devAccount)
+			a.wantValues(ownAccount, usRegion, ownAccount)
+		})
+	}
+}

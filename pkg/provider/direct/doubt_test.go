@@ -1,0 +1,136 @@
+package direct
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// unmarkable is a type without tags.
+func unmarkable() Kind[*store] {
+	k := kind(ByName)
+	k.Unmarkable = true
+	k.Find = func(_ context.Context, c *Call[*store]) (found Found, err error) {
+		err = c.Client.with("Find", "q", func(t *thing) { found = Found{ID: "q", Properties: t.properties} })
+		return found, err
+	}
+	return k
+}
+
+// createWithRetries creates "q" as the engine does when another process takes over at every wait.
+func (b *bench) createWithRetries() (progress provider.Progress, err error) {
+	req := request(map[string]any{"QueueName": "q"})
+	for range 10 {
+		progress, err = b.p.Create(b.Context(), req)
+		for req.Repeat = true; err == nil && !progress.Done; {
+			b.clock.Advance(progress.RetryAfter)
+			progress, err = b.p.Poll(b.Context(), req, *progress.Handle)
+		}
+		if !provider.Retryable(err) {
+			break
+		}
+		req.Repeat = !hadNoEffect(err)
+	}
+	return progress, err
+}
+
+func hadNoEffect(err error) bool {
+	failure, ok := errors.AsType[*provider.Error](err)
+	return ok && failure.NoEffect
+}
+
+// failing makes the first n requests of a call fail before they have an effect.
+func failing(call string, n int, err error) func(string, bool) error {
+	return func(c string, after bool) error {
+		if c != call || after || n == 0 {
+			return nil
+		}
+		n--
+		return err
+	}
+}
+
+func TestAnEqualResourceThatExistedBeforeIsNeverAdopted(t *testing.T) {
+	for _, call := range []string{"Find", "Create"} {
+		for _, fault := range []error{errLost, coded("InternalFailure"), coded("ThrottlingException"), coded("AccessDenied")} {
+			for _, n := range []int{1, maxTries + 1, 3 * maxTries} {
+				b := newBench(t, unmarkable())
+				b.store.things["q"] = &thing{properties: map[string]any{"QueueName": "q"}}
+				b.store.fail = failing(call, n, fault)
+				_, err := b.createWithRetries()
+				if failure, ok := errors.AsType[*provider.Error](err); !ok || failure.PhysicalID != "" {
+					t.Errorf("%s fails %d times with %v: the create ends with %v", call, n, fault, err)
+				}
+			}
+		}
+	}
+}
+
+func TestAResourceWithoutTagsIsRecoveredAfterALostResponse(t *testing.T) {
+	for _, throttled := range []int{0, 1, maxTries + 1} {
+		b := newBench(t, unmarkable())
+		lookup, create := failing("Find", throttled, coded("ThrottlingException")), once("Create", true, errLost)
+		b.store.fail = func(call string, after bool) error { return errors.Join(lookup(call, after), create(call, after)) }
+		if p, err := b.createWithRetries(); err != nil || p.PhysicalID != "q" || b.store.made != 1 {
+			t.Errorf("after %d throttled lookups: %d resources, %+v, %v", throttled, b.store.made, p, err)
+		}
+	}
+}
+
+func TestAHandleThatSaysNothingWasSentIsReplacedBeforeTheCreate(t *testing.T) {
+	b := newBench(t, unmarkable())
+	b.store.fail = failing("Find", 1, coded("ThrottlingException"))
+	req := request(map[string]any{"QueueName": "q"})
+	progress, err := b.p.Create(t.Context(), req)
+	if err == nil {
+		progress, err = b.p.Poll(t.Context(), req, *progress.Handle)
+	}
+	if err != nil || progress.Done || b.store.made != 0 {
+		t.Fatalf("after the lookup: %d resources, %+v, %v", b.store.made, progress, err)
+	}
+	// The process dies after the create, and the next one polls the same handle.
+	for _, req.Repeat = range []bool{false, true} {
+		if p, err := b.p.Poll(t.Context(), req, *progress.Handle); err != nil || p.PhysicalID != "q" || b.store.made != 1 {
+			t.Errorf("repeated %t: %d resources, %+v, %v", req.Repeat, b.store.made, p, err)
+		}
+	}
+}
+
+func TestADeniedLookupDoesNotStopACreate(t *testing.T) {
+	b := newBench(t, unmarkable())
+	b.store.fail = failing("Find", 100, coded("AccessDenied"))
+	if p, err := b.createWithRetries(); err != nil || p.PhysicalID != "q" {
+		t.Errorf("%+v, %v", p, err)
+	}
+}
+
+func TestACreateHadNoEffectOnlyIfEveryRequestWasRejected(t *testing.T) {
+	rejected := failing("Create", 100, coded("ValidationError"))
+	lost := once("Create", false, errLost)
+	for _, c := range []struct {
+		name   string
+		fail   func(string, bool) error
+		repeat bool
+		want   bool
+	}{
+		{"the request is rejected", rejected, false, true},
+		{"an earlier attempt has an unknown outcome", rejected, true, false},
+		{"an earlier response was lost", func(call string, after bool) error {
+			if err := lost(call, after); err != nil {
+				return err
+			}
+			return rejected(call, after)
+		}, false, false},
+		{"a later request is rejected", failing("Read", 1, coded("ValidationError")), false, false},
+	} {
+		b := newBench(t, kind(ByMark))
+		b.store.fail = c.fail
+		req := request(map[string]any{"QueueName": "q"})
+		req.Repeat = c.repeat
+		if _, err := b.settle(b.p.Create, req); err == nil || hadNoEffect(err) != c.want {
+			t.Errorf("%s: no effect is %t, want %t: %v", c.name, hadNoEffect(err), c.want, err)
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package rds
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/rds/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// applyPatience is how long an available instance without pending changes may still be described with its previous settings.
+const applyPatience = 2 * time.Minute
+
+// applied returns the level of an instance that is available and has no pending changes. RDS accepts a change of the hardware at once and
+// may give it up later, for example for lack of capacity. It reports that only in an event, so the settings are read back.
+// https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_Events.Messages.html
+func applied(c *call, db *types.DBInstance) (direct.Level, error) {
+	if c.Noted(modified) == "" {
+		return direct.Settled, nil
+	}
+	var dropped []string
+	live := direct.Tree(db)
+	for _, name := range []string{"AllocatedStorage", "DBInstanceClass", "MultiAZ", "StorageType"} {
+		if c.Changed(name) && c.Has(name) && live[name] != nil && !reaches(direct.Text(live[name]), c.Text(name)) {
+			dropped = append(dropped, name)
+		}
+	}
+	switch {
+	case len(dropped) == 0:
+		return direct.Settled, nil
+	case c.Since(idle) < applyPatience:
+		return direct.Usable, nil
+	}
+	return direct.NotYet, direct.Broken("RDS accepted the change of " + strings.Join(dropped, ", ") + " but did not apply it: the events of the database in RDS say why")
+}
+
+// reaches reports whether a live setting is the desired one. A size may be larger, because storage grows by itself and never shrinks.
+func reaches(live, want string) bool {
+	liveSize, liveErr := strconv.Atoi(live)
+	wantSize, wantErr := strconv.Atoi(want)
+	if liveErr == nil && wantErr == nil {
+		return liveSize >= wantSize
+	}
+	return strings.EqualFold(live, want)
+}

@@ -1,0 +1,72 @@
+package services
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+const tableType = "AWS::DynamoDB::Table"
+
+// tableWith is the description of an active table with these indexes.
+func tableWith(indexes ...string) exchange {
+	return exchange{"DescribeTable", "", `{"Table": {"TableStatus": "ACTIVE", "GlobalSecondaryIndexes": [` + strings.Join(indexes, ",") + `]}}`}
+}
+
+// globalIndex is an index as templates and descriptions both write it.
+func globalIndex(name, projection, more string) string {
+	return `{"IndexName": "` + name + `", "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}], "Projection": {"ProjectionType": "` + projection + `"}` + more + `}`
+}
+
+func capacity(read, write string) string {
+	return `, "ProvisionedThroughput": {"ReadCapacityUnits": ` + read + `, "WriteCapacityUnits": ` + write + `}`
+}
+
+func withIndexes(indexes ...string) string {
+	return `{"GlobalSecondaryIndexes": [` + strings.Join(indexes, ",") + `]}`
+}
+
+func TestAnUpdateLeavesWhatTheTemplateHasNotChangedInAnIndex(t *testing.T) {
+	declared, added := globalIndex("one", "ALL", capacity("5", "5")), globalIndex("two", "ALL", capacity("5", "5"))
+	scaled, tags := tableWith(globalIndex("one", "ALL", capacity("800", "700"))), exchange{"ListTags", "", "{}"}
+	adding := updating(tableType, "t", withIndexes(declared), withIndexes(declared, added))
+	converse(t, adding, "", scaled, exchange{"UpdateTable", `Create two !"one"`, "{}"}, scaled, scaled, scaled, tags)
+
+	otherwise := tableWith(globalIndex("one", "KEYS_ONLY", ""))
+	converse(t, adding, "", otherwise, exchange{"UpdateTable", `Create two !"one"`, "{}"}, otherwise, otherwise, otherwise, tags)
+
+	converse(t, updating(tableType, "t", withIndexes(declared), withIndexes(globalIndex("one", "ALL", capacity("5", "9")))), "",
+		scaled, exchange{"UpdateTable", `"ReadCapacityUnits":800 "WriteCapacityUnits":9`, "{}"}, scaled, scaled, scaled, tags)
+}
+
+func TestAnIndexThatTheTemplateNeverHadIsNotRebuilt(t *testing.T) {
+	converse(t, updating(tableType, "t", `{}`, withIndexes(globalIndex("one", "ALL", ""))), "already has an index one", tableWith(globalIndex("one", "KEYS_ONLY", "")))
+}
+
+func TestABackfillMayTakeHours(t *testing.T) {
+	filling, done := tableWith(globalIndex("one", "ALL", `, "IndexStatus": "CREATING", "Backfilling": true`)), tableWith(globalIndex("one", "ALL", ""))
+	converse(t, updating(tableType, "t", `{}`, withIndexes(globalIndex("one", "ALL", ""))), "", slices.Concat(
+		[]exchange{tableWith(), {"UpdateTable", "Create", "{}"}}, slices.Repeat([]exchange{filling}, 720), []exchange{done, done, done, {"ListTags", "", "{}"}})...)
+}
+
+func TestAnotherTTLAttributeIsRejectedBeforeTheTTLIsDisabled(t *testing.T) {
+	ttl := func(attribute string) string {
+		return `{"TimeToLiveSpecification": {"Enabled": true, "AttributeName": "` + attribute + `"}}`
+	}
+	for _, typeName := range []string{tableType, "AWS::DynamoDB::GlobalTable"} {
+		converse(t, updating(typeName, "t", ttl("old"), ttl("new")), "deploy with the TTL disabled")
+	}
+}
+
+func TestAKinesisDestinationIsFollowedUntilItIsActive(t *testing.T) {
+	to := func(arn string) string { return `{"KinesisStreamSpecification": {"StreamArn": "` + arn + `"}}` }
+	is := func(arn, status string) exchange {
+		return exchange{"DescribeKinesis", "", `{"KinesisDataStreamDestinations": [{"StreamArn": "` + arn + `", "DestinationStatus": "` + status + `"}]}`}
+	}
+	enable := exchange{"EnableKinesis", "new", "{}"}
+	converse(t, updating(tableType, "t", to("old"), to("new")), "",
+		is("old", "ACTIVE"), exchange{"DisableKinesis", "old", "{}"}, is("old", "DISABLING"), is("old", "DISABLED"), enable, is("new", "ENABLING"), is("new", "ACTIVE"),
+		tableWith(), tableWith(), exchange{"ListTags", "", "{}"}, is("new", "ACTIVE"))
+	converse(t, updating(tableType, "t", `{}`, to("new")), "ENABLE_FAILED", slices.Concat(
+		[]exchange{is("new", "ENABLE_FAILED"), enable}, slices.Repeat([]exchange{is("new", "ENABLING")}, 5), []exchange{is("new", "ENABLE_FAILED")})...)
+}

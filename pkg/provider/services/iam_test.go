@@ -1,0 +1,44 @@
+package services
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+func TestIAMGrantsBeforeItRevokes(t *testing.T) {
+	// Each script ends with a rejected request, which spares the dialogue the read.
+	stop := xmlRefusal("UnmodifiableEntity")
+	managed := updating("AWS::IAM::Role", "r", `{"ManagedPolicyArns": ["old"]}`, `{"ManagedPolicyArns": ["new"]}`)
+	converse(t, managed, "Unmodifiable", exchange{"AttachRolePolicy", "new", ""}, exchange{"DetachRolePolicy", "old", stop})
+	// A role at its quota has no room for both.
+	converse(t, managed, "Unmodifiable",
+		exchange{"AttachRolePolicy", "new", xmlRefusal("LimitExceeded")}, exchange{"DetachRolePolicy", "old", ""}, exchange{"AttachRolePolicy", "new", stop})
+
+	inline := func(name string) string {
+		return `{"Policies": [{"PolicyName": "` + name + `", "PolicyDocument": {"Statement": []}}]}`
+	}
+	for _, holder := range []string{"Role", "User", "Group"} {
+		put, remove := "Put"+holder+"Policy", "Delete"+holder+"Policy"
+		converse(t, updating("AWS::IAM::"+holder, "h", inline("old"), inline("new")), "Unmodifiable", exchange{put, "new", ""}, exchange{remove, "old", stop})
+		// To IAM these are one name.
+		converse(t, updating("AWS::IAM::"+holder, "h", inline("old"), inline("OLD")), "Unmodifiable", exchange{remove, "old", ""}, exchange{put, "OLD", stop})
+	}
+
+	policy := func(name string) string {
+		return `{"PolicyName": "` + name + `", "Roles": ["r"], "PolicyDocument": {"Statement": []}}`
+	}
+	converse(t, updating("AWS::IAM::Policy", "old", policy("old"), policy("new")), "Unmodifiable",
+		exchange{"PutRolePolicy", "new", ""}, exchange{"DeleteRolePolicy", "old", stop})
+}
+
+func TestAManagedPolicyIsNotDetachedFromOthers(t *testing.T) {
+	req := provider.Request{Type: "AWS::IAM::ManagedPolicy", PhysicalID: "arn", Previous: directtest.Object(`{"Roles": ["ours"]}`)}
+	detach, conflict := exchange{"DetachRolePolicy", "ours", ""}, exchange{"DeletePolicy", "", xmlRefusal("DeleteConflict")}
+	converse(t, req, "still attached to theirs", detach, conflict,
+		exchange{"ListEntitiesForPolicy", "", "<PolicyRoles><member><RoleName>theirs</RoleName></member></PolicyRoles>"})
+	converse(t, req, "", detach, conflict, exchange{"ListEntitiesForPolicy", "", ""},
+		exchange{"ListPolicyVersions", "", "<Versions><member><VersionId>v1</VersionId></member></Versions>"},
+		exchange{"DeletePolicyVersion", "v1", ""}, exchange{"DeletePolicy", "", ""})
+}

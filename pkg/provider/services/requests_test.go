@@ -1,0 +1,72 @@
+package services
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+func TestAnAddressIsNotGoneBecauseItsInterfaceIs(t *testing.T) {
+	converse(t, provider.Request{Type: "AWS::EC2::EIP", PhysicalID: "192.0.2.1|eipalloc-1"}, "",
+		exchange{"ReleaseAddress", "", xmlRefusal("InvalidNetworkInterfaceID.NotFound")}, exchange{"ReleaseAddress", "eipalloc-1", ""})
+}
+
+func TestEachAttemptAtANATGatewayHasItsOwnToken(t *testing.T) {
+	tokens := map[string]bool{}
+	const typeName = "AWS::EC2::NatGateway"
+	p := directtest.Provider(t, setOf(typeName), typeName, clock.NewFake(time.Unix(0, 0)), func(_ *http.Request, sent string) (int, string) {
+		tokens[directtest.Field(sent, "ClientToken")] = true
+		return http.StatusBadRequest, xmlRefusal("InvalidParameter")
+	})
+	for _, token := range []string{"first", "first", "second"} {
+		req := provider.Request{Type: typeName, Operation: "operation", Token: token, Properties: map[string]any{"SubnetId": "s"}}
+		if _, err := p.Create(t.Context(), req); err == nil {
+			t.Fatal("the rejected create has succeeded")
+		}
+	}
+	if len(tokens) != 2 {
+		t.Errorf("two attempts send the tokens %v", tokens)
+	}
+}
+
+// Each request is rejected, which spares the dialogue the read.
+func TestAnUpdateSendsWhatTheServiceNeeds(t *testing.T) {
+	const rejected = " => ValidationException no"
+	holdAll(t,
+		dialogue{
+			name: "an empty environment clears the variables", typeName: "Lambda::Function", id: "f", fails: provider.KindInvalid,
+			previous: `{"Environment":{"Variables":{"A":"b"}}}`, properties: `{"Environment":{}}`,
+			calls: `UpdateFunctionConfiguration "Environment":{"Variables":{}}` + rejected,
+		},
+		dialogue{
+			name: "a user pool gets only one validity of temporary passwords", typeName: "Cognito::UserPool", id: "p", fails: provider.KindInvalid,
+			previous: `{}`,
+			properties: `{"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true,"UnusedAccountValidityDays":7},
+				"Policies":{"PasswordPolicy":{"TemporaryPasswordValidityDays":7}}}`,
+			calls: `DescribeUserPool => {"UserPool":{"Id":"p"}}
+			UpdateUserPool "AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true}` + rejected,
+		},
+	)
+	converse(t, updating("AWS::ElasticLoadBalancingV2::TargetGroup", "g",
+		`{"TargetGroupAttributes": [{"Key": "stickiness.enabled", "Value": "true"}, {"Key": "stickiness.app_cookie.cookie_name", "Value": "c"}]}`, `{}`),
+		"ValidationError", exchange{"ModifyTargetGroupAttributes", "stickiness.enabled !cookie_name", xmlRefusal("ValidationError")})
+}
+
+func TestIPv6ForAnExistingSubnetIsLeftToCloudControl(t *testing.T) {
+	converse(t, updating("AWS::EC2::Subnet", "subnet-1", `{}`, `{"Ipv6CidrBlock": "2001:db8::/64"}`), provider.CodeHandOver)
+}
+
+func TestAFunctionThatFailsToStartFailsItsCreate(t *testing.T) {
+	req := provider.Request{Type: "AWS::Lambda::Function", Properties: directtest.Object(
+		`{"FunctionName": "f", "Role": "r", "Code": {"S3Bucket": "b", "S3Key": "k"}}`)}
+	const broken = `{"State": "Failed", "StateReasonCode": "SubnetOutOfIPAddresses", "StateReason": "no free address"}`
+	create := exchange{"POST", "", `{"FunctionName": "f", "State": "Pending"}`}
+	converse(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
+	// A replacement is followed until it is active.
+	req.NameSuffix = "new"
+	converse(t, req, "no free address", create, exchange{"GET", "", `{"State": "Pending"}`}, exchange{"GET", "", broken})
+}

@@ -1,0 +1,129 @@
+package remote_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+)
+
+// team is a caller and the one account that its rule admits.
+type team struct{ caller, account string }
+
+var devTeam, prodTeam = team{"AROADEV:dan", "111111111111"}, team{"AROAPROD:ci", "222222222222"}
+
+// prodValue is what the dev team must never see.
+const prodValue = "known-in-prod"
+
+// withTwoTeams runs a test once with prod's state below its account's prefix, and once under cdkd's keys, where 0.2.0 stored it.
+func withTwoTeams(t *testing.T, test func(*world)) {
+	for name, own := range map[string]string{"account prefix": sandbox.DefaultAccount, "stored by 0.2.0": ""} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t)
+			w.policy(`{"version": 1, "rules": [
+				{"principals": ["AROAPROD:*"], "stacks": ["*"], "accounts": ["222222222222"]},
+				{"principals": ["AROADEV:*"], "stacks": ["db", "web"], "accounts": ["111111111111"], "commands": ["deploy", "destroy", "state-pull", "migrate"]}]}`)
+			w.plane.States().Account = own
+			w.by(prodTeam, run.Submission{Command: runlog.CommandDeploy}, "db", valueTemplate(`"`+prodValue+`"`, true), runlog.ResultSucceeded)
+			w.plane.States().Account = sandbox.DefaultAccount
+			test(w)
+		})
+	}
+}
+
+func valueTemplate(value string, exported bool) string {
+	outputs := ""
+	if exported {
+		outputs = `, "Outputs": {"Host": {"Value": ` + value + `, "Export": {"Name": "DbHost"}}}`
+	}
+	return `{"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": ` + value + `}}}` + outputs + `}`
+}
+
+// by submits one stack for a team, and returns everything that the team can read of the run.
+func (w *world) by(who team, sub run.Submission, stack, template string, want runlog.Result) string {
+	w.Helper()
+	asm := w.synthesized(map[string]string{"template.json": template, "manifest.json": fmt.Sprintf(`{"version": "48.0.0", "artifacts": {%q: {
+		"type": "aws:cloudformation:stack", "environment": "aws://%s/us-east-1", "properties": {"templateFile": "template.json"}}}}`, stack, who.account)})
+	caller := w.as(who.caller)
+	id, err := caller.Submit(w.ctx, asm, asm.Stacks, sub)
+	if err != nil {
+		w.Fatal(err)
+	}
+	h := w.header(id)
+	if h.Result != want {
+		w.Fatalf("%s of %s ended as %s, want %s: %v", sub.Command, stack, h.Result, want, h.Diagnostics)
+	}
+	views, _ := caller.PlanViews(w.ctx, id) // only a plan that succeeded has them
+	seen := string(toJSON(w, []any{h, views, w.events(id)}))
+	if who == devTeam && (strings.Contains(seen, prodValue) || strings.Contains(seen, prodTeam.account)) {
+		w.Errorf("%s of %s shows dev something of prod: %s", sub.Command, stack, seen)
+	}
+	return seen
+}
+
+func (w *world) wantValue(who team, stack, want string) {
+	w.Helper()
+	files, err := stackstate.New(w.plane.States(), w.plane.Log()).Find(w.ctx, runlog.StackRef{Account: who.account, Region: "us-east-1", Name: stack})
+	if err != nil {
+		w.Fatal(err)
+	}
+	if rec, err := files.Look(w.ctx); err != nil || rec.Resources["P"].Properties["Value"] != want {
+		w.Errorf("the state of %s in %s is %+v, want the value %s: %v", stack, who.account, rec, want, err)
+	}
+}
+
+func taskOf(command runlog.Command, input string) run.Submission {
+	return run.Submission{Command: command, Options: run.Options{Task: &request.Task{Input: json.RawMessage(input)}}}
+}
+
+func TestACallerOfOneAccountNeitherSeesNorChangesAnother(t *testing.T) {
+	withTwoTeams(t, func(w *world) {
+		planned, own := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}, valueTemplate(`"dev"`, true)
+		before := w.records()
+		w.by(devTeam, planned, "db", own, runlog.ResultSucceeded)
+		w.by(devTeam, run.Submission{Command: runlog.CommandDestroy}, "db", own, runlog.ResultSucceeded)
+		w.by(devTeam, taskOf(tasks.StatePull, `{"stack": "db"}`), "db", own, runlog.ResultFailed)
+		for _, reference := range []string{`{"Fn::ImportValue": "DbHost"}`, `{"Fn::GetStackOutput": {"StackName": "db", "OutputName": "Host"}}`} {
+			w.by(devTeam, planned, "web", valueTemplate(reference, false), runlog.ResultFailed)
+		}
+		if after := w.records(); !slices.Equal(after, before) {
+			w.Errorf("the state was at %v, and is at %v", before, after)
+		}
+		w.wantValue(prodTeam, "db", prodValue)
+	})
+}
+
+func TestEachAccountImportsItsOwnExport(t *testing.T) {
+	withTwoTeams(t, func(w *world) {
+		deployed, importer := run.Submission{Command: runlog.CommandDeploy}, valueTemplate(`{"Fn::ImportValue": "DbHost"}`, false)
+		w.by(devTeam, deployed, "db", valueTemplate(`"dev"`, true), runlog.ResultSucceeded)
+		for who, want := range map[team]string{devTeam: "dev", prodTeam: prodValue} {
+			w.by(who, deployed, "web", importer, runlog.ResultSucceeded)
+			w.wantValue(who, "web", want)
+		}
+	})
+}
+
+func TestAMigrationNeedsARuleForTheCloudFormationStack(t *testing.T) {
+	withTwoTeams(t, func(w *world) {
+		for input, refused := range map[string]bool{
+			`{}`: false, `{"name": "db"}`: false, `{"name": "payments"}`: true,
+			`{"name": "arn:aws:cloudformation:us-east-1:111111111111:stack/payments/1"}`: true,
+		} {
+			// The sandbox has no CloudFormation, so an admitted migration fails later.
+			seen := w.by(devTeam, taskOf(tasks.Migrate, input), "web", valueTemplate(`"dev"`, false), runlog.ResultFailed)
+			if strings.Contains(seen, "is also for the CloudFormation stack payments") != refused {
+				w.Errorf("the migration with %s ended with %s", input, seen)
+			}
+		}
+	})
+}

@@ -1,0 +1,29 @@
+package operation
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+func TestTheFormerValuesOfAddedPropertiesAreRecorded(t *testing.T) {
+	req := provider.Request{
+		Type: "AWS::RDS::DBInstance", Previous: map[string]any{"Iops": 1000},
+		Properties: map[string]any{
+			"Iops": 2000, "BackupRetentionPeriod": 7, "NetworkType": "DUAL", "PromotionTier": 2, "Port": 1,
+			"LicenseModel": "text", "MultiAZ": true, "DatabaseInsightsMode": "advanced",
+		},
+	}
+	live := provider.Snapshot{Unread: []string{"MultiAZ"}, Properties: map[string]any{
+		"Iops": 1000, "BackupRetentionPeriod": 35, "NetworkType": "IPV4", "Port": 5432, "LicenseModel": "other text", "DatabaseInsightsMode": secret.Mask,
+	}}
+	const want = `{"BackupRetentionPeriod":35,"NetworkType":"IPV4","Port":5432,"PromotionTier":null}`
+	if got := string(formerValues(req, live)); got != want {
+		t.Errorf("the former values are %s, want %s", got, want)
+	}
+	req.Repeat = true
+	if got := formerValues(req, live); got != nil {
+		t.Errorf("a repeated update records %s", got)
+	}
+}

@@ -1,0 +1,101 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/shown"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Shown returns what a plan run stores: the plans that people see, and what a later run is held to.
+func Shown(req request.Request, plans []*Stack) shown.Views {
+	views := shown.Views{Bindings: map[string]shown.Binding{}, Deletions: map[string][]shown.Deletion{}}
+	for i, root := range plans {
+		views.Bindings[names.Stack(req.Stacks[i].StackRef)] = root.Binding
+		for _, p := range append([]*Stack{root}, root.Children...) {
+			views.Views = append(views.Views, p.View)
+			// A stack that could not be compared was shown as such, and its own run decides.
+			if p.View.Undecided == "" && (p.View.Nested == nil || p.View.Nested.Undecided == "") {
+				views.Deletions[names.Stack(p.ref())] = p.deletions()
+			}
+		}
+	}
+	return views
+}
+
+// deletions lists the existing resources that a plan deletes or may delete.
+func (p *Stack) deletions() []shown.Deletion {
+	list := []shown.Deletion{}
+	for _, c := range p.View.Changes {
+		if c.Retain || c.Action != diff.ActionDelete && c.Action != diff.ActionReplace || slices.Contains(p.ownLeftovers, c.Leftover) {
+			continue
+		}
+		d := shown.Deletion{LogicalID: c.LogicalID, PhysicalID: c.Leftover}
+		if current := ledger.Recorded(p.stands, c.LogicalID); current != nil {
+			d.PhysicalID = cmp.Or(c.Leftover, current.PhysicalID)
+		}
+		list = append(list, d)
+	}
+	return list
+}
+
+// leftByDeployment returns the physical IDs of what failed creates of a request's own deployment have left. All runs of one deployment
+// have IDs that begin with the same time.
+func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []string) {
+	began, _, _ := strings.Cut(req.RunID, "-")
+	for _, old := range pending {
+		if old.Remnant && strings.HasPrefix(old.RunID, began+"-") {
+			ids = append(ids, old.Resource.PhysicalID)
+		}
+	}
+	return ids
+}
+
+// checkShown holds a stack's own run to the plan that was shown for it. The run plans again, under the lock and with the values that
+// other stacks have published since. It is refused if it starts from other state, or would delete something that was not shown.
+func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req request.Request, p *Stack) (diag.Diagnostics, error) {
+	s, planRun := req.Stacks[0], cmp.Or(req.PlanRun, req.ShownIn)
+	if planRun == "" || s.Passed != nil && h.Command != runlog.CommandDeploy { // the parent's run has checked the nested stack's removal
+		return nil, nil
+	}
+	refusal := func(logicalID, summary, detail string) diag.Diagnostics {
+		next := "Run the command again and look at the new plan."
+		if req.Options.WaitForLock > 0 {
+			next += " With --yes a run that has waited for the lock plans anew, whatever the run before it has done."
+		}
+		return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, LogicalID: logicalID, Summary: summary, Detail: detail, Next: next}}
+	}
+	var views shown.Views
+	if err := stored.Get(ctx, planner.Objects, stored.ViewsKey(planRun), &views); stored.IsAbsent(err) {
+		return refusal("", "run "+planRun+" has no plan", "it has not come to one, or it is no plan run"), nil
+	} else if err != nil {
+		return nil, err
+	}
+	key := names.Stack(s.StackRef)
+	if was, ok := views.Bindings[key]; ok && req.PlanRun != "" && was != p.Binding {
+		return refusal("", "stack "+s.Name+" has changed since its plan was shown",
+			"another run has written its record, or the template or its parameters are others"), nil
+	}
+	approved, listed := views.Deletions[key]
+	known := make(map[shown.Deletion]bool, len(approved))
+	for _, d := range approved {
+		known[d] = true
+	}
+	for _, d := range p.deletions() {
+		if listed && !known[d] {
+			return refusal(d.LogicalID, "the run would delete "+cmp.Or(d.PhysicalID, d.LogicalID)+", and the plan that was shown does not",
+				"a value that the stack reads has changed since, or another run has left the resource"), nil
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,47 @@
+package sweeping
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+type allEnded struct{}
+
+func (allEnded) Running(context.Context, string) (bool, error) { return false, nil }
+
+func TestTheSweepFindsTheLockAtTheNewAddressOfAMovedStack(t *testing.T) {
+	const own, other, region = "111111111111", "222222222222", "us-east-1"
+	objects, log := &memory.Objects{}, &memory.RunLog{}
+	store := &state.Store{Objects: objects, Account: own}
+	h, err := log.CreateRun(t.Context(), runlog.Header{
+		RunID: "mover", Kind: runlog.KindStack, Owner: state.Owner("me", "mover"), Status: runlog.StatusClosed, FinishedAt: time.Now(),
+		Stack: runlog.StackRef{Account: own, Region: region, Name: "web"}, Moving: []runlog.StackRef{{Account: other, Region: region, Name: "web"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := store.OfAccount(other).Acquire(t.Context(), "web", region, h.Owner, "move"); err != nil {
+		t.Fatal(err)
+	}
+	var unlocked []string
+	s := Sweeper{
+		States: stackstate.New(store, log), Runs: runs.Log{Store: log, Executions: allEnded{}}, Clock: clock.Real{}, Desk: lock.Desk{Objects: objects},
+		Unlock: func(_ context.Context, h runlog.Header) error {
+			unlocked = append(unlocked, h.RunID)
+			return nil
+		},
+	}
+	if err := s.Locks(t.Context()); err != nil || !slices.Equal(unlocked, []string{"mover"}) {
+		t.Errorf("the sweep unlocked %v and returned %v", unlocked, err)
+	}
+}

@@ -1,0 +1,163 @@
+package sim
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// environment is an account and a region. Each has its own cloud, and its own copy of the app.
+type environment struct{ account, region string }
+
+func environmentOf(ref runlog.StackRef) environment { return environment{ref.Account, ref.Region} }
+
+var (
+	// home is the environment of the state bucket and the control plane.
+	home = environment{account, region}
+	// second is the other environment of a history that has several. Only this one can have legacy state.
+	second = environment{"222222222222", region}
+	// thirds are the choices for a third environment.
+	thirds = []environment{{"333333333333", region}, {"333333333333", region}, {account, "us-east-1"}, {second.account, "us-east-1"}}
+)
+
+// qualify prefixes a name with the environment. Names of the home environment stay short, because most histories have no other.
+func (e environment) qualify(name string) string {
+	if e == home {
+		return name
+	}
+	return e.account[:3] + ":" + e.region + ":" + name
+}
+
+// ref returns the identity of the stack.
+func (s *stack) ref() runlog.StackRef {
+	return runlog.StackRef{Account: s.env.account, Region: s.env.region, Name: s.name}
+}
+
+// id distinguishes the stack from those with the same name in other environments.
+func (s *stack) id() string { return s.env.qualify(s.name) }
+
+// addEnvironments copies the app to one or two more environments in a third of the histories. The copies start with identical templates
+// and then change independently. In half of these histories release 0.2.0 deploys the second environment first.
+func (w *world) addEnvironments(rng *rand.Rand) {
+	if rng.IntN(3) > 0 {
+		return
+	}
+	w.s.met[SeveralAccounts] = true
+	more := []environment{second}
+	if rng.IntN(3) == 0 {
+		more = append(more, thirds[rng.IntN(len(thirds))])
+	}
+	w.legacy = rng.IntN(2) == 0
+	// A smaller app keeps the cost of such a history close to that of the others.
+	app := w.stacks[:min(len(w.stacks), 2)]
+	w.stacks = slices.Clone(app)
+	for _, s := range w.all() {
+		s.shorten(2 + rng.IntN(2))
+	}
+	for _, env := range more {
+		w.environments, w.clouds[env] = append(w.environments, env), newCloud(w, env)
+		w.clouds[env].slow, w.clouds[env].strict = w.clouds[home].slow, w.clouds[home].strict
+		for _, s := range app {
+			w.stacks = append(w.stacks, s.copyTo(env))
+		}
+	}
+}
+
+// shorten keeps the first n resources, and moves the imports of the others to the last one.
+func (s *stack) shorten(n int) {
+	n = min(n, len(s.resources))
+	last := s.resources[n-1]
+	for _, r := range s.resources[n:] {
+		last.imports = append(last.imports, r.imports...)
+	}
+	s.resources = s.resources[:n]
+}
+
+// copyTo returns the same stack, with its nested stacks, in another environment.
+func (s *stack) copyTo(env environment) *stack {
+	c := &stack{name: s.name, env: env, dependsOn: s.dependsOn, serial: s.serial, ever: map[string]bool{}}
+	for _, r := range s.resources {
+		copied := *r
+		copied.refs = slices.Clone(r.refs)
+		c.resources = append(c.resources, &copied)
+	}
+	if s.kid != nil {
+		c.kid = s.kid.copyTo(env)
+		c.kid.outer = c
+	}
+	return c
+}
+
+// stacksIn returns the stacks of a list that are in one environment.
+func stacksIn(env environment, stacks []*stack) []*stack {
+	return slices.DeleteFunc(slices.Clone(stacks), func(s *stack) bool { return s.env != env })
+}
+
+// selectEnvironments chooses the stacks of a command, and whether each environment gets a deployment of its own.
+func (w *world) selectEnvironments() (stacks []*stack, separately bool) {
+	if len(w.environments) == 1 {
+		return w.stacks, false
+	}
+	if w.oldRelease {
+		return stacksIn(second, w.stacks), false
+	}
+	switch n := w.rng.IntN(5); {
+	case n < 2:
+		return w.stacks, n == 0
+	case n == 2 && w.legacy:
+		return stacksIn(second, w.stacks), false
+	}
+	return stacksIn(w.environments[w.rng.IntN(len(w.environments))], w.stacks), false
+}
+
+// submitSeparately submits one deployment for each environment of an order, so that they overlap. It returns the last one.
+func (w *world) submitSeparately(o order) (runID string) {
+	all := o.stacks
+	for _, i := range w.rng.Perm(len(w.environments)) {
+		if o.stacks = stacksIn(w.environments[i], all); len(o.stacks) > 0 {
+			w.revive()
+			runID = w.submit(o)
+			w.pause(time.Duration(w.rng.IntN(1500)) * time.Millisecond)
+		}
+	}
+	return runID
+}
+
+// bucketAccount is what an engine that starts now knows of the bucket's account. Release 0.2.0 knew nothing of it, and so stored every
+// stack under cdkd's keys.
+func (w *world) bucketAccount() string {
+	if w.oldRelease {
+		return ""
+	}
+	return account
+}
+
+// upgrade replaces release 0.2.0 with the current engine. Its dead runs and late calls stay. In some histories the sidecars lose their
+// account, as if an even earlier release had written them.
+func (w *world) upgrade() {
+	w.quiesce()
+	w.oldRelease = false
+	w.s.note("somebody", "upgrade", "")
+	if w.rng.IntN(4) > 0 {
+		return
+	}
+	ctx := context.Background()
+	for _, s := range stacksIn(second, w.all()) {
+		// A run that holds the lock may still save the sidecar, on the condition that nobody else has.
+		if _, err := w.states.ReadLock(ctx, state.OutermostStack(s.name), region); err == nil {
+			continue
+		}
+		sidecar, etag, err := w.states.LoadSidecar(ctx, s.name, region)
+		if err != nil || sidecar.Next.RunID == "" && len(sidecar.Cleanup) == 0 {
+			continue // only a run can tell the account
+		}
+		sidecar.Next.Account = ""
+		if _, err := w.states.SaveSidecar(ctx, sidecar, etag); err != nil {
+			panic(err) // memory does not fail
+		}
+	}
+}

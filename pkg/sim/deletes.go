@@ -1,0 +1,109 @@
+package sim
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// This file checks that a deployment deletes only what its plan has shown. It reads the plan as a person does, from the changes in
+// its views, and not from the list that the engine holds its runs to.
+
+// shownPlan is a plan that somebody has looked at and approved.
+type shownPlan struct {
+	views []plan.StackView
+	// current are the physical IDs that the state had when the plan was shown, by environment and "stack/logicalId".
+	current map[environment]map[string]string
+}
+
+// deploymentOf returns the part of a run's ID that all runs of its deployment share.
+func deploymentOf(runID string) string {
+	began, _, _ := strings.Cut(runID, "-")
+	return began
+}
+
+// showPlan plans an order and binds the order to that plan, as a command does before it asks for approval.
+func (w *world) showPlan(o *order) {
+	planning := *o
+	planning.command, planning.of = runlog.CommandPlan, o.command
+	w.quiesce() // so that the state that is read below is the one that was planned
+	w.revive()
+	o.planRun = w.submit(planning)
+	w.quiesce()
+	// A plan that has failed has no views, and shows no delete.
+	views, _ := (&run.Engine{Objects: w.objects}).PlanViews(context.Background(), o.planRun)
+	o.shown = &shownPlan{views: views, current: map[environment]map[string]string{}}
+	for _, env := range w.environments {
+		o.shown.current[env] = map[string]string{}
+	}
+	for _, s := range w.all() {
+		if rec, err := w.storeOf(s).Look(context.Background(), s.name, s.env.region); err == nil {
+			for id, r := range rec.Resources {
+				o.shown.current[s.env][s.name+"/"+id] = r.PhysicalID
+			}
+		}
+	}
+	w.revive()
+}
+
+// checkDelete is called for every delete that reaches a resource, whether or not it succeeds.
+func (c *cloud) checkDelete(ctx context.Context, t *thing) {
+	by := deploymentOf(run.ActingOf(ctx).RunID)
+	if by == "" {
+		c.w.violate(deletesAreShown, "%s of %s is deleted by no run", t.id, t.owner)
+		return
+	}
+	shown := c.w.shown[by]
+	if shown == nil || t.madeBy == by {
+		return
+	}
+	if c.w.s.met[ShownDelete] = true; !shown.deletes(c.env, t) {
+		c.w.violate(deletesAreShown, "run %s deletes %s of %s, and its plan was %s", run.ActingOf(ctx).RunID, t.id, t.owner, encodeJSON(shown.views))
+	}
+}
+
+const deletesAreShown = "every delete is in the plan that was shown, or rolls back a create of that run"
+
+// deletes reports whether the plan says that a resource is or may be deleted.
+func (p *shownPlan) deletes(env environment, t *thing) bool {
+	stack, logicalID, _ := strings.Cut(t.owner, "/")
+	view, found := p.view(env, stack)
+	if !found {
+		return false
+	}
+	// A rollback of several deploys may switch back to an earlier resource, and then delete that one too.
+	current := p.current[env][t.owner] == t.id || view.Command == string(runlog.CommandRollback)
+	return slices.ContainsFunc(view.Changes, func(c diff.Change) bool {
+		switch {
+		case c.LogicalID != logicalID || c.Retain:
+			return false
+		case c.Leftover != "":
+			return c.Leftover == t.id
+		}
+		return current && (c.Action == diff.ActionDelete || c.Action == diff.ActionReplace || c.MayReplace)
+	})
+}
+
+func (p *shownPlan) view(env environment, stack string) (plan.StackView, bool) {
+	for _, v := range p.views {
+		if v.Stack == stack && v.Account == env.account && v.Region == env.region {
+			return v, true
+		}
+	}
+	return plan.StackView{}, false
+}
+
+// protected reports whether the service refuses to delete a resource during the current command, however often it is asked.
+func (c *cloud) protected(t *thing) bool {
+	w := c.w
+	if w.s.faults.off || hashed(w.seed, "protects")%4 > 0 || hashed(w.seed, "protected", t.id, number(w.commands))%3 > 0 {
+		return false
+	}
+	w.s.met[FailedDelete] = true
+	return true
+}

@@ -1,0 +1,103 @@
+package sim
+
+import (
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// This file decides which identity a key belongs to. It goes by the key and by who created the file. It uses neither package stackstate
+// nor the account in a sidecar, because the simulation tests those.
+
+// The names of a stack's files that the invariants tell apart.
+const (
+	stateName   = "state.json"
+	sidecarName = "sidecar.json"
+	lockName    = "lock.json"
+	journalName = "rollback-journal.json"
+)
+
+// stackFile is a parsed key of the state store.
+type stackFile struct {
+	key string
+	// prefix is the account whose prefix the key is below. It is empty for cdkd's keys, which are also called the shared keys.
+	prefix string
+	// stack may be a nested stack. It is empty for a key that belongs to no stack, such as that of an index.
+	stack, region, name string
+}
+
+// parseKey returns false for a key outside the state store, such as that of a run or a template.
+func parseKey(key string) (stackFile, bool) {
+	f := stackFile{key: key}
+	rest, ok := strings.CutPrefix(key, "slipway/stacks/")
+	if !ok {
+		if rest, ok = strings.CutPrefix(strings.TrimPrefix(key, "slipway/prefixes/"), state.DefaultPrefix+"/"); !ok {
+			return f, false
+		}
+	}
+	if below, ok := strings.CutPrefix(rest, state.AccountsFolder+"/"); ok {
+		f.prefix, rest, _ = strings.Cut(below, "/")
+		rest = strings.TrimPrefix(rest, "stacks/")
+	}
+	if parts := strings.SplitN(rest, "/", 3); len(parts) == 3 && !strings.HasPrefix(rest, "_") {
+		f.stack, f.region, f.name = parts[0], parts[1], parts[2]
+	}
+	return f, true
+}
+
+// in returns the identity that the file's stack has in an account. A nested stack has the identity of its outermost parent.
+func (f stackFile) in(account string) runlog.StackRef {
+	return runlog.StackRef{Account: account, Region: f.region, Name: state.OutermostStack(f.stack)}
+}
+
+// isLocking reports whether the file is a lock or a ticket of its queue.
+func (f stackFile) isLocking() bool { return f.name == lockName || strings.HasPrefix(f.name, "queue/") }
+
+// isHistory reports whether the file is one of those that outlive a destroyed stack.
+func (f stackFile) isHistory() bool {
+	return strings.HasPrefix(f.name, "deployments/") || f.name == "retained.json"
+}
+
+// isLegacy reports whether release 0.2.0 deploys the stack in this history, so that it may be stored under the shared keys.
+func (w *world) isLegacy(ref runlog.StackRef) bool { return w.legacy && environmentOf(ref) == second }
+
+// creator returns the account that created a file under the shared keys, or "" if there is no such file.
+func (w *world) creator(key string) string {
+	w.access.mu.Lock()
+	defer w.access.mu.Unlock()
+	return w.access.creators[key]
+}
+
+// tenant returns the account whose state or sidecar is under the shared keys of a stack's outermost parent, or "" if they are free.
+func (w *world) tenant(name, region string) string {
+	name = state.OutermostStack(name)
+	if of := w.creator(w.states.StateKey(name, region)); of != "" {
+		return of
+	}
+	return w.creator(w.states.SidecarKey(name, region))
+}
+
+// storeAt returns the store that an address is in.
+func (w *world) storeAt(at runlog.StateAddress) *state.Store {
+	if at.AccountPrefix {
+		return w.states.OfAccount(at.Account)
+	}
+	return w.states
+}
+
+// storeOf returns the store that has a stack's state now. That of the own account is an empty one while another account has its keys.
+func (w *world) storeOf(s *stack) *state.Store {
+	prefixed, tenant := w.states.OfAccount(s.env.account), w.tenant(s.name, s.env.region)
+	if s.env.account == account && tenant == "" {
+		return w.states
+	}
+	if _, err := w.objects.Head(context.Background(), prefixed.StateKey(state.OutermostStack(s.name), s.env.region)); err == nil {
+		return prefixed
+	}
+	if tenant == s.env.account || tenant == "" && w.creator(w.states.StateKey(s.name, s.env.region)) == s.env.account {
+		return w.states
+	}
+	return prefixed
+}

@@ -1,0 +1,81 @@
+package sim
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
+)
+
+// providers connects a process to the clouds. Each request reaches only the cloud of its account and region.
+func (w *world) providers(p *process) *provider.Registry {
+	sdk := provider.Named{Provider: routed(func(req provider.Request) provider.Provider {
+		return &direct{p: p, c: w.cloudOf(req.Account, req.Region)}
+	})}
+	return &provider.Registry{
+		Custom: routed(func(req provider.Request) provider.Provider {
+			return &custom{p: p, c: w.cloudOf(req.Account, req.Region)}
+		}),
+		Direct: map[string]provider.Provider{"AWS::SSM::Parameter": sdk, "AWS::IAM::Policy": sdk},
+		CloudControl: provider.Named{Provider: &cc.Provider{Clock: p, Client: func(account, region string) cc.API {
+			return ccAPI{p: p, c: w.cloudOf(account, region)}
+		}}},
+		Provisionable: func(typ string) bool {
+			return slices.ContainsFunc(kinds, func(k kind) bool { return k.name == typ && k.route == "" })
+		},
+	}
+}
+
+// cloudOf returns the cloud of an account and region.
+func (w *world) cloudOf(account, region string) *cloud {
+	env := environment{account, region}
+	if c := w.clouds[env]; c != nil {
+		return c
+	}
+	w.violate("every request goes to the account and region of a stack", "a request goes to account %q and region %q", account, region)
+	return newCloud(w, env)
+}
+
+// mutations counts the changes in all clouds.
+func (w *world) mutations() (n int) {
+	for _, c := range w.clouds {
+		n += c.mutations
+	}
+	return n
+}
+
+// call makes a call to a service. The detail names the environment, because the scheduler releases equal calls together.
+func (c *cloud) call(p *process, kind callKind, method, detail string, a answers, do func() error) error {
+	return p.call(kind, method, c.env.qualify(detail), a, do)
+}
+
+// routed is a provider that chooses another one for each request.
+type routed func(provider.Request) provider.Provider
+
+var _ provider.Provider = routed(nil)
+
+// Create implements provider.Provider.
+func (r routed) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	return r(req).Create(ctx, req)
+}
+
+// Update implements provider.Provider.
+func (r routed) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	return r(req).Update(ctx, req)
+}
+
+// Delete implements provider.Provider.
+func (r routed) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	return r(req).Delete(ctx, req)
+}
+
+// Poll implements provider.Provider.
+func (r routed) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+	return r(req).Poll(ctx, req, h)
+}
+
+// Read implements provider.Provider.
+func (r routed) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
+	return r(req).Read(ctx, req)
+}

@@ -1,0 +1,80 @@
+package state
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// AssetUse is the part of the sidecar that lists the assets which a stack uses, by object key or image tag. `slipway gc` keeps them.
+// A value is never changed once it is in a sidecar.
+type AssetUse struct {
+	// StateDigests are the digests of the versions of the state that the lists describe. They tell whether cdkd or an earlier release
+	// has written the state since. SaveWithSidecar sets them.
+	StateDigests []string `json:"stateDigests,omitempty"`
+	// Resources lists the assets of the last successful deploy, and of every failed one since, by logical ID. The key "" has the
+	// assets that a parameter, a mapping or an output refers to.
+	Resources map[string][]string `json:"resources,omitempty"`
+	// Previous lists what a successful deploy last removed from Resources. It is needed while that deploy can be rolled back.
+	Previous map[string][]string `json:"previous,omitempty"`
+	// Incomplete says that the state has resources whose assets are not listed. The next successful deploy clears it.
+	Incomplete bool `json:"incomplete,omitempty"`
+	// Retained has the assets of resources that left the stack and still exist.
+	Retained RetainedAssets `json:"retained,omitzero"`
+}
+
+// Describes reports whether the lists were saved with the state that has this digest. It is false for nil.
+func (u *AssetUse) Describes(digest string) bool {
+	return u != nil && slices.Contains(u.StateDigests, digest)
+}
+
+// RetainedAssets are the assets of resources that Slipway no longer manages.
+type RetainedAssets struct {
+	// Names are object keys and image tags.
+	Names []string `json:"names,omitempty"`
+	// PublishedBefore is set if the assets of a resource were not known. It may use any asset that was published before this time, in
+	// Unix milliseconds.
+	PublishedBefore int64 `json:"publishedBefore,omitempty"`
+}
+
+// RetainedAssetsPrefix is the prefix of the files that keep the RetainedAssets of stacks whose state was removed.
+const RetainedAssetsPrefix = "slipway/retained-assets/"
+
+const retainedAssetsVersion = 1
+
+type retainedAssetsFile struct {
+	Version   int    `json:"version"`
+	StackName string `json:"stackName"`
+	Region    string `json:"region"`
+	RetainedAssets
+}
+
+// SaveRetainedAssets stores the retained assets of a stack whose sidecar is about to be deleted. The key contains a digest of the
+// file, so the call is idempotent and never overwrites the file of an earlier stack of the same name.
+func (s *Store) SaveRetainedAssets(ctx context.Context, stack, region string, assets RetainedAssets) error {
+	body, err := pretty(retainedAssetsFile{retainedAssetsVersion, stack, Region(region), assets})
+	if err == nil {
+		key := fmt.Sprintf("%s%s.%s.%.8x.json", RetainedAssetsPrefix, stack, Region(region), sha256.Sum256(body))
+		_, err = s.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+		return fmt.Errorf("saving the retained assets of stack %s in %s: %w", stack, Region(region), err)
+	}
+	return nil
+}
+
+// DecodeRetainedAssets reads a file that SaveRetainedAssets wrote.
+func DecodeRetainedAssets(data []byte) (RetainedAssets, error) {
+	var file retainedAssetsFile
+	if err := unmarshal(data, &file); err != nil {
+		return RetainedAssets{}, err
+	}
+	if file.Version != retainedAssetsVersion {
+		return RetainedAssets{}, fmt.Errorf("it has version %d, and this release reads version %d", file.Version, retainedAssetsVersion)
+	}
+	return file.RetainedAssets, nil
+}

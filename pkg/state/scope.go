@@ -1,0 +1,32 @@
+package state
+
+import "context"
+
+// Scope limits a search to some of a store's stacks. The zero Scope includes all.
+type Scope struct {
+	// Read is asked before a stack's state is read.
+	Read func(context.Context, Ref) (bool, error)
+	// Match is asked before a stack that was read is returned. It suits a check that is expensive and seldom fails.
+	Match func(context.Context, Ref) (bool, error)
+}
+
+func (s Scope) reads(ctx context.Context, ref Ref) (bool, error) {
+	if s.Read == nil {
+		return true, nil
+	}
+	return s.Read(ctx, ref)
+}
+
+func (s Scope) matches(ctx context.Context, ref Ref) (bool, error) {
+	if s.Match == nil {
+		return true, nil
+	}
+	return s.Match(ctx, ref)
+}
+
+func (s Scope) includes(ctx context.Context, ref Ref) (bool, error) {
+	if ok, err := s.reads(ctx, ref); !ok || err != nil {
+		return false, err
+	}
+	return s.matches(ctx, ref)
+}

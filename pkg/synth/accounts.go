@@ -1,0 +1,77 @@
+package synth
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/input"
+)
+
+// AccountCredentials says how --direct gets credentials for one account. Exactly one field is set.
+type AccountCredentials struct {
+	// RoleARN is a role in the account, which the caller's credentials assume.
+	RoleARN string `json:"roleArn,omitempty"`
+	// Profile is a profile of the caller's AWS configuration that has credentials of the account.
+	Profile string `json:"profile,omitempty"`
+}
+
+// section is the key "slipway" in the context of cdk.json.
+type section struct {
+	// StateBucket is the name of the state bucket.
+	StateBucket string `json:"stateBucket,omitempty"`
+	// Accounts has the credentials that --direct uses, by account ID.
+	Accounts map[string]AccountCredentials `json:"accounts,omitempty"`
+}
+
+// Accounts returns the credentials that the key "slipway" of a project's context has for each account. It refuses keys that it does not
+// know, because a misspelled one would send a deploy through other credentials. The error is diag.Diagnostics.
+func Accounts(projectContext map[string]any) (map[string]AccountCredentials, error) {
+	invalid := func(detail string) error {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: `"slipway" in the context of cdk.json is not valid`, Detail: detail,
+			Next: `It may have "stateBucket", and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
+		}}
+	}
+	var s section
+	if projectContext["slipway"] == nil {
+		return s.Accounts, nil
+	}
+	body, err := json.Marshal(projectContext["slipway"])
+	if err == nil {
+		err = input.DecodeKnown(body, &s)
+	}
+	if err != nil {
+		return nil, invalid(err.Error())
+	}
+	for _, account := range slices.Sorted(maps.Keys(s.Accounts)) {
+		switch c := s.Accounts[account]; {
+		case !ValidAccount(account):
+			return nil, invalid(fmt.Sprintf("%q is not an account ID, which has 12 digits", account))
+		case (c.RoleARN == "") == (c.Profile == ""):
+			return nil, invalid("account " + account + ` needs either "roleArn" or "profile"`)
+		case c.RoleARN != "" && RoleAccount(c.RoleARN) != account:
+			return nil, invalid(fmt.Sprintf("%q is not the ARN of a role in account %s", c.RoleARN, account))
+		}
+	}
+	return s.Accounts, nil
+}
+
+// ValidAccount reports whether a text is an AWS account ID.
+func ValidAccount(id string) bool {
+	return len(id) == len("111122223333") && strings.Trim(id, "0123456789") == ""
+}
+
+// RoleAccount returns the account in the ARN of an IAM role, or "" if the text is not such an ARN.
+func RoleAccount(role string) string {
+	parsed, err := arn.Parse(role)
+	if err != nil || parsed.Service != "iam" || !strings.HasPrefix(parsed.Resource, "role/") {
+		return ""
+	}
+	return parsed.AccountID
+}

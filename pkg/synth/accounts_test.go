@@ -1,0 +1,27 @@
+package synth
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+func TestAccountsRefusesWhatItDoesNotUnderstand(t *testing.T) {
+	for section, want := range map[string]string{
+		`{"acounts": {}}`: "acounts",
+		`{"accounts": {"111122223333": {"profil": "prod"}}}`:                                                 "profil",
+		`{"accounts": {"prod": {"profile": "prod"}}}`:                                                        "12 digits",
+		`{"accounts": {"111122223333": {}}}`:                                                                 "needs either",
+		`{"accounts": {"111122223333": {"profile": "prod", "roleArn": "arn:aws:iam::111122223333:role/a"}}}`: "needs either",
+		`{"accounts": {"111122223333": {"roleArn": "arn:aws:iam::444455556666:role/a"}}}`:                    "not the ARN of a role in account",
+		`{"accounts": []}`: "accounts",
+	} {
+		if _, err := Accounts(map[string]any{"slipway": json.RawMessage(section)}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want an error with %q", section, err, want)
+		}
+	}
+	got, err := Accounts(map[string]any{"slipway": json.RawMessage(`{"stateBucket": "b", "accounts": {"111122223333": {"profile": "prod"}}}`)})
+	if err != nil || len(got) != 1 || got["111122223333"].Profile != "prod" {
+		t.Errorf("got %v, %v", got, err)
+	}
+}

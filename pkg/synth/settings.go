@@ -1,0 +1,122 @@
+package synth
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Setting is a setting of the cdk command that stands for one of its flags.
+type Setting struct {
+	// Values has the flag's value, or one for each time that the flag would be given.
+	Values []string
+	// File is "cdk.json" or "~/.cdk.json".
+	File string
+}
+
+// Settings are the settings of cdk.json and ~/.cdk.json that are not about running the app.
+type Settings struct {
+	// Flags has "profile", "region", "tags", "outputsFile", "requireApproval" and "progress", as far as they are set.
+	Flags map[string]Setting
+	// Ignored describes each setting that has no effect in Slipway, such as `"roleArn" in cdk.json`.
+	Ignored []string
+}
+
+var (
+	flagSettings = []string{"profile", "region", "tags", "outputsFile", "requireApproval", "progress"}
+	// appSettings are those that Run and Sources read from the project's file.
+	appSettings = []string{"app", "build", "output", "context", "watch", "pathMetadata", "versionReporting"}
+)
+
+// ReadSettings reads cdk.json in workDir and .cdk.json in homeDir. The project's file wins. An empty workDir is the current directory, and
+// an empty homeDir has no file. The error is diag.Diagnostics.
+func ReadSettings(workDir, homeDir string) (Settings, error) {
+	s := Settings{Flags: map[string]Setting{}}
+	if homeDir != "" {
+		if err := s.read(filepath.Join(homeDir, ".cdk.json"), "~/.cdk.json", []string{"context"}); err != nil {
+			return s, err
+		}
+	}
+	return s, s.read(filepath.Join(workDir, "cdk.json"), "cdk.json", appSettings)
+}
+
+func (s *Settings) read(path, name string, readElsewhere []string) error {
+	var file map[string]json.RawMessage
+	if _, err := readOptional(path, &file); err != nil {
+		return err
+	}
+	for _, key := range slices.Sorted(maps.Keys(file)) {
+		switch {
+		case slices.Contains(readElsewhere, key), key == "$schema", strings.HasPrefix(key, "//"):
+		case slices.Contains(flagSettings, key):
+			values, err := settingValues(key, file[key])
+			if err != nil {
+				return badFile(path, fmt.Sprintf("%q %v", key, err))
+			}
+			if len(values) > 0 {
+				s.Flags[key] = Setting{Values: values, File: name}
+			}
+		default:
+			s.Ignored = append(s.Ignored, fmt.Sprintf("%q in %s", key, name))
+		}
+	}
+	return nil
+}
+
+func settingValues(key string, raw json.RawMessage) ([]string, error) {
+	if key == "tags" {
+		return tagValues(raw)
+	}
+	var text string
+	if json.Unmarshal(raw, &text) != nil {
+		return nil, errors.New("must be a string")
+	}
+	if text == "" {
+		return nil, nil
+	}
+	return []string{text}, nil
+}
+
+// tagValues returns tags as KEY=VALUE.
+func tagValues(raw json.RawMessage) (values []string, err error) {
+	invalid := errors.New(`must be a list such as [{"Key": "team", "Value": "shop"}], whose keys are not empty and have no "="`)
+	var tags []struct{ Key, Value string }
+	if json.Unmarshal(raw, &tags) != nil {
+		return nil, invalid
+	}
+	for _, tag := range tags {
+		if tag.Key == "" || strings.Contains(tag.Key, "=") {
+			return nil, invalid
+		}
+		values = append(values, tag.Key+"="+tag.Value)
+	}
+	return values, nil
+}
+
+// FindApp returns the command or directory that Run would use, or "" if nothing names an app. ready is true for the directory of an
+// assembly, for which Run starts no command.
+func FindApp(opts Options) (app string, ready bool, err error) {
+	c, err := readContext(opts.WorkDir, opts.HomeDir, nil)
+	if err != nil {
+		return "", false, err
+	}
+	if opts.Env == nil {
+		opts.Env = os.Environ()
+	}
+	s := &session{opts: opts, workDir: opts.WorkDir, env: opts.Env, context: c}
+	if s.app = s.namedApp(); strings.TrimSpace(s.app) == "" {
+		return "", false, nil
+	}
+	_, ready = s.readyAssembly()
+	return s.app, ready, nil
+}
+
+func (s *session) namedApp() string {
+	return cmp.Or(s.opts.App, s.env.get("SLIPWAY_APP"), s.env.get("CDKD_APP"), string(s.context.command.App))
+}

@@ -1,0 +1,145 @@
+package unused
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/assetname"
+	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// The files and prefixes of the state bucket that matter here (docs/compatibility.md#stored-formats).
+const (
+	stateFile    = "state.json"
+	sidecarFile  = "sidecar.json"
+	journalFile  = "rollback-journal.json"
+	lockFile     = "lock.json"
+	retainedFile = "retained.json"
+	requestFile  = "request.json"
+	// Only the run of a plan has a viewFile.
+	viewFile = "view.json"
+
+	runsPrefix     = "slipway/runs/"
+	rolloutsPrefix = "slipway/rollouts/"
+	// keptPrefix has the buckets, tables and keys that a removed control plane retained, in the format of a state.
+	keptPrefix = "slipway/kept/"
+)
+
+// readsAtOnce is how many documents are read concurrently.
+const readsAtOnce = 16
+
+var runID = lazy.Regexp(`[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`)
+
+// document is what the search keeps of an object of the state bucket. Which fields are set depends on the kind of object.
+type document struct {
+	etag string
+	// names are the candidates that its text contains, and runs are the IDs of the runs that it mentions.
+	names, runs []string
+
+	// digest is that of a state, and is empty if the state can't be read.
+	digest string
+	// live says that a state has resources. leftovers says that a state or sidecar has orphans or resources that await deletion.
+	live, leftovers bool
+
+	assets   *state.AssetUse
+	retained state.RetainedAssets
+	// planned are the stacks of the request of a saved plan.
+	planned []request.Stack
+	// written is when a state or a request was written, by the clock of its writer.
+	written time.Time
+}
+
+// bucket reads the documents of a state bucket, each version once.
+type bucket struct {
+	objects    objectstore.Store
+	candidates assetname.Set
+	documents  map[string]*document
+}
+
+// read makes sure that documents has the listed objects. It omits those that were deleted since they were listed.
+func (b bucket) read(ctx context.Context, infos []objectstore.Info) error {
+	var mu sync.Mutex
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(readsAtOnce)
+	for _, info := range infos {
+		group.Go(func() error {
+			mu.Lock()
+			known := b.documents[info.Key]
+			mu.Unlock()
+			if known != nil && known.etag == info.ETag {
+				return nil
+			}
+			object, err := b.objects.Get(ctx, info.Key)
+			if errors.Is(err, objectstore.ErrNotFound) {
+				return nil
+			}
+			var d *document
+			if err == nil {
+				d, err = b.parse(info.Key, object)
+			}
+			if err != nil {
+				return fmt.Errorf("reading %s, which may list assets that are in use: %w", info.Key, err)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			b.documents[info.Key] = d
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+// parse returns no error for a state or sidecar that can't be read, because its stack then counts as unrecorded.
+func (b bucket) parse(key string, object objectstore.Object) (d *document, err error) {
+	d = &document{etag: object.ETag}
+	switch name := path.Base(key); {
+	case strings.HasPrefix(key, state.RetainedAssetsPrefix):
+		d.retained, err = state.DecodeRetainedAssets(object.Body)
+		return d, err
+	case name == sidecarFile:
+		var sidecar state.Sidecar
+		if json.Unmarshal(object.Body, &sidecar) == nil && sidecar.Version <= state.SidecarVersion {
+			d.assets, d.leftovers = sidecar.Assets, len(sidecar.Cleanup) > 0
+		}
+		return d, nil
+	case name == stateFile:
+		d.live = true
+		if rec, unreadable := state.Decode(object.Body); unreadable == nil {
+			d.leftovers = len(rec.Orphans)+len(rec.Superseded) > 0
+			d.live = len(rec.Resources) > 0 || d.leftovers
+			d.written = time.UnixMilli(rec.LastModified)
+			d.digest, err = state.Digest(rec)
+		}
+	case name == retainedFile:
+		var file struct{ Resources []state.Retained }
+		err = json.Unmarshal(object.Body, &file)
+		for _, r := range file.Resources {
+			if !r.AssetsRecorded {
+				d.retained.PublishedBefore = max(d.retained.PublishedBefore, r.KeptAt)
+			}
+		}
+	case name == requestFile:
+		var req request.Request
+		if json.Unmarshal(object.Body, &req) == nil && req.Options.Outline {
+			d.written = req.CreatedAt
+			for _, s := range req.Stacks {
+				d.planned = append(d.planned, request.Stack{StackRef: s.StackRef, AccountPrefix: s.AccountPrefix})
+			}
+		}
+	default:
+		d.runs = runID().FindAllString(string(object.Body), -1)
+	}
+	d.names = b.candidates.In(string(object.Body))
+	return d, err
+}

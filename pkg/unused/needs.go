@@ -1,0 +1,180 @@
+package unused
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/assetname"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const (
+	// recent is the age up to which a run may still be going on.
+	recent = 24 * time.Hour
+	// clockSkew is how far the clock of a client may differ from that of S3 before S3 rejects its requests.
+	clockSkew = 15 * time.Minute
+)
+
+// needs is what the documents of a state bucket say about assets.
+type needs struct {
+	// keys has the assetname.Key of every asset that is needed.
+	keys map[string]bool
+	// publishedBefore has the documents that may need any asset which was published before a time.
+	publishedBefore map[string]time.Time
+	// unrecorded and locked are keys of states and locks.
+	unrecorded, locked []string
+	documents          int
+}
+
+func (n *needs) add(names []string) {
+	for _, name := range names {
+		n.keys[assetname.Key(name)] = true
+	}
+}
+
+func (n *needs) addRetained(key string, r state.RetainedAssets) {
+	n.add(r.Names)
+	if r.PublishedBefore != 0 {
+		n.publishedBefore[key] = time.UnixMilli(r.PublishedBefore).Add(clockSkew)
+	}
+}
+
+// listing has the objects of the state bucket by key.
+type listing map[string]objectstore.Info
+
+func (l listing) has(key string) bool {
+	_, ok := l[key]
+	return ok
+}
+
+// needs lists the bucket and reads the documents that can need assets.
+func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
+	infos, err := b.objects.List(ctx, "")
+	if err != nil {
+		return nil, fmt.Errorf("listing the state bucket: %w", err)
+	}
+	all := listing{}
+	for _, info := range infos {
+		all[info.Key] = info
+	}
+	n := &needs{keys: map[string]bool{}, publishedBefore: map[string]time.Time{}}
+	wanted := slices.DeleteFunc(slices.Clone(infos), func(info objectstore.Info) bool { return !all.describesUse(info.Key) })
+	if err := b.read(ctx, wanted); err != nil {
+		return nil, err
+	}
+	runs := map[string]bool{}
+	for _, info := range wanted {
+		name, d := path.Base(info.Key), b.documents[info.Key]
+		if name == lockFile {
+			n.locked = append(n.locked, info.Key)
+		}
+		if d == nil {
+			continue
+		}
+		n.documents++
+		n.add(d.names)
+		n.addRetained(info.Key, d.retained)
+		if d.assets != nil {
+			n.addRetained(info.Key, d.assets.Retained)
+			for _, names := range d.assets.Resources {
+				n.add(names)
+			}
+		}
+		for _, id := range d.runs {
+			runs[id] = true
+		}
+		if name == stateFile && !strings.HasPrefix(info.Key, keptPrefix) {
+			b.addStack(n, all, info.Key)
+		}
+	}
+	return n, b.addRuns(ctx, n, all, runs, now)
+}
+
+// describesUse reports whether an object says which assets or runs are in use.
+func (l listing) describesUse(key string) bool {
+	if rest, ok := strings.CutPrefix(key, rolloutsPrefix); ok {
+		id, _, _ := strings.Cut(rest, "/")
+		return l.has(rolloutsPrefix + "open/" + id)
+	}
+	return strings.HasPrefix(key, state.RetainedAssetsPrefix) ||
+		slices.Contains([]string{stateFile, sidecarFile, journalFile, lockFile, retainedFile}, path.Base(key))
+}
+
+// addStack checks that the assets of a state are recorded, and adds those that a rollback would return to.
+func (b bucket) addStack(n *needs, all listing, key string) {
+	folder := path.Dir(key)
+	stack, region := path.Base(path.Dir(folder)), path.Base(folder)
+	store := state.Store{Prefix: path.Dir(path.Dir(folder))}
+	outermost := state.OutermostStack(stack)
+	d, sidecar := b.documents[key], b.documents[store.SidecarKey(stack, region)]
+	if sidecar == nil {
+		sidecar = &document{}
+	}
+	if sidecar.assets != nil && (all.has(store.JournalKey(stack, region)) || all.has(store.JournalKey(outermost, region))) {
+		for _, names := range sidecar.assets.Previous {
+			n.add(names)
+		}
+	}
+	switch {
+	case !d.live && !sidecar.leftovers:
+	case sidecar.assets.Describes(d.digest) && !sidecar.assets.Incomplete:
+	case outermost == stack || !all.has(store.StateKey(outermost, region)) || d.digest == "":
+		n.unrecorded = append(n.unrecorded, key)
+	case d.leftovers || sidecar.leftovers:
+		// The outermost stack lists the assets of a nested stack's template, but not those of its orphans and old resources.
+		n.publishedBefore[key] = all[key].LastModified.Add(clockSkew)
+	}
+}
+
+// addRuns adds the assets of the given runs, of recent runs, and of saved plans that can still be deployed.
+func (b bucket) addRuns(ctx context.Context, n *needs, all listing, runs map[string]bool, now time.Time) error {
+	inUse := func(info objectstore.Info) bool {
+		return now.Sub(info.LastModified) <= recent || runs[runID().FindString(info.Key)]
+	}
+	var requests, states []objectstore.Info
+	for key, info := range all {
+		switch name := path.Base(key); {
+		case name == stateFile || name == retainedFile:
+			states = append(states, info)
+		case name == requestFile && strings.HasPrefix(key, runsPrefix) && (inUse(info) || all.has(path.Join(path.Dir(key), viewFile))):
+			requests = append(requests, info)
+		}
+	}
+	if err := b.read(ctx, requests); err != nil {
+		return err
+	}
+	for _, info := range requests {
+		d := b.documents[info.Key]
+		if d == nil {
+			continue
+		}
+		n.documents++
+		changed := func(s request.Stack) bool { return b.changedAfter(states, s, info) }
+		if inUse(info) || len(d.planned) > 0 && !slices.ContainsFunc(d.planned, changed) {
+			n.add(d.names)
+		}
+	}
+	return nil
+}
+
+// changedAfter reports whether a stack was deployed or destroyed after the request of a plan. The plan is then refused.
+func (b bucket) changedAfter(states []objectstore.Info, s request.Stack, plan objectstore.Info) bool {
+	folder := "/" + s.Name + "/" + state.Region(s.Region)
+	if s.AccountPrefix {
+		folder = "/" + state.AccountsFolder + "/" + s.Account + folder
+	}
+	return slices.ContainsFunc(states, func(info objectstore.Info) bool {
+		later := info.LastModified.After(plan.LastModified)
+		if d := b.documents[info.Key]; d != nil && info.LastModified.Equal(plan.LastModified) { // S3 counts whole seconds
+			later = d.written.After(b.documents[plan.Key].written)
+		}
+		return later && strings.HasSuffix(path.Dir(info.Key), folder) &&
+			strings.Contains(info.Key, "/"+state.AccountsFolder+"/") == s.AccountPrefix
+	})
+}
