@@ -257,7 +257,7 @@ func (e *Executor) Wake(arn string) {
 func (e *Executor) Carries(arn string) bool {
 	e.setup()
 	r := e.local(arn)
-	if r == nil {
+	if r == nil || r.ended.Load() {
 		return false
 	}
 	select {

@@ -130,7 +130,11 @@ func TestStopLeavesTheFunctionAlone(t *testing.T) {
 		g := newGate()
 		e := newExecutor(t, functions{"f": g.invoke}, map[string]*asl.Machine{machineARN: mustLoad(t, invoking(`"TimeoutSeconds":890`, `"Catch":[{"ErrorEquals":["States.ALL"],"Next":"Caught"}]`))})
 		var told []asl.Execution
-		e.Ended = func(x asl.Execution) { told = append(told, x) }
+		e.Ended = func(x asl.Execution) {
+			if told = append(told, x); e.Carries(x.ARN) {
+				t.Error("the execution counts as running while its end is reported")
+			}
+		}
 		x := begin(t, e, machineARN, "x", "")
 		<-g.entered
 		x, err := e.Stop(t.Context(), x.ARN, "Slipway.Stopped", "asked to")

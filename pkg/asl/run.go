@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +25,8 @@ type run struct {
 	// woken has an element when the next Wait state, or the one that the execution is in, is to end at once.
 	woken chan struct{}
 
+	// ended is set once the end is recorded, and done is closed when it has been reported too.
+	ended atomic.Bool
 	done  chan struct{}
 	final Execution // valid once done is closed, and err is nil
 	err   error
@@ -75,6 +78,7 @@ func (r *run) drive() {
 		r.err = ErrClosed
 	}
 	if r.err == nil {
+		r.ended.Store(true) // whoever is woken by the report must not find the execution still running, and wait again
 		r.e.report(r.final)
 		r.e.mu.Lock()
 		delete(r.e.runs, r.record.ARN)
