@@ -39,6 +39,7 @@ type changeFlags struct {
 	Detach            bool
 	JSON              bool
 	JSONInto          string
+	CloudControl      []string
 	habits            habitFlags
 	policies          policyFiles
 	instead           lookAhead
@@ -51,6 +52,7 @@ func (f *changeFlags) register(cmd *cobra.Command, verb string) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 		fs.BoolVar(&f.DryRun, "dry-run", false, "stop after the plan is shown")
 		fs.BoolVar(&f.SkipFinalSnapshot, "skip-final-snapshot", false, "delete without the final snapshots that policies ask for")
+		fs.StringSliceVar(&f.CloudControl, "cloud-control", nil, "use Cloud Control instead of SDK providers for these resource `TYPES`: all, or names such as AWS::RDS::*")
 		fs.IntVar(&f.Concurrency, "concurrency", defaultConcurrency, "at most `N` operations of a stack at once")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
@@ -106,6 +108,9 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 	c.options.StateAccount = cmp.Or(c.options.StateAccount, env.scope.stateAccount)
 	c.options.WaitForLock = int((f.WaitForLock + time.Second - 1) / time.Second)
 	if err := env.chooseFormat(&c); err != nil {
+		return err
+	}
+	if err := chooseCloudControl(&c.options, f.CloudControl); err != nil {
 		return err
 	}
 	policies, err := f.policies.appendTo(ctx, c.options.Policies)

@@ -3,6 +3,8 @@
 package accounts
 
 import (
+	"github.com/slipway-cdk/slipway/internal/physical"
+	"github.com/slipway-cdk/slipway/internal/signals"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
@@ -16,15 +18,19 @@ import (
 // a type that neither can provision is refused before anything is changed.
 func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provider.Registry {
 	buckets := &pace.Buckets{Clock: clk}
-	own := services.Providers(direct.Env{Config: a.Config, Clock: clk})
+	env := direct.Env{Config: a.Config, Clock: clk}
+	own := services.Providers(env)
 	for typeName, p := range own {
-		own[typeName] = buckets.Wrap(p)
+		if own[typeName] = buckets.Wrap(p); signals.Receives(typeName) {
+			own[typeName] = services.WithSignals(own[typeName], env)
+		}
 	}
 	return &provider.Registry{
 		Custom:        &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk},
 		Direct:        own,
 		Unhandled:     services.Unhandled(),
-		CloudControl:  buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}),
+		CloudControl:  services.WithSignals(buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}), env),
 		Provisionable: cloudcontrol.Provisionable,
+		Identifier:    physical.CloudControlID,
 	}
 }

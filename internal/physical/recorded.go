@@ -49,6 +49,20 @@ func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, mis
 	return parts, ""
 }
 
+// CloudControlID is provider.Registry.Identifier.
+func CloudControlID(req provider.Request) string {
+	t := req.Schema()
+	parts, missing := Identifier(t, &state.Resource{PhysicalID: req.PhysicalID, Properties: req.Previous, Attributes: req.Attributes})
+	if missing != "" {
+		return ""
+	}
+	ordered := make([]string, len(t.PrimaryIdentifier))
+	for i, path := range t.PrimaryIdentifier {
+		ordered[i] = parts[path]
+	}
+	return strings.Join(ordered, "|")
+}
+
 // Keys tell resources of an account apart, whoever has recorded them and by which route: two records that share a key are of one
 // resource. A custom resource has none, since its handler may call all the same, and neither has a slot that may have several holders.
 func Keys(region string, r *state.Resource) []string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -119,8 +120,12 @@ func (p *player) undo(s *played) time.Duration {
 var calls = map[plan.Action]string{plan.ActionCreate: "CREATE", plan.ActionReplace: "CREATE", plan.ActionUpdate: "UPDATE", plan.ActionDelete: "DELETE"}
 
 func (p *player) takes(s *played, op plan.Operation) time.Duration {
+	wait := p.Options.Wait
+	if op.Await {
+		wait = provider.WaitFull
+	}
 	one := func(action plan.Action) time.Duration {
-		typical, slow := p.Latency(op.Type, calls[action], cmp.Or(s.Outline.Routes[op.ID], s.Outline.Routes[op.LogicalID]), p.Options.Wait)
+		typical, slow := p.Latency(op.Type, calls[action], cmp.Or(s.Outline.Routes[op.ID], s.Outline.Routes[op.LogicalID]), wait)
 		if p.slow {
 			return slow
 		}

@@ -24,7 +24,7 @@ type effect func(plan.Operation) (takes time.Duration, fails bool)
 // schedule plays a plan as the engine carries it out, with at most width operations under way. It returns those that begin, in the order
 // of their ends. The cleanup follows when all else has succeeded.
 func schedule(ops []plan.Operation, width int, play effect) []*timed {
-	s := scheduler{width: width, play: play, last: &timed{}}
+	s := scheduler{width: width, play: play, last: &timed{}, inEffect: map[string]time.Duration{}}
 	for _, cleanup := range []bool{false, true} {
 		s.run(slices.DeleteFunc(slices.Clone(ops), func(op plan.Operation) bool { return cleanup != (op.Phase == plan.PhaseCleanup) }))
 	}
@@ -38,6 +38,21 @@ type scheduler struct {
 	// last has ended last. stopped: nothing begins any more.
 	last    *timed
 	stopped bool
+	// inEffect has, by operation, the moment from which the IAM policies behind it are in effect.
+	inEffect map[string]time.Duration
+}
+
+// delay starts an operation that runs code only once the policies behind it are in effect.
+func (s *scheduler) delay(t *timed, takes time.Duration) {
+	for _, id := range t.DependsOn {
+		s.inEffect[t.ID] = max(s.inEffect[t.ID], s.inEffect[id])
+	}
+	if t.RunsCode() {
+		t.start = max(t.start, s.inEffect[t.ID])
+	}
+	if t.HoldsPolicy() && takes > 0 {
+		s.inEffect[t.ID] = t.start + takes + plan.PolicyDelay
+	}
 }
 
 // run plays the operations of one phase. Of those that are ready the engine begins first what most others wait for.
@@ -55,6 +70,7 @@ func (s *scheduler) run(ops []plan.Operation) {
 		for ; len(ready) > 0 && len(running) < s.width && !s.stopped; ready = ready[1:] {
 			t := &timed{Operation: ops[ready[0]], start: s.last.end, wave: s.last.wave + 1, cause: s.last}
 			takes, fails := s.play(t.Operation)
+			s.delay(t, takes)
 			t.end, t.failed = t.start+takes, fails
 			running = append(running, t)
 		}

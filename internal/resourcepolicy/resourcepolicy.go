@@ -61,12 +61,13 @@ func Replaces(updatePolicy any) bool {
 	return strings.EqualFold(fmt.Sprint(replacing["WillReplace"]), "true")
 }
 
-// Signals is what a CreationPolicy waits for. cfn-signal calls CloudFormation, which knows no stack of Slipway's: an instance counts when it
+// Signals is what a CreationPolicy waits for. Where no signal receiver answers cfn-signal, an instance counts when it
 // has passed its health checks.
 type Signals struct {
 	// Count is how many instances must; 0 where there is no policy.
-	Count    int
-	Patience time.Duration
+	Count int
+	// Timeout is the time for signals, and Patience the time for health checks.
+	Timeout, Patience time.Duration
 }
 
 // checksTake is added to the time that a policy gives signals: the first status checks end minutes after an instance could have signalled.
@@ -83,7 +84,7 @@ func SignalsOf(policy map[string]any) (Signals, error) {
 	}{1, 5 * time.Minute}
 	group := struct{ MinSuccessfulInstancesPercent int }{100}
 	err := cmp.Or(read(policy, ResourceSignal, &signal), read(policy, groupCreation, &group))
-	return Signals{Count: Share(signal.Count, group.MinSuccessfulInstancesPercent), Patience: signal.Timeout + checksTake}, err
+	return Signals{Count: Share(signal.Count, group.MinSuccessfulInstancesPercent), Timeout: signal.Timeout, Patience: signal.Timeout + checksTake}, err
 }
 
 // Share is the least number that is a percentage of all.

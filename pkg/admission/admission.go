@@ -347,6 +347,7 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 		return run.Request{}, denied
 	}
 	sub.Options.Policies = slices.Concat(a.policy.Plans, sub.Options.Policies)
+	sub.Options.CloudControl = slices.Concat(a.policy.CloudControl, sub.Options.CloudControl)
 	req, err := desk.Prepare(ctx, asm, stacks, sub)
 	if err != nil {
 		return req, err

@@ -31,6 +31,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -47,6 +48,8 @@ type Policy struct {
 	Rules   []Rule `json:"rules"`
 	// Plans judge every deploy and destroy, whichever rule has allowed it.
 	Plans []plan.Policy `json:"plans,omitempty"`
+	// CloudControl selects the resource types that every run sends through Cloud Control: "all", "AWS::S3::Bucket" or "AWS::RDS::*".
+	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
 }
 
 // Rule allows. In its lists "*" stands for any characters, "?" for one.
@@ -170,6 +173,9 @@ func ParsePolicy(b []byte) (Policy, error) {
 	}
 	if p.Version != policyVersion {
 		return Policy{}, fmt.Errorf("its version is %d, and this release reads version %d", p.Version, policyVersion)
+	}
+	if err := p.CloudControl.Check(); err != nil {
+		return Policy{}, fmt.Errorf("cloudControl: %w", err)
 	}
 	for i, r := range p.Rules {
 		if err := r.check(); err != nil {

@@ -46,7 +46,7 @@ type Stack struct {
 	Assets    []Asset
 	Messages  []Message
 	// NestedTemplates maps the logical id of each AWS::CloudFormation::Stack resource to the absolute path
-	// of its template (Metadata "aws:asset:path").
+	// of its template, if the assembly has it: Metadata "aws:asset:path" names it, or its TemplateURL is that of a file asset.
 	NestedTemplates map[string]string
 	// Constructs tells where in the app the resources come from; nil where the metadata does not.
 	Constructs *construct.Tree `json:",omitempty"`
@@ -56,6 +56,8 @@ type Stack struct {
 
 	// deps are the stacks behind DependsOn.
 	deps []*Stack
+	// files are the sources of its file assets, templates included, by object key.
+	files map[string]fileSource
 	// stage is the construct path of the innermost Stage around the stack.
 	stage string
 }

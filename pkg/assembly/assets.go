@@ -45,7 +45,7 @@ type destination struct {
 }
 
 // assets reads one asset manifest. Templates in it are left out: the engine reads them itself.
-func (r *reader) assets(dir, file string) ([]Asset, error) {
+func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 	path, err := resolve(r.root, dir, file, "the asset manifest")
 	if err != nil {
 		return nil, err
@@ -67,6 +67,14 @@ func (r *reader) assets(dir, file string) ([]Asset, error) {
 	}
 	var out []Asset
 	for _, f := range m.Files {
+		if source := f.Value.Source; source.Packaging != "zip" && len(source.Executable) == 0 {
+			for _, d := range f.Value.Destinations {
+				if s.files == nil {
+					s.files = map[string]fileSource{}
+				}
+				s.files[d.Value.ObjectKey] = fileSource{dir: filepath.Dir(path), path: source.Path}
+			}
+		}
 		if isTemplate(f.Value.Source.Path) {
 			continue
 		}

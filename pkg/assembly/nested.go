@@ -1,6 +1,12 @@
 package assembly
 
-import "path/filepath"
+import (
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+)
 
 // Nested finds the templates of the stacks that a nested stack of s contains in turn, as Stack.NestedTemplates has
 // those of s itself. path is the nested stack's template, body its content. It fails like Read when a template is
@@ -8,5 +14,18 @@ import "path/filepath"
 func (a *Assembly) Nested(s *Stack, path string, body []byte) (map[string]string, error) {
 	r := reader{root: a.Dir, files: a.files}
 	// CDK names all of them relative to the directory of the stack's own template.
-	return r.nestedTemplates(filepath.Dir(s.TemplatePath), &Stack{TemplatePath: path, Template: body})
+	return r.nestedTemplates(filepath.Dir(s.TemplatePath), &Stack{TemplatePath: path, Template: body, files: s.files})
+}
+
+// fileSource is the source of a file asset: a path that is relative to the directory of its manifest.
+type fileSource struct{ dir, path string }
+
+// sourceAt returns the file asset whose object key ends a TemplateURL. The URL is an expression, in which the key is literal text.
+func (s *Stack) sourceAt(url json.RawMessage) (found fileSource) {
+	for _, key := range slices.Sorted(maps.Keys(s.files)) {
+		if strings.Contains(string(url), "/"+key+`"`) {
+			found = s.files[key]
+		}
+	}
+	return found
 }

@@ -154,17 +154,17 @@ func (r *reader) stack(dir, id string, a *artifact, byID map[string]*artifact) (
 	if s.Template, err = r.readTemplate(s.TemplatePath); err != nil {
 		return nil, err
 	}
-	if s.NestedTemplates, err = r.nestedTemplates(dir, s); err != nil {
-		return nil, err
-	}
 	for _, dep := range a.Dependencies {
 		if m := byID[dep]; m != nil && m.Type == typeAssets {
-			assets, err := r.assets(dir, m.Properties.File)
+			assets, err := r.assets(dir, m.Properties.File, s)
 			if err != nil {
 				return nil, err
 			}
 			s.Assets = append(s.Assets, assets...)
 		}
+	}
+	if s.NestedTemplates, err = r.nestedTemplates(dir, s); err != nil {
+		return nil, err
 	}
 	if err := r.annotations(dir, s, a); err != nil {
 		return nil, err
@@ -198,7 +198,7 @@ func parseEnvironment(env string) (account, region string, err error) {
 }
 
 // nestedTemplates finds the templates of nested stacks. CDK names each in the metadata of the nested stack's
-// resource, relative to the assembly.
+// resource, relative to the assembly. Without that metadata, the TemplateURL may name a file asset.
 func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error) {
 	var t struct {
 		Resources map[string]json.RawMessage
@@ -209,16 +209,23 @@ func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error
 	var out map[string]string
 	for id, raw := range t.Resources {
 		var res struct {
-			Type     string
-			Metadata struct {
+			Type       string
+			Properties struct{ TemplateURL json.RawMessage }
+			Metadata   struct {
 				Path string `json:"aws:asset:path"`
 			}
 		}
 		// A malformed resource is for the template package to report, with its place.
-		if json.Unmarshal(raw, &res) != nil || res.Type != "AWS::CloudFormation::Stack" || res.Metadata.Path == "" {
+		if json.Unmarshal(raw, &res) != nil || res.Type != "AWS::CloudFormation::Stack" {
 			continue
 		}
-		path, err := resolve(r.root, dir, res.Metadata.Path, "the template of nested stack "+id)
+		source := fileSource{dir: dir, path: res.Metadata.Path}
+		if source.path == "" {
+			if source = s.sourceAt(res.Properties.TemplateURL); source.path == "" {
+				continue
+			}
+		}
+		path, err := resolve(r.root, source.dir, source.path, "the template of nested stack "+id)
 		if err != nil {
 			return nil, err
 		}

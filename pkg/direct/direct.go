@@ -128,7 +128,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	engine.Facts = clients.Facts()
 	engine.Roles = clients
 	engine.Macros = clients.Macros(templates{plane: p}, clk, "")
-	engine.Secrets = clients.Secrets()
+	engine.Secrets, engine.Templates = clients.Secrets(), clients.Templates()
 	p.Plane = p.carrying(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.handingOver(opts.Carrier), !opts.CDKStorage
 	p.RolloutDir, p.Accounts = filepath.Join(opts.Dir, "rollouts"), clients.Config

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 
+	"github.com/slipway-cdk/slipway/internal/physical"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
@@ -51,6 +52,7 @@ func providers(endpoint string, clk clock.Clock, wrap func(provider.Provider) pr
 			Clock: clk, Client: cc.Cached(cloudControl(endpoint, shared)),
 		})})),
 		Provisionable: cc.Provisionable,
+		Identifier:    physical.CloudControlID,
 	}
 }
 

@@ -23,6 +23,17 @@ func (p Plan) graph() *graph.Graph {
 	return g
 }
 
+// WithDependents returns the IDs of some operations and of all that depend on them, directly or not.
+func (p Plan) WithDependents(ids []string) map[string]bool {
+	order, found := NewOrder(p), map[string]bool{}
+	for queue := order.positions(ids); len(queue) > 0; queue = queue[1:] {
+		if at := queue[0]; at != unknown && !found[p.Operations[at].ID] {
+			found[p.Operations[at].ID], queue = true, append(queue, order.dependents[at]...)
+		}
+	}
+	return found
+}
+
 // Validate reports the first thing that makes a plan impossible to carry out: an id that is missing or not
 // unique, a dependency on an operation that is not there or that runs in a later phase, or a cycle.
 func (p Plan) Validate() error {

@@ -53,6 +53,8 @@ type Options struct {
 	Ahead time.Duration
 	// Stop begins nothing, in any phase: what runs is polled to its end, and the rest is skipped then.
 	Stop bool
+	// NotBefore, when set, returns the earliest start of an operation that is otherwise ready.
+	NotBefore func(Operation) time.Time
 }
 
 // Wave is what to do now.
@@ -72,6 +74,8 @@ type Wave struct {
 	// Waiting counts the operations that have not begun and are in no list: what the work in flight may
 	// still unblock. 0 once nothing new will start.
 	Waiting int
+	// Delayed counts those of them that only wait for Options.NotBefore.
+	Delayed int
 	// Done: nothing is running and nothing more will start, once Skip is recorded.
 	Done bool
 	// Failed: an operation has failed.
@@ -99,6 +103,13 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 	w.Failed = n.failed
 	stopped := n.forwardFailed && !opts.KeepGoing || opts.Stop
 
+	var soonest time.Time
+	due := func(at time.Time) bool {
+		if at.After(opts.Now) && (soonest.IsZero() || at.Before(soonest)) {
+			soonest = at
+		}
+		return !at.After(opts.Now)
+	}
 	n.spreadFailures()
 	for i := range p.Operations {
 		op := &p.Operations[i]
@@ -109,12 +120,14 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 		case op.Phase == PhaseCleanup && n.forwardFailed:
 			// Decided below: the cleanup is out of the question, but not before the rest has ended.
 		case stopped && op.Phase == PhaseForward:
-		case n.ready(i):
+		case !n.ready(i):
+		case opts.NotBefore == nil || due(opts.NotBefore(*op)):
 			w.Start = append(w.Start, op.ID)
+		default:
+			w.Delayed++
 		}
 	}
 	running := 0
-	var soonest time.Time
 	var early []string
 	for i := range p.Operations {
 		if n.status[i] != StatusRunning {
@@ -123,12 +136,9 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 		op := &p.Operations[i]
 		running++
 		at := states[op.ID].NotBefore
-		if !at.After(opts.Now) {
+		if due(at) {
 			w.Poll = append(w.Poll, op.ID)
 			continue
-		}
-		if soonest.IsZero() || at.Before(soonest) {
-			soonest = at
 		}
 		if states[op.ID].Patient && at.Sub(opts.Now) <= opts.Ahead {
 			early = append(early, op.ID)
@@ -138,7 +148,7 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 	if len(w.Start)+len(w.Poll)+len(early) <= MapWidth {
 		w.Poll = append(w.Poll, early...)
 	}
-	if running == 0 && len(w.Start) == 0 {
+	if running == 0 && len(w.Start) == 0 && w.Delayed == 0 {
 		// Whatever still waits will never run: the run has failed, or the plan is not one.
 		w.Done, w.Stopped = true, map[string]bool{}
 		for i, op := range p.Operations {

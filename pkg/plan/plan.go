@@ -62,6 +62,8 @@ type Operation struct {
 	After []string `json:"after,omitempty"`
 	// Speculative: nothing may be left to do when its turn comes.
 	Speculative bool `json:"speculative,omitempty"`
+	// Await is true if the operation is followed until its resource is stable, as with --full-wait.
+	Await bool `json:"await,omitempty"`
 	// Retain: a replaced half, or a resource that a rollback drops from the record, stays in AWS.
 	Retain bool `json:"retain,omitempty"`
 	// DeleteFirst: a replacement whose halves can't coexist. The operation itself deletes the old resource

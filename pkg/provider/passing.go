@@ -26,6 +26,12 @@ func MayPass(e *Error) bool {
 	return !slices.Contains(lastingCodes, e.Code) && !containsAny(e.Code, lastingWords) && !containsAny(message, lastingPhrases)
 }
 
+// Replicated reports whether Lambda has rejected a delete because Lambda@Edge still has replicas of the function. CloudFront removes them
+// within hours of the last association. https://docs.aws.amazon.com/AmazonCloudFront/latest/DeveloperGuide/lambda-edge-delete-replicas.html
+func Replicated(typeName string, e *Error) bool {
+	return strings.HasPrefix(typeName, "AWS::Lambda::") && strings.Contains(e.Error(), "because it is a replicated function")
+}
+
 // CodeHandlerFailed marks the failure that the handler of a custom resource has answered, in words of its own.
 const CodeHandlerFailed = "HandlerFailed"
 

@@ -23,6 +23,9 @@ const (
 	RouteCloudControl Route = "cc-api"
 )
 
+// RouteHandOver asks Registry.For to change a resource of an SDK provider through Cloud Control, if that supports the type. It is never stored.
+const RouteHandOver Route = "hand-over"
+
 // Request asks for one step on one resource.
 type Request struct {
 	Stack     string
@@ -64,6 +67,8 @@ type Request struct {
 	Wait WaitMode
 	// UpdatePolicy and CreationPolicy are those of the template, resolved, where the type's provider follows them.
 	UpdatePolicy, CreationPolicy map[string]any
+	// Signals is set for a resource whose instances call cfn-init or cfn-signal, or did so before the operation.
+	Signals *Signals
 	// FinalSnapshot is the name under which a Delete takes a final snapshot before the resource goes, "" for none. The
 	// same name stands for the same snapshot when the deletion is repeated. A provider that can't take one answers
 	// NoFinalSnapshot and deletes nothing.
@@ -139,6 +144,9 @@ type Progress struct {
 	// PARTIAL.
 	Skipped string
 
+	// Warning is reported at the end of the run. The operation has succeeded in spite of it.
+	Warning string
+
 	// Handle continues the operation when Done is false.
 	Handle *Handle
 	// Throttled: the wait is there because the service asked to slow down.
@@ -154,6 +162,8 @@ type Snapshot struct {
 	Attributes map[string]any
 	// Unread names the properties that the provider skipped. The resource may have a value for them.
 	Unread []string
+	// Unstable is true if the last change of the resource is still in progress, or has failed. Only a Read with WaitFull reports it.
+	Unstable bool
 }
 
 // Provider makes resources of some types exist.

@@ -24,6 +24,9 @@ type Registry struct {
 	Provisionable func(typeName string) bool
 	// Unhandled returns which of the properties the direct provider of a type can't set; nil: it can set all.
 	Unhandled func(typeName string, properties []string) []string
+	// Identifier returns Cloud Control's identifier for a resource of an SDK provider, or "" if the request does not determine it.
+	// Without it, only the types that SharesID can be handed over.
+	Identifier func(Request) string
 }
 
 // IsCustom reports whether a type is a custom resource.
@@ -33,7 +36,7 @@ func IsCustom(typeName string) bool {
 
 // For returns the provider of a type and its route. recorded is the route in the resource's state record, ""
 // for a new one; properties are those that are Given, nil for a deletion. A new resource with a
-// property that its direct provider can't set goes to Cloud Control, and so does a recorded one of a type that SharesID. A type that nobody can provision, or
+// property that its direct provider can't set goes to Cloud Control, and so does the update of an existing one. A type that nobody can provision, or
 // a property that nobody can set, is a diagnostic.
 func (r *Registry) For(typeName string, recorded Route, properties []string) (Provider, Route, error) {
 	var unhandled []string
@@ -41,6 +44,7 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 		unhandled = r.Unhandled(typeName, properties)
 	}
 	elsewhere := r.CloudControl != nil && r.Provisionable != nil && r.Provisionable(typeName)
+	leaves := elsewhere && (len(unhandled) > 0 || recorded == RouteHandOver)
 	switch {
 	case IsCustom(typeName):
 		if r.Custom != nil {
@@ -48,10 +52,12 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 		}
 	case recorded == RouteCloudControl && r.CloudControl != nil:
 		return r.CloudControl, RouteCloudControl, nil
-	case len(unhandled) > 0 && (recorded == "" || SharesID(typeName)) && elsewhere:
+	case leaves && (recorded == "" || SharesID(typeName)):
 		return r.CloudControl, RouteCloudControl, nil
+	case leaves && r.Identifier != nil && r.Direct[typeName] != nil:
+		return handedOver{Provider: r.Direct[typeName], cloudControl: r.CloudControl, identifier: r.Identifier}, RouteSDK, nil
 	case len(unhandled) > 0:
-		return nil, "", unsettable(typeName, recorded, unhandled)
+		return nil, "", unsettable(typeName, unhandled)
 	case r.Direct[typeName] != nil:
 		return r.Direct[typeName], RouteSDK, nil
 	case elsewhere:
@@ -62,22 +68,17 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 	return nil, "", diag.Diagnostic{
 		Severity: diag.Error,
 		Summary:  fmt.Sprintf("no provider for resource type %s", typeName),
-		Detail:   "Cloud Control cannot provision this type and Slipway has no direct provider for it",
+		Detail:   "Cloud Control cannot provision this type and Slipway has no SDK provider for it",
 		Next:     "Remove the resource from the stack, or manage it with another tool and import its id.",
 	}
 }
 
-// unsettable says that a resource needs a property that its direct provider can't set.
-func unsettable(typeName string, recorded Route, properties []string) error {
-	d := diag.Diagnostic{
+// unsettable says that a resource needs a property that its SDK provider can't set.
+func unsettable(typeName string, properties []string) error {
+	return diag.Diagnostic{
 		Severity: diag.Error,
 		Summary:  fmt.Sprintf("Slipway can't set %s of %s", strings.Join(properties, ", "), typeName),
-		Detail:   "its direct provider does not have the property, and Cloud Control cannot provision this type",
+		Detail:   "its SDK provider does not have the property, and Cloud Control cannot provision this type",
 		Next:     "Remove the property, or manage the resource with another tool and import its id.",
 	}
-	if recorded == RouteSDK {
-		d.Detail = "its direct provider, which has made the resource, does not have the property"
-		d.Next = "Remove the property, or give the resource another logical id: as a new one it is made through Cloud Control, where that can provision it."
-	}
-	return d
 }

@@ -32,6 +32,9 @@ type cloud struct {
 	around func(ctx context.Context, verb string, req provider.Request, do try) (provider.Progress, error)
 	// unread is asked before every read why the resource can't be read.
 	unread func(ctx context.Context, req provider.Request) *provider.Error
+	// unstable is what a read says of every resource, and reported are attributes that it returns beside the usual ones.
+	unstable bool
+	reported map[string]any
 	// lacks is a property that nobody can set.
 	lacks string
 	// routes are those that a provider was asked for with, by type.
@@ -103,7 +106,7 @@ func (c *cloud) For(typeName string, recorded provider.Route, properties []strin
 	if slices.Contains(properties, c.lacks) {
 		return nil, "", diag.Diagnostic{Severity: diag.Error, Summary: "nobody can set " + c.lacks + " of " + typeName}
 	}
-	if recorded != "" {
+	if recorded != "" && recorded != provider.RouteHandOver {
 		return c, recorded, nil
 	}
 	return c, provider.RouteSDK, nil
@@ -293,7 +296,7 @@ func (c *cloud) Read(ctx context.Context, req provider.Request) (provider.Snapsh
 	if !ok {
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindNotFound}
 	}
-	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: r.Properties, Attributes: attributes(req.PhysicalID)}, nil
+	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: r.Properties, Attributes: with(attributes(req.PhysicalID), c.reported), Unstable: c.unstable}, nil
 }
 
 // steps lists the calls of a kind, in order: "create", or "create Queue".

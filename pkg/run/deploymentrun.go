@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/exports"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
@@ -74,7 +77,10 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 		}
 	}
 	order.Stacks = deployment.ShareKeys(order.Stacks, h.Command, planning.Occupants(plans))
-	children := map[string]string{}
+	children, readers := map[string]string{}, map[string]bool{}
+	for _, id := range slices.Concat(slices.Collect(maps.Values(cleanups))...) {
+		readers[id] = true
+	}
 	var making errgroup.Group
 	making.SetLimit(abreast)
 	for i, s := range order.Stacks {
@@ -84,6 +90,9 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 		own := req
 		own.RunID, own.Root, own.Stacks, own.Assets, own.After = id, h.Root, []request.Stack{s}, nil, ""
 		_, own.DeferCleanup = cleanups[s.ID()]
+		if readers[s.ID()] && own.Options.Wait == provider.WaitDefault {
+			own.Options.Wait = provider.WaitFull // its services may use something that a deferred cleanup deletes
+		}
 		making.Go(func() error {
 			return e.prepare(ctx, own.Versioned(), plans[i], deployment.Displacer(order.Stacks, s) != "")
 		})

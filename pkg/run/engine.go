@@ -43,6 +43,8 @@ type Engine struct {
 	AssetTargets asset.TargetChecker
 	// Macros runs template macros; nil where there is no AWS to run them.
 	Macros Macros
+	// Templates reads the templates of nested stacks from S3. Without it, they have to be in the cloud assembly.
+	Templates TemplateSource
 	// Judge asks policies; without it a run that has some is refused.
 	Judge plan.Judge
 	// Admission makes runs of uploads, Uploads publishes assets out of them, and Reports tell those who have uploaded

@@ -159,3 +159,13 @@ func TestAWaitConditionThatNothingCanSignalIsRefused(t *testing.T) {
 	w := newWorld(t)
 	w.failed(w.deploy(resources(object{"W": object{"Type": "AWS::CloudFormation::WaitCondition"}})), says("without a Handle"), calls())
 }
+
+func TestTheUpdateOfAWaitConditionIsRefused(t *testing.T) {
+	w := newWorld(t)
+	waitFor := func(seconds string) object {
+		return one("Wait", typed("CloudFormation::WaitCondition", object{"Handle": "https://example.com/handle", "Timeout": seconds}))
+	}
+	w.succeeded(w.deploy(waitFor("60")))
+	w.cloud.forget()
+	w.failed(w.deploy(waitFor("120")), warns("Wait", "can't be updated"), calls())
+}

@@ -67,12 +67,17 @@ func (e *Engine) sealing() sealing.Vault {
 // providersOf are those of resources, and the engine's own of nested stacks.
 func providersOf(e *Engine) Providers {
 	return nested.Among(e.Providers, nested.Provider{
-		Objects: e.Objects, States: e.states(), Runs: e.runs(), Clock: e.Clock, Vault: e.Vault,
+		Objects: e.Objects, States: e.states(), Runs: e.runs(), Clock: e.Clock, Vault: e.Vault, Fetcher: e.fetcher(),
 		Settle: func(ctx context.Context, runID string) error {
 			_, err := e.Settle(ctx, runID)
 			return err
 		},
 	})
+}
+
+// fetcher reads the templates of nested stacks from S3.
+func (e *Engine) fetcher() nested.Fetcher {
+	return nested.Fetcher{Objects: e.Objects, Vault: e.Vault, Source: e.Templates}
 }
 
 // live looks at resources in AWS.
@@ -102,7 +107,7 @@ func (e *Engine) planner() planning.Planner {
 		Identities: identity.Finder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Orphans:    orphans.Finder{Live: e.live()}, Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.sealing(), SettledFirst: e.queue().settledFirst, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
-		CloudFormation: cloudFormation,
+		CloudFormation: cloudFormation, Fetcher: e.fetcher(),
 	}
 }
 

@@ -17,7 +17,7 @@ func TestAnUpdateWithoutEffectIsNotRolledBack(t *testing.T) {
 			return do()
 		}
 		updates++
-		return provider.Progress{}, &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", NoEffect: true}
+		return provider.Progress{}, &provider.Error{Kind: provider.KindInvalid, Code: "InvalidProperties", NoEffect: true}
 	}
 	w.failed(w.deploy(resources(object{"A": queue(object{"DelaySeconds": 5})})))
 	equal(t, 1, updates, "the number of updates is %d")

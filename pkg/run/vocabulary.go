@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
@@ -26,6 +27,8 @@ type (
 	AssetRequest = request.Asset
 	// NestedTemplate is the template of a nested stack.
 	NestedTemplate = request.Nested
+	// TemplateSource reads the template at the TemplateURL of a nested stack.
+	TemplateSource = nested.Source
 	// Options are the switches of a deploy or destroy.
 	Options = request.Options
 	// Upload is the archive that the sources of a request's assets are in.

@@ -198,7 +198,7 @@ func checkModel(t *schema.Type, properties map[string]any) error {
 	if len(t.Properties) == 0 && len(t.Attributes) == 0 && len(t.ReadOnly) == 0 {
 		return nil // nothing is known about the type
 	}
-	problems := schema.Validate(t, properties, schema.Options{})
+	problems := schema.Validate(t, properties, schema.Options{Opaque: madeUp})
 	if len(problems) == 0 {
 		return nil
 	}

@@ -50,6 +50,8 @@ type Sidecar struct {
 	// Retained are the logical ids of resources that have left the record and stand in AWS, in a stack without an instance
 	// id: their names are taken.
 	Retained []string `json:"retained,omitempty"`
+	// InUse lists the resources whose deletion a deploy has postponed, by logical ID, with the ECS services and distributions that used them.
+	InUse map[string][]string `json:"inUse,omitempty"`
 	// Assets lists the assets that the stack uses. It is nil in the sidecar of an earlier release.
 	Assets *AssetUse `json:"assets,omitempty"`
 	// LastModified is Unix milliseconds.

@@ -27,36 +27,52 @@ type section struct {
 	StateBucket string `json:"stateBucket,omitempty"`
 	// Accounts has the credentials that --direct uses, by account ID.
 	Accounts map[string]AccountCredentials `json:"accounts,omitempty"`
+	// CloudControl selects the resource types that go through Cloud Control.
+	CloudControl []string `json:"cloudControl,omitempty"`
 }
 
-// Accounts returns the credentials that the key "slipway" of a project's context has for each account. It refuses keys that it does not
-// know, because a misspelled one would send a deploy through other credentials. The error is diag.Diagnostics.
-func Accounts(projectContext map[string]any) (map[string]AccountCredentials, error) {
-	invalid := func(detail string) error {
-		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: `"slipway" in the context of cdk.json is not valid`, Detail: detail,
-			Next: `It may have "stateBucket", and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
-		}}
-	}
-	var s section
+func invalidSection(detail string) error {
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: `"slipway" in the context of cdk.json is not valid`, Detail: detail,
+		Next: `It may have "stateBucket", a list "cloudControl", and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
+	}}
+}
+
+func readSection(projectContext map[string]any) (s section, err error) {
 	if projectContext["slipway"] == nil {
-		return s.Accounts, nil
+		return s, nil
 	}
 	body, err := json.Marshal(projectContext["slipway"])
 	if err == nil {
 		err = input.DecodeKnown(body, &s)
 	}
 	if err != nil {
-		return nil, invalid(err.Error())
+		return s, invalidSection(err.Error())
+	}
+	return s, nil
+}
+
+// CloudControl returns the resource types that the key "slipway" of a project's context sends through Cloud Control. The error is diag.Diagnostics.
+func CloudControl(projectContext map[string]any) ([]string, error) {
+	s, err := readSection(projectContext)
+	return s.CloudControl, err
+}
+
+// Accounts returns the credentials that the key "slipway" of a project's context has for each account. It refuses keys that it does not
+// know, because a misspelled one would send a deploy through other credentials. The error is diag.Diagnostics.
+func Accounts(projectContext map[string]any) (map[string]AccountCredentials, error) {
+	s, err := readSection(projectContext)
+	if err != nil {
+		return nil, err
 	}
 	for _, account := range slices.Sorted(maps.Keys(s.Accounts)) {
 		switch c := s.Accounts[account]; {
 		case !ValidAccount(account):
-			return nil, invalid(fmt.Sprintf("%q is not an account ID, which has 12 digits", account))
+			return nil, invalidSection(fmt.Sprintf("%q is not an account ID, which has 12 digits", account))
 		case (c.RoleARN == "") == (c.Profile == ""):
-			return nil, invalid("account " + account + ` needs either "roleArn" or "profile"`)
+			return nil, invalidSection("account " + account + ` needs either "roleArn" or "profile"`)
 		case c.RoleARN != "" && RoleAccount(c.RoleARN) != account:
-			return nil, invalid(fmt.Sprintf("%q is not the ARN of a role in account %s", c.RoleARN, account))
+			return nil, invalidSection(fmt.Sprintf("%q is not the ARN of a role in account %s", c.RoleARN, account))
 		}
 	}
 	return s.Accounts, nil

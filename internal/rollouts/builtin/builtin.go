@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/rollouts/order"
 	"github.com/slipway-cdk/slipway/internal/rollouts/web"
 	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -65,7 +66,7 @@ type Need struct {
 }
 
 // options are those of run.Options that a step may have.
-var options = []string{"concurrency", "noRollback", "replace", "forceStatefulRecreation", "disableValidation", "removeProtection", "skipFinalSnapshot"}
+var options = []string{"concurrency", "noRollback", "replace", "forceStatefulRecreation", "disableValidation", "removeProtection", "skipFinalSnapshot", "wait"}
 
 // Need finds what a call needs. The error is an *order.Failure.
 func (c Call) Need(o *order.Order) (Need, error) {
@@ -79,7 +80,8 @@ func (c Call) Need(o *order.Order) (Need, error) {
 		_, origin, err := in.Address(in.URL)
 		return Need{Origin: origin}, err
 	case c.Function == Deploy:
-		sub = run.Submission{Command: runlog.CommandDeploy, Options: run.Options{WaitForLock: run.MaxWaitForLock, StateFormat: o.StateFormat}}
+		// The next step relies on the new version, so a deploy waits until its services and distributions serve it.
+		sub = run.Submission{Command: runlog.CommandDeploy, Options: run.Options{WaitForLock: run.MaxWaitForLock, StateFormat: o.StateFormat, Wait: provider.WaitFull}}
 	case c.Function == Destroy:
 		sub = run.Submission{Command: runlog.CommandDestroy, Options: run.Options{WaitForLock: run.MaxWaitForLock}}
 	case c.Function != Verify && c.Function != Smoke && c.Function != Probe:
@@ -105,6 +107,13 @@ func readOptions(given map[string]any, into *run.Options) error {
 		if err != nil || input.Decode(one, into) != nil || into.Concurrency < 0 {
 			return order.Failf("step_invalid", "the option %s can't be %v", name, given[name])
 		}
+	}
+	switch into.Wait {
+	case provider.WaitDefault, provider.WaitFull, provider.WaitNone:
+	case "default":
+		into.Wait = provider.WaitDefault
+	default:
+		return order.Failf("step_invalid", "the option wait can't be %s: it is full, default or none", into.Wait)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func Cached(build func(account, region string) API) func(account, region string)
 
 const (
 	handleVersion = provider.HandleVersion
-	providerName  = "cloudcontrol"
+	providerName  = provider.CloudControlHandle
 )
 
 // maxReads bounds how often a finished request's resource is read before it counts as unreadable: about two minutes

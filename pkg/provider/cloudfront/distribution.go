@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// distribution has its id and its domain name at once. Reaching the edge locations takes minutes and can't fail, so only --full-wait
-// waits for it.
+// distribution has its id and its domain name at once. Reaching the edge locations takes minutes and can't fail, so only
+// provider.WaitFull waits for it.
 func distribution() kind {
 	return kind{
 		Type: "AWS::CloudFront::Distribution", Identity: direct.ByToken, Deadline: 90 * time.Minute,

@@ -121,7 +121,7 @@ func Invalid(message string) error {
 	return &provider.Error{Kind: provider.KindInvalid, Code: "InvalidProperties", Message: message}
 }
 
-// HandOver is the error with which an update is left to Cloud Control, before anything is changed. The type is one of provider.SharesID.
+// HandOver is the error with which an update is left to Cloud Control, before anything is changed.
 func HandOver(message string) error {
 	return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: message}
 }
@@ -130,6 +130,14 @@ func HandOver(message string) error {
 func Says(err error, words string) bool {
 	refusal, ok := errors.AsType[smithy.APIError](err)
 	return ok && strings.Contains(refusal.ErrorMessage(), words)
+}
+
+// Of returns an error of the SDK as a *provider.Error, and nil for nil.
+func (e Errors) Of(err error) error {
+	if err == nil {
+		return nil
+	}
+	return e.wrap(err)
 }
 
 // Unless is err, or nil when it is of a kind: what is to be removed may be gone.

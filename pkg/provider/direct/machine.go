@@ -82,7 +82,12 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 	if err != nil {
 		return provider.Snapshot{}, m.errors.wrap(err)
 	}
-	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes, Unread: live.unread}, nil
+	found := provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes, Unread: live.unread}
+	if req.Wait == provider.WaitFull && req.Properties == nil {
+		level, err := m.level(ctx, m.call(req, &position{ID: req.PhysicalID}))
+		found.Unstable = err != nil || level < Settled
+	}
+	return found, nil
 }
 
 // call is a step's view of the request.

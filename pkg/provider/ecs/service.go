@@ -28,8 +28,8 @@ var serviceDefaults = mapped.Doc{
 
 type serviceCalls struct{ *mapped.Resource }
 
-// service is done when the scheduler has it. Nothing in a deploy needs its tasks, and an image that crashes would hold the stack for hours:
-// only --full-wait waits for the deployment.
+// service is done when the scheduler has it, because an image that crashes would hold the stack for hours. It waits for the deployment
+// only with provider.WaitFull, which the planner chooses where the deploy depends on the result.
 func service() mapped.Kind {
 	r := serviceCalls{&mapped.Resource{
 		Type: "AWS::ECS::Service", Fixed: "Cluster Role SchedulingStrategy ServiceName", Create: "CreateService", Get: "DescribeServices", At: "services/0",
@@ -92,7 +92,7 @@ func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 			return err
 		}
 		if c.Has("LaunchType") && c.Text("LaunchType") != mapped.Text(described, "launchType") {
-			return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "LaunchType can't be changed in place: give the service another ServiceName"}
+			return direct.HandOver("UpdateService can't change LaunchType")
 		}
 	}
 	in := c.Changes(serviceSettings...)

@@ -116,8 +116,9 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	default:
 		err = c.finishDeploy(ctx, h, req, file, ops, l)
 	}
+	warnOfOperations(h, ops)
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
-		warnLeftovers(h, l)
+		warnLeftovers(h, l, file, ops)
 	}
 	return result, err
 }

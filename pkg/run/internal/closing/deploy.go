@@ -67,6 +67,9 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		l.Changed = true
 	}
 	file.EndAssets(l, ops)
+	if !maps.EqualFunc(l.Sidecar.InUse, file.InUse, slices.Equal) {
+		l.Sidecar.InUse, l.CleanupChanged = file.InUse, true
+	}
 	if err := c.Recorder.Save(ctx, l, *h, l.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
 		return err
 	}

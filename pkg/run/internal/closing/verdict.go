@@ -6,7 +6,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -16,9 +18,10 @@ func (c Closer) Verdict(h *runlog.Header, file planning.File, ops map[string]run
 	result := runlog.ResultSucceeded
 	var first runlog.Op
 	counts := runlog.Counts{Unchanged: file.Plan.Unchanged}
+	later := postponed(file, ops)
 	for _, planned := range file.Plan.Operations {
 		op, ok := ops[planned.ID]
-		if !ok {
+		if !ok || later[planned.ID] && h.Command == runlog.CommandDeploy {
 			counts.Skipped++
 			continue
 		}
@@ -51,6 +54,20 @@ func (c Closer) Verdict(h *runlog.Header, file planning.File, ops map[string]run
 		}
 	}
 	return result
+}
+
+// postponed returns the deletes that AWS will accept later, and the operations that have to come after them.
+func postponed(file planning.File, ops map[string]runlog.Op) map[string]bool {
+	var ids []string
+	for id, op := range ops {
+		if wave.Postponed(op) {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return file.Plan.WithDependents(ids)
 }
 
 func failureDetail(e *runlog.OpError) string {
@@ -94,9 +111,27 @@ func count(c *runlog.Counts, planned plan.Operation, op runlog.Op) {
 	}
 }
 
-// warnLeftovers tells what still stands in AWS and waits for the next run to remove it.
-func warnLeftovers(h *runlog.Header, l *ledger.Ledger) {
+// warnOfOperations reports the warnings of providers, and the deletes that AWS has postponed.
+func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
+	for _, id := range names.Sorted(ops) {
+		switch op := ops[id]; {
+		case op.Status == runlog.OpSucceeded && op.Reason != "" && op.Reason != ledger.ReasonUnchanged:
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.Reason})
+		case wave.Postponed(op):
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+				Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.PhysicalID + " is not deleted yet", Detail: op.Reason,
+				Next: "Run the command again in a few hours. It deletes the resource once AWS allows that.",
+			})
+		}
+	}
+}
+
+// warnLeftovers reports the resources that still exist and await the next run's cleanup.
+func warnLeftovers(h *runlog.Header, l *ledger.Ledger, file planning.File, ops map[string]runlog.Op) {
 	for _, old := range l.Cleanup {
+		if file.InUse[old.LogicalID] != nil || wave.Postponed(ops[old.LogicalID+plan.OldSuffix]) {
+			continue // it was left on purpose
+		}
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 			Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: old.LogicalID,
 			Summary: fmt.Sprintf("%s %s still exists", old.Resource.ResourceType, old.Resource.PhysicalID),

@@ -21,16 +21,20 @@ type Providers interface {
 	For(typeName string, recorded provider.Route, properties []string) (provider.Provider, provider.Route, error)
 }
 
-// Look reads a recorded resource. One that nobody can read is taken to exist: its name is then kept.
-func (reader Reader) Look(ctx context.Context, ref runlog.StackRef, r *state.Resource) (ledger.Live, error) {
+// Read reads a resource of the state. req has the options of the read. The error is provider.KindUnsupported if no provider can read it.
+func (reader Reader) Read(ctx context.Context, ref runlog.StackRef, r *state.Resource, req provider.Request) (provider.Snapshot, error) {
 	p, _, err := reader.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), names.Sorted(r.Properties))
 	if err != nil {
-		return ledger.Live{Exists: true, Unread: true}, nil //nolint:nilerr // nobody can read it
+		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Err: err}
 	}
-	found, err := p.Read(ctx, provider.Request{
-		Stack: ref.Name, Region: ref.Region, Account: ref.Account, Type: r.ResourceType,
-		PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
-	})
+	req.Stack, req.Region, req.Account = ref.Name, ref.Region, ref.Account
+	req.Type, req.PhysicalID, req.Previous, req.Attributes = r.ResourceType, r.PhysicalID, r.Properties, r.Attributes
+	return p.Read(ctx, req)
+}
+
+// Look reads a recorded resource. One that nobody can read is taken to exist: its name is then kept.
+func (reader Reader) Look(ctx context.Context, ref runlog.StackRef, r *state.Resource) (ledger.Live, error) {
+	found, err := reader.Read(ctx, ref, r, provider.Request{})
 	switch {
 	case err == nil:
 		return ledger.Live{Exists: true, Properties: found.Properties}, nil

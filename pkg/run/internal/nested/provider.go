@@ -30,6 +30,7 @@ type Provider struct {
 	Runs    runs.Log
 	Clock   clock.Clock
 	Vault   *secret.Vault // nil where there is none
+	Fetcher Fetcher
 	// Settle ends a run that nobody carries on.
 	Settle func(ctx context.Context, runID string) error
 }

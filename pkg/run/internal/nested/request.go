@@ -30,6 +30,9 @@ func (p Provider) request(ctx context.Context, around request.Request, in wave.O
 	req.RunID, req.Root = RunOf(a.RunID, step.Token), around.VaultRun()
 	req.Assets, req.After, req.PlanRun, req.ShownIn = nil, "", "", cmp.Or(around.PlanRun, around.ShownIn)
 	req.Options.RecreateVia, req.Options.Orphans = nil, nil // they name resources of the stacks that were asked for
+	if in.Operation.Await {
+		req.Options.Wait = provider.WaitFull // its services may use something that the stack around it deletes
+	}
 	s := request.Stack{
 		StackRef: RefOf(a.Stack, step.LogicalID), AccountPrefix: parent.AccountPrefix, DisplayName: parent.DisplayName + "/" + step.LogicalID, Role: parent.Role,
 		Passed: &request.Passed{Parent: a.Stack.Name, LogicalID: step.LogicalID}, Constructs: parent.Constructs.In(step.LogicalID),
@@ -49,7 +52,13 @@ func (p Provider) request(ctx context.Context, around request.Request, in wave.O
 			s.AssetNames = append([]string{}, assetname.Union(parent.AssetNames, parent.Nested[step.LogicalID].AssetNames)...)
 		}
 		s.NotificationARNs, _ = Topics(in.Properties, parent.NotificationARNs)
-		err = p.template(ctx, req.Root, &s, parent.Nested[step.LogicalID], in.Properties["Parameters"], step.Properties["Parameters"])
+		source := parent.Nested[step.LogicalID]
+		if url, ok := in.Properties["TemplateURL"].(string); ok && source.TemplateKey == "" {
+			if source, err = p.Fetcher.Fetch(ctx, around, s.Name, url); err != nil {
+				return req, err
+			}
+		}
+		err = p.template(ctx, req.Root, &s, source, in.Properties["Parameters"], step.Properties["Parameters"])
 	}
 	req.Stacks = []request.Stack{s}
 	return req, err

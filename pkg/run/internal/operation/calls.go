@@ -25,16 +25,16 @@ import (
 // work makes the provider calls of one operation until it has ended or the slice is over. It returns the
 // operation as it is to be recorded; an error means that nothing is known and the intent stays open.
 func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runlog.Op, until time.Time) (runlog.Op, error) {
-	p, route, err := w.Providers.For(op.Type, routeOf(input, op), provider.Given(op.Type, input.Properties))
+	req, before, err := requestOf(input, op)
+	if err != nil {
+		return op, err
+	}
+	p, route, err := w.providerOf(input, op, before)
 	if err != nil {
 		return Failed(op, &provider.Error{Kind: provider.KindUnsupported, Err: err}), nil
 	}
 	if input.FinalSnapshot != "" && !provider.CanSnapshot(op.Type) {
 		return Failed(op, unsupportedSnapshot(op)), nil
-	}
-	req, before, err := requestOf(input, op)
-	if err != nil {
-		return op, err
 	}
 	req.Operation = names.Token(o.RunID, op.OpID, op.Action, 0)
 	if p, req, err = w.Sealing.Reveal(ctx, p, input, req); err != nil {
@@ -75,8 +75,8 @@ func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runl
 			op.Drifted, op.Former = readBeforeUpdate(ctx, p, req, before, input.Recordable())
 		}
 		progress, err = start(ctx, p, input.Operation.Action, req)
-		if handedOver(err) && input.UpdatePolicy == nil && input.Route != provider.RouteCloudControl {
-			input.Route = provider.RouteCloudControl
+		if declined(err) && input.UpdatePolicy == nil && route == provider.RouteSDK && routeOf(input, op) != provider.RouteHandOver {
+			input.Route = provider.RouteHandOver
 			return w.work(ctx, o, input, op, until)
 		}
 	}
@@ -96,12 +96,11 @@ func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runl
 		op.Doubts, op.Doubt = 0, ""
 		if progress.Done && deleting && progress.Skipped == "" {
 			// The old half is gone: that is recorded before the new one is begun.
-			deleting, op.Stage, op.Status, op.Handle = false, retry.StageDeleted, runlog.OpIntent, nil
+			op.Stage, op.Status, op.Handle = retry.StageDeleted, runlog.OpIntent, nil
 			if op, err = w.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
 				return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 			}
-			progress, err = p.Create(ctx, req)
-			continue
+			return w.work(ctx, o, input, op, until)
 		}
 		if progress.PhysicalID != "" && !deleting {
 			op.PhysicalID = progress.PhysicalID
@@ -171,7 +170,8 @@ func requestOf(in wave.Operation, op runlog.Op) (provider.Request, *state.Resour
 		LogicalID: op.LogicalID, Type: op.Type,
 		Properties: in.Properties, Token: op.Token, Attempt: op.Attempt, NameSuffix: in.NameSuffix, NameEnd: in.NameEnd,
 		WantAttributes: in.WantAttributes, Wait: in.Wait, Repeat: in.Repeats,
-		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy, Undoing: in.Operation.Phase == plan.PhaseRollback,
+		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy, Signals: in.Signals,
+		Undoing: in.Operation.Phase == plan.PhaseRollback,
 	}
 	if len(in.Before) == 0 {
 		return req, nil, nil

@@ -10,12 +10,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// credential is the name of the secret attribute that a direct provider has answered with, "" when there is none to conceal. One that the
+// credential is the name of the secret attribute that a provider has answered with, "" when there is none to conceal. One that the
 // record of the same resource has in clear stays so: what reads it has been recorded with its value.
-func credential(typeName string, route provider.Route, before *state.Resource, p provider.Progress) string {
+func credential(typeName string, before *state.Resource, p provider.Progress) string {
 	name, _ := provider.SecretAttribute(typeName)
 	told, _ := p.Attributes[name].(string)
-	if name == "" || route != provider.RouteSDK || told == "" || told == secret.Mask || before != nil && before.Attributes[name] == told {
+	if name == "" || told == "" || told == secret.Mask || before != nil && before.Attributes[name] == told {
 		return ""
 	}
 	return name
@@ -26,7 +26,8 @@ func (w Worker) concealOnly(name string) func(context.Context, wave.Operation, *
 	return func(ctx context.Context, input wave.Operation, p *provider.Progress) (string, map[string]string, error) {
 		part := provider.Progress{Attributes: map[string]any{name: p.Attributes[name]}}
 		handle, digests, err := w.Sealing.ConcealAttributes(ctx, input, &part)
-		p.Attributes = maps.Clone(p.Attributes)
+		p.Attributes, p.Observed = maps.Clone(p.Attributes), maps.Clone(p.Observed)
+		delete(p.Observed, name) // Cloud Control's model has the attributes too
 		p.Attributes[name] = secret.Mask
 		return handle, digests, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/quote"
@@ -41,6 +42,10 @@ func (w Worker) fail(ctx context.Context, p provider.Provider, req provider.Requ
 	var perr *provider.Error
 	if !errors.As(cause, &perr) {
 		perr = &provider.Error{Kind: provider.KindFailed, Err: cause}
+	}
+	if op.Action == string(plan.ActionDelete) && provider.Replicated(op.Type, perr) {
+		op.Status, op.Handle, op.Error, op.Reason = runlog.OpSkipped, nil, nil, wave.ReasonReplicated
+		return op, nil
 	}
 	perr = quote.Without(perr, req.Schema(), req.Properties, req.Previous)
 	op.Young = retry.Young(call.written, op.StartedAt) && provider.MayPass(perr)

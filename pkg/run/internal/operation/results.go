@@ -21,7 +21,7 @@ func (w Worker) succeed(ctx context.Context, op runlog.Op, input wave.Operation,
 	conceal := w.Sealing.ConcealAttributes
 	if input.Nested() && relay.Masked(p.Attributes) {
 		conceal = w.secretOutputs
-	} else if name := credential(op.Type, route, before, p); name != "" {
+	} else if name := credential(op.Type, before, p); name != "" {
 		conceal = w.concealOnly(name)
 	} else if !p.NoEcho || p.Skipped != "" {
 		return w.succeeded(ctx, op, input, route, before, p)
@@ -56,7 +56,7 @@ func (w Worker) succeeded(ctx context.Context, op runlog.Op, input wave.Operatio
 			Message: "the service has answered the creation of the replacement with the resource that stands: give it another name",
 		}), nil
 	}
-	op.Status = runlog.OpSucceeded
+	op.Status, op.Reason = runlog.OpSucceeded, p.Warning
 	if input.Operation.Action == plan.ActionDelete {
 		op.After = nil
 		return op, nil

@@ -74,6 +74,9 @@ func (c *comparison) gather(ctx context.Context) error {
 	if p.Binding.Parameters, err = f.ParameterDigest(t); err != nil || c.add(more) {
 		return err
 	}
+	if expanded, err = c.withReceiver(expanded); err != nil {
+		return err
+	}
 	p.file.TemplateKey = c.stack.TemplateKey
 	if c.ran || expanded != t {
 		if p.expanded, p.file.TemplateKey, err = stored.WrittenOut(expanded); err != nil {
@@ -152,7 +155,7 @@ func (c *comparison) replaceable(recorded *state.Record) []diff.Change {
 func (c *comparison) refuse(ctx context.Context) error {
 	rec, changes := c.ledger.Stands, c.result.Changes
 	if c.Providers != nil {
-		c.add(c.routes(changes, c.result.Desired, rec, c.req.Options))
+		c.add(c.routes())
 	}
 	c.add(c.resourcePolicies())
 	c.add(c.places.InClear(c.result, rec))
@@ -185,7 +188,7 @@ func (c *comparison) refuse(ctx context.Context) error {
 }
 
 // write puts down the operations, and all that they need.
-func (c *comparison) write(context.Context) error {
+func (c *comparison) write(ctx context.Context) error {
 	l, file := c.ledger, &c.plan.file
 	file.Facts, file.Parameters, file.StackTags, file.Masked = c.facts, c.facts.Given, c.stack.Tags, l.Masked
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
@@ -195,6 +198,7 @@ func (c *comparison) write(context.Context) error {
 		Changes: c.result.Changes, Dependencies: c.result.Dependencies, Record: l.Stands, Unchanged: c.result.Unchanged,
 		DeleteEdges: template.DeleteEdges(deployed(l.Stands)), Leftovers: inTheWayFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
 	})
+	c.spareServing(ctx)
 	file.Plan.Operations = append(file.Plan.Operations, handlersChoice(file.Plan, l.Stands)...)
 	file.Plan = finishing(c.plan.slots.asked.Order(file.Plan), l.Stands)
 	if c.req.DeferCleanup {

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/signals"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
@@ -47,6 +48,10 @@ type File struct {
 	Slots []slots.Edit `json:"slots,omitempty"`
 	// SlotsHeld are the logical IDs that a rollback removes from the state without a call, because their slots have other holders.
 	SlotsHeld []string `json:"slotsHeld,omitempty"`
+	// Signals are the resources for which instances call cfn-init or cfn-signal.
+	Signals map[string]signals.Use `json:"signals,omitempty"`
+	// InUse is the state.Sidecar.InUse after this deploy.
+	InUse map[string][]string `json:"inUse,omitempty"`
 	// Held is the cleanup of a nested stack, which waits for the stack around it, and Before what its record said of other stacks.
 	Held   []plan.Operation `json:"held,omitempty"`
 	Before *Published       `json:"before,omitempty"`

@@ -1,14 +1,18 @@
 package planning
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -44,7 +48,7 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 }
 
 // layers are what the two routes of the state format are called.
-var layers = map[provider.Route]string{provider.RouteSDK: "direct provider", provider.RouteCloudControl: "Cloud Control handler"}
+var layers = map[provider.Route]string{provider.RouteSDK: "SDK provider", provider.RouteCloudControl: "Cloud Control handler"}
 
 // unmatched refuses resources to recreate that no planned stack has in its template and its record.
 func unmatched(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
@@ -66,26 +70,47 @@ func unmatched(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
 	return diags
 }
 
+// PrefersCloudControl reports whether the options send a resource through Cloud Control.
+func PrefersCloudControl(o request.Options, logicalID, typeName string) bool {
+	if !o.CloudControl.Match(typeName) || o.RecreateVia[logicalID] == provider.RouteSDK {
+		return false
+	}
+	t, known := schema.Lookup(typeName)
+	return known && t.Provisionable && typeName != nested.Type && !provider.IsCustom(typeName)
+}
+
+// route returns the route through which a resource is written with some properties.
+func (planner Planner) route(o request.Options, rec *state.Record, id, typeName string, properties map[string]any) (provider.Route, error) {
+	var recorded provider.Route
+	if before := ledger.Recorded(rec, id); before != nil && before.ResourceType == typeName {
+		recorded = cmp.Or(o.RecreateVia[id], provider.Route(before.ProvisionedBy))
+	}
+	_, route, err := planner.Providers.For(typeName, recorded, provider.Given(typeName, properties))
+	if err == nil && PrefersCloudControl(o, id, typeName) {
+		return provider.RouteCloudControl, nil
+	}
+	return route, err
+}
+
 // routes refuses the changes that no provider can make, before anything is touched: a type that nobody can provision,
-// a property that nobody can set.
-func (planner Planner) routes(changes []diff.Change, desired map[string]map[string]any, rec *state.Record, o request.Options) diag.Diagnostics {
+// a property that nobody can set. In the simulated AWS, which provisions every type, it warns of such types.
+func (c *comparison) routes() diag.Diagnostics {
 	var diags diag.Diagnostics
-	for _, c := range changes {
-		if c.RecordOnly || c.Action != diff.ActionCreate && c.Action != diff.ActionUpdate && c.Action != diff.ActionReplace {
+	for _, change := range c.result.Changes {
+		if change.RecordOnly || change.Action != diff.ActionCreate && change.Action != diff.ActionUpdate && change.Action != diff.ActionReplace {
 			continue
 		}
-		var recorded provider.Route
-		if before := ledger.Recorded(rec, c.LogicalID); before != nil && before.ResourceType == c.Type {
-			recorded = provider.Route(before.ProvisionedBy)
-			if via, wanted := o.RecreateVia[c.LogicalID]; wanted {
-				recorded = via
-			}
+		route, err := c.route(c.req.Options, c.ledger.Stands, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
+		found := diag.From(err)
+		if c.Closed && route == provider.RouteSDK && !provider.IsCustom(change.Type) && change.Type != nested.Type && coverage.Load()[change.Type] == nil {
+			found = append(found, diag.Diagnostic{
+				Severity: diag.Warning, Summary: change.Type + " is only simulated, and a deploy to AWS will be refused",
+				Detail: "Cloud Control cannot provision this type and Slipway has no SDK provider for it",
+			})
 		}
-		if _, _, err := planner.Providers.For(c.Type, recorded, provider.Given(c.Type, desired[c.LogicalID])); err != nil {
-			for _, d := range diag.From(err) {
-				d.LogicalID = c.LogicalID
-				diags = append(diags, d)
-			}
+		for _, d := range found {
+			d.LogicalID = change.LogicalID
+			diags = append(diags, d)
 		}
 	}
 	return diags

@@ -37,6 +37,9 @@ type nestedStack struct {
 	tags           map[string]string
 	topics         []string
 	topicsPending  bool
+	// url is its TemplateURL. It is empty if that is secret, or if urlPending says that it is known only after the deploy of its parent.
+	url        string
+	urlPending bool
 	// undecided says why nothing is known of its parameters.
 	undecided string
 	// reverts are the deployments whose changes a rollback reverts in it.
@@ -58,6 +61,10 @@ func nestedIn(v *sensitive.Places, rec *state.Record, result diff.Result) ([]nes
 		n := nestedStack{logicalID: id}
 		diags = append(diags, n.notifies(result.Desired[id], result.SecretPaths(id), v.Stack.NotificationARNs)...)
 		diags = append(diags, n.take(result.Desired[id], result.SecretPaths(id))...)
+		if !slices.ContainsFunc(result.SecretPaths(id), func(p secret.Path) bool { return p[0] == "TemplateURL" }) {
+			n.url, _ = result.Desired[id]["TemplateURL"].(string)
+			_, n.urlPending = result.Desired[id]["TemplateURL"].(intrinsic.Unknown)
+		}
 		n.same = passedAsBefore(id, n.unknown, result.Changes)
 		found = append(found, n)
 	}
@@ -176,6 +183,12 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 	}
 	for _, n := range p.nested {
 		child := nestedRequest(s, n)
+		fetched := child.TemplateKey == "" && n.url != ""
+		if fetched {
+			if more, err := planner.fetchNested(ctx, req, s.Name, &child, n); err != nil || more.HasErrors() {
+				return append(diags, more...), err
+			}
+		}
 		cp, more, err := planner.planOneNested(ctx, req, child, n, earlier)
 		if err != nil {
 			return nil, fmt.Errorf("planning nested stack %s: %w", child.Name, err)
@@ -205,12 +218,24 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 		if err != nil {
 			return nil, err
 		}
-		if diags = append(diags, more...); budget.Exceeded(more) != nil {
+		// Templates in S3 may name each other, so the first error in one of them ends the planning too.
+		if diags = append(diags, more...); budget.Exceeded(more) != nil || fetched && more.HasErrors() {
 			return diags, nil
 		}
 		p.Children, p.Reads = append(p.Children, cp.Children...), append(p.Reads, cp.Reads...)
 	}
 	return diags, nil
+}
+
+// fetchNested gives a nested stack the template at its URL. A plan that is only looked at goes on without it.
+func (planner Planner) fetchNested(ctx context.Context, req request.Request, parent string, child *request.Stack, n nestedStack) (diag.Diagnostics, error) {
+	source, err := planner.Fetcher.Fetch(ctx, req, child.Name, n.url)
+	child.TemplateKey, child.Defaults = source.TemplateKey, source.Defaults
+	diags, err := stored.Refusal(err)
+	for i := range diags {
+		diags[i].Severity, diags[i].Stack, diags[i].LogicalID = req.Options.Severity(), parent, n.logicalID
+	}
+	return diags, err
 }
 
 // size is the size of the properties and outputs that a plan holds.
@@ -258,11 +283,11 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 		return planner.planReverted(ctx, req, child, n, earlier)
 	}
 	why := n.undecided
-	if child.TemplateKey == "" && !req.Options.Lenient {
+	if child.TemplateKey == "" && !n.urlPending && !req.Options.Lenient {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Stack: strings.TrimSuffix(child.Name, "~"+n.logicalID), LogicalID: n.logicalID, Path: "Metadata.aws:asset:path",
-			Summary: "the template of the nested stack is not in the cloud assembly", Detail: "it is read there, and not from its TemplateURL",
-			Next: "Make the nested stack with NestedStack of the CDK, and synthesize the app again.",
+			Severity: diag.Error, Stack: strings.TrimSuffix(child.Name, "~"+n.logicalID), LogicalID: n.logicalID, Path: "Properties.TemplateURL",
+			Summary: "the template of the nested stack is not in the cloud assembly", Detail: "its TemplateURL is missing, or is made from a secret",
+			Next: "Give it the URL of a template in S3, or use NestedStack of the CDK.",
 		}}, nil
 	}
 	if n.topicsPending && planner.readsTopics(ctx, child.TemplateKey, child.Nested) {
@@ -270,6 +295,9 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 	}
 	if child.TemplateKey == "" {
 		why = "its template is not in the cloud assembly"
+		if n.urlPending {
+			why = "its TemplateURL is known after the deploy of its parent"
+		}
 	}
 	if why == "" {
 		cp, diags, err := planner.Stack(ctx, req, child, runlog.CommandDeploy, earlier)

@@ -43,10 +43,18 @@ func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 	for _, change := range c.result.Changes {
 		res := c.template.Resources[change.LogicalID]
 		creates := change.Action == diff.ActionCreate || change.Action == diff.ActionReplace
+		if res == nil || change.RecordOnly || change.Action == diff.ActionDelete {
+			continue
+		}
+		diags = append(diags, c.checkInit(resolver, res)...)
 		switch {
-		case res == nil || change.RecordOnly:
 		case creates && res.Type == waitCondition:
 			diags = append(diags, c.waitCondition(res)...)
+		case res.Type == waitCondition && !change.Speculative:
+			diags = append(diags, diag.Diagnostic{
+				Severity: c.req.Options.Severity(), LogicalID: res.LogicalID, Summary: "a wait condition can't be updated",
+				Next: "Give the wait condition and its handle new logical IDs.",
+			})
 		case creates && res.CreationPolicy != nil:
 			diags = append(diags, c.resourcePolicy(resolver(), res, "CreationPolicy", res.CreationPolicy)...)
 		case change.Action == diff.ActionUpdate && res.UpdatePolicy != nil:
@@ -56,13 +64,10 @@ func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 	return diags
 }
 
-// noSignals is why cfn-signal is not heard.
-const noSignals = "cfn-signal and cfn-init call CloudFormation, which does not know this stack"
-
 func (c *comparison) waitCondition(res *template.Resource) diag.Diagnostics {
 	d := diag.Diagnostic{Severity: diag.Warning, LogicalID: res.LogicalID, Summary: "the wait condition is met at once", Detail: "nothing signals in the sandbox; on AWS it waits"}
 	if res.Properties["Handle"] == nil {
-		d.Path, d.Summary, d.Detail = "Properties.Handle", "a wait condition without a Handle can't be signalled on AWS", noSignals
+		d.Path, d.Summary, d.Detail = "Properties.Handle", "a wait condition without a Handle can't be signalled on AWS", "only instances and Auto Scaling groups receive cfn-signal --resource"
 		d.Next = "Give it a Handle and a Timeout, and signal the handle's address."
 	} else if !c.Closed {
 		return nil
@@ -98,12 +103,16 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 	signals, unreadSignals := resourcepolicy.SignalsOf(follow)
 	rolling, unreadRolling := resourcepolicy.RollingOf(follow)
 	_, unreadShift := resourcepolicy.ShiftOf(follow)
+	use := c.plan.file.Signals[res.LogicalID]
 	maxSize, _ := strconv.Atoi(fmt.Sprint(desired["MaxSize"]))
 	switch err := cmp.Or(unreadSignals, unreadRolling, unreadShift, rolling.Fits(maxSize)); {
 	case err != nil:
 		say(diag.Error, "the "+name+" can't be followed", err.Error(), "Correct it in the app.")
-	case signals.Count > 0 || rolling.WaitOnResourceSignals:
-		say(diag.Warning, "the "+name+" waits for health checks, not for signals", noSignals, "To wait for a script, signal the handle of a wait condition.")
+	case rolling.WaitOnResourceSignals:
+		say(diag.Warning, "the "+name+" waits for health checks, not for signals", "signals are received only while a group is created", "")
+	case signals.Count > 0 && !(use.Served() && use.Signal):
+		why, next := c.whyUnserved(res)
+		say(diag.Warning, "the "+name+" waits for health checks, not for signals", why, next)
 	}
 	return diags
 }
@@ -112,7 +121,7 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 func (c *comparison) throughCloudControl(res *template.Resource, policy string, desired map[string]any) string {
 	if c.Providers != nil {
 		if _, route, _ := c.Providers.For(res.Type, "", provider.Given(res.Type, desired)); route == provider.RouteCloudControl {
-			return "as it has a property that its direct provider can't set"
+			return "as it has a property that its SDK provider can't set"
 		}
 	}
 	before, takenOver := ledger.Recorded(c.ledger.Stands, res.LogicalID), policy == "UpdatePolicy" && provider.SharesID(res.Type)

@@ -7,8 +7,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/obstacles"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -69,14 +67,7 @@ func (p *Stack) basis(s request.Stack) plan.Basis {
 func (planner Planner) routesOf(p *Stack, o request.Options) map[string]string {
 	routes := map[string]string{}
 	for _, op := range p.file.Plan.Operations {
-		var recorded provider.Route
-		if before := ledger.Recorded(p.stands, op.LogicalID); before != nil && before.ResourceType == op.Type {
-			recorded = provider.Route(before.ProvisionedBy)
-		}
-		if via, wanted := o.RecreateVia[op.ID]; wanted {
-			recorded = via
-		}
-		if _, route, err := planner.Providers.For(op.Type, recorded, provider.Given(op.Type, p.wanted[op.ID])); err == nil {
+		if route, err := planner.route(o, p.stands, op.LogicalID, op.Type, p.wanted[op.ID]); err == nil {
 			routes[op.ID] = string(route)
 		}
 	}

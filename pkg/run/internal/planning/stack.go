@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/orphans"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
@@ -44,6 +45,7 @@ type Planner struct {
 	Orphans    orphans.Finder
 	Journal    journal.Journal
 	Macros     macros.Runner
+	Fetcher    nested.Fetcher
 	Exports    exports.Guard
 	Sealing    sealing.Vault
 	Judge      plan.Judge

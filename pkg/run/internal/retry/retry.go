@@ -60,6 +60,10 @@ var inUseLadder = ladder{tries: 9, pause: doubling(5*time.Second, 30*time.Second
 // https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html
 var interfacesLadder = ladder{tries: 60, pause: inUseLadder.pause}
 
+// addressesLadder is that of an internet gateway. EC2 keeps public addresses mapped for five to ten minutes after their load balancer
+// or task has gone (measured by cdkd, commit 890343e4), and until then the gateway can't be detached. It lasts about a quarter of an hour.
+var addressesLadder = ladder{tries: 32, pause: inUseLadder.pause}
+
 // youngLadder is that of a refusal that may come from something new, in words that Slipway doesn't know: 3, 6, 12, then 20 seconds. It
 // ends, whatever has come between, when what is new is older than newFor. The number of tries only leaves room for that: where the
 // clock is sped up, a try takes less of it.
@@ -80,6 +84,8 @@ func ladderOf(op runlog.Op) (l ladder, ok bool) {
 		return ladder{}, false
 	case InUse(op) && holdsInterfaces(op.Type):
 		return interfacesLadder, true
+	case InUse(op) && (op.Type == "AWS::EC2::VPCGatewayAttachment" || op.Type == "AWS::EC2::InternetGateway"):
+		return addressesLadder, true
 	case InUse(op):
 		return inUseLadder, true
 	case op.Error.Kind == provider.KindAlreadyExists && op.Stage == StageDeleted:

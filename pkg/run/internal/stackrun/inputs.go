@@ -95,14 +95,16 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 		in.Before = raw
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
+	in.CloudControl = planning.PrefersCloudControl(s.Request.Options, planned.LogicalID, planned.Type)
 	switch {
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
-		in.FinalSnapshot = s.finalSnapshot(planned, before, "")
+		in.FinalSnapshot, in.Signals = s.finalSnapshot(planned, before, ""), s.signalsAfterUndo(planned, before)
 		return in, nil
 	case plan.RoleOf(planned.ID).Undo:
 		if planned.DeleteFirst && before != nil {
 			in.FinalSnapshot = s.finalSnapshot(planned, before, before.UpdateReplacePolicy)
 		}
+		in.Wait, in.Signals = s.waitInRollback(planned), s.signalsAfterUndo(planned, before)
 		err := s.undoInput(ctx, planned, &in)
 		if err == nil {
 			err = s.rollBack(ctx, &in)
@@ -150,6 +152,9 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 		in.Operation = turned(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
 	}
 	if err := follow(resolver, res, &in); err != nil {
+		return in, err
+	}
+	if in.Signals, err = s.signalsOf(resolver, res, in, before); err != nil {
 		return in, err
 	}
 	if err := s.places.MissingAtTurn(in.Operation, marks, before, compared).Err(); err != nil {

@@ -1,8 +1,11 @@
 package stackrun
 
 import (
+	"encoding/json"
+	"reflect"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider/pace"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
@@ -15,6 +18,8 @@ type written struct {
 	access bool
 	// at is when the latest of it was, zero when there is nothing.
 	at time.Time
+	// policy is when the latest IAM policy among it was written.
+	policy time.Time
 }
 
 func (w *written) add(more written) {
@@ -22,6 +27,33 @@ func (w *written) add(more written) {
 	if more.at.After(w.at) {
 		w.at = more.at
 	}
+	if more.policy.After(w.policy) {
+		w.policy = more.policy
+	}
+}
+
+// policiesInEffect returns when an operation may run code under the IAM policies that this run has written.
+func (s *Turn) policiesInEffect(planned plan.Operation) time.Time {
+	if !planned.RunsCode() {
+		return time.Time{}
+	}
+	return s.behind(planned.ID).policy.Add(clock.Wall(s.Clock)(plan.PolicyDelay))
+}
+
+// policyWritten returns when an operation has changed the permissions of a role, or the zero time if it has not.
+func policyWritten(planned plan.Operation, op runlog.Op) time.Time {
+	permissions := func(raw json.RawMessage) (kept [5]any) {
+		if r, _ := ledger.Decode(raw); r != nil {
+			for i, name := range []string{"Policies", "ManagedPolicyArns", "PermissionsBoundary", "PolicyDocument", "Roles"} {
+				kept[i] = r.Properties[name]
+			}
+		}
+		return kept
+	}
+	if !planned.HoldsPolicy() || planned.Action == plan.ActionUpdate && reflect.DeepEqual(permissions(op.Before), permissions(op.After)) {
+		return time.Time{}
+	}
+	return op.FinishedAt
 }
 
 // written finds what an operation refers to, and whatever of IAM or KMS is behind that or is attached to it (a policy to a role). What a
@@ -56,7 +88,7 @@ func (s *Turn) behind(id string) written {
 	for _, d := range s.byID[id].DependsOn {
 		for _, writer := range append([]string{d}, s.attached[d]...) {
 			if op := s.Ops[writer]; grantsAccess(op.Type) && changed(op) {
-				w.add(written{access: true, at: op.FinishedAt})
+				w.add(written{access: true, at: op.FinishedAt, policy: policyWritten(s.byID[writer], op)})
 			}
 		}
 		w.add(s.behind(d))

@@ -129,10 +129,13 @@ func (s *Turn) settleReady(ctx context.Context) (plan.Wave, error) {
 		if folded {
 			s.resolves = nil
 			s.notice(s.Recent)
+			if err := s.refreshAttributes(ctx, s.Recent); err != nil {
+				return plan.Wave{}, err
+			}
 		}
 		next := s.order.Next(s.OpStates(), plan.Options{
 			Concurrency: s.Request.Options.Concurrency, Now: s.Now(), Ahead: s.Ahead(), KeepGoing: s.Header.Command != runlog.CommandDeploy || s.Undo != nil,
-			Stop: s.Stop != nil,
+			Stop: s.Stop != nil, NotBefore: s.policiesInEffect,
 		})
 		ended := len(next.Skip) > 0
 		if err := s.Skip(ctx, next, s.byID); err != nil {
@@ -204,7 +207,7 @@ func (s *Turn) dispatch(ctx context.Context, next plan.Wave, again []step.Item) 
 	ev := events.OfRun(s.Header, s.Number, runlog.WaveStarted)
 	ev.Wave, ev.Total = s.Number, len(items)
 	s.Events.Write(ctx, ev)
-	slice := s.Slice(len(items), len(s.Unended())+len(next.Start), next.Waiting)
+	slice := s.Slice(len(items), len(s.Unended())+len(next.Start)+next.Delayed, next.Waiting)
 	return step.Step{Kind: step.Wave, Wave: s.Number, Slice: int(slice.Seconds()), Items: items}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/serving"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -22,6 +23,9 @@ var unusableEarly = []string{
 // waitFor is the run's wait mode, but --no-wait holds for such a resource only where nothing depends on it.
 func (s *Turn) waitFor(planned plan.Operation) provider.WaitMode {
 	mode := s.Request.Options.Wait
+	if planned.Await {
+		return provider.WaitFull
+	}
 	if mode != provider.WaitNone || !slices.Contains(unusableEarly, planned.Type) {
 		return mode
 	}
@@ -37,6 +41,14 @@ func (s *Turn) waitFor(planned plan.Operation) provider.WaitMode {
 		return provider.WaitDefault
 	}
 	return mode
+}
+
+// waitInRollback waits for a service or a distribution if the rollback deletes something that it has used since its update.
+func (s *Turn) waitInRollback(planned plan.Operation) provider.WaitMode {
+	if serving.Lingers(planned.Type) && serving.WorthWaiting(serving.Deletes(s.ledger.Record, planned.LogicalID, s.Current().Operations)) {
+		return provider.WaitFull
+	}
+	return provider.WaitDefault
 }
 
 // follow gives an operation the members of its resource's policies that its provider follows.

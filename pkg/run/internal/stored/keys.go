@@ -23,6 +23,9 @@ func WaveEndKey(runID string, n int) string {
 	return ofRun(runID, fmt.Sprintf("waves/%05d.end.json", n))
 }
 
+// FetchedKey says which template a deployment has read from a TemplateURL.
+func FetchedKey(runID, digest string) string { return ofRun(runID, "fetched/"+digest+".json") }
+
 // TaskKey says where a task stands. Unlike the others it is written again.
 func TaskKey(runID string) string { return ofRun(runID, "task.json") }
 

@@ -17,6 +17,14 @@ func Unfinished(op runlog.Op) bool {
 	return op.Status == runlog.OpFailed && op.Error != nil && op.Error.Code == StackUnfinished
 }
 
+// Postponed reports whether the operation is a delete that AWS will accept only hours later. It does not fail a deploy.
+func Postponed(op runlog.Op) bool {
+	return op.Status == runlog.OpSkipped && op.Reason == ReasonReplicated
+}
+
+// ReasonReplicated is the reason of such an operation.
+const ReasonReplicated = "Lambda@Edge still has replicas of the function, and CloudFront takes hours to remove them"
+
 // StackUnfinished marks such an operation.
 const StackUnfinished = "StackUnfinished"
 

@@ -65,6 +65,8 @@ type Operation struct {
 	DeletionPolicy      string         `json:"deletionPolicy,omitempty"`
 	UpdateReplacePolicy string         `json:"updateReplacePolicy,omitempty"`
 	Route               provider.Route `json:"route,omitempty"`
+	// CloudControl is true if the user prefers Cloud Control for the type, and Cloud Control supports it.
+	CloudControl bool `json:"cloudControl,omitempty"`
 	// WantAttributes names the attributes that the template reads of this resource.
 	WantAttributes []string `json:"wantAttributes,omitempty"`
 	NameSuffix     string   `json:"nameSuffix,omitempty"`
@@ -92,6 +94,8 @@ type Operation struct {
 	// UpdatePolicy and CreationPolicy: see provider.Request.
 	UpdatePolicy   map[string]any `json:"updatePolicy,omitempty"`
 	CreationPolicy map[string]any `json:"creationPolicy,omitempty"`
+	// Signals: see provider.Request.
+	Signals *provider.Signals `json:"signals,omitempty"`
 
 	// repeats: this is not the first time that a process takes the operation up.
 	Repeats bool

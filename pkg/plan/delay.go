@@ -1,0 +1,30 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// PolicyDelay is the time that a changed IAM policy gets before code runs under it. IAM is eventually consistent, and code that is denied
+// fails in words of its own, so that no retry can recognize the cause. AWS names no bound; this is the usual delay with a margin.
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency
+const PolicyDelay = 10 * time.Second
+
+// RunsCode reports whether the operation invokes a custom resource's handler, or switches the code of something that is running.
+func (op Operation) RunsCode() bool {
+	switch {
+	case op.Phase != PhaseForward, op.Action != ActionCreate && op.Action != ActionUpdate && op.Action != ActionReplace:
+		return false
+	case template.IsCustomResource(op.Type):
+		return true
+	}
+	return op.Action == ActionUpdate &&
+		slices.Contains([]string{"AWS::Lambda::Function", "AWS::Lambda::Alias", "AWS::ECS::Service", "AWS::StepFunctions::StateMachine"}, op.Type)
+}
+
+// HoldsPolicy reports whether the operation's resource can give a role permissions.
+func (op Operation) HoldsPolicy() bool {
+	return slices.Contains([]string{"AWS::IAM::Role", "AWS::IAM::Policy", "AWS::IAM::RolePolicy", "AWS::IAM::ManagedPolicy"}, op.Type)
+}

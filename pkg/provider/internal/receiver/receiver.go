@@ -1,0 +1,236 @@
+// Package receiver lets instances call cfn-init and cfn-signal. Both programs ask CloudFormation about a stack and a logical ID, so a stack
+// with such instances has a receiver: a CloudFormation stack of the same name, with one entry under the logical ID of each resource.
+// An entry holds the resource's metadata, and while the resource is created it counts the signals.
+//
+// The first resource that needs the receiver creates it, and the last one deletes it. The design and what CloudFormation does for it are
+// from cdkd's measurements on AWS (docs/design/6705-cloudformation-signal-receiver.md in its repository).
+package receiver
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// Provider adds the receiver to the provider of instances or Auto Scaling groups. It passes a request without Signals on unchanged.
+type Provider struct {
+	provider.Provider
+	Client func(account, region string) API
+	Clock  clock.Clock
+}
+
+const (
+	handleName = "signals"
+	codeFailed = "SignalFailed"
+	pause      = 5 * time.Second
+	// turnTimeout is how long a resource waits for the receiver, which may be waiting for another resource's signals.
+	turnTimeout = 12 * time.Hour
+)
+
+// The phases of an operation, in their order. A delete changes the receiver last, and only a create waits for signals.
+const (
+	phaseReceiver = "receiver"
+	phaseResource = "resource"
+	phaseSignals  = "signals"
+)
+
+// position is where an operation stands. It is the data of its handle.
+type position struct {
+	Action string    `json:"action"`
+	Phase  string    `json:"phase"`
+	Since  time.Time `json:"since"`
+	// Receiver is the ID of the receiver, and Writes counts the operation's changes of it.
+	Receiver string `json:"receiver,omitempty"`
+	Writes   int    `json:"writes,omitempty"`
+	// Warning says why the operation goes on without the receiver.
+	Warning    string           `json:"warning,omitempty"`
+	PhysicalID string           `json:"physicalId,omitempty"`
+	Inner      *provider.Handle `json:"inner,omitempty"`
+}
+
+const (
+	actionCreate = "create"
+	actionUpdate = "update"
+	actionDelete = "delete"
+)
+
+// Create implements provider.Provider.
+func (p Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if req.Signals == nil {
+		return p.Provider.Create(ctx, req)
+	}
+	return p.run(ctx, req, position{Action: actionCreate, Phase: phaseReceiver, Since: p.Clock.Now()})
+}
+
+// Update implements provider.Provider. The receiver gets the new metadata first, because the update may launch instances.
+func (p Provider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if req.Signals == nil {
+		return p.Provider.Update(ctx, req)
+	}
+	return p.run(ctx, req, position{Action: actionUpdate, Phase: phaseReceiver, Since: p.Clock.Now(), PhysicalID: req.PhysicalID})
+}
+
+// Delete implements provider.Provider.
+func (p Provider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if req.Signals == nil {
+		return p.Provider.Delete(ctx, req)
+	}
+	return p.run(ctx, req, position{Action: actionDelete, Phase: phaseResource, PhysicalID: req.PhysicalID})
+}
+
+// Poll implements provider.Provider.
+func (p Provider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+	if h.Provider != handleName {
+		return p.Provider.Poll(ctx, req, h)
+	}
+	var pos position
+	if err := json.Unmarshal(h.Data, &pos); err != nil || req.Signals == nil {
+		return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: "UnknownHandle", Message: "the handle of the operation on " + req.LogicalID + " can't be read"}
+	}
+	return p.run(ctx, req, pos)
+}
+
+// run goes on from a position until the operation has ended or has to wait.
+func (p Provider) run(ctx context.Context, req provider.Request, pos position) (provider.Progress, error) {
+	s := stack{api: p.Client(req.Account, req.Region), req: req, wanted: *req.Signals}
+	if pos.Action == actionDelete {
+		// Only a rollback leaves another resource in its place. Other deletes may carry the Signals of the create that they belong to.
+		if s.wanted.Count = 0; !req.Undoing {
+			s.wanted.Metadata = ""
+		}
+	}
+	switch pos.Phase {
+	case phaseReceiver:
+		if done, err := p.changeReceiver(ctx, s, &pos); err != nil || !done {
+			return waiting(pos, pause, err)
+		}
+		if pos.Action == actionDelete {
+			return provider.Progress{Done: true, PhysicalID: req.PhysicalID, Warning: pos.Warning}, nil
+		}
+		pos.Phase = phaseResource
+		return p.run(ctx, req, pos)
+	case phaseResource:
+		return p.changeResource(ctx, s, pos)
+	}
+	return p.awaitSignals(ctx, s, pos)
+}
+
+// changeReceiver takes a step on the receiver. Where it can't be used, the operation goes on as if the resource made no calls.
+func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (done bool, err error) {
+	done, err = s.converge(ctx, pos)
+	failure := direct.Errors{}.Of(err)
+	why, isUnusable := errors.AsType[unusable](err)
+	switch {
+	case isUnusable:
+		pos.Warning = "cfn-init and cfn-signal are not answered: " + string(why)
+	case provider.IsAccessDenied(failure):
+		pos.Warning = "cfn-init and cfn-signal are not answered, because the signal receiver can't be changed: " + failure.Error()
+	case err != nil && !provider.Retryable(failure):
+		return false, failure
+	case !done && p.Clock.Now().Sub(pos.Since) > turnTimeout:
+		return false, &provider.Error{Kind: provider.KindTimeout, Code: codeFailed, Message: "the signal receiver " + s.req.Stack + " is still busy in CloudFormation"}
+	}
+	return done || pos.Warning != "", nil
+}
+
+// changeResource takes a step of the resource's own provider.
+func (p Provider) changeResource(ctx context.Context, s stack, pos position) (provider.Progress, error) {
+	req, signalled := s.req, pos.Action == actionCreate && s.wanted.Count > 0 && pos.Warning == ""
+	if signalled {
+		req.CreationPolicy = nil // the signals take the place of health checks
+	}
+	start := map[string]func(context.Context, provider.Request) (provider.Progress, error){
+		actionCreate: p.Provider.Create, actionUpdate: p.Provider.Update, actionDelete: p.Provider.Delete,
+	}[pos.Action]
+	var progress provider.Progress
+	var err error
+	if pos.Inner != nil {
+		progress, err = p.Provider.Poll(ctx, req, *pos.Inner)
+	} else {
+		progress, err = start(ctx, req)
+	}
+	if err != nil {
+		return provider.Progress{}, p.giveUp(ctx, s, pos, err)
+	}
+	pos.PhysicalID, pos.Inner = cmp.Or(progress.PhysicalID, pos.PhysicalID), progress.Handle
+	switch {
+	case !progress.Done:
+		return waiting(pos, progress.RetryAfter, nil)
+	case signalled:
+		pos.Phase = phaseSignals
+	case pos.Action == actionDelete && progress.Skipped == "":
+		pos.Phase = phaseReceiver
+	default:
+		return finished(s, pos, progress), nil
+	}
+	pos.Since, pos.Inner = p.Clock.Now(), nil
+	return p.run(ctx, s.req, pos)
+}
+
+// awaitSignals looks whether the waiter has its signals, and then reads the resource.
+func (p Provider) awaitSignals(ctx context.Context, s stack, pos position) (provider.Progress, error) {
+	failed := func(why string) (provider.Progress, error) {
+		return provider.Progress{}, p.giveUp(ctx, s, pos, &provider.Error{Kind: provider.KindFailed, Code: codeFailed, Message: why, PhysicalID: pos.PhysicalID})
+	}
+	e, err := s.entry(ctx, pos.Receiver)
+	switch {
+	case err == nil && e.status == types.ResourceStatusCreateComplete:
+		s.req.PhysicalID = pos.PhysicalID
+		found, err := p.Read(ctx, s.req)
+		if err == nil {
+			return finished(s, pos, provider.Progress{Done: true, Attributes: found.Attributes, Observed: found.Properties, Unread: found.Unread}), nil
+		}
+		if !provider.Retryable(err) {
+			return failed("the resource can't be read after its signals: " + err.Error())
+		}
+	case err == nil && e.status != types.ResourceStatusCreateInProgress:
+		return failed(cmp.Or(e.reason, "an instance has signalled a failure") + "; see /var/log/cfn-init.log on the instance")
+	case p.Clock.Now().Sub(pos.Since) > clock.Wall(p.Clock)(s.wanted.Timeout):
+		return failed(fmt.Sprintf("%d signals did not arrive within %s", s.wanted.Count, s.wanted.Timeout))
+	}
+	return waiting(pos, pause, nil)
+}
+
+// giveUp frees the receiver after a failed create, and returns the failure.
+func (p Provider) giveUp(ctx context.Context, s stack, pos position, failure error) error {
+	if pos.Action == actionCreate && pos.Receiver != "" && !provider.IsUndecided(failure) {
+		if err := s.abandon(ctx, pos.Receiver); provider.Retryable(direct.Errors{}.Of(err)) && pos.Phase == phaseSignals {
+			return &provider.Error{Kind: provider.KindUnavailable, Undecided: true, PhysicalID: pos.PhysicalID, Err: err}
+		}
+	}
+	return failure
+}
+
+// finished notes in the resource's attributes that the receiver serves it, so that its delete and a rollback know.
+func finished(s stack, pos position, progress provider.Progress) provider.Progress {
+	progress.PhysicalID, progress.Warning = pos.PhysicalID, pos.Warning
+	if s.wanted.Metadata != "" && pos.Action != actionDelete && (pos.Warning == "" || s.req.Attributes[provider.SignalsAttribute] != nil) {
+		attributes := map[string]any{provider.SignalsAttribute: s.wanted.Metadata}
+		maps.Copy(attributes, progress.Attributes)
+		progress.Attributes = attributes
+	}
+	return progress
+}
+
+func waiting(pos position, wait time.Duration, err error) (provider.Progress, error) {
+	if err != nil {
+		return provider.Progress{}, err
+	}
+	data, err := json.Marshal(pos)
+	return provider.Progress{PhysicalID: pos.PhysicalID, RetryAfter: wait, Handle: &provider.Handle{Version: provider.HandleVersion, Provider: handleName, Data: data}}, err
+}
+
+// unusable says why a stack can't have a receiver.
+type unusable string
+
+func (u unusable) Error() string { return string(u) }

@@ -1,0 +1,228 @@
+package receiver
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// The tag, the description and the anchor are cdkd's, so that either tool recognizes the other's receiver.
+const (
+	tagKey      = "cdkd:signal-receiver"
+	description = "cdkd signal receiver: answers cfn-signal / cfn-init for the cdkd stack of the same name (do not edit)"
+	anchorID    = "CdkdSignalReceiverAnchor"
+)
+
+const (
+	holderType = "AWS::CloudFormation::WaitConditionHandle"
+	waiterType = "AWS::CloudFormation::WaitCondition"
+	// markKey is the key of an entry's Metadata that says who wrote it.
+	markKey = "Slipway"
+)
+
+type object = map[string]any
+
+// API is the part of the CloudFormation client that is used.
+type API interface {
+	cloudformation.DescribeStacksAPIClient
+	DescribeStackResource(context.Context, *cloudformation.DescribeStackResourceInput, ...func(*cloudformation.Options)) (*cloudformation.DescribeStackResourceOutput, error)
+	GetTemplate(context.Context, *cloudformation.GetTemplateInput, ...func(*cloudformation.Options)) (*cloudformation.GetTemplateOutput, error)
+	CreateStack(context.Context, *cloudformation.CreateStackInput, ...func(*cloudformation.Options)) (*cloudformation.CreateStackOutput, error)
+	UpdateStack(context.Context, *cloudformation.UpdateStackInput, ...func(*cloudformation.Options)) (*cloudformation.UpdateStackOutput, error)
+	CancelUpdateStack(context.Context, *cloudformation.CancelUpdateStackInput, ...func(*cloudformation.Options)) (*cloudformation.CancelUpdateStackOutput, error)
+	DeleteStack(context.Context, *cloudformation.DeleteStackInput, ...func(*cloudformation.Options)) (*cloudformation.DeleteStackOutput, error)
+}
+
+// mark identifies the content of an entry. Token is set in an entry that waits for the signals of one attempt at a create.
+type mark struct {
+	Digest string `json:"digest"`
+	Token  string `json:"token,omitempty"`
+}
+
+// entry is a resource of the receiver as CloudFormation describes it.
+type entry struct {
+	mark
+	status types.ResourceStatus
+	reason string
+}
+
+// stack is the receiver, seen from the operation on one resource.
+type stack struct {
+	api API
+	req provider.Request
+	// wanted is what the receiver has to answer for the resource.
+	wanted provider.Signals
+}
+
+func (s stack) mark() mark {
+	m := mark{Digest: fmt.Sprintf("%x", sha256.Sum256([]byte(s.wanted.Metadata)))}
+	if s.wanted.Count > 0 {
+		m.Token = s.req.Token
+	}
+	return m
+}
+
+// describe returns the stack of a name or ID, or nil if there is none.
+func (s stack) describe(ctx context.Context, name string) (*types.Stack, error) {
+	out, err := s.api.DescribeStacks(ctx, &cloudformation.DescribeStacksInput{StackName: &name})
+	if direct.Says(err, "does not exist") || err == nil && (len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &out.Stacks[0], nil
+}
+
+func isReceiver(found *types.Stack) bool {
+	return aws.ToString(found.Description) == description &&
+		slices.ContainsFunc(found.Tags, func(t types.Tag) bool { return aws.ToString(t.Key) == tagKey && aws.ToString(t.Value) == "true" })
+}
+
+// entry returns the resource's entry in a stack. Its status is empty if there is none.
+func (s stack) entry(ctx context.Context, stackID string) (entry, error) {
+	out, err := s.api.DescribeStackResource(ctx, &cloudformation.DescribeStackResourceInput{StackName: &stackID, LogicalResourceId: &s.req.LogicalID})
+	if direct.Says(err, "does not exist") {
+		return entry{}, nil
+	}
+	if err != nil {
+		return entry{}, err
+	}
+	var metadata map[string]json.RawMessage
+	e := entry{status: out.StackResourceDetail.ResourceStatus, reason: aws.ToString(out.StackResourceDetail.ResourceStatusReason)}
+	if json.Unmarshal([]byte(aws.ToString(out.StackResourceDetail.Metadata)), &metadata) == nil {
+		_ = json.Unmarshal(metadata[markKey], &e.mark) // an entry of cdkd has no mark
+	}
+	return e, nil
+}
+
+// converge takes one step towards the wanted entry. It returns the receiver's ID once the entry is as wanted, and done.
+//
+// Neither type of entry can be updated, so a change removes the entry and then adds it. The receiver takes one update at a time, and an
+// update that adds a waiter lasts until the signals have come. The other resources of the stack wait for that.
+func (s stack) converge(ctx context.Context, pos *position) (done bool, err error) {
+	found, err := s.describe(ctx, s.req.Stack)
+	switch {
+	case err != nil:
+		return false, err
+	case found == nil && s.wanted.Metadata == "":
+		return true, nil
+	case found == nil:
+		return false, s.write(pos, func() error { return s.create(ctx) })
+	case !isReceiver(found):
+		return false, unusable("CloudFormation has another stack named " + s.req.Stack)
+	}
+	pos.Receiver = aws.ToString(found.StackId)
+	if s.wanted.Metadata != "" {
+		if served, err := s.serves(ctx, pos.Receiver); served || err != nil {
+			return served, err
+		}
+	}
+	switch status := string(found.StackStatus); {
+	case strings.HasSuffix(status, "_IN_PROGRESS"):
+		return false, nil
+	case strings.HasSuffix(status, "_FAILED"), found.StackStatus == types.StackStatusRollbackComplete:
+		return false, unusable("the signal receiver " + s.req.Stack + " is " + status + " in CloudFormation; delete it there")
+	}
+	resources, err := s.resources(ctx, pos.Receiver)
+	if err != nil {
+		return false, err
+	}
+	present := resources[s.req.LogicalID] != nil
+	delete(resources, s.req.LogicalID)
+	switch {
+	case s.wanted.Metadata == "" && len(resources) <= 1 && !s.wanted.KeepReceiver:
+		return false, s.write(pos, func() error {
+			return direct.Err(s.api.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: &pos.Receiver}))
+		})
+	case s.wanted.Metadata == "" && !present:
+		return true, nil
+	case !present:
+		resources[s.req.LogicalID] = s.resource()
+	}
+	return false, s.write(pos, func() error {
+		return direct.Err(s.api.UpdateStack(ctx, &cloudformation.UpdateStackInput{StackName: &pos.Receiver, TemplateBody: body(resources)}))
+	})
+}
+
+// serves reports whether the receiver already has the wanted entry. A waiter that has its signals serves as a holder of the same metadata.
+func (s stack) serves(ctx context.Context, stackID string) (bool, error) {
+	e, err := s.entry(ctx, stackID)
+	want := s.mark()
+	if want.Token != "" {
+		return e.mark == want && (e.status == types.ResourceStatusCreateInProgress || e.status == types.ResourceStatusCreateComplete), err
+	}
+	return e.Digest == want.Digest && e.status == types.ResourceStatusCreateComplete, err
+}
+
+// maxWrites bounds the changes of the receiver for one operation. Two are needed; more mean that CloudFormation keeps rolling them back.
+const maxWrites = 6
+
+// write sends one change. If another resource's change came first, the next step tries again.
+func (s stack) write(pos *position, send func() error) error {
+	if pos.Writes >= maxWrites {
+		return &provider.Error{Kind: provider.KindFailed, Code: codeFailed, Message: "CloudFormation keeps rolling back the signal receiver " + s.req.Stack + "; its events say why"}
+	}
+	err := send()
+	if direct.Says(err, "_IN_PROGRESS") || direct.Says(err, "already exists") || direct.Says(err, "does not exist") {
+		return nil
+	}
+	if err == nil {
+		pos.Writes++
+	}
+	return err
+}
+
+func (s stack) create(ctx context.Context) error {
+	return direct.Err(s.api.CreateStack(ctx, &cloudformation.CreateStackInput{
+		StackName: &s.req.Stack, OnFailure: types.OnFailureDelete, Tags: []types.Tag{{Key: new(tagKey), Value: new("true")}},
+		TemplateBody: body(object{anchorID: object{"Type": holderType}, s.req.LogicalID: s.resource()}),
+	}))
+}
+
+// resource is the wanted entry. Slipway counts the timeout itself, from the moment when the resource exists.
+func (s stack) resource() object {
+	r := object{"Type": holderType, "Metadata": direct.Filled(direct.ParseDocument(&s.wanted.Metadata), object{markKey: s.mark()})}
+	if s.wanted.Count > 0 {
+		r["Type"], r["CreationPolicy"] = waiterType, object{"ResourceSignal": object{"Count": s.wanted.Count, "Timeout": "PT12H"}}
+	}
+	return r
+}
+
+func (s stack) resources(ctx context.Context, stackID string) (object, error) {
+	out, err := s.api.GetTemplate(ctx, &cloudformation.GetTemplateInput{StackName: &stackID})
+	if err != nil {
+		return nil, err
+	}
+	return direct.Filled(direct.Dig(direct.ParseDocument(out.TemplateBody), "Resources"), nil), nil
+}
+
+func body(resources object) *string {
+	return new(direct.Text(object{"Description": description, "Resources": resources}))
+}
+
+// abandon ends the change of the receiver that waits for this attempt's signals, so that it does not block the next one for hours.
+func (s stack) abandon(ctx context.Context, stackID string) error {
+	e, err := s.entry(ctx, stackID)
+	if err != nil || e.mark != s.mark() || e.status != types.ResourceStatusCreateInProgress {
+		return err
+	}
+	found, err := s.describe(ctx, stackID)
+	switch {
+	case found == nil:
+		return err
+	case found.StackStatus == types.StackStatusCreateInProgress:
+		return direct.Err(s.api.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: &stackID}))
+	}
+	return direct.Err(s.api.CancelUpdateStack(ctx, &cloudformation.CancelUpdateStackInput{StackName: &stackID}))
+}

@@ -1,0 +1,18 @@
+package provider
+
+import "time"
+
+// Signals says what the stack's signal receiver, a stack in CloudFormation, has to answer to cfn-init and cfn-signal for a resource
+// after an operation. The zero value removes the resource from the receiver.
+type Signals struct {
+	// Metadata is the JSON object that cfn-init reads. It has no secret.
+	Metadata string `json:"metadata,omitempty"`
+	// Count is the number of signals that a create waits for, and Timeout how long it waits once the resource exists.
+	Count   int           `json:"count,omitempty"`
+	Timeout time.Duration `json:"timeout,omitempty"`
+	// KeepReceiver is true if the state names the receiver, which then lives as long as the stack. cdkd creates such receivers.
+	KeepReceiver bool `json:"keepReceiver,omitempty"`
+}
+
+// SignalsAttribute is the attribute in which the state keeps the Signals.Metadata of a resource that the receiver serves.
+const SignalsAttribute = "Slipway::SignalReceiver"

@@ -1,0 +1,106 @@
+package nested
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/acting"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// Source reads templates from S3.
+type Source interface {
+	// Template returns the object at a URL, read for the stack that the context acts for. A diag.Diagnostics says why it never will.
+	Template(ctx context.Context, url string) ([]byte, error)
+}
+
+// Fetcher gets the templates of nested stacks that are not in the cloud assembly.
+//
+// A deployment reads each URL once, so that its policies judge the template that it deploys. It is refused if the template differs from
+// the one in the plan that was shown.
+type Fetcher struct {
+	Objects objectstore.Store
+	Vault   *secret.Vault
+	// Source is nil in the simulated AWS.
+	Source Source
+}
+
+// fetched is the document that pins the template of a URL for a deployment.
+type fetched struct {
+	Version  int            `json:"version"`
+	Template request.Nested `json:"template"`
+}
+
+// Fetch returns the template at the TemplateURL of a nested stack. The error is a diag.Diagnostics, or a failure that may pass.
+func (f Fetcher) Fetch(ctx context.Context, req request.Request, stack, url string) (request.Nested, error) {
+	if strings.Count(stack, "~") > limits.Nested {
+		return request.Nested{}, refusal("stacks are nested too deeply", fmt.Sprintf("%s is more than %d levels deep", stack, limits.Nested), "Check whether a template names itself.")
+	}
+	// The stack is part of the key, because another stack's role may not be allowed to read the object.
+	outermost, _, _ := strings.Cut(stack, "~")
+	ref := acting.Of(ctx).Stack
+	digest := names.Digest(ref.Account, ref.Region, outermost, url)
+	var pin fetched
+	err := stored.Get(ctx, f.Objects, stored.FetchedKey(req.VaultRun(), digest), &pin)
+	if !stored.IsAbsent(err) {
+		return pin.Template, err
+	}
+	pin.Version = stored.Version
+	if pin.Template, err = f.read(ctx, req.VaultRun(), stack, url); err != nil {
+		return request.Nested{}, err
+	}
+	if planRun := cmp.Or(req.PlanRun, req.ShownIn); planRun != "" {
+		var shown fetched
+		switch err := stored.Get(ctx, f.Objects, stored.FetchedKey(planRun, digest), &shown); {
+		case stored.IsAbsent(err): // the plan did not know the URL
+		case err != nil:
+			return request.Nested{}, err
+		case shown.Template.TemplateKey != pin.Template.TemplateKey:
+			return request.Nested{}, refusal("the template of the nested stack has changed since its plan was shown", "", "Run the command again and look at the new plan.")
+		}
+	}
+	err = stored.PutOnce(ctx, f.Objects, stored.FetchedKey(req.VaultRun(), digest), &pin)
+	return pin.Template, err
+}
+
+// read reads a template, and stores it as JSON without the defaults of its NoEcho parameters.
+func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.Nested, err error) {
+	if f.Source == nil {
+		return n, refusal("the template of the nested stack is not in the cloud assembly", "the simulated AWS can't read its TemplateURL",
+			"Add the template to the app as a file asset, or deploy to AWS.")
+	}
+	body, err := f.Source.Template(ctx, url)
+	if err != nil {
+		return n, err
+	}
+	if body, err = input.Text(body); err == nil && !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+		body, err = template.FromYAML(body)
+	}
+	if err == nil {
+		_, err = template.FindMacros(body)
+	}
+	if err != nil {
+		// The reason is left out: it may quote an object that the caller is not allowed to read.
+		return n, refusal("the object at the TemplateURL is not a template in JSON or YAML", "", "Correct the URL or the template.")
+	}
+	if body, n.Defaults, err = facts.SealDefaults(ctx, f.Vault, root, body); err == nil {
+		n.TemplateKey, err = stored.KeepTemplate(ctx, f.Objects, body, "template of nested stack "+stack)
+	}
+	return n, err
+}
+
+func refusal(summary, detail, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Path: "Properties.TemplateURL", Summary: summary, Detail: detail, Next: next}}
+}

@@ -1,0 +1,76 @@
+// Package serving knows the resources that go on serving their old configuration after AWS has accepted an update: ECS services and
+// CloudFront distributions. A deploy does not wait for them, unless it would otherwise delete something that they still use.
+package serving
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const (
+	service        = "AWS::ECS::Service"
+	distribution   = "AWS::CloudFront::Distribution"
+	taskDefinition = "AWS::ECS::TaskDefinition"
+	function       = "AWS::Lambda::Function"
+)
+
+// Lingers reports whether resources of a type serve their old configuration for minutes after an update.
+func Lingers(typeName string) bool { return typeName == service || typeName == distribution }
+
+// MayFailLate reports whether an operation can still fail after AWS has accepted it, so that only a full wait shows its result.
+//
+// A circuit breaker or an alarm fails the deployment of a service, and CloudFormation then fails the stack. A new function is Pending
+// while Lambda creates its network interfaces or optimizes its image, and ends as Failed if it can't
+// (https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html). A replacement gets the traffic of the old function.
+func MayFailLate(op plan.Operation, properties map[string]any) bool {
+	switch op.Type {
+	case service:
+		deployment, _ := properties["DeploymentConfiguration"].(map[string]any)
+		return enabled(deployment["DeploymentCircuitBreaker"]) || enabled(deployment["Alarms"])
+	case function:
+		code, _ := properties["Code"].(map[string]any)
+		return op.Action == plan.ActionReplace || op.Action == plan.ActionCreate && (properties["VpcConfig"] != nil || code["ImageUri"] != nil)
+	}
+	return false
+}
+
+// enabled takes a value that is not known yet for true.
+func enabled(setting any) bool {
+	fields, _ := setting.(map[string]any)
+	return fields["Enable"] != nil && !strings.EqualFold(fmt.Sprint(fields["Enable"]), "false")
+}
+
+// Deletes returns the deletes among ops that remove something which a deployed resource uses: the resource itself, whatever it refers to
+// directly or not, and the policies and rules that are attached to those.
+func Deletes(rec *state.Record, user string, ops []plan.Operation) []plan.Operation {
+	used := map[string]bool{}
+	for queue := []string{user}; len(queue) > 0; queue = queue[1:] {
+		if r := rec.Resources[queue[0]]; r != nil && !used[queue[0]] {
+			used[queue[0]], queue = true, append(queue, r.Dependencies...)
+		}
+	}
+	var deletes []plan.Operation
+	for _, op := range ops {
+		r := rec.Resources[op.LogicalID]
+		attached := r != nil && grantsAccess(r.ResourceType) && slices.ContainsFunc(r.Dependencies, func(id string) bool { return used[id] })
+		if op.Action == plan.ActionDelete && (used[op.LogicalID] || attached) {
+			deletes = append(deletes, op)
+		}
+	}
+	return deletes
+}
+
+func grantsAccess(typeName string) bool {
+	return !strings.HasSuffix(typeName, "ScalingPolicy") &&
+		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
+}
+
+// WorthWaiting reports whether some deletes justify the wait for a deployment. Task definitions alone don't: every new image leaves one,
+// and it costs nothing to keep it until the next deploy.
+func WorthWaiting(deletes []plan.Operation) bool {
+	return slices.ContainsFunc(deletes, func(op plan.Operation) bool { return op.Type != taskDefinition })
+}

@@ -1,0 +1,31 @@
+package sandbox
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+var (
+	madeUpAnswer     = lazy.Regexp(`^[a-z0-9_-]+-[0-9a-f]{16}$`)
+	madeUpIdentifier = lazy.Regexp(`^([a-z0-9]+)-(?:[a-z0-9]{12}|[0-9a-f]{17})$`)
+	typeWords        = sync.OnceValue(func() map[string]bool {
+		words := map[string]bool{}
+		for _, name := range schema.Names() {
+			words[strings.ToLower(word(name))] = true
+		}
+		delete(words, "subnet") // real IDs begin with these
+		delete(words, "vpc")
+		return words
+	})
+)
+
+// madeUp reports whether a value has a form that the sandbox invents where it does not know the real one: an attribute of a custom
+// resource, or an identifier of a type without shapes. A pattern that such a value misses says nothing about a deploy to AWS.
+func madeUp(value any) bool {
+	text, _ := value.(string)
+	identifier := madeUpIdentifier().FindStringSubmatch(text)
+	return madeUpAnswer().MatchString(text) || identifier != nil && typeWords()[identifier[1]]
+}
