@@ -32,11 +32,12 @@ func newCallers(s settings, kept stores, m machines) {
 	}
 	policy := awsiam.NewCfnManagedPolicy(s.stack, jsii.String("CallerPolicy"), &awsiam.CfnManagedPolicyProps{
 		// The name is generated, so that the stack can be deployed without CAPABILITY_NAMED_IAM.
+		// IAM can't update the description. A new one would replace the policy and detach it from all callers.
 		Description:    jsii.String("Slipway: lets whoever has it deploy through the control plane, within its own policy"),
 		PolicyDocument: map[string]any{"Version": iampolicy.Version, "Statement": statements},
 	})
 	awscdk.NewCfnOutput(s.stack, jsii.String("CallerPolicyArn"), &awscdk.CfnOutputProps{
-		Description: jsii.String("Attach it to those who deploy"), Value: policy.Ref(),
+		Description: jsii.String("Attach this policy to the roles and users that deploy"), Value: policy.Ref(),
 	})
 }
 

@@ -16,7 +16,7 @@ import (
 func newDescriptor(s settings, kept stores, fns functions, m machines) {
 	awsssm.NewCfnParameter(s.stack, jsii.String("Descriptor"), &awsssm.CfnParameterProps{
 		Name: jsii.String(controlplane.DescriptorParameter(*s.prefix)), Type: jsii.String("String"),
-		Description: jsii.String("Slipway: where the parts of this control plane are"),
+		Description: jsii.String("Slipway: the names and ARNs of this control plane's resources"),
 		Value: s.stack.ToJsonString(map[string]any{
 			"version": controlplane.DescriptorVersion, "release": cmp.Or(release, version.Read().Release()),
 			"stateMachineArn": m.run.AttrArn(), "table": kept.table.Ref(), "uploadsBucket": kept.uploads.Ref(),

@@ -73,7 +73,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
 	return functions{
 		planner: newFunction(s, kept, found, size{
-			"Planner", "planner", "Admits uploads, opens runs, decides their waves and closes them", 1769,
+			"Planner", "planner", "Admits uploads, and opens, schedules and closes runs", 1769,
 			// It may plan a deployment of thousands of resources, or settle a dead run for four minutes.
 			600, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
@@ -83,7 +83,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 				s.readStorageMarkers(),
 			})...)...),
 		provisioner: newFunction(s, kept, found, size{
-			"Provisioner", "provisioner", "Carries out one operation on one resource", 512,
+			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
 			// A wave's slice is five minutes at most, and no call outlives it by more than half a minute.
 			360, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
@@ -101,12 +101,12 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 				readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), s.executionRolesMay(),
 			}, append(assetBuckets(), imageRepositories()...)...)...),
 		janitor: newFunction(s, kept, found, size{
-			"Janitor", "janitor", "Settles runs whose execution has died", 1769,
+			"Janitor", "janitor", "Recovers runs whose execution was interrupted", 1769,
 			// Twenty operations at a time, each for four minutes.
 			longest, 0,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()}, withAll(append(listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), tellFailure(undelivered))...)...),
 		trigger: newFunction(s, kept, found, size{
-			"Trigger", "trigger", "Starts a deployment for each assembly that is put into an inbox", 256,
+			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
 			// It makes two calls, and is told again.
 			60, 0,
 		}, []condition{s.uploadsKeyUse("kms:Decrypt")}, readUploads(kept, controlplane.InboxPrefix), findUploads(kept), s.startRuns(), tellFailure(undelivered)),

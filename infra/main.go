@@ -101,13 +101,13 @@ func newOutputs(s settings, kept stores, fns functions, m machines) {
 	}{
 		{"RunStateMachineArn", "Starts a run: its input is {\"runId\": …}", m.run.AttrArn()},
 		{"TableName", "The run log", kept.table.Ref()},
-		{"UploadsBucketName", "Where assemblies are uploaded to (uploads/) and dropped into (inbox/)", kept.uploads.Ref()},
+		{"UploadsBucketName", "The bucket for uploaded assemblies (uploads/) and inboxes (inbox/)", kept.uploads.Ref()},
 		{"VaultKeyArn", "Encrypts the secrets of runs", kept.vault.AttrArn()},
-		{"PlannerRoleArn", "The planner's role: recovers what a dead run has begun", fns.planner.role.AttrArn()},
+		{"PlannerRoleArn", "The planner's role, which recovers the operations of interrupted runs", fns.planner.role.AttrArn()},
 		{"ProvisionerRoleArn", "The provisioner's role: needs the permissions for the resources of your stacks", fns.provisioner.role.AttrArn()},
-		{"PublisherRoleArn", "The publisher's role: writes assets where a stack has no role of its own", fns.publisher.role.AttrArn()},
-		{"JanitorRoleArn", "The janitor's role: recovers what a dead run has begun", fns.janitor.role.AttrArn()},
-		{"RolloutRoleArn", "The role of rollouts: calls their functions, under execution roles that trust it", fns.rollout.role.AttrArn()},
+		{"PublisherRoleArn", "The publisher's role, which publishes the assets of stacks without an execution role", fns.publisher.role.AttrArn()},
+		{"JanitorRoleArn", "The janitor's role, which recovers the operations of interrupted runs", fns.janitor.role.AttrArn()},
+		{"RolloutRoleArn", "The rollout function's role, which invokes the functions of rollouts under execution roles that trust it", fns.rollout.role.AttrArn()},
 	} {
 		awscdk.NewCfnOutput(s.stack, jsii.String(o.id), &awscdk.CfnOutputProps{Description: jsii.String(o.description), Value: o.value})
 	}

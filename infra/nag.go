@@ -17,13 +17,13 @@ func check(app awscdk.App) {
 	awscdk.Aspects_Of(app).Add(cdknag.NewAwsSolutionsChecks(&cdknag.NagPackProps{Verbose: jsii.Bool(true), Reports: jsii.Bool(false)}), nil)
 	stack := app.Node().FindChild(jsii.String(stackName))
 	for _, s := range []struct{ construct, rule, reason string }{
-		{"Uploads", "S1", "Who has put what there is in the account's trail, whose data events a team turns on where it wants them; a second bucket for access logs would tell less, later, and never end."},
-		{"Undelivered", "SQS3", "It is the dead-letter queue of the rules and functions, which is not seen because they are no queues."},
-		{"Undelivered", "SQS4", "Its policy refuses what does not come over TLS. It is an AWS::SQS::QueueInlinePolicy, which the rule does not look at: Cloud Control can provision it, and not AWS::SQS::QueuePolicy."},
-		{"RunMachine", "SF1", "A run's events are in the table, which is what people read; the log of every state of every run would cost more than the run. Errors are logged, and never what goes in and out of a state."},
-		{"SettleMachine", "SF1", "As of the machine of runs: errors are logged, and never what goes in and out of a state."},
-		{"RolloutMachine", "SF1", "As of the machine of runs: errors are logged, and never what goes in and out of a state."},
-		{"DiedMachine", "SF1", "As of the machine of runs: errors are logged, and never what goes in and out of a state."},
+		{"Uploads", "S1", "CloudTrail data events record who uploaded what, and a team can turn them on. Access logs would need a second bucket, and are later and less complete."},
+		{"Undelivered", "SQS3", "This is the dead-letter queue of the rules and functions. The check recognizes only the dead-letter queues of other queues."},
+		{"Undelivered", "SQS4", "Its policy denies requests without TLS. The check does not look at AWS::SQS::QueueInlinePolicy, which is used because Cloud Control can't provision AWS::SQS::QueuePolicy."},
+		{"RunMachine", "SF1", "The run log has each run's events. Logging every state would cost more than the run itself. Errors are logged, without the input and output of states."},
+		{"SettleMachine", "SF1", "As for the run state machine, errors are logged without the input and output of states."},
+		{"RolloutMachine", "SF1", "As for the run state machine, errors are logged without the input and output of states."},
+		{"DiedMachine", "SF1", "As for the run state machine, errors are logged without the input and output of states."},
 	} {
 		suppress(stack.Node().FindChild(jsii.String(s.construct)), s.rule, s.reason)
 	}
@@ -32,15 +32,15 @@ func check(app awscdk.App) {
 		pattern, reason string
 		in              []string
 	}{
-		{`^Resource::\*$`, "X-Ray, ECR's passwords, answers to task tokens, the delivery of state machine logs, availability zones and Cloud Control's actions support no narrower resource; docs/control-plane.md has each with its source.",
+		{`^Resource::\*$`, "X-Ray, ECR authorization tokens, task token responses, the delivery of state machine logs, availability zones and Cloud Control's actions support no narrower resource; docs/control-plane.md lists each with its source.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RunMachineRole", "SettleMachineRole", "DiedMachineRole", "RolloutRole", "RolloutMachineRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|stacks|templates)|custom-resource-responses)/\*$`, "Records, runs and responses are objects whose keys have the names of stacks, runs and requests in them.",
+		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|stacks|templates)|custom-resource-responses)/\*$`, "The keys of state files, runs and responses contain the names of stacks, runs and requests.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "ResponsesRole", "RolloutRole"}},
-		{`^Resource::arn:<AWS::Partition>:states:<AWS::Region>:<AWS::AccountId>:execution:<NamePrefix>-(run|rollout):\*$`, "Executions have the names of stacks and runs; they are those of one state machine.",
+		{`^Resource::arn:<AWS::Partition>:states:<AWS::Region>:<AWS::AccountId>:execution:<NamePrefix>-(run|rollout):\*$`, "Execution names contain the names of stacks and runs. The wildcard covers one state machine.",
 			[]string{"PlannerRole", "JanitorRole", "RunMachineRole", "RolloutRole", "RolloutMachineRole"}},
-		{`^Resource::arn:<AWS::Partition>:iam::\*:role/<ExecutionRoleNames>$`, "The roles that stacks are deployed under, in any account: by the pattern of their names that the installation chooses, and only those that trust this control plane.",
+		{`^Resource::arn:<AWS::Partition>:iam::\*:role/<ExecutionRoleNames>$`, "The execution roles in any account. They must match the name pattern of the installation, and trust this control plane.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"}},
-		{`^Resource::<Uploads.Arn>/(uploads|inbox|uploads/\*/reports)/\*$`, "Uploads are objects below the ids of callers and the names of inboxes.",
+		{`^Resource::<Uploads.Arn>/(uploads|inbox|uploads/\*/reports)/\*$`, "The keys of uploads contain the IDs of callers and the names of inboxes.",
 			[]string{"PlannerRole", "PublisherRole", "TriggerRole", "RolloutRole"}},
 		{`^Resource::arn:<AWS::Partition>:ssm:\*:(:parameter/aws/service|<AWS::AccountId>:parameter/cdk-bootstrap)/\*$`, "The public parameters of AWS and of CDK's bootstrap, in the regions of the stacks.",
 			[]string{"PlannerRole"}},
@@ -50,7 +50,7 @@ func check(app awscdk.App) {
 			[]string{"PlannerRole", "PublisherRole"}},
 		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/cdkd-bootstrap/\*\.json$`, "The markers that name Slipway's own asset storage. Each region has one.",
 			[]string{"PlannerRole", "RolloutRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<Uploads>/uploads/<aws:userid>/\*$`, "A caller's own prefix, and nobody else's.",
+		{`^Resource::arn:<AWS::Partition>:s3:::<Uploads>/uploads/<aws:userid>/\*$`, "The wildcard covers only the caller's own prefix.",
 			[]string{"CallerPolicy"}},
 	} {
 		for _, id := range s.in {

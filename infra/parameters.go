@@ -61,38 +61,38 @@ func newParameters(scope constructs.Construct) parameters {
 	var p parameters
 	p.stateBucket = text("StateBucketName", "The bucket that holds the state of your stacks. It must exist: this stack only refers to it.",
 		"^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", nil)
-	p.stateBucketRegion = text("StateBucketRegion", "The state bucket's region, if it is not this stack's.", "^[a-z0-9-]*$", "")
+	p.stateBucketRegion = text("StateBucketRegion", "The state bucket's region, if it differs from this stack's.", "^[a-z0-9-]*$", "")
 	// The longest name that is made of it is an alarm's; a state machine's may have 80 characters.
-	p.prefix = text("NamePrefix", "What the names of functions, state machines and log groups begin with; one for each control plane in a region.",
+	p.prefix = text("NamePrefix", "The prefix for the names of functions, state machines and log groups. Each control plane in a region needs its own.",
 		"^[a-z][a-z0-9-]{0,30}$", "slipway")
-	p.boundary = text("PermissionsBoundaryArn", "The permissions boundary of every role, if there is one.",
+	p.boundary = text("PermissionsBoundaryArn", "The permissions boundary for every role (optional).",
 		"^(arn:[a-z-]+:iam::[0-9a-z]+:policy/.+)?$", "")
-	p.executionRoles = text("ExecutionRoleNames", "The names of the roles that stacks may be deployed under, in any account: a pattern, with the path if there is one.",
+	p.executionRoles = text("ExecutionRoleNames", "The pattern for the names of execution roles in any account, including their path.",
 		`^[\w+=,.@/*?-]{4,512}$`, "slipway-execution-*")
-	p.eventBus = text("EventBusName", "The bus of EventBridge that is told when runs begin and end; empty for none.", `^[\w./-]{0,256}$`, "default")
+	p.eventBus = text("EventBusName", "The EventBridge bus that receives an event when a run starts or ends. Leave it empty to send none.", `^[\w./-]{0,256}$`, "default")
 	p.assetStorage = text("AssetStorage", "Where assets are published: 'cdk' is the storage of cdk bootstrap, and 'slipway' is Slipway's own, which cdk gc does not delete from.",
 		"^("+descriptor.CDKStorage+"|"+descriptor.OwnStorage+")$", descriptor.CDKStorage)
 	const key = "^(arn:[a-z-]+:kms:[a-z0-9-]+:[0-9]{12}:key/.+)?$"
-	p.stateKey = text("StateBucketKeyArn", "The KMS key that the state bucket is encrypted with, if it is one of yours.", key, "")
-	p.tableKey = text("TableKeyArn", "A KMS key of yours to encrypt the run log with.", key, "")
-	p.uploadsKey = text("UploadsKeyArn", "A KMS key of yours to encrypt the uploads with.", key, "")
+	p.stateKey = text("StateBucketKeyArn", "The customer managed KMS key of the state bucket (optional).", key, "")
+	p.tableKey = text("TableKeyArn", "A customer managed KMS key for the run log (optional).", key, "")
+	p.uploadsKey = text("UploadsKeyArn", "A customer managed KMS key for the uploads (optional).", key, "")
 	list := func(id, description string) *[]*string {
 		return awscdk.NewCfnParameter(scope, jsii.String(id), &awscdk.CfnParameterProps{
 			Type: jsii.String("CommaDelimitedList"), Description: jsii.String(description), Default: "",
 		}).ValueAsList()
 	}
-	p.subnets = list("SubnetIds", "The subnets of a VPC that the functions run in, if they are to. They need a way to AWS's services.")
+	p.subnets = list("SubnetIds", "The VPC subnets for the functions (optional). They need a route to AWS services.")
 	p.securityGroups = list("SecurityGroupIds", "The security groups of the functions in a VPC.")
-	p.alarmTopic = text("AlarmTopicArn", "The SNS topic that alarms are sent to, if there is one.", "^(arn:[a-z-]+:sns:.+)?$", "")
-	p.journalDays = number("JournalDays", "For how many days after its end a run and its events are kept; 0 is for ever.", 90, 0, 36500).ValueAsString()
-	p.stateFormat = number("StateFormat", "The version of cdkd's state format that the records of new stacks get: the highest that every cdkd of yours reads.",
+	p.alarmTopic = text("AlarmTopicArn", "The SNS topic for alarms (optional).", "^(arn:[a-z-]+:sns:.+)?$", "")
+	p.journalDays = number("JournalDays", "The number of days to keep a finished run and its events. 0 keeps them forever.", 90, 0, 36500).ValueAsString()
+	p.stateFormat = number("StateFormat", "The version of cdkd's state format for new stacks. Use the highest version that every cdkd in your team can read.",
 		state.DefaultVersion, state.OldestNewVersion, state.DefaultVersion).ValueAsString()
-	p.uploadDays = number("UploadDays", "For how many days uploads are kept.", 30, 1, 3650).ValueAsNumber()
+	p.uploadDays = number("UploadDays", "The number of days to keep uploads.", 30, 1, 3650).ValueAsNumber()
 	p.logRetention = awscdk.NewCfnParameter(scope, jsii.String("LogRetentionDays"), &awscdk.CfnParameterProps{
-		Type: jsii.String("Number"), Description: jsii.String("For how many days logs are kept."), Default: "90", AllowedValues: jsii.Strings(logRetentions...),
+		Type: jsii.String("Number"), Description: jsii.String("The number of days to keep logs."), Default: "90", AllowedValues: jsii.Strings(logRetentions...),
 	}).ValueAsNumber()
 	protection := awscdk.NewCfnParameter(scope, jsii.String("TableDeletionProtection"), &awscdk.CfnParameterProps{
-		Type: jsii.String("String"), Description: jsii.String("Whether DynamoDB refuses to delete the run log."), Default: "true",
+		Type: jsii.String("String"), Description: jsii.String("Whether the run log table has deletion protection."), Default: "true",
 		AllowedValues: jsii.Strings("true", "false"),
 	})
 	condition := func(id string, expression awscdk.ICfnConditionExpression) awscdk.CfnCondition {

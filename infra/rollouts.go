@@ -54,10 +54,10 @@ func newRolloutRules(s settings, fn function, machine awsstepfunctions.CfnStateM
 	newFailureTarget(s, fn, queue, 5*60)
 	return []awsevents.CfnRule{
 		newSweepRule(s, "RolloutSweep", fn, queue, &awsevents.CfnRuleProps{
-			Description: jsii.String("Slipway: closes out rollouts that nobody carries"), ScheduleExpression: jsii.String(sweepSchedule),
+			Description: jsii.String("Slipway: closes rollouts that have no running execution"), ScheduleExpression: jsii.String(sweepSchedule),
 		}),
 		newSweepRule(s, "RolloutStopped", fn, queue, &awsevents.CfnRuleProps{
-			Description: jsii.String("Slipway: closes out rollouts whose execution was stopped"), EventPattern: endings(machine, "TIMED_OUT", "ABORTED"),
+			Description: jsii.String("Slipway: closes rollouts whose execution was stopped"), EventPattern: endings(machine, "TIMED_OUT", "ABORTED"),
 		}),
 	}
 }

@@ -23,7 +23,7 @@ func newUndelivered(s settings) awssqs.CfnQueue {
 func newRules(s settings, kept stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
 	queue := undelivered.AttrArn()
 	sweep := newSweepRule(s, "Sweep", fns.janitor, queue, &awsevents.CfnRuleProps{
-		Description: jsii.String("Slipway: settles what nobody has told of"), ScheduleExpression: jsii.String(sweepSchedule),
+		Description: jsii.String("Slipway: finds and recovers interrupted runs that no event reported"), ScheduleExpression: jsii.String(sweepSchedule),
 	})
 	rules := []awsevents.CfnRule{newDeathRule(s, m, queue), sweep, newInboxRule(s, kept, fns.trigger, queue)}
 	rules = append(rules, newRolloutRules(s, fns.rollout, m.rollout, queue)...)
@@ -65,10 +65,10 @@ func retries(age, attempts float64) *awsevents.CfnRule_RetryPolicyProperty {
 // newDeathRule has an execution of the run state machine settled that has failed, timed out or been stopped. A run
 // that has failed in good order is settled already, and settling it again changes nothing.
 func newDeathRule(s settings, m machines, queue *string) awsevents.CfnRule {
-	role := newRole(s, "RuleRole", eventsService, "Slipway: the rule that has dead runs settled",
+	role := newRole(s, "RuleRole", eventsService, "Slipway: the role of the rule that starts the recovery of interrupted runs",
 		statement{Sid: "Start", Action: []string{"states:StartExecution"}, Resource: []any{m.died.AttrArn()}})
 	return awsevents.NewCfnRule(s.stack, jsii.String("RunDied"), &awsevents.CfnRuleProps{
-		Description:  jsii.String("Slipway: settles runs whose execution has died"),
+		Description:  jsii.String("Slipway: recovers runs whose execution was interrupted"),
 		EventPattern: endings(m.run, "FAILED", "TIMED_OUT", "ABORTED"),
 		Targets: []any{&awsevents.CfnRule_TargetProperty{
 			Id: jsii.String("settle"), Arn: m.died.AttrArn(), RoleArn: role.AttrArn(), InputPath: jsii.String("$.detail"),
@@ -115,7 +115,7 @@ func newActionRule(s settings, id, action string, fn function, queue *string, wh
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/EventBridge.html): the trigger starts each version once.
 func newInboxRule(s settings, kept stores, trigger function, queue *string) awsevents.CfnRule {
 	rule := awsevents.NewCfnRule(s.stack, jsii.String("InboxObject"), &awsevents.CfnRuleProps{
-		Description: jsii.String("Slipway: deploys what is put into an inbox"),
+		Description: jsii.String("Slipway: deploys assemblies that are uploaded to an inbox"),
 		EventPattern: map[string]any{
 			"source":      []any{"aws.s3"},
 			"detail-type": []any{"Object Created"},

@@ -14,7 +14,7 @@ const daily = "rate(1 day)"
 func newUpkeepRules(s settings, janitor function, queue *string) []awsevents.CfnRule {
 	schedule := awscdk.NewCfnParameter(s.stack, jsii.String("DriftSchedule"), &awscdk.CfnParameterProps{
 		Type: jsii.String("String"), Default: daily, AllowedPattern: jsii.String(`^(off|rate\([1-9][0-9]* (hour|day)s?\)|cron\(.+\))$`),
-		Description: jsii.String("When all stacks are looked at for drift, once an hour at most: a schedule of EventBridge, or off."),
+		Description: jsii.String("The EventBridge schedule for checking all stacks for drift, at most once an hour, or off."),
 	}).ValueAsString()
 	off := awscdk.NewCfnCondition(s.stack, jsii.String("NoDriftSchedule"), &awscdk.CfnConditionProps{Expression: awscdk.Fn_ConditionEquals(schedule, "off")})
 	ifOff := func(then, otherwise any) *string {
@@ -22,7 +22,7 @@ func newUpkeepRules(s settings, janitor function, queue *string) []awsevents.Cfn
 	}
 	return []awsevents.CfnRule{
 		newActionRule(s, "Drift", controlplane.ActionDrift, janitor, queue, &awsevents.CfnRuleProps{
-			Description: jsii.String("Slipway: looks for drift"), ScheduleExpression: ifOff(daily, schedule), State: ifOff("DISABLED", "ENABLED"),
+			Description: jsii.String("Slipway: checks for drift"), ScheduleExpression: ifOff(daily, schedule), State: ifOff("DISABLED", "ENABLED"),
 		}),
 		newActionRule(s, "Collect", controlplane.ActionCollect, janitor, queue, &awsevents.CfnRuleProps{
 			Description: jsii.String("Slipway: deletes old runs"), ScheduleExpression: jsii.String(daily),

@@ -23,16 +23,16 @@ type alarm struct {
 // not among the alarms: it is told to who has started it.
 func newWatch(s settings, kept stores, fns functions, m machines, undelivered awssqs.CfnQueue) {
 	alarms := []alarm{
-		{"SettleFailed", "A dead run could not be settled: its lock is held and its state not saved.",
+		{"SettleFailed", "An interrupted run could not be recovered. Its stack is still locked, and its state is not saved.",
 			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.settle.AttrArn(), "Sum", 1},
-		{"SettleNotStarted", "The settling of a dead run could not be started.",
+		{"SettleNotStarted", "The recovery of an interrupted run could not be started.",
 			"AWS/States", "ExecutionsFailed", "StateMachineArn", m.died.AttrArn(), "Sum", 1},
-		{"UndeliveredEvents", "The death of a run, or an object of an inbox, could not be delivered: see the queue.",
+		{"UndeliveredEvents", "An event about an interrupted run or an inbox upload could not be delivered. See the dead-letter queue.",
 			"AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", undelivered.AttrQueueName(), "Maximum", 1},
 	}
 	for _, fn := range fns.all() {
 		// One failure is repeated by whoever has invoked the function, and nothing to wake anybody for.
-		alarms = append(alarms, alarm{fn.id + "Errors", "Invocations fail again and again: see the function's log.",
+		alarms = append(alarms, alarm{fn.id + "Errors", "Invocations keep failing. See the function's log.",
 			"AWS/Lambda", "Errors", "FunctionName", fn.Ref(), "Sum", 5})
 	}
 	for _, a := range alarms {
@@ -89,7 +89,7 @@ func newDashboard(s settings, kept stores, fns functions, m machines, undelivere
 	graph("Duration of runs (s)", "p90", []any{controlplane.MetricsNamespace, controlplane.RunDurationMetric, controlplane.PlaneDimension, s.prefix})
 	graph("Operations by status", "Sum", own(controlplane.OperationsMetric, controlplane.StatusDimension, "SUCCEEDED", "FAILED", "SKIPPED")...)
 	graph("Drifted resources", "Sum", []any{controlplane.MetricsNamespace, controlplane.DriftedMetric, controlplane.PlaneDimension, s.prefix})
-	graph("Dead runs settled", "Sum", []any{controlplane.MetricsNamespace, controlplane.SettledMetric, controlplane.PlaneDimension, s.prefix})
+	graph("Interrupted runs recovered", "Sum", []any{controlplane.MetricsNamespace, controlplane.SettledMetric, controlplane.PlaneDimension, s.prefix})
 	graph("Executions started", "Sum", perMachine("ExecutionsStarted")...)
 	graph("Executions failed", "Sum", perMachine("ExecutionsFailed")...)
 	graph("Invocations", "Sum", perFunction("Invocations")...)

@@ -85,7 +85,7 @@ var (
 	// For these, --account was released as "the account of the stacks". It therefore also names the account of state that names none.
 	stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 	stateAccountOthers  = []string{
-		"deploy", "diff", "plan", "rehearse", "destroy", "import", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
+		"deploy", "watch", "outputs", "diff", "plan", "rehearse", "destroy", "import", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
 	}
 )
 
@@ -94,7 +94,7 @@ func takeStateAccount(root *cobra.Command, global *globalFlags) {
 	for _, name := range slices.Concat(stateAccountImplied, stateAccountOthers) {
 		cmd, _, _ := root.Find(strings.Fields(name))
 		grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-			fs.StringVar(&global.StateAccount, "state-account", "", "`ID` of the account of existing state that does not name its account")
+			fs.StringVar(&global.StateAccount, "state-account", "", "`ID` of the account that owns state which does not name its account")
 		})
 	}
 }

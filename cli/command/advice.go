@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/diagnosis"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -20,7 +20,7 @@ import (
 func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 	if !root.Cancelled() {
 		if root.Result != runlog.ResultSucceeded {
-			env.streams.Notice("The cause, and what to do: `slipway diagnose %s%s`", root.RunID, env.place)
+			env.streams.Notice("To see the cause and what to do, run `slipway diagnose %s%s`", root.RunID, env.place)
 		}
 		return
 	}
@@ -28,7 +28,7 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 	for _, o := range outcomes {
 		stacks = append(stacks, o.Header)
 	}
-	env.streams.Notice("Stopped: %s. What it has done is saved, and nothing was undone.", root.Failure.Summary)
+	env.streams.Notice("Stopped: %s. The completed changes are saved, and nothing was rolled back.", root.Failure.Summary)
 	for _, way := range waysOn(root, stacks, env.home, env.place) {
 		env.streams.Notice("%s", way)
 	}
@@ -36,10 +36,10 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 
 // waysOn says how to go on from a cancelled run, and back where there is a way: a stack that was deployed to its end has no journal.
 func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home, place string) []string {
-	ways := []string{"To go on, run the same `slipway " + string(root.Command) + "` again: it does nothing twice."}
+	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
 	// One command rolls back the stacks that need the same flags.
-	names, whole, several := map[string]string{}, false, stacknames.OfRuns(stacks)
+	names, whole, several := map[string]string{}, false, addrs.OfRuns(stacks)
 	for _, h := range stacks {
 		switch {
 		case h.Command != runlog.CommandDeploy || !changed(h.Counts) && !changed(h.Nested) || strings.Contains(h.Stack.Name, "~"):
@@ -51,10 +51,10 @@ func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home, pla
 		}
 	}
 	for _, flags := range slices.Sorted(maps.Keys(names)) {
-		ways = append(ways, "To go back: `slipway rollback"+names[flags]+place+flags+"`")
+		ways = append(ways, "To roll back: `slipway rollback"+names[flags]+place+flags+"`")
 	}
 	if whole {
-		ways = append(ways, "A stack that has SUCCEEDED goes back by a deploy of its former version.")
+		ways = append(ways, "To revert a stack that has SUCCEEDED, deploy its previous version.")
 	}
 	return ways
 }

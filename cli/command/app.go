@@ -3,12 +3,13 @@ package command
 import (
 	"cmp"
 	"context"
+	"maps"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -18,33 +19,44 @@ import (
 // synthesize runs the app, or reads the assembly that --app names. plane tells the account and region that
 // the app is synthesized for; it may be nil.
 func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags, g globalFlags) (*assembly.Assembly, error) {
-	values, err := synth.ParseContext(a.Context)
+	opts, err := env.synthOptions(ctx, plane, a, g)
 	if err != nil {
 		return nil, err
-	}
-	opts := synth.Options{App: a.App, Output: a.Output, Account: g.Account, Region: g.Region, Context: values}
-	// Without a home directory there is no .cdk.json of the user's, which is the usual case anyway.
-	opts.HomeDir, _ = os.UserHomeDir()
-	if plane != nil {
-		account, region, err := plane.Identity(ctx)
-		if err != nil {
-			return nil, err
-		}
-		opts.Account = cmp.Or(g.Account, account)
-		if opts.Region == "" {
-			opts.Region = region
-		}
 	}
 	if g.Verbose || !env.json { // with --json the document quotes an app that fails
 		opts.Stderr, opts.Shown = env.streams.Passthrough(), !env.json
 	}
 	opts.Notice = func(text string) { env.streams.Notice("%s", text) }
-	env.lookups(&opts, plane, g)
 	defer env.streams.Waiting("Synthesizing the app", env.clock)()
 	if env.ownOutput != nil {
 		return env.ownOutput.synthesize(ctx, func() (*assembly.Assembly, error) { return synth.Run(ctx, opts) })
 	}
 	return synth.Run(ctx, opts)
+}
+
+// synthOptions returns the options for running the app without showing its output.
+func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlags, g globalFlags) (opts synth.Options, err error) {
+	opts = synth.Options{App: a.App, Output: a.Output, Account: g.Account, Region: g.Region}
+	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
+		return opts, err
+	}
+	// Without a home directory there is no .cdk.json of the user's, which is the usual case anyway.
+	opts.HomeDir, _ = os.UserHomeDir()
+	if plane != nil {
+		account, region, err := plane.Identity(ctx)
+		if err != nil {
+			return opts, err
+		}
+		opts.Account, opts.Region = cmp.Or(g.Account, account), cmp.Or(g.Region, region)
+	}
+	env.lookups(&opts, plane, g)
+	return opts, nil
+}
+
+// atHome tells a selection where the stacks go that name no account or region.
+func (env *environment) atHome(opts assembly.SelectOptions) assembly.SelectOptions {
+	opts.Home, opts.HomeRegion = env.home.Account, env.home.Region
+	return opts
 }
 
 // ready waits for what a plane has been looking for while the app was synthesized.
@@ -62,6 +74,7 @@ func (env *environment) ready(ctx context.Context, plane Plane) error {
 // other accounts are left out. plane may be nil.
 func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
+	opts = env.atHome(opts)
 	everywhere, _, _ := assembly.Select(asm, patterns, opts) // the selection that counts reports the errors
 	opts.Account, opts.Unambiguous = env.scope.account, true
 	if plane != nil {
@@ -97,7 +110,7 @@ func (env *environment) chooseStacks(ctx context.Context, plane Plane, asm *asse
 // --strict a warning too.
 func (env *environment) annotations(stacks []*assembly.Stack, a appFlags) error {
 	var fatal diag.Diagnostics
-	names := stacknames.Of(refsOf(stacks)...)
+	names := addrs.Of(refsOf(stacks)...)
 	for _, s := range stacks {
 		for _, m := range s.Messages {
 			d := diag.Diagnostic{Severity: diag.Warning, Summary: m.Text, Stack: s.Name, Account: names.Account(refOf(s)), Path: m.Path}
@@ -106,7 +119,7 @@ func (env *environment) annotations(stacks []*assembly.Stack, a appFlags) error 
 				env.streams.Note(m.Text, d.Where())
 			case m.Level == assembly.LevelError && !a.IgnoreErrors:
 				d.Severity = diag.Error
-				d.Next = "Correct the construct, or give --ignore-errors to go on."
+				d.Next = "Correct the construct, or pass --ignore-errors to continue."
 				fatal = append(fatal, d)
 			case m.Level == assembly.LevelWarning && a.Strict:
 				d.Severity = diag.Error
@@ -150,6 +163,8 @@ type desired struct {
 	asm        *assembly.Assembly
 	stacks     []*assembly.Stack
 	parameters map[string]map[string]string
+	// tags are the stack tags in the parameters file.
+	tags map[string]string
 }
 
 // desired synthesizes the app, chooses its stacks with what they depend on, refuses those with error annotations,
@@ -171,6 +186,18 @@ func (env *environment) desired(ctx context.Context, plane Plane, args []string,
 	if err = env.annotations(d.stacks, app); err != nil {
 		return d, err
 	}
-	d.parameters, err = values.resolve(ctx, d.stacks)
+	values.home = env.home
+	d.parameters, d.tags, err = values.resolve(ctx, d.stacks)
 	return d, err
+}
+
+// merged returns a map with the entries of both, or nil if there are none. The second map wins.
+func merged[V any](first, second map[string]V) map[string]V {
+	if len(first)+len(second) == 0 {
+		return nil
+	}
+	all := map[string]V{}
+	maps.Copy(all, first)
+	maps.Copy(all, second)
+	return all
 }

@@ -41,21 +41,22 @@ func newBootstrap(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bootstrap",
 		Short: "Install or upgrade the control plane in your AWS account",
-		Long: `Bootstrap makes the state bucket and the bucket for the control plane's functions, where they are not there, and deploys the
-control plane's own stack with --direct: no CloudFormation, and no bootstrap of CDK's. Repeat it to upgrade in place, or to
-complete what was interrupted.
+		Long: `Bootstrap installs a control plane in your account. It creates the state bucket and a bucket for the functions,
+and then deploys the control plane's own stack with --direct. It needs neither CloudFormation nor cdk bootstrap.
+Run it again to upgrade, or to complete an interrupted installation. For --direct you need only --bucket-only.
+To prepare another account for an existing control plane, use "slipway onboard".
 
-A new control plane gets asset storage of its own, which cdk gc does not delete from. --parameter AssetStorage=cdk uses the
-storage of cdk bootstrap instead. An upgrade keeps what the control plane has.
+A new control plane gets its own asset storage, which cdk gc does not delete from. --parameter AssetStorage=cdk uses
+the storage of cdk bootstrap instead. An upgrade keeps the current storage.
 
-A package includes the control plane's assembly. A program from go install builds it once from the source of its own version,
-which needs Go and Node.js.
+A package includes the control plane's assembly. A program from go install builds it once from the source of its own
+version, which needs Go and Node.js.
 
-Stacks are worked on under an execution role, which has the IAM policies that you name: there is no default for them. What they
-lack for the stacks that they allow is said before anything is made.
+The control plane deploys stacks under an execution role with the IAM policies that you name. There is no default.
+Bootstrap warns of missing permissions before it creates anything.
 
---destroy removes the control plane. What keeps data stays: the state bucket, the run log, uploads, the key of secrets; and the
-asset storage. A bucket that holds only the functions of control planes is deleted with the last of them.`,
+--destroy removes the control plane. It keeps the state bucket, the run log, the uploads, the key for secrets and the
+asset storage. A bucket that has only the functions of control planes is deleted with the last of them.`,
 		Example: `  # Install or upgrade
   slipway bootstrap --execution-policy arn:aws:iam::111122223333:policy/deploy
 
@@ -76,7 +77,7 @@ asset storage. A bucket that holds only the functions of control planes is delet
 				return err
 			}
 			if f.Assets && (f.Destroy || global.Local) {
-				return usage("--assets makes storage in AWS: it goes with neither --destroy nor --local", "")
+				return usage("--assets creates storage in AWS, so it can't be combined with --destroy or --local", "")
 			}
 			if f.NoRole && len(f.Policies) > 0 {
 				return usage("--no-execution-role and --execution-policy exclude each other", "")
@@ -89,16 +90,16 @@ asset storage. A bucket that holds only the functions of control planes is delet
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Assembly, "assembly", "", "`directory` of the control plane's assembly (default: the package's, or built from this version's source)")
-		fs.StringArrayVar(&f.Policies, "execution-policy", nil, "`ARN` of an IAM policy for the role that stacks are worked on under; may be repeated")
-		fs.BoolVar(&f.NoRole, "no-execution-role", false, "make no execution role: the functions' own permissions count, or roles of yours")
-		fs.StringArrayVar(&f.Parameters, "parameter", nil, "a parameter of the control plane's stack, as `NAME=VALUE`; may be repeated")
-		fs.BoolVar(&f.BucketOnly, "bucket-only", false, "only make the state bucket")
-		fs.BoolVar(&f.Assets, "assets", false, "make storage of your own for assets, too")
+		fs.StringArrayVar(&f.Policies, "execution-policy", nil, "`ARN` of an IAM policy for the execution role; may be repeated")
+		fs.BoolVar(&f.NoRole, "no-execution-role", false, "create no execution role; use your own roles or the functions' permissions")
+		fs.StringArrayVar(&f.Parameters, "parameter", nil, "parameter of the control plane's stack, as `NAME=VALUE`; may be repeated")
+		fs.BoolVar(&f.BucketOnly, "bucket-only", false, "create only the state bucket")
+		fs.BoolVar(&f.Assets, "assets", false, "also create Slipway's own asset storage")
 		fs.BoolVar(&f.Destroy, "destroy", false, "remove the control plane")
 		fs.BoolVarP(&f.change.Yes, "yes", "y", false, "don't ask")
-		fs.BoolVar(&f.change.DryRun, "dry-run", false, "stop after it is shown what would be done")
+		fs.BoolVar(&f.change.DryRun, "dry-run", false, "show the changes and stop")
 	})
-	jsonFlag(cmd, &f.change.JSON, "print one JSON document when it has ended")
+	jsonFlag(cmd, &f.change.JSON, "print the result as one JSON document")
 	return cmd
 }
 
@@ -237,7 +238,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 		case f.Destroy && marked == "":
 			others, err := bootstrap.RemoveAssets(ctx, cfg, plane.States(), assets, in.name)
 			if len(others) > 0 {
-				env.streams.Notice("Bucket %s stays: it holds the functions of other control planes in %s too: %s.", assets.Name, in.region, strings.Join(others, ", "))
+				env.streams.Notice("Bucket %s is kept, because it has the functions of other control planes in %s: %s.", assets.Name, in.region, strings.Join(others, ", "))
 			}
 			return err
 		case f.Destroy || f.NoRole:
@@ -258,7 +259,7 @@ func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *ins
 		for _, p := range parts {
 			intent.Parts = append(intent.Parts, views.BootstrapPart(p))
 		}
-		intent.Monthly = bootstrap.Monthly(parts)
+		intent.Monthly = bootstrap.Monthly(parts) + bootstrap.MonthlySweeps()
 	}
 	env.streams.BootstrapIntent(intent)
 	if in.f.change.DryRun {
@@ -267,21 +268,21 @@ func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *ins
 	if in.newBucket && !in.f.change.Yes {
 		if !env.streams.InTerminal {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: "approval is needed, and nobody can be asked", Detail: "standard input is not a terminal",
-				Next: "Read what is said above, then repeat the command with --yes.",
+				Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
+				Next: "Review the changes above, then repeat the command with --yes.",
 			}}
 		}
-		yes, err := env.streams.Ask(ctx, "Make the state bucket?")
+		yes, err := env.streams.Ask(ctx, "Create the state bucket?")
 		if err != nil {
 			return err
 		}
 		if !yes {
-			return diag.Errorf("nothing was made", "it was not approved")
+			return diag.Errorf("nothing was created", "it was not approved")
 		}
 	}
 	made, err := bootstrap.StateBucket(in.bucket.Name, in.bucket.Region, in.account).Make(ctx, cfg)
 	if err == nil && made {
-		env.streams.Notice("Made bucket %s in %s.", in.bucket.Name, in.bucket.Region)
+		env.streams.Notice("Created bucket %s in %s.", in.bucket.Name, in.bucket.Region)
 	}
 	return err
 }
@@ -376,13 +377,13 @@ func (in *installation) plane(g globalFlags) {
 func (env *environment) askPolicies(ctx context.Context) ([]string, error) {
 	needed := diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the policies of the execution role are needed",
-		Detail: "stacks are worked on under a role, and what it may do is yours to decide",
-		Next:   "Name them with --execution-policy ARN, which may be repeated, or give --no-execution-role.",
+		Detail: "the control plane deploys stacks under this role, and there is no default for its permissions",
+		Next:   "Name them with --execution-policy ARN, which may be repeated, or pass --no-execution-role.",
 	}}
 	if !env.streams.InTerminal {
 		return nil, needed
 	}
-	line, err := env.streams.AskText(ctx, "ARNs of the IAM policies that say what your stacks may be made of:")
+	line, err := env.streams.AskText(ctx, "ARNs of the IAM policies for the execution role:")
 	if err != nil {
 		return nil, err
 	}

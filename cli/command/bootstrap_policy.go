@@ -59,10 +59,10 @@ func (env *environment) admit(ctx context.Context, plane Plane, in *installation
 	role, _ := rec.Outputs["RoleArn"].(string)
 	stands, err := bootstrap.WritePolicy(ctx, plane.States().Objects, role)
 	if err == nil && !stands {
-		env.streams.Notice("The policy slipway/policy.json is yours and was left as it is; the execution role is %s.", role)
+		env.streams.Notice("The policy slipway/policy.json has your own rules and was not changed. The execution role is %s.", role)
 		policy, unread := admission.ReadPolicy(ctx, plane.States().Objects)
 		if lacking := bootstrap.UnnamedCommands(policy); unread == nil && len(lacking) > 0 {
-			env.streams.Notice("Until one of its rules has them in \"commands\", nobody may run: %s.", strings.Join(lacking, ", "))
+			env.streams.Notice("Nobody can run these commands until a rule lists them in \"commands\": %s.", strings.Join(lacking, ", "))
 		}
 	}
 	return err

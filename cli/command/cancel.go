@@ -16,15 +16,16 @@ func newCancel(env *environment, global *globalFlags, name string) *cobra.Comman
 	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "cancel RUN",
-		Short: "End a run: finish what is in flight, begin nothing new",
-		Long: `Cancel asks a run to end. What is in flight is brought to its end and saved, nothing new is begun, and nothing is
-undone: the next deploy goes on from there. It returns at once; "slipway runs watch" shows the end.
+		Short: "Stop a run after its current operations",
+		Long: `Cancel stops a run. Operations in progress finish and are saved, and no new ones start. Nothing is rolled back:
+deploy again to continue, or use "slipway rollback" to revert. The command returns at once, and
+"slipway runs watch" shows the result. To stop a rollout, use "slipway rollout cancel".
 
-RUN is the id of a run, its beginning or end, or the name of a stack for what is on it now. A deployment is
-cancelled with all its stacks.`,
+RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run. Cancelling a deployment
+cancels the runs of all its stacks.`,
 		Example: `  slipway ` + name + ` 20261129T213124236Z-9d519276 --local
 
-  # What is on this stack now
+  # The current run of a stack
   slipway ` + name + ` guestbook-web --local`,
 		Args:              oneArgument("a RUN"),
 		ValidArgsFunction: completeRuns(env, global),
@@ -36,7 +37,7 @@ cancelled with all its stacks.`,
 				case errors.Is(err, run.ErrEnded):
 					return diag.Diagnostics{{
 						Severity: diag.Error, Summary: "run " + h.RunID + " can't be cancelled any more", Detail: err.Error(),
-						Next: "`slipway runs show " + h.RunID + "` tells how it has ended.",
+						Next: "`slipway runs show " + h.RunID + "` shows its result.",
 					}}
 				case err != nil:
 					return err
@@ -44,8 +45,8 @@ cancelled with all its stacks.`,
 				if asJSON {
 					return views.WriteJSON(env.streams.Out, views.CancelDocument{RunID: h.RunID, CancelledBy: by})
 				}
-				env.streams.Text("Run %s is being cancelled: nothing new begins, and what is in flight is brought to its end.", h.RunID)
-				env.streams.Notice("`slipway runs watch %s` shows the end.", h.RunID)
+				env.streams.Text("Run %s is being cancelled. Operations in progress will finish, and no new ones start.", h.RunID)
+				env.streams.Notice("`slipway runs watch %s` shows the result.", h.RunID)
 				return nil
 			})
 		},

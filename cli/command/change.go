@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/rehearsal"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -49,13 +49,13 @@ type changeFlags struct {
 func (f *changeFlags) register(cmd *cobra.Command, verb string) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
-		fs.BoolVar(&f.DryRun, "dry-run", false, "stop after the plan is shown")
-		fs.BoolVar(&f.SkipFinalSnapshot, "skip-final-snapshot", false, "delete without the final snapshots that policies ask for")
-		fs.IntVar(&f.Concurrency, "concurrency", defaultConcurrency, "at most `N` operations of a stack at once")
+		fs.BoolVar(&f.DryRun, "dry-run", false, "show the plan and stop")
+		fs.BoolVar(&f.SkipFinalSnapshot, "skip-final-snapshot", false, "skip the final snapshots that deletion policies require")
+		fs.IntVar(&f.Concurrency, "concurrency", defaultConcurrency, "run at most `N` operations of a stack at once")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.DurationVar(&f.WaitForLock, "wait-for-lock", 0, "wait for up to `TIME` (10m) while somebody else works on a stack, in the order of arrival")
-		fs.BoolVar(&f.Detach, "detach", false, "return when the run is started; slipway runs watch follows it")
+		durationFlag(fs, &f.WaitForLock, "wait-for-lock", 0, "wait up to `TIME` (such as 10m) for a locked stack; waiting runs go in order of arrival")
+		fs.BoolVar(&f.Detach, "detach", false, "return once the run has started; follow it with slipway runs watch")
 	})
 	jsonFlag(cmd, &f.JSON, "print one JSON document when the "+verb+" has ended")
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
@@ -79,7 +79,7 @@ func (c change) words() (going, done, question string) {
 	case runlog.CommandDestroy:
 		return "Destroying", "destroyed", "Destroy this?"
 	case runlog.CommandRollback:
-		return "Rolling back", "rolled back", "Undo this?"
+		return "Rolling back", "rolled back", "Roll back these changes?"
 	}
 	return "Deploying", "deployed", "Deploy these changes?"
 }
@@ -94,10 +94,10 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 		return usage("--wait-for-lock must be between 0 and 2h", "")
 	}
 	if f.Detach && f.JSONInto != "" {
-		return usage("--json-into needs the command to stay until the run has ended", "Leave out --detach.")
+		return usage("--json-into can't be written if the command returns before the run ends", "Leave out --detach.")
 	}
 	if f.Detach && f.habits.OutputsFile != "" {
-		return usage("--outputs-file needs the command to stay until the run has ended", "Leave out --detach.")
+		return usage("--outputs-file can't be written if the command returns before the run ends", "Leave out --detach.")
 	}
 	if err := f.habits.check(env.streams); err != nil {
 		return err
@@ -113,7 +113,7 @@ func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.A
 		return err
 	}
 	if c.options.Policies = policies; f.instead != nil {
-		return f.instead(ctx, plane, desired{asm, stacks, c.parameters}, c)
+		return f.instead(ctx, plane, desired{asm: asm, stacks: stacks, parameters: c.parameters}, c)
 	}
 	return env.carryOut(ctx, plane, asm, stacks, f, c)
 }
@@ -200,9 +200,9 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 	if !env.streams.InTerminal {
 		d := diag.Diagnostic{
 			Severity: diag.Error,
-			Summary:  "approval is needed, and nobody can be asked",
+			Summary:  "approval is needed, but Slipway can't prompt for it",
 			Detail:   fmt.Sprintf("standard input is not a terminal, and the plan is not empty: %s", counts),
-			Next:     "Read the plan above, then repeat the command with --yes.",
+			Next:     "Review the plan above, then repeat the command with --yes.",
 		}
 		if !f.JSON {
 			return diag.Diagnostics{d}
@@ -295,7 +295,7 @@ func runDiagnostics(ctx context.Context, plane Plane, root runlog.Header) (diag.
 			}
 		}
 	}
-	names := stacknames.OfRuns(children)
+	names := addrs.OfRuns(children)
 	// Children are listed newest first.
 	for i := len(children) - 1; i >= 0; i-- {
 		if h := children[i]; h.RunID != root.RunID {
@@ -334,11 +334,11 @@ func onlyFailure(h runlog.Header) bool { return !h.Diagnostics.HasErrors() }
 
 // expectation counts the operations that each stack's plan announces.
 func expectation(list []plan.StackView) views.Expectation {
-	e, names := views.Expectation{}, stacknames.OfPlans(list)
+	e, names := views.Expectation{}, addrs.OfPlans(list)
 	for _, v := range list {
 		for _, c := range v.Changes {
 			if c.Action != diff.ActionNone || c.RecordOnly {
-				e[names.Key(stacknames.Planned(v))]++
+				e[names.Key(addrs.Planned(v))]++
 			}
 		}
 	}

@@ -147,7 +147,7 @@ func TestCtrlCCancelsTheRunAndFollowsItToItsEnd(t *testing.T) {
 	if code != exitInterrupted || s.plane.cancelled["d1"] == "" {
 		t.Errorf("exit code %d, cancelled %v", code, s.plane.cancelled)
 	}
-	s.wants(t, "cancelling run d1", "Press Ctrl-C again to leave at once", "the run was cancelled by")
+	s.wants(t, "cancelling run d1", "Press Ctrl-C again to exit at once", "the run was cancelled by")
 	if !strings.Contains(s.out.String(), "CANCELLED in") {
 		t.Errorf("the end was not told:\n%s", s.out.String())
 	}
@@ -186,7 +186,7 @@ func TestASecondCtrlCLeavesAtOnce(t *testing.T) {
 		if code != exitInterrupted || s.plane.cancelled["d1"] == "" {
 			t.Errorf("exit code %d, cancelled %v", code, s.plane.cancelled)
 		}
-		s.wants(t, "cancelling run d1", "no longer waiting for run d1", "next deploy of the stack settles")
+		s.wants(t, "cancelling run d1", "no longer waiting for run d1", "next deploy of the stack recovers")
 		if json && !strings.Contains(s.out.String(), `"summary": "interrupted"`) {
 			t.Errorf("the document does not say that it was interrupted:\n%s", s.out.String())
 		}

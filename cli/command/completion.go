@@ -14,12 +14,12 @@ func newCompletion(env *environment) *cobra.Command {
 	shells := []string{"bash", "fish", "powershell", "zsh"}
 	return &cobra.Command{
 		Use:   "completion SHELL",
-		Short: "Print a script that completes commands and flags",
+		Short: "Print a shell completion script",
 		Long:  "Completion prints a script for bash, fish, powershell or zsh that completes commands and flags.",
 		Example: `  # bash, for this session
   source <(slipway completion bash)
 
-  # zsh, for good
+  # zsh, permanently
   slipway completion zsh > "${fpath[1]}/_slipway"`,
 		Args:      oneArgument("the name of a SHELL: " + strings.Join(shells, ", ")),
 		ValidArgs: shells,

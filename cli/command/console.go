@@ -26,10 +26,13 @@ func newConsole(env *environment, global *globalFlags) *cobra.Command {
 	var actions, noOpen bool
 	cmd := &cobra.Command{
 		Use:   "console [RUN]",
-		Short: "Look at runs and rollouts in a browser",
-		Long: `Console serves a page on 127.0.0.1 until Ctrl-C: runs with their failures, timeline, graph, resources, events, diff
-and state, and rollouts with their stages. It reads with your credentials. The link that it prints works once; when
-it has been used the next one is printed. RUN, as for "slipway diagnose", is the run to begin with.`,
+		Short: "Browse runs and rollouts in a web page",
+		Long: `Console serves a web page on 127.0.0.1 until you press Ctrl-C. It shows runs with their failures, timeline, graph,
+resources, events, diff and state, and rollouts with their stages. It reads them with your credentials.
+In a terminal, "slipway runs" and "slipway diagnose" show the same runs.
+
+The link that it prints works once. After you use it, the command prints the next one. RUN is the run to open first,
+in any form that "slipway diagnose" accepts.`,
 		Example: `  slipway console --local
 
   # Approve rollouts from a laptop, through ssh -L 7070:127.0.0.1:7070
@@ -41,13 +44,13 @@ it has been used the next one is printed. RUN, as for "slipway diagnose", is the
 			return env.withPlane(ctx, global, func(p Plane) (err error) {
 				var runID string
 				if len(args) > 0 {
-					if runID, err = env.scope.runInQuestion(ctx, p.Log(), args); err != nil {
+					if runID, err = env.runInQuestion(ctx, p, args); err != nil {
 						return err
 					}
 				}
 				listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 				if err != nil {
-					return usage("the console can't be served: "+err.Error(), "Take another --port, or none.")
+					return usage("the console can't be served: "+err.Error(), "Choose another --port, or leave it out to use a free one.")
 				}
 				defer func() { _ = listener.Close() }() // Serve has closed it, if it came to that
 				server := console.New(p, console.Options{
@@ -63,9 +66,9 @@ it has been used the next one is printed. RUN, as for "slipway diagnose", is the
 		},
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&actions, "allow-actions", false, "let the page approve, reject and cancel in your name")
+		fs.BoolVar(&actions, "allow-actions", false, "allow the page to approve, reject and cancel as you")
 		fs.Var((*portValue)(&port), "port", "listen on port `N` (default: a free one)")
-		fs.BoolVar(&noOpen, "no-open", false, "start no browser; without a terminal none is started anyway")
+		fs.BoolVar(&noOpen, "no-open", false, "don't open a browser (the default without a terminal)")
 	})
 	jsonFlag(cmd, new(bool), "print the link as one JSON document")
 	return cmd
@@ -76,7 +79,7 @@ func (env *environment) announceConsole(link string, open bool) error {
 		return views.WriteJSON(env.streams.Out, consoleDocument{URL: link})
 	}
 	fmt.Fprintln(env.streams.Out, link)
-	env.streams.Notice("The link works once. Ctrl-C ends the console.")
+	env.streams.Notice("The link works once. Press Ctrl-C to stop the console.")
 	// Over ssh a browser would begin on the wrong machine, or in this terminal.
 	if open && env.streams.Out.Terminal && env.getenv("SSH_CONNECTION") == "" {
 		browser.Stdout, browser.Stderr = io.Discard, io.Discard

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -36,14 +37,22 @@ type deployFlags struct {
 	Stacks                  int
 }
 
-// recreate are the resources that another layer is to make again.
-func (f *deployFlags) recreate() (map[string]provider.Route, error) {
+// recreate returns the resources to recreate through another provider, by logical ID.
+func (f *deployFlags) recreate(declared []addrs.Resource) (map[string]provider.Route, error) {
 	via := map[string]provider.Route{}
-	for _, id := range f.ViaCloudControl {
+	for _, address := range f.ViaCloudControl {
+		id, err := sharedLogicalID(declared, "--recreate-via-cc-api", address)
+		if err != nil {
+			return nil, err
+		}
 		via[id] = provider.RouteCloudControl
 	}
-	for _, id := range f.ViaDirect {
-		if _, twice := via[id]; twice {
+	for _, address := range f.ViaDirect {
+		id, err := sharedLogicalID(declared, "--recreate-via-sdk-provider", address)
+		if err != nil {
+			return nil, err
+		}
+		if via[id] == provider.RouteCloudControl {
 			return nil, usage("--recreate-via-cc-api and --recreate-via-sdk-provider both name "+id, "")
 		}
 		via[id] = provider.RouteSDK
@@ -72,33 +81,30 @@ func newDeploy(env *environment, global *globalFlags) *cobra.Command {
 func deployCommand(env *environment, global *globalFlags) (*cobra.Command, *deployFlags) {
 	f := &deployFlags{}
 	cmd := &cobra.Command{
-		Use:     "deploy [STACK…]",
-		Aliases: []string{"watch"}, // cdk watch is deploy --watch
-		Short:   "Deploy stacks: show the plan, ask, and carry it out",
-		Long: `Deploy synthesizes the app, shows what would change and why, asks, and carries it out.
+		Use:   "deploy [STACK…]",
+		Short: "Deploy stacks",
+		Long: `Deploy synthesizes the app, shows the plan, asks for approval, and applies the changes. To look without deploying,
+use "slipway diff". To deploy whenever a file changes, use "slipway watch".
 
-A STACK is a name, a construct path ("Prod/Web") or a glob over either ("Prod/*"). What it depends on is
-deployed with it. An app with a single stack needs no name. "!Name" excludes a stack. --all and "*" leave out
-the Stages of pipelines, and "**" includes them.
-
-With --watch, "watch" in cdk.json says which files of the app count ("include") and which don't ("exclude").
-It asks only before it deletes or replaces a stateful resource, and it does so even with --yes.`,
+STACK is a stack name, a construct path ("Prod/Web") or a glob over either ("Prod/*"). The stacks that it depends on
+are deployed too. An app with a single stack needs no name. "!Name" excludes a stack. --all and "*" leave out
+the Stages of pipelines, and "**" includes them.`,
 		Example: `  # Deploy the only stack of the app
   slipway deploy --local
 
   # Deploy all stacks of an assembly that is already synthesized, without asking
   slipway deploy --all --yes --local --app cdk.out
 
-  # With values for the parameters of its template
+  # Pass values for template parameters
   slipway deploy Prod/Web --parameters Size=3 --parameters-file secrets.json --local
 
-  # Wait for another deploy of the stack, and don't stay until this one has ended
+  # Queue behind another deploy of the stack, and return without waiting for the result
   slipway deploy Prod/Web --wait-for-lock 10m --detach --yes --local
 
-  # Again and again, while you work on the app
-  slipway deploy Dev --watch --local
+  # Deploy a plan that slipway plan has saved
+  slipway deploy --plan plan.json --local
 
-  # Only look
+  # Show the plan and stop
   slipway deploy Prod/Web --dry-run --local`,
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -121,7 +127,7 @@ It asks only before it deletes or replaces a stateful resource, and it does so e
 			if err != nil {
 				return err
 			}
-			via, err := f.recreate()
+			via, err := f.recreate(nil)
 			if err != nil {
 				return err
 			}
@@ -130,6 +136,11 @@ It asks only before it deletes or replaces a stateful resource, and it does so e
 					d, err := env.desired(ctx, plane, args, *global, f.app, f.selection, f.values)
 					if err != nil {
 						return err
+					}
+					if len(via) > 0 {
+						if via, err = f.recreate(env.declaredResources(d.asm, d.stacks)); err != nil {
+							return err
+						}
 					}
 					tags, err := parseTags(f.change.habits.Tags)
 					if err != nil {
@@ -141,7 +152,7 @@ It asks only before it deletes or replaces a stateful resource, and it does so e
 					return env.change(ctx, plane, d.asm, d.stacks, f.change, change{
 						command: runlog.CommandDeploy, parameters: d.parameters,
 						options: run.Options{
-							SkipFinalSnapshot: f.change.SkipFinalSnapshot, Tags: tags, NoCloudFormation: f.NoCloudFormation,
+							SkipFinalSnapshot: f.change.SkipFinalSnapshot, Tags: merged(d.tags, tags), NoCloudFormation: f.NoCloudFormation,
 							Concurrency: f.change.Concurrency, NoRollback: f.NoRollback, ForceStatefulRecreation: f.ForceStatefulRecreation,
 							Replace: f.Replace, RelaxVPCRoutes: f.RelaxVPCRoutes, Wait: wait, RecreateVia: via,
 							DisableValidation: f.DisableValidation, BuildImages: f.BuildImages, SkipAssets: f.SkipAssets, Stacks: f.Stacks,
@@ -156,26 +167,26 @@ It asks only before it deletes or replaces a stateful resource, and it does so e
 			return deploy(ctx)
 		},
 	}
-	f.selection.register(cmd.Flags(), "what they depend on")
+	f.selection.register(cmd.Flags(), "their dependencies")
 	f.change.register(cmd, "deploy")
 	f.change.habits.register(cmd, &f.change.DryRun)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&f.NoRollback, "no-rollback", false, "keep what a failed deploy has done, to continue from there")
-		fs.BoolVar(&f.Replace, "replace", false, "replace resources that keep a fixed name: the old one is deleted first")
-		fs.BoolVar(&f.RelaxVPCRoutes, "relax-vpc-routes", false, "let functions and roles not wait for the VPC's routes where only DependsOn says so")
-		fs.BoolVar(&f.NoWait, "no-wait", false, "don't wait for resources that are made and not ready yet: databases, gateways, load balancers")
-		fs.BoolVar(&f.FullWait, "full-wait", false, "wait for all that CloudFormation waits for, distributions too")
-		fs.StringArrayVar(&f.ViaCloudControl, "recreate-via-cc-api", nil, "make the resource with this logical `ID` again through Cloud Control; may be repeated")
-		fs.StringArrayVar(&f.ViaDirect, "recreate-via-sdk-provider", nil, "make the resource with this logical `ID` again through its service's own API; may be repeated")
+		fs.BoolVar(&f.NoRollback, "no-rollback", false, "keep the changes of a failed deploy, so that the next deploy continues from there")
+		fs.BoolVar(&f.Replace, "replace", false, "allow replacing resources that have a custom name; the old resource is deleted first")
+		fs.BoolVar(&f.RelaxVPCRoutes, "relax-vpc-routes", false, "create functions and roles without waiting for VPC routes that only DependsOn names")
+		fs.BoolVar(&f.NoWait, "no-wait", false, "don't wait for databases, gateways and load balancers to stabilize")
+		fs.BoolVar(&f.FullWait, "full-wait", false, "wait for everything that CloudFormation waits for, including distributions")
+		fs.StringArrayVar(&f.ViaCloudControl, "recreate-via-cc-api", nil, "recreate the resource with this logical `ID` or path through Cloud Control; may be repeated")
+		fs.StringArrayVar(&f.ViaDirect, "recreate-via-sdk-provider", nil, "recreate the resource with this logical `ID` or path through its SDK provider; may be repeated")
 		fs.BoolVar(&f.Watch, "watch", false, "deploy now, and whenever a file of the app changes")
-		fs.Var(&f.OnDrift, "on-drift", "look for drift first; `WHAT` to do: warn, fail or revert")
+		fs.Var(&f.OnDrift, "on-drift", "check for drift first, and then do `WHAT`: warn, fail or revert")
 		buildFlag(fs, &f.BuildImages)
-		fs.BoolVar(&f.SkipAssets, "skip-assets", false, "publish no assets: slipway publish-assets has")
-		fs.IntVar(&f.Stacks, "stack-concurrency", request.StacksAtOnce, "work on at most `N` stacks at once")
-		fs.StringVar(&f.Plan, "plan", "", "deploy what slipway plan has kept in `FILE`, unless something has changed since")
+		fs.BoolVar(&f.SkipAssets, "skip-assets", false, "skip assets, because slipway publish-assets has published them")
+		fs.IntVar(&f.Stacks, "stack-concurrency", request.StacksAtOnce, "deploy at most `N` stacks at once")
+		fs.StringVar(&f.Plan, "plan", "", "deploy the plan that slipway plan saved in `FILE`; fails if the plan is stale")
 		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)
-		fs.BoolVar(&f.ForceStatefulRecreation, "force-stateful-recreation", false, "allow the replacement of resources that hold data")
+		fs.BoolVar(&f.ForceStatefulRecreation, "force-stateful-recreation", false, "allow replacing stateful resources")
 	})
 	f.values.register(cmd.Flags())
 	f.change.policies.register(cmd.Flags())

@@ -46,11 +46,11 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 	left := report.Drifted()
 	if in.Approved = mendable(report); o == driftReverts && sure && left > 0 && left == len(in.Approved) {
 		if f.DryRun {
-			env.streams.Notice("The deploy would take this drift back first.")
+			env.streams.Notice("The deploy would revert this drift first.")
 			return nil
 		}
 		if !f.Yes && f.habits.RequireApproval != approveNever {
-			if err := env.confirm(ctx, "Take these changes back?"); err != nil {
+			if err := env.confirm(ctx, "Revert these changes?"); err != nil {
 				return err
 			}
 		}
@@ -63,7 +63,7 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 	switch {
 	case left > 0:
 		return usage(fmt.Sprintf("nothing was deployed: there is drift in %d of the resources", left),
-			"`slipway drift` has --revert and --accept for what is modified; what is deleted is made again after `slipway state rm`.")
+			"For modified resources, run `slipway drift` with --revert or --accept. To recreate deleted ones, run `slipway state rm` and deploy again.")
 	case !sure:
 		return usage("nothing was deployed: it is not known whether there is drift", "Run the command again, or with --on-drift warn.")
 	}

@@ -17,7 +17,7 @@ import (
 // deploySaved deploys what slipway plan has kept in a file. That was approved, so nobody is asked.
 func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *globalFlags, f deployFlags) error {
 	if decided := decidedByPlan(cmd, args); decided != "" {
-		return usage("--plan and "+decided+" exclude each other", "The plan says what is deployed, and how: give it to `slipway plan`.")
+		return usage("--plan and "+decided+" exclude each other", "The saved plan decides what is deployed and how. Pass this to `slipway plan` instead.")
 	}
 	if f.OnDrift == driftReverts {
 		return usage("--plan and --on-drift=revert exclude each other", "Run `slipway drift --revert` before `slipway plan`, and deploy with --on-drift=fail.")
@@ -91,7 +91,8 @@ func (env *environment) savedDesire(ctx context.Context, plane Plane, global glo
 	if len(d.stacks) == 0 {
 		return d, file.Holds(nil)
 	}
-	given, err := f.values.resolve(ctx, d.stacks)
+	f.values.home = env.home
+	given, _, err := f.values.resolve(ctx, d.stacks) // the plan has the tags
 	d.parameters = map[string]map[string]string{}
 	for _, s := range d.stacks {
 		d.parameters[s.ID] = map[string]string{}

@@ -23,16 +23,16 @@ func newDestroy(env *environment, global *globalFlags) *cobra.Command {
 	f := &destroyFlags{}
 	cmd := &cobra.Command{
 		Use:   "destroy [STACK…]",
-		Short: "Delete the resources of stacks, and their records",
-		Long: `Destroy synthesizes the app to know its stacks, shows what would be deleted, asks, and deletes it:
-dependents first. Stacks that depend on a named stack are destroyed with it.
+		Short: "Delete stacks and their resources",
+		Long: `Destroy synthesizes the app, shows what would be deleted, asks for approval, and deletes the resources in reverse
+dependency order. Stacks that depend on a named stack are destroyed too. To stop managing resources without
+deleting them, use "slipway orphan" or "slipway state rm".
 
-A stack that has left the app is destroyed from its state alone: give its name. That also works without an app,
-and --from-state skips an app that no longer synthesizes.
+To destroy a stack that is no longer in the app, give its name. Slipway then works from the state alone, and needs no
+app. --from-state skips an app that no longer synthesizes.
 
-What a template says to retain (DeletionPolicy: Retain) leaves the stack and stays in AWS. In the simulated AWS
-there is nobody to keep it for, so --local deletes it too and marks it in the plan; --delete-retained=false
-keeps it there as well.`,
+Resources with DeletionPolicy: Retain are removed from the stack and stay in AWS. With --local they are deleted too,
+and the plan marks them. --delete-retained=false keeps them.`,
 		Example: `  # Destroy everything that the app has deployed
   slipway destroy --all --local
 
@@ -58,7 +58,7 @@ keeps it there as well.`,
 			})
 		},
 	}
-	f.selection.register(cmd.Flags(), "what depends on them")
+	f.selection.register(cmd.Flags(), "the stacks that depend on them")
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.FromState, "from-state", false, "find the named stacks in the state, without running the app")
 	})
@@ -66,7 +66,7 @@ keeps it there as well.`,
 	f.change.policies.register(cmd.Flags())
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVarP(&f.change.Yes, "force", "f", false, "--yes") })
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&f.DeleteRetained, "delete-retained", true, "with --local: delete what the templates say to retain, too")
+		fs.BoolVar(&f.DeleteRetained, "delete-retained", true, "with --local: also delete resources with DeletionPolicy: Retain")
 		fs.BoolVar(&f.RemoveProtection, "remove-protection", false, "destroy stacks that have termination protection")
 	})
 	f.app.register(cmd.Flags())

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -40,7 +40,7 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 	for _, arg := range args {
 		var unmatched error
 		if withApp {
-			if _, _, unmatched = assembly.Select(asm, []string{arg}, assembly.SelectOptions{}); unmatched == nil || isPattern(arg) || f.selection.All {
+			if _, _, unmatched = assembly.Select(asm, []string{arg}, env.atHome(assembly.SelectOptions{})); unmatched == nil || isPattern(arg) || f.selection.All {
 				patterns = append(patterns, arg)
 				continue
 			}
@@ -49,12 +49,12 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 		if err != nil {
 			return nil, nil, err
 		}
-		if !slices.ContainsFunc(absent, func(other *assembly.Stack) bool { return other.Name == s.Name }) {
+		if !slices.ContainsFunc(absent, func(other *assembly.Stack) bool { return refOf(other) == refOf(s) }) {
 			absent = append(absent, s)
 		}
 	}
 	if len(absent) > 0 && len(patterns) > 0 {
-		return nil, nil, usage("stack "+absent[0].Name+" is not in the app, and can't be destroyed together with stacks of the app", "Destroy it with a command of its own.")
+		return nil, nil, usage("stack "+absent[0].Name+" is not in the app, and can't be destroyed together with stacks of the app", "Destroy it with a separate command.")
 	}
 	if len(absent) > 0 {
 		stacks, err = orderByState(ctx, plane, absent)
@@ -70,15 +70,20 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 
 func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!") }
 
-// deployedStack returns the stack with a name in the command's own account and region. It never chooses a stack elsewhere, because that
+// deployedStack returns the stack at an address, by default in the command's own account and region. It never chooses a stack elsewhere, because that
 // may belong to someone else. unmatched is the error of the search in the app, if there was one.
-func (env *environment) deployedStack(ctx context.Context, plane Plane, name string, fromState bool, unmatched error) (*assembly.Stack, error) {
-	if outer := state.OutermostStack(name); outer != name {
-		return nil, usage(name+" is a nested stack", "Destroy "+outer+", or remove the nested stack from the app and deploy it.")
+func (env *environment) deployedStack(ctx context.Context, plane Plane, address string, fromState bool, unmatched error) (*assembly.Stack, error) {
+	a := addrs.ParseStack(address)
+	if a.Nested != "" {
+		return nil, usage(address+" is a nested stack", "Destroy "+a.Name+", or remove the nested stack from the app and deploy it.")
 	}
-	ref := targetOf(&assembly.Stack{Name: name}, env.home)
+	name := a.DefaultName()
+	ref := targetOf(&assembly.Stack{Account: a.Account, Region: a.Region, Name: name}, env.home)
+	if _, err := env.scope.narrowed(address, ref); err != nil {
+		return nil, err
+	}
 	s := stackAt(ref)
-	s.AccountAssigned = env.scope.account != ""
+	s.AccountAssigned = env.scope.account != "" || a.Account != ""
 	deployed, err := env.deployedWithNames(ctx, plane, []*assembly.Stack{s})
 	if err != nil {
 		return nil, err
@@ -111,6 +116,9 @@ func (env *environment) deployedStack(ctx context.Context, plane Plane, name str
 func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (ordered []*assembly.Stack, err error) {
 	if len(stacks) == 1 {
 		return stacks, nil
+	}
+	if slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return s.Env() != stacks[0].Env() }) {
+		return nil, usage("stacks that are not in the app can be destroyed together only in one account and region", "Destroy the stacks one at a time.")
 	}
 	if plane.Capabilities().Reports != nil {
 		return nil, usage("the order of the stacks is in their state, which the callers of a control plane can't read", "Destroy the stacks one at a time.")

@@ -53,14 +53,14 @@ func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:    "carry RUN",
 		Hidden: true,
-		Short:  "Carry a detached run to its end",
+		Short:  "Execute a detached run",
 		Args:   oneArgument("a RUN"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
 				carry := plane.Capabilities().Carry
 				if carry == nil {
-					return diag.Errorf("a run is carried here only with --local or --direct", "")
+					return diag.Errorf("this command works only with --local or --direct", "")
 				}
 				if order.ValidID(args[0]) {
 					return env.followRollout(ctx, plane, views.NewRolloutDocument(args[0]), false)
@@ -89,6 +89,6 @@ func (env *environment) detached(runID string, c change, f changeFlags, stacks [
 		return views.WriteJSON(env.streams.Out, views.NewStartedDocument(runID, c.command, stacks))
 	}
 	env.streams.Text("Started run %s.", runID)
-	env.streams.Notice("`slipway runs watch %s` follows it, `slipway cancel %s` ends it.", runID, runID)
+	env.streams.Notice("Follow it with `slipway runs watch %s`, or stop it with `slipway cancel %s`.", runID, runID)
 	return nil
 }

@@ -20,15 +20,16 @@ import (
 func newDiagnose(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diagnose [RUN]",
-		Short: "Say why a run has failed, and what to do",
-		Long: `Diagnose tells the root cause of a failed run first: the construct, the line of the app that makes it, what AWS
-has answered, and the next command. It changes nothing, and exits with 0 whatever it finds.
+		Short: "Explain why a run failed, and what to do",
+		Long: `Diagnose shows the root cause of a failed run: the construct, the line of the app that creates it, the error from AWS,
+and the next command to run. For every operation of the run, use "slipway runs show" or "slipway events".
+Diagnose changes nothing, and exits with 0 whatever it finds.
 
-RUN is the id of a run, its beginning or end, the name of a stack, or the name or ARN of an execution of Step
-Functions. Without it the latest deploy, destroy, rollback or failed run is meant.
+RUN is a run ID, a prefix or suffix of one, a stack, or the name or ARN of a Step Functions execution. The default is
+the latest deploy, destroy, rollback or failed run.
 
-Source lines are those that the CDK records: always for TypeScript and JavaScript (older versions with
-CDK_DEBUG=true), for Python with JSII_HOST_STACK_TRACES=1, for Go not at all.`,
+Source lines come from the CDK. It records them for TypeScript and JavaScript (older versions need CDK_DEBUG=true),
+and for Python with JSII_HOST_STACK_TRACES=1. It records none for Go.`,
 		Example: `  slipway diagnose --local
   slipway diagnose guestbook-web --json --local`,
 		Args:              optionalRun,
@@ -36,7 +37,7 @@ CDK_DEBUG=true), for Python with JSII_HOST_STACK_TRACES=1, for Go not at all.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(p Plane) error {
-				id, err := env.scope.runInQuestion(ctx, p.Log(), args)
+				id, err := env.runInQuestion(ctx, p, args)
 				if err != nil {
 					return err
 				}
@@ -89,6 +90,14 @@ var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 
 // deploying are the commands that are in question however they have ended. Others are what people run to look into a failure.
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
+
+// runInQuestion returns the ID of the run that the optional argument of diagnose or console means.
+func (env *environment) runInQuestion(ctx context.Context, p Plane, args []string) (string, error) {
+	if len(args) == 0 {
+		return env.scope.runInQuestion(ctx, p.Log(), nil)
+	}
+	return byRunOrStack(ctx, env, p, args[0], func(s scope, word string) (string, error) { return s.runInQuestion(ctx, p.Log(), []string{word}) })
+}
 
 // runInQuestion finds the run that somebody asks about. Unlike resolveRun it knows those that were refused before their stacks had runs.
 func (s scope) runInQuestion(ctx context.Context, log runlog.Store, args []string) (string, error) {

@@ -49,9 +49,12 @@ func newDiff(env *environment, global *globalFlags) *cobra.Command {
 	f := &diffFlags{}
 	cmd := &cobra.Command{
 		Use:   "diff [STACK…]",
-		Short: "Show how the app differs from what is deployed",
-		Long: `Diff synthesizes the app and compares it with what is deployed, property by property. It changes
-nothing, and works on a damaged record with a warning, which a deploy refuses. Without a STACK it compares all.`,
+		Short: "Compare the app with the deployed stacks",
+		Long: `Diff synthesizes the app and compares it with the state of the deployed stacks, property by property. It changes
+nothing. Without a STACK it compares all stacks. If a stack's state is damaged, diff warns and deploy refuses.
+
+Use diff for a quick look or as a check in CI. Use "slipway plan" to save the changes for a later deploy,
+"slipway rehearse" to estimate the duration and find name conflicts, and "slipway drift" to compare with AWS itself.`,
 		Example: `  # What would a deploy of everything change?
   slipway diff --all --local
 
@@ -75,7 +78,7 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 				}
 				p, err := env.plan(ctx, plane, d.asm, d.stacks, change{command: runlog.CommandDeploy, parameters: d.parameters, options: run.Options{
 					Lenient: true, Recursive: f.Recursive, DisableValidation: f.DisableValidation, NoCloudFormation: f.NoCloudFormation,
-					StateAccount: env.scope.stateAccount, Tags: env.settings.tags,
+					StateAccount: env.scope.stateAccount, Tags: merged(d.tags, env.settings.tags),
 				}})
 				if err != nil {
 					return err
@@ -109,14 +112,14 @@ nothing, and works on a damaged record with a warning, which a deploy refuses. W
 			})
 		},
 	}
-	f.selection.register(cmd.Flags(), "what they depend on")
+	f.selection.register(cmd.Flags(), "their dependencies")
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when there are differences")
 		fs.StringVar(&f.FailOn, "fail-on", "", "exit with 1 on `WHAT`: any-change, broadening, destructive, never")
 		fs.BoolVar(&f.SecurityOnly, "security-only", false, "show only IAM and security group changes")
 		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)
-		fs.BoolVar(&f.Recursive, "recursive", false, "not needed any more")
+		fs.BoolVar(&f.Recursive, "recursive", false, "has no effect; nested stacks are always compared")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Quiet, "quiet", "q", false, "leave out stacks without differences")

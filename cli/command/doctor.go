@@ -20,15 +20,15 @@ func newDoctor(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check credentials, state bucket, control plane and permissions",
-		Long: `Doctor checks that your account is ready for Slipway, and changes nothing. It checks your credentials and permissions, the
-state bucket, the asset storage, the control plane's release and resources, and what the execution roles lack for their stacks.
+		Long: `Doctor checks that your account is ready for Slipway, and changes nothing. It checks your credentials and permissions,
+the state bucket, the asset storage, the control plane's release and resources, and the permissions of the execution
+roles. It also checks each other account in which the admission policy names a role, and lists what your credentials
+could not check. To find out why one run failed, use "slipway diagnose".
 
-It also checks each other account in which the admission policy names a role, and says what your credentials could not check.
-
-It fails when something is wrong. Warnings alone are not a failure.`,
+It exits with 1 if a check fails. Warnings alone are not a failure.`,
 		Example: `  slipway doctor
 
-  # The IAM policy of those who deploy through the control plane
+  # Print the IAM policy that callers of the control plane need
   slipway doctor --print-caller-policy`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -77,7 +77,7 @@ It fails when something is wrong. Warnings alone are not a failure.`,
 		},
 	}
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&printPolicy, "print-caller-policy", false, "print the IAM policy of those who deploy through the control plane")
+		fs.BoolVar(&printPolicy, "print-caller-policy", false, "print the IAM policy that callers of the control plane need")
 	})
 	jsonFlag(cmd, &asJSON, "print one JSON document")
 	return cmd

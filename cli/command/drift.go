@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -26,21 +27,24 @@ func newDrift(env *environment, global *globalFlags) *cobra.Command {
 	f := &driftFlags{}
 	cmd := &cobra.Command{
 		Use:   "drift [STACK…]",
-		Short: "Find what was changed outside of deploys",
-		Long: `Drift reads the resources of stacks, and of their nested stacks, and compares each with its baseline: what was
-read after the resource was created, plus what deploys have changed since. "-" is the baseline and "+" is the live
-value. Properties that could not be compared are listed. Secrets are neither compared nor shown.
+		Short: "Detect, accept or revert changes made outside of deploys",
+		Long: `Drift reads the resources of stacks and their nested stacks from AWS, and compares each with its baseline. The baseline
+is what Slipway read after it created the resource, plus the changes of later deploys. "-" marks the baseline and "+"
+the live value. Properties that could not be compared are listed. Secrets are neither compared nor shown.
+To see what changed in the app instead, use "slipway diff".
 
---accept makes the live values the baseline, and records the properties that the baseline lacks. The next deploy
+--accept makes the live values the baseline, and adds the properties that the baseline lacks. The next deploy
 finds no change. --revert updates the resources to their baselines. It never creates or replaces a resource.
 
-STACK is a stack's name. --all is every stack with a record; in a control plane, every stack of the app.
-The exit code is 1 for drift that is only looked at, and 2 when something could not be read, accepted or reverted.
-With --all, the stacks of an account without credentials are reported and the others are checked.`,
+--all checks every stack that has state. With a control plane it checks every stack of the app. If an account has no
+credentials, its stacks are reported and the others are checked.
+
+The exit code is 1 if there is drift and you passed neither --accept nor --revert. It is 2 if a resource could not be
+read, accepted or reverted.`,
 		Example: `  slipway drift --all --local
   slipway drift guestbook-web --json
 
-  # Keep what somebody has changed by hand, or take it back
+  # Keep a manual change, or revert it
   slipway drift guestbook-web --accept
   slipway drift guestbook-web --revert --yes`,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -50,7 +54,8 @@ With --all, the stacks of an account without credentials are reported and the ot
 			}
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				stacks, err := env.scope.recordedStacks(ctx, plane, args)
+				env.app = f.app
+				stacks, err := env.eachStack(ctx, plane, args, scope.recordedStacks)
 				if len(args) == 0 {
 					stacks, err = env.unnamedStacks(ctx, plane, *global, *f)
 				}
@@ -73,8 +78,8 @@ With --all, the stacks of an account without credentials are reported and the ot
 
 func (f driftFlags) check(args []string) error {
 	for _, name := range args {
-		if outer := state.OutermostStack(name); outer != name {
-			return usage("stack "+name+" is looked at with the stack around it", "Name "+outer+".")
+		if a := addrs.ParseStack(name); a.Nested != "" {
+			return usage("stack "+name+" is a nested stack, which is checked with its parent", "Name "+a.Name+".")
 		}
 	}
 	switch {
@@ -110,7 +115,7 @@ func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global g
 	case len(stacks) == 0:
 		return nil, usage("no stack has been deployed here"+env.scope.String(), "Deploy one first.")
 	case len(stacks) > 1 && !f.All:
-		return nil, usage(fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the ones that you mean, or give --all.")
+		return nil, usage(fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks, or pass --all.")
 	}
 	return stacks, nil
 }
@@ -128,7 +133,7 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 		})
 	case f.Revert:
 		t.command = tasks.DriftRevert
-		return changeRecords(ctx, env, plane, t, f.taskFlags, "Take these changes back?", func(w io.Writer, r tasks.DriftReport) bool {
+		return changeRecords(ctx, env, plane, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
 			env.streams.DriftAmong(w, r, refsOf(stacks)...)
 			in.Approved = mendable(r)
 			return len(in.Approved) > 0

@@ -52,7 +52,7 @@ func TestADeployDoesAboutDriftWhatItIsTold(t *testing.T) {
 	k.does("deploy --app @ --yes --on-drift fail", exitDone, "4 created")
 	k.byHand("Jobs", func(live object) { live["DelaySeconds"] = 7 })
 	k.does("deploy --app @ --yes --on-drift warn", exitDone, "1 modified")
-	k.does("deploy --app @ --yes --on-drift revert --dry-run", exitDone, "would take this drift back")
+	k.does("deploy --app @ --yes --on-drift revert --dry-run", exitDone, "would revert this drift")
 	k.does("deploy --app @ --on-drift revert", exitFailed, "approval is needed")
 	k.does("deploy --app @ --yes --on-drift fail --json", exitFailed, "there is drift in 1", `"result": "FAILED"`)
 	k.does("deploy --app @ --yes --on-drift revert", exitDone, "1 reverted")

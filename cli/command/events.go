@@ -29,23 +29,25 @@ func newEvents(env *environment, global *globalFlags) *cobra.Command {
 	f := &eventsFlags{}
 	cmd := &cobra.Command{
 		Use:   "events STACK",
-		Short: "Show what a run has done to a stack",
-		Long: `Events shows the story of a stack's latest deploy or destroy, or of the run that --run names.
-Of a stack that was never deployed it shows the plan that was refused last.
-STACK is the stack's name. With --direct or --cdkd the runs of cdkd on the same bucket count too.
-For --cdkd the policy of a control plane must allow the command "events".`,
+		Short: "Show the events of a stack's run, or prune old events",
+		Long: `Events lists the events of a stack's latest deploy or destroy, or of the run that --run names. For a stack that was
+never deployed, it shows the last plan that was refused. For a summary of a run over several stacks, use
+"slipway runs show". For the cause of a failure, use "slipway diagnose".
+
+With --direct or --cdkd it includes the runs of cdkd in the same bucket. For --cdkd the admission policy of a control
+plane must allow the command "events".`,
 		Example: `  slipway events guestbook-web --local
   slipway events guestbook-web --run 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				log, err := env.logBesideCdkd(ctx, plane, args[0], f.Cdkd)
+			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
+				log, err := env.logBesideCdkd(ctx, plane, stack, f.Cdkd)
 				if err != nil {
 					return err
 				}
-				header, earlier, err := env.scope.findRun(ctx, log, args[0], f.Run)
+				header, earlier, err := env.scope.findRun(ctx, log, stack, f.Run)
 				if err != nil {
 					return err
 				}
@@ -94,7 +96,7 @@ For --cdkd the policy of a control plane must allow the command "events".`,
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Run, "run", "", "show the run with this `ID`")
-		fs.BoolVar(&f.Cdkd, "cdkd", false, "have a control plane look for runs of cdkd too")
+		fs.BoolVar(&f.Cdkd, "cdkd", false, "with a control plane: include the runs of cdkd")
 	})
 	jsonFlag(cmd, &f.JSON, "print the events as one JSON document")
 	cmd.AddCommand(newEventsPrune(env, global))
@@ -135,7 +137,7 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 		}
 		return runlog.Header{}, nil, diag.Diagnostics{{
 			Severity: diag.Error,
-			Summary:  fmt.Sprintf("no run of stack %q", stack),
+			Summary:  fmt.Sprintf("stack %q has no runs", stack),
 			Detail:   "it has not been deployed here" + s.String(),
 			Next:     next,
 		}}

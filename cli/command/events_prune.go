@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,34 +24,38 @@ func newEventsPrune(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "prune STACK",
 		Short: "Delete the events of old runs",
-		Long: `Prune deletes the events of a stack's runs, cdkd's too; how each of Slipway's has ended stays. With both --keep and
---older-than a run goes only when both say so. The stack may have been destroyed.
+		Long: `Prune deletes the events of a stack's runs, including those of cdkd. It keeps the result of each Slipway run.
+With both --keep and --older-than, it prunes only the runs that meet both conditions. It also works for a destroyed
+stack. To delete whole runs of all stacks, use "slipway gc --runs".
 
-Without STACK, "slipway events prune" shows the events of a stack that is called prune.`,
+Without STACK, "slipway events prune" shows the events of a stack that is named prune.`,
 		Example: `  slipway events prune guestbook-web --keep 5 --local
   slipway events prune guestbook-web --older-than 30d --yes`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, ref := cmd.Context(), state.Ref{Stack: state.OutermostStack(args[0]), Region: askedRegion(cmd, global)}
-			if err := cmp.Or(f.check(cmd.Flags().Changed("keep")), checkRef(ref)); err != nil {
+			ctx := cmd.Context()
+			if err := f.check(cmd.Flags().Changed("keep")); err != nil {
 				return err
 			}
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				stacks, err := env.scope.recordedOrNew(ctx, plane, args[0]) // events outlive the state
+			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
+				if err := checkRef(state.Ref{Stack: state.OutermostStack(stack), Region: env.scope.region}); err != nil {
+					return err
+				}
+				stacks, err := env.scope.recordedOrNew(ctx, plane, stack) // events outlive the state
 				if err != nil {
 					return err
 				}
-				t := taskCall{command: tasks.EventsPrune, stacks: stacks, input: tasks.PruneInput{Stack: args[0], Keep: f.Keep, OlderThan: int64(f.OlderThan.Seconds())}}
-				return changeRecords(ctx, env, plane, t, f.taskFlags, "Delete them for good?", views.Pruned)
+				t := taskCall{command: tasks.EventsPrune, stacks: stacks, input: tasks.PruneInput{Stack: stack, Keep: f.Keep, OlderThan: int64(f.OlderThan.Seconds())}}
+				return changeRecords(ctx, env, plane, t, f.taskFlags, "Delete them permanently?", views.Pruned)
 			})
 		},
 	}
 	f.register(cmd)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.IntVar(&f.Keep, "keep", state.KeptDeployments, "spare the newest `N` runs")
-		fs.Var(age{value: &f.OlderThan}, "older-than", "keep runs younger than `AGE`: days (30, 30d) or a duration (720h)")
-		fs.BoolVar(&f.All, "all", false, "spare none")
+		fs.IntVar(&f.Keep, "keep", state.KeptDeployments, "keep the newest `N` runs")
+		fs.Var(duration{value: &f.OlderThan, bareDays: true}, "older-than", "prune only runs older than `AGE`, such as 30d or 12h; a number alone means days")
+		fs.BoolVar(&f.All, "all", false, "prune all runs")
 	})
 	return cmd
 }

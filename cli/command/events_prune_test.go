@@ -14,5 +14,5 @@ func TestAStackMayBeCalledPrune(t *testing.T) {
 	k.does("events prune --run other", exitFailed, `stack "prune" has no run "other"`)
 	k.does("events prune --help", exitDone, "--older-than")
 	k.does("events prune --all --yes", exitFailed, "needs the name of a STACK")
-	k.does("events prune prune --all --yes", exitDone, "of 1 run go")
+	k.does("events prune prune --all --yes", exitDone, "of 1 run are deleted")
 }

@@ -63,11 +63,11 @@ const (
 
 // The headings of flags in the help, in their order there.
 const (
-	groupSelection = "Which stacks"
-	groupRun       = "What happens"
-	groupApp       = "The app"
-	groupOutput    = "What is printed"
-	groupWhere     = "Where it runs"
+	groupSelection = "Selection"
+	groupRun       = "Behavior"
+	groupApp       = "CDK app"
+	groupOutput    = "Output"
+	groupWhere     = "Mode and environment"
 )
 
 func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
@@ -75,22 +75,22 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 	grouped(fs, groupWhere, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&g.Local, "local", on("SLIPWAY_LOCAL"), "deploy to a simulated AWS on this machine (env SLIPWAY_LOCAL=1)")
 		fs.StringVar(&g.LocalDir, "local-dir", cmp.Or(getenv("SLIPWAY_LOCAL_DIR"), ".slipway"), "`directory` of the simulated AWS and its state (env SLIPWAY_LOCAL_DIR)")
-		fs.Float64Var(&g.SandboxSpeed, "sandbox-speed", 0, "simulated AWS at `N` times real time; 0 is instant")
-		fs.BoolVar(&g.SandboxEventual, "sandbox-eventual", false, "simulated AWS that takes a while to know what is new")
+		fs.Float64Var(&g.SandboxSpeed, "sandbox-speed", 0, "run the simulated AWS at `N` times real time; 0 is instant")
+		fs.BoolVar(&g.SandboxEventual, "sandbox-eventual", false, "simulate eventual consistency")
 		fs.StringVar(&g.Plane, "plane", cmp.Or(getenv("SLIPWAY_PLANE"), defaultPlane), "`name` of the control plane in your account (env SLIPWAY_PLANE)")
 		fs.BoolVar(&g.Direct, "direct", on("SLIPWAY_DIRECT"), "deploy to AWS from this machine, with your own credentials (env SLIPWAY_DIRECT=1)")
-		fs.StringVar(&g.StateBucket, "state-bucket", "", "`bucket` of the stacks' records, with --direct (env SLIPWAY_STATE_BUCKET, CDKD_STATE_BUCKET; default cdkd-state-ACCOUNT)")
-		fs.StringVar(&g.StatePrefix, "state-prefix", "", "first part of the `keys` of records, with --direct (default \"cdkd\")")
+		fs.StringVar(&g.StateBucket, "state-bucket", "", "with --direct: the state `bucket` (env SLIPWAY_STATE_BUCKET, CDKD_STATE_BUCKET; default cdkd-state-ACCOUNT)")
+		fs.StringVar(&g.StatePrefix, "state-prefix", "", "with --direct: key `prefix` of the state files (default \"cdkd\")")
 		fs.StringVar(&g.Profile, "profile", "", "AWS `profile` whose credentials are used (env AWS_PROFILE)")
-		fs.BoolVar(&g.CDKStorage, "use-cdk-bootstrap-assets", false, "with --direct: leave assets in the CDK's storage")
+		fs.BoolVar(&g.CDKStorage, "use-cdk-bootstrap-assets", false, "with --direct: publish assets to the storage of cdk bootstrap")
 		fs.VarP(roleFlag{g}, "role-arn", "r", "with --direct: `ARN` of the role that creates the resources, one for each account; may be repeated")
-		fs.StringVar(&g.Account, "account", "", "`ID` of the account to work in; stacks that name none go there (env "+accountVariable+")")
+		fs.StringVar(&g.Account, "account", "", "`ID` of the account to work in, and the default for stacks without one (env "+accountVariable+")")
 		fs.StringVar(&g.PlaneRegion, "plane-region", "", "`region` of the control plane, if it differs from --region (env "+planeRegionVariable+")")
-		fs.StringVar(&g.Region, "region", "", "`region` of stacks that name none (env AWS_REGION, AWS_DEFAULT_REGION)")
+		fs.StringVar(&g.Region, "region", "", "default `region` for stacks without one (env AWS_REGION, AWS_DEFAULT_REGION)")
 	})
 	grouped(fs, groupOutput, func(fs *pflag.FlagSet) {
-		fs.BoolVarP(&g.Verbose, "verbose", "v", false, "show values in full, unchanged stacks, starts and IDs")
-		fs.BoolP("quiet", "q", false, "no progress: only questions, warnings, failures and results")
+		fs.BoolVarP(&g.Verbose, "verbose", "v", false, "show full values, unchanged stacks, generated outputs, start events and IDs")
+		fs.BoolP("quiet", "q", false, "hide progress; print only prompts, warnings, errors and results")
 	})
 }
 
@@ -110,7 +110,7 @@ func (g *globalFlags) choose(fs *pflag.FlagSet) error {
 // check completes the flags from the environment and refuses values that mean nothing.
 func (g *globalFlags) check(getenv func(string) string) error {
 	if g.SandboxSpeed < 0 {
-		return usage("--sandbox-speed can't be negative", "0 is instant, 1 is real time, 60 is a minute a second")
+		return usage("--sandbox-speed can't be negative", "0 is instant, 1 is real time, and 60 simulates a minute in a second.")
 	}
 	if err := cmp.Or(g.checkRoles(), g.checkAccounts(getenv)); err != nil {
 		return err
@@ -137,11 +137,11 @@ type appFlags struct {
 
 func (a *appFlags) register(fs *pflag.FlagSet) {
 	grouped(fs, groupApp, func(fs *pflag.FlagSet) {
-		fs.StringVarP(&a.App, "app", "a", "", "`command` that runs the app, or directory of a ready assembly (env SLIPWAY_APP, \"app\" in cdk.json)")
+		fs.StringVarP(&a.App, "app", "a", "", "`command` that runs the app, or directory of a cloud assembly (env SLIPWAY_APP, \"app\" in cdk.json)")
 		fs.StringArrayVarP(&a.Context, "context", "c", nil, "context for the app as `key=value`; may be repeated")
 		fs.StringVarP(&a.Output, "output", "o", "", "`directory` that the app writes its assembly to (default \"cdk.out\")")
-		fs.BoolVar(&a.Strict, "strict", false, "refuse when a construct has left a warning")
-		fs.BoolVar(&a.IgnoreErrors, "ignore-errors", false, "go on although a construct has left an error")
+		fs.BoolVar(&a.Strict, "strict", false, "fail if a construct reports a warning")
+		fs.BoolVar(&a.IgnoreErrors, "ignore-errors", false, "continue even if a construct reports an error")
 	})
 }
 
@@ -162,12 +162,12 @@ func (s *selectionFlags) register(fs *pflag.FlagSet, others string) {
 
 // validationFlag adds --disable-validation to a command that plans a deploy.
 func validationFlag(fs *pflag.FlagSet, into *bool) {
-	fs.BoolVar(into, "disable-validation", false, "only warn of values that AWS does not allow as far as is known")
+	fs.BoolVar(into, "disable-validation", false, "treat schema validation errors as warnings")
 }
 
 // fallbackFlag adds --no-cfn-fallback to a command that plans a deploy.
 func fallbackFlag(fs *pflag.FlagSet, into *bool) {
-	fs.BoolVar(into, "no-cfn-fallback", false, "don't look in CloudFormation for exports and outputs that no record has")
+	fs.BoolVar(into, "no-cfn-fallback", false, "don't look in CloudFormation for exports and outputs that are not in Slipway's state")
 }
 
 // jsonFlag adds --json to a command.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/timeleft"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -32,10 +32,10 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 		if errors.Is(err, errInterrupted) {
 			env.streams.Notice("Interrupted: no longer waiting for run %s.", runID)
 			if plane.Capabilities().Reports != nil {
-				env.streams.Notice("The control plane goes on with it. `slipway runs watch %s` follows it.", runID)
+				env.streams.Notice("The control plane continues it. Follow it with `slipway runs watch %s`.", runID)
 				return err
 			}
-			env.streams.Notice("What is in flight ends by itself. The next %s of the stack settles what this run has left, then goes on.", c.command)
+			env.streams.Notice("AWS finishes the operations in progress. The next %s of the stack recovers this run and continues.", c.command)
 		}
 		return err
 	}
@@ -58,7 +58,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 func (env *environment) follower(plane Plane, title string, expect views.Expectation, plans ...plan.StackView) (*views.Follower, views.ProgressView) {
 	forecast := timeleft.New(plane.Log(), plans)
 	view := env.streams.Progress(title, expect, forecast.Estimate)
-	views.SetStacks(view, stacknames.OfPlans(plans))
+	views.SetStacks(view, addrs.OfPlans(plans))
 	env.warned = shownWarnings{}
 	renderers := []views.Renderer{forecast, view, env.warned}
 	if env.reports.wanted {

@@ -14,24 +14,26 @@ import (
 func newForceUnlock(env *environment, global *globalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "force-unlock STACK",
-		Short: "Remove the lock of a stack whose owner is dead",
-		Long: `Force-unlock removes the lock of a stack, whoever holds it. Use it only when its owner is dead: two
-deploys of one stack at a time can lose track of resources. A dead run of Slipway itself needs no unlocking,
-the next deploy settles it. STACK is the stack's name.`,
+		Short: "Remove a stack's lock after its owner has stopped",
+		Long: `Force-unlock removes the lock of a stack, regardless of who holds it. Use it only if the owner is no longer running,
+because two concurrent deploys of one stack can lose track of resources.
+
+It is meant for the locks of other tools, such as cdkd. The next deploy recovers an interrupted Slipway run by itself,
+and "slipway cancel" stops a running one.`,
 		Example:           `  slipway force-unlock guestbook-web --local`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
+			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
 				states := statesOf(plane)
-				locks, err := env.scope.locks(ctx, states, args[0])
-				if err := cmp.Or(err, unambiguous(args[0], identities(locks))); err != nil {
+				locks, err := env.scope.locks(ctx, states, stack)
+				if err := cmp.Or(err, unambiguous(stack, identities(locks))); err != nil {
 					return err
 				}
 				var held *state.StandingLock
 				if len(locks) > 0 {
-					if err := env.scope.oneAccount(ctx, states, args[0], locks); err != nil {
+					if err := env.scope.oneAccount(ctx, states, stack, locks); err != nil {
 						return err
 					}
 					if held, err = states.Of(locks[0]).ForceUnlock(ctx); err != nil {
@@ -41,7 +43,7 @@ the next deploy settles it. STACK is the stack's name.`,
 				if held == nil {
 					return diag.Diagnostics{{
 						Severity: diag.Error,
-						Summary:  fmt.Sprintf("stack %q is not locked", args[0]),
+						Summary:  fmt.Sprintf("stack %q is not locked", stack),
 						Detail:   "there is no lock of that name" + env.scope.String(),
 						Next:     "Check the name: `slipway state list` shows the stacks and their locks.",
 					}}
@@ -50,7 +52,7 @@ the next deploy settles it. STACK is the stack's name.`,
 				if locks[0].Account != states.Account() || env.scope.account != "" {
 					where.account = locks[0].Account
 				}
-				env.streams.Text("Unlocked stack %s%s, which was held by %s.", args[0], where, holder(*held))
+				env.streams.Text("Unlocked stack %s%s, which was held by %s.", stack, where, holder(*held))
 				return nil
 			})
 		},
@@ -64,7 +66,7 @@ func holder(l state.StandingLock) string {
 	}
 	who := l.Owner
 	if who == "" {
-		who = "somebody who left no name"
+		who = "an unknown owner"
 	}
 	if l.Operation != "" {
 		who += " for " + l.Operation

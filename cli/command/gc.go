@@ -18,36 +18,37 @@ func newGC(env *environment, global *globalFlags) *cobra.Command {
 	f := &gcFlags{OlderThan: 30 * oneDay}
 	cmd := &cobra.Command{
 		Use:   "gc",
-		Short: "Find published assets, or runs, that no stack needs",
-		Long: `Gc lists the files and container images that are older than --older-than and that nothing needs. Nothing is deleted
-without --delete.
+		Short: "Find and delete unused assets or old runs",
+		Long: `Gc lists the files and container images that are older than --older-than and no longer in use. It deletes them only
+with --delete.
 
-Each deploy records the assets of its stack. Gc keeps those of deployed stacks, retained resources, rollbacks, saved plans
-and open rollouts. While a stack has no such record, because cdkd or an earlier release deployed it last, gc keeps everything.
+Each deploy records the assets of its stack. Gc keeps those of deployed stacks, retained resources, rollbacks, saved
+plans and open rollouts. If cdkd or an earlier release deployed a stack last, its assets are not known, and gc keeps
+everything.
 
-It looks at the storage that "slipway bootstrap --assets" or cdkd created for the region, or at that of --local. It leaves
-the storage of cdk bootstrap alone, because CloudFormation's stacks use that too.
+It checks the storage that "slipway bootstrap --assets" or cdkd created for the region, or that of --local. It never
+touches the storage of cdk bootstrap, because CloudFormation stacks use that too.
 
-With --runs it looks at runs that have ended, and at the templates that were uploaded for them. It spares the run that
-has last changed each stack, and those that a lock, a rollback journal or a rollout names. A control plane does this
-by itself every day.`,
-		Example: `  # What could go?
+With --runs it checks finished runs and their uploaded templates instead. It keeps the last run that changed each
+stack, and the runs that a lock, a rollback journal or a rollout refers to. A control plane does this every day.
+To delete only the events of one stack, use "slipway events prune".`,
+		Example: `  # List unused assets
   slipway gc --direct
 
-  # Delete what nobody has needed for a quarter
+  # Delete unused assets and runs that are older than 90 days
   slipway gc --older-than 90d --delete --yes --direct
   slipway gc --runs --older-than 90d --delete --yes --direct`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.OlderThan < oneDay {
-				return usage("--older-than must be at least 1 day", "An asset is published before a record names it.")
+				return usage("--older-than must be at least 1 day", "A deploy publishes an asset before it saves the state that refers to it.")
 			}
 			return env.withPlane(cmd.Context(), global, func(plane Plane) error { return env.collect(cmd.Context(), plane, *f) })
 		},
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.Var(age{value: &f.OlderThan, inDays: true}, "older-than", "keep what is younger than `AGE`: days (30, 30d) or a duration (720h)")
-		fs.BoolVar(&f.Runs, "runs", false, "old runs, in place of assets")
+		fs.Var(duration{value: &f.OlderThan, bareDays: true, inDays: true}, "older-than", "keep everything newer than `AGE`, such as 30d or 720h; a number alone means days")
+		fs.BoolVar(&f.Runs, "runs", false, "find old runs instead of assets")
 		fs.BoolVar(&f.Delete, "delete", false, "delete what was found")
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 	})
@@ -76,7 +77,7 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 	published := plane.Capabilities().Published
 	if published == nil {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the records of stacks are out of reach here", Detail: "without them nobody knows which assets are needed", Next: "Add --direct.",
+			Severity: diag.Error, Summary: "gc needs the state of the stacks, which callers of a control plane can't read", Detail: "the state says which assets are in use", Next: "Add --direct.",
 		}}
 	}
 	storage, err := published(ctx)
@@ -84,7 +85,7 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 		return err
 	}
 	if len(storage) == 0 {
-		env.streams.Notice("The state bucket names no storage for assets in this region: there is nothing that gc may look at.")
+		env.streams.Notice("The state bucket names no asset storage in this region, so gc has nothing to check.")
 	}
 	objects, now := plane.States().Objects, env.clock.Now()
 	found, err := unused.Find(ctx, objects, storage, now.Add(-f.OlderThan), now)
@@ -102,8 +103,8 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 		}
 		if len(found.Locked) > 0 {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: "somebody works on a stack", Detail: "there is " + found.Locked[0] + "; what it deploys may need what is not in a record yet",
-				Next: "Try again when it has ended.",
+				Severity: diag.Error, Summary: "a stack is locked", Detail: "there is " + found.Locked[0] + "; the run in progress may need assets that are not in the state yet",
+				Next: "Try again when that run has ended.",
 			}}
 		}
 		doc = views.NewUnused(found)
@@ -126,11 +127,11 @@ func (env *environment) approveDeletion(ctx context.Context, f gcFlags, doc view
 	}
 	if !env.streams.InTerminal {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "approval is needed, and nobody can be asked", Detail: fmt.Sprintf("standard input is not a terminal, and %d assets would be deleted", len(doc.Unused)),
-			Next: "Look at them without --delete, then repeat the command with --yes.",
+			Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: fmt.Sprintf("standard input is not a terminal, and %d assets would be deleted", len(doc.Unused)),
+			Next: "Review them without --delete, then repeat the command with --yes.",
 		}}
 	}
-	yes, err := env.streams.Ask(ctx, fmt.Sprintf("Delete %d assets for good?", len(doc.Unused)))
+	yes, err := env.streams.Ask(ctx, fmt.Sprintf("Delete %d assets permanently?", len(doc.Unused)))
 	if err == nil && !yes {
 		err = diag.Errorf("nothing was deleted", "it was not approved")
 	}

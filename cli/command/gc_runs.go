@@ -13,17 +13,17 @@ import (
 // collectRuns finds what old runs have left, and deletes it where that is asked for.
 func (env *environment) collectRuns(ctx context.Context, plane Plane, f gcFlags) error {
 	if f.OlderThan < retention.Youngest {
-		return usage("--older-than must be at least 2 days with --runs", "A younger run is what keeps its upload from being deployed twice.")
+		return usage("--older-than must be at least 2 days with --runs", "Recent runs prevent their uploads from being deployed twice.")
 	}
 	if plane.Capabilities().Reports != nil {
-		return usage("a control plane deletes its old runs and uploads itself", "Its parameters JournalDays and UploadDays say when. Add --direct for the runs of --direct.")
+		return usage("a control plane deletes its old runs and uploads itself", "Its parameters JournalDays and UploadDays set the retention. To clean up the runs of --direct, add --direct.")
 	}
 	old, err := retention.Find(ctx, plane.States().Objects, plane.Log(), env.clock.Now(), f.OlderThan)
 	if err != nil {
 		return err
 	}
 	if f.Delete && !f.Yes && len(old.Runs)+len(old.Templates) > 0 {
-		if err := env.confirm(ctx, "Delete "+views.OldRuns(old.Found)+", for good?"); err != nil {
+		if err := env.confirm(ctx, "Delete "+views.OldRuns(old.Found)+" permanently?"); err != nil {
 			return err
 		}
 	}

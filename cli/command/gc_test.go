@@ -206,7 +206,7 @@ func TestAnAgeIsDaysOrADuration(t *testing.T) {
 		"30": 30 * oneDay, "30d": 30 * oneDay, "720h": 30 * oneDay, "1h30m": 90 * time.Minute, "0": 0, "-1": -oneDay, "9999999999": mostDays * oneDay,
 	} {
 		var got time.Duration
-		if err := (age{value: &got}).Set(text); err != nil || got != want {
+		if err := (duration{bareDays: true, value: &got}).Set(text); err != nil || got != want {
 			t.Errorf("%s is %s, want %s: %v", text, got, want, err)
 		}
 	}
@@ -215,6 +215,6 @@ func TestAnAgeIsDaysOrADuration(t *testing.T) {
 		for _, text := range []string{"30", "30d", "720h"} {
 			k.does(command+" --older-than "+text, exitDone)
 		}
-		k.does(command+" --older-than 4w", exitFailed, "30d or 720h")
+		k.does(command+" --older-than 4w", exitFailed, "such as 30d, 12h")
 	}
 }

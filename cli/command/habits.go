@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -39,9 +39,9 @@ func (h *habitFlags) register(cmd *cobra.Command, dryRun *bool) {
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
 		fs.StringVar(&h.Progress, "progress", "", "bar or events")
 		fs.BoolVar(dryRun, "no-execute", false, "--dry-run")
-		fs.BoolP("force", "f", false, "a deploy looks at every resource anyway")
+		fs.BoolP("force", "f", false, "has no effect; a deploy always compares every resource")
 		for _, name := range []string{"hotswap", "hotswap-fallback"} {
-			fs.Bool(name, false, "a deploy calls the services directly anyway, and changes only what differs")
+			fs.Bool(name, false, "deploy, but ask before deleting or replacing a stateful resource")
 		}
 	})
 }
@@ -118,12 +118,12 @@ func (env *environment) writeOutputs(ctx context.Context, plane Plane, stacks []
 			continue
 		}
 		all[names.Key(stack)] = o.Outputs
-		if !stacknames.Of(names.Named(stack.Name)...).SeveralAccounts() {
+		if !addrs.Of(names.Named(stack.Name)...).SeveralAccounts() {
 			all[stack.Name] = o.Outputs
 		}
 	}
 	if err := saveJSON(path, all); err != nil {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: "the outputs could not be written", Detail: err.Error(), Next: "The stacks are deployed: `slipway state show STACK` has their outputs."}}
+		return diag.Diagnostics{{Severity: diag.Error, Summary: "the outputs could not be written", Detail: err.Error(), Next: "The stacks are deployed. `slipway outputs STACK` prints their outputs."}}
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func helpText(cmd *cobra.Command) string {
 		b.WriteString(cmd.UseLine() + "\n")
 	}
 	if len(cmd.Aliases) > 0 {
-		b.WriteString("\nAlso called\n  " + strings.Join(cmd.Aliases, ", ") + "\n")
+		b.WriteString("\nAliases\n  " + strings.Join(cmd.Aliases, ", ") + "\n")
 	}
 	if cmd.HasExample() {
 		b.WriteString("\nExamples\n" + strings.Trim(cmd.Example, "\n") + "\n")
@@ -33,7 +33,7 @@ func helpText(cmd *cobra.Command) string {
 	commandsHelp(&b, cmd)
 	flagsHelp(&b, cmd)
 	if cmd.HasAvailableSubCommands() {
-		b.WriteString("\n`" + cmd.CommandPath() + " COMMAND --help` tells more about a command.\n")
+		b.WriteString("\n`" + cmd.CommandPath() + " COMMAND --help` describes a command.\n")
 	}
 	return b.String()
 }
@@ -82,6 +82,9 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 		if f.Value.Type() == "bool" {
 			// pflag appends "[=true|false]" to every value with the method IsBoolFlag, which would fill the help with it.
 			shown.Value = struct{ pflag.Value }{f.Value}
+		}
+		if f.DefValue == "0s" {
+			shown.DefValue = "0" // pflag hides "0s" only for its own type of duration
 		}
 		sets[heading].AddFlag(&shown)
 	}

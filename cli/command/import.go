@@ -3,10 +3,13 @@ package command
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/mapping"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 )
@@ -24,16 +27,17 @@ func newImport(env *environment, global *globalFlags) *cobra.Command {
 	f := &importFlags{}
 	cmd := &cobra.Command{
 		Use:   "import [STACK]",
-		Short: "Take existing resources, or a CloudFormation stack, into a stack",
-		Long: `Import records resources that exist as those of the app, all of them or none, and changes nothing about them.
-Without flags it finds those that the template gives a name. Where one is not as the template says, the properties
-are listed, and the next deploy sends them. A resource that another stack has is refused.
+		Short: "Import existing resources, or migrate a CloudFormation stack",
+		Long: `Import adds existing resources to a stack's state, and does not change them. Either all of them are imported or none.
+Without flags it finds the resources that have a custom name in the template. If a resource differs from the template,
+import lists the properties, and the next deploy updates them. A resource that belongs to another stack is refused:
+use "slipway refactor" to move it. The opposite of import is "slipway orphan".
 
 ID is a logical ID, NESTED/ID in a nested stack, or a construct path. VALUE is a physical ID, a name, an ARN, or
 tag:KEY=VALUE. A mapping file is {"ID": "VALUE"}, or as cdk import writes it: {"ID": {"BucketName": "logs"}}.
 
---migrate-from-cloudformation records a whole stack as CloudFormation has deployed it, with its nested stacks, has
-all resources retained, and deletes the old stack. It needs the values of NoEcho parameters. If it is interrupted,
+--migrate-from-cloudformation imports a whole CloudFormation stack with its nested stacks. It sets every resource to
+Retain, and then deletes the CloudFormation stack. It needs the values of NoEcho parameters. If it is interrupted,
 run it again.`,
 		Example: `  slipway import Data --dry-run --local
   slipway import Data --resource Logs6819BB44=my-logs --resource Data/Jobs=tag:team=shop
@@ -44,15 +48,18 @@ run it again.`,
 			if err != nil {
 				return err
 			}
-			return env.changeOwners(cmd.Context(), global, args, f.ownershipFlags, t, question)
+			return env.changeOwners(cmd.Context(), global, args, f.ownershipFlags, t, question, func(_ Plane, d desired) error {
+				in, _ := t.input.(tasks.ImportInput) // a migration names no resources
+				return resolveImports(env.declaredResources(d.asm, d.stacks), in.Resources)
+			})
 		},
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringArrayVar(&f.Resources, "resource", nil, "import a resource as `ID=VALUE`; may be repeated")
 		fs.StringVarP(&f.Mapping, "resource-mapping", "m", "", "JSON `FILE` with resources to import")
 		fs.StringArrayVar(&f.Tags, "tag", nil, "find resources by the tag `KEY=VALUE`; may be repeated")
-		fs.BoolVar(&f.Auto, "auto", false, "find the other resources by their names")
-		fs.BoolVar(&f.Migrate, "migrate-from-cloudformation", false, "take the stack over from CloudFormation")
+		fs.BoolVar(&f.Auto, "auto", false, "also find the other resources by their custom names")
+		fs.BoolVar(&f.Migrate, "migrate-from-cloudformation", false, "migrate the whole stack from CloudFormation")
 	})
 	handoverFlags(cmd, &f.handover)
 	f.register(cmd)
@@ -67,9 +74,9 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 	case f.Migrate && f.handover.Abort:
 		return taskCall{command: tasks.Migrate, input: f.handover}, "Leave these with CloudFormation?", nil
 	case f.Migrate:
-		return taskCall{command: tasks.Migrate, input: f.handover}, "Take these over, and delete the stack in CloudFormation?", nil
+		return taskCall{command: tasks.Migrate, input: f.handover}, "Migrate these, and delete the stack in CloudFormation?", nil
 	case f.handover != tasks.HandoverInput{}:
-		return t, "", usage("--abort and --cfn-stack-name belong to --migrate-from-cloudformation", "Pass that too.")
+		return t, "", usage("--abort and --cfn-stack-name belong to --migrate-from-cloudformation", "Add that flag.")
 	}
 	resources := mapping.Resources{}
 	if err := readMapping(ctx, f.Mapping, resources.AddFile); err != nil {
@@ -83,4 +90,23 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 		return t, "", usage(err.Error(), "`slipway import --help` has examples.")
 	}
 	return taskCall{command: tasks.Import, input: tasks.ImportInput{Resources: resources, Tags: tags, ByName: f.Auto || !selects}}, "Import these?", nil
+}
+
+// resolveImports changes the keys of a mapping to logical IDs.
+func resolveImports(declared []addrs.Resource, resources map[string]tasks.Selector) error {
+	for _, address := range slices.Sorted(maps.Keys(resources)) {
+		r, ok, err := addrs.Find(declared, address)
+		if err != nil {
+			return err
+		}
+		if !ok || r.Relative() == address {
+			continue
+		}
+		if _, twice := resources[r.Relative()]; twice {
+			return usage(r.Relative()+" is named twice, once as "+address, "Name each resource once.")
+		}
+		resources[r.Relative()] = resources[address]
+		delete(resources, address)
+	}
+	return nil
 }

@@ -72,9 +72,9 @@ func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runI
 	case err != nil:
 		say("It could not be cancelled: " + err.Error() + ".")
 	default:
-		say("Nothing new begins. What is in flight is brought to its end and saved; nothing is undone.")
+		say("Operations in progress will finish and be saved. No new ones start, and nothing is rolled back.")
 	}
-	say("Press Ctrl-C again to leave at once.")
+	say("Press Ctrl-C again to exit at once.")
 	select {
 	case <-done:
 	case <-again:

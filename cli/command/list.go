@@ -21,8 +21,8 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 		Use:     "list [STACK…]",
 		Aliases: []string{"ls"},
 		Short:   "List the app's stacks",
-		Long: `List synthesizes the app and lists its stacks, dependencies first. It shows what the app defines;
-"slipway state list" shows what is deployed.`,
+		Long: `List synthesizes the app and lists its stacks, dependencies first. To list the deployed stacks instead, use
+"slipway state list".`,
 		Example: `  slipway list
   slipway list --long "Prod/*"`,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -37,7 +37,7 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 				stacks := asm.Stacks
 				if len(args) > 0 || global.Account != "" {
 					opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true, Account: global.Account}
-					if stacks, _, err = assembly.Select(asm, args, opts); err != nil {
+					if stacks, _, err = assembly.Select(asm, args, env.atHome(opts)); err != nil {
 						return err
 					}
 				}
@@ -54,7 +54,7 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 		},
 	}
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
-		fs.BoolVarP(&f.Long, "long", "l", false, "with names, environments and dependencies")
+		fs.BoolVarP(&f.Long, "long", "l", false, "also show stack names, environments and dependencies")
 	})
 	jsonFlag(cmd, &f.JSON, "print the stacks as one JSON document")
 	f.app.register(cmd.Flags())

@@ -17,7 +17,7 @@ import (
 const defaultPlane = ""
 
 func localOnly() error {
-	return usage("this program is built for --local alone", "`make build` builds the whole one.")
+	return usage("this build supports only --local", "`make build` builds the full program.")
 }
 
 func openDirect(context.Context, globalFlags) (Plane, error) { return nil, localOnly() }

@@ -61,6 +61,10 @@ type environment struct {
 	warned shownWarnings
 	// settings are those of cdk.json that are in effect.
 	settings appliedSettings
+	// global and app say how to run the app to look up an address, and addressed is the result.
+	global    *globalFlags
+	app       appFlags
+	addressed *addressedApp
 	// ownOutput is set while watch runs an app.
 	ownOutput *ownOutput
 	// interrupts tells of a second Ctrl-C; nil where nobody can press it.

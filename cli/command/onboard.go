@@ -31,15 +31,16 @@ func newOnboard(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "onboard",
 		Short: "Prepare an account for deploys: execution role and asset storage",
-		Long: `Onboard prepares an AWS account so that a control plane, or --direct from another account, can deploy to it. Run it with
-that account's credentials. It needs neither CloudFormation nor cdk bootstrap.
+		Long: `Onboard prepares an AWS account so that a control plane, or --direct from another account, can deploy to it. Run it
+with that account's credentials. It needs neither CloudFormation nor cdk bootstrap.
+To install the control plane itself, use "slipway bootstrap".
 
 It creates an execution role, and asset storage in each region. It shows the changes and asks first.
 Then it prints the rule to add to the control plane's admission policy.
 
-The role gets the policies that you name, and permission to publish assets. Each region gets two pairs of a bucket and an image
-repository: Slipway's own, which cdk gc does not delete from, and one with the names that CDK apps publish to, unless
-cdk bootstrap has created that. With --qualifier it gets only the pair with that qualifier.
+The role gets the policies that you name, and permission to publish assets. Each region gets two pairs of a bucket and
+an image repository: Slipway's own, which cdk gc does not delete from, and one with the names that CDK apps
+publish to, unless cdk bootstrap has created that. With --qualifier it gets only the pair with that qualifier.
 
 Repeat the command to add a region or change the role. A setting that you leave out keeps its value.
 
@@ -57,7 +58,7 @@ Repeat the command to add a region or change the role. A setting that you leave 
   # Only asset storage, in two regions
   slipway onboard --assets-only --asset-region eu-west-1 --asset-region us-east-1
 
-  # Undo it
+  # Remove the role and the empty storage
   slipway onboard --profile prod --destroy`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -91,11 +92,11 @@ Repeat the command to add a region or change the role. A setting that you leave 
 		fs.StringArrayVar(&f.PlaneRoles, "control-plane-roles", nil, "`pattern` for the names of the control plane's function roles, if its stack has a name of your own; may be repeated")
 		fs.StringArrayVar(&f.Regions, "asset-region", nil, "`region` that gets asset storage (default: the current region); may be repeated")
 		fs.StringVar(&f.Qualifier, "qualifier", "", "work only on the storage with this `qualifier` (default: slipway, and that of cdk.json or hnb659fds)")
-		fs.BoolVar(&f.AssetsOnly, "assets-only", false, "work on the asset storage only, and leave the role alone")
+		fs.BoolVar(&f.AssetsOnly, "assets-only", false, "change only the asset storage, not the role")
 		fs.BoolVar(&f.Destroy, "destroy", false, "delete the role, and the storage that is empty")
 		fs.BoolVar(&f.DeleteAssets, "delete-assets", false, "with --destroy: also delete storage that contains assets")
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
-		fs.BoolVar(&f.DryRun, "dry-run", false, "stop after it is shown what would be done")
+		fs.BoolVar(&f.DryRun, "dry-run", false, "show the changes and stop")
 	})
 	jsonFlag(cmd, &f.JSON, "print one JSON document")
 	return cmd
@@ -112,7 +113,7 @@ func (f *onboardFlags) complete(g globalFlags) error {
 	case f.DeleteAssets && !f.Destroy:
 		return usage("--delete-assets needs --destroy", "")
 	case f.AssetsOnly && strings.Join(forRole, "") != "":
-		return usage("--assets-only does not go with the flags that configure the role", "Leave out --assets-only to create the role too.")
+		return usage("--assets-only can't be combined with the flags that configure the role", "Leave out --assets-only to create the role too.")
 	}
 	f.Plane = g.Plane
 	f.RoleName = cmp.Or(f.RoleName, onboarding.DefaultRoleName(g.Plane))

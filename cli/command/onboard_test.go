@@ -59,7 +59,7 @@ const onboardForPlane = "--trust 111122223333 --execution-policy arn:aws:iam::44
 func TestOnboardChangesNothingForBadInputOrWithoutApproval(t *testing.T) {
 	writes := emptyAccount(t)
 	for args, want := range map[string]string{
-		"":                                     "nobody could assume the execution role",
+		"":                                     "no principal could assume the execution role",
 		"--trust 111122223333":                 "--execution-policy",
 		"--trust prod":                         `"prod" is not a valid account ID`,
 		"--trust-principal *":                  "not a valid principal",
@@ -69,7 +69,7 @@ func TestOnboardChangesNothingForBadInputOrWithoutApproval(t *testing.T) {
 		"--role-name a:b":                      "not a valid role name",
 		"--assets-only --asset-region a,b":     "not a valid region",
 		"--assets-only --qualifier UPPER":      "not a valid qualifier",
-		"--assets-only --trust 111122223333":   "--assets-only does not go with",
+		"--assets-only --trust 111122223333":   "--assets-only can't be combined with",
 		"--delete-assets":                      "needs --destroy",
 		"--local":                              "does not work with --local",
 		onboardForPlane:                        "repeat the command with --yes",

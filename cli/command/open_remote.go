@@ -13,6 +13,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/smithy-go/logging"
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/internal/descriptor"
@@ -79,7 +80,8 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 
 // awsConfig is the caller's configuration of AWS: environment, profile, instance, as every tool for AWS finds it.
 func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
-	var opts []func(*config.LoadOptions) error
+	// The SDK would print its own warnings, such as one about a response body that it could not drain, between the progress lines.
+	opts := []func(*config.LoadOptions) error{config.WithLogger(logging.Nop{})}
 	if g.Region != "" {
 		opts = append(opts, config.WithRegion(g.Region))
 	}
@@ -96,16 +98,16 @@ func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
 // reachable tells whether there is an account to look for a control plane in.
 func reachable(ctx context.Context, cfg aws.Config) error {
 	if cfg.Region == "" {
-		return noControlPlane("no AWS region is configured here, so there is nowhere to look for one")
+		return noControlPlane("no AWS region is configured")
 	}
 	if cfg.Credentials == nil {
-		return noControlPlane("no AWS credentials are configured here, so there is nowhere to look for one")
+		return noControlPlane("no AWS credentials are configured")
 	}
 	if _, err := cfg.Credentials.Retrieve(ctx); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		return noControlPlane("no AWS credentials can be had here, so there is nowhere to look for one")
+		return noControlPlane("no AWS credentials could be loaded")
 	}
 	return nil
 }
@@ -114,8 +116,8 @@ func reachable(ctx context.Context, cfg aws.Config) error {
 func noControlPlane(why string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error,
-		Summary:  "no control plane is recorded here",
-		Detail:   why + "; a deploy runs in a control plane in your AWS account, with --direct against your account from this machine, or with --local against a simulated AWS",
-		Next:     "`slipway bootstrap` makes a control plane. Add --direct to deploy to AWS with your own credentials, or --local (or set SLIPWAY_LOCAL=1) to use the simulated AWS: it needs no account.",
+		Summary:  "no control plane was found",
+		Detail:   why + "; without --direct or --local, commands run in a control plane in your AWS account",
+		Next:     "Add --direct to deploy to AWS with your own credentials, or --local (or set SLIPWAY_LOCAL=1) to use the simulated AWS, which needs no account. `slipway bootstrap` installs a control plane.",
 	}}
 }

@@ -27,15 +27,26 @@ func (f *ownershipFlags) register(cmd *cobra.Command) {
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 }
 
-// changeOwners carries out such a command on stacks of the app.
-func (env *environment) changeOwners(ctx context.Context, global *globalFlags, stacks []string, f ownershipFlags, t taskCall, question string) error {
+// resolver turns the resource addresses in the input of a task into those that the run takes.
+type resolver func(Plane, desired) error
+
+// changeOwners runs such a command on stacks of the app. resolve may be nil.
+func (env *environment) changeOwners(ctx context.Context, global *globalFlags, stacks []string, f ownershipFlags, t taskCall, question string, resolve resolver) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		several := t.command == tasks.Refactor
 		d, err := env.desired(ctx, plane, stacks, *global, f.app, selectionFlags{All: several && len(stacks) == 0, Exclusively: !several}, f.values)
 		if err != nil {
 			return err
 		}
-		t.asm, t.stacks, t.parameters, t.options.SkipAssets = d.asm, d.stacks, d.parameters, true
+		if resolve != nil {
+			if err := resolve(plane, d); err != nil {
+				return err
+			}
+		}
+		t.asm, t.stacks, t.parameters, t.options.Tags, t.options.SkipAssets = d.asm, d.stacks, d.parameters, d.tags, true
+		if t.command == tasks.Import {
+			return changeRecords(ctx, env, plane, t, f.task, question, views.Imports)
+		}
 		return changeRecords(ctx, env, plane, t, f.task, question, views.Edits)
 	})
 }
@@ -43,8 +54,8 @@ func (env *environment) changeOwners(ctx context.Context, global *globalFlags, s
 // handoverFlags registers the flags of a way from or to CloudFormation.
 func handoverFlags(cmd *cobra.Command, in *tasks.HandoverInput) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.StringVar(&in.Name, "cfn-stack-name", "", "`NAME` of the stack in CloudFormation, if it is another one")
-		fs.BoolVar(&in.Abort, "abort", false, "take back what an interrupted run has begun")
+		fs.StringVar(&in.Name, "cfn-stack-name", "", "`NAME` of the CloudFormation stack, if it differs")
+		fs.BoolVar(&in.Abort, "abort", false, "roll back an interrupted migration")
 	})
 }
 
@@ -58,7 +69,7 @@ func readMapping(ctx context.Context, path string, read func([]byte) error) erro
 		err = read(body)
 	}
 	if err != nil {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: "the mapping " + path + " can't be read", Detail: err.Error(), Next: "--help shows its form."}}
+		return diag.Diagnostics{{Severity: diag.Error, Summary: "the mapping " + path + " can't be read", Detail: err.Error(), Next: "--help describes the format."}}
 	}
 	return nil
 }

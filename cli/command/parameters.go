@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
+	"github.com/slipway-cdk/slipway/internal/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -24,12 +26,14 @@ import (
 type parameterFlags struct {
 	Values []string
 	File   string
+	// home is where the stacks go that name no account or region.
+	home diagnosis.Home
 }
 
 func (f *parameterFlags) register(fs *pflag.FlagSet) {
 	grouped(fs, groupRun, func(fs *pflag.FlagSet) {
 		fs.StringArrayVar(&f.Values, "parameters", nil, "value of a template parameter as `[STACK:]KEY=VALUE`; may be repeated")
-		fs.StringVar(&f.File, "parameters-file", "", "JSON `FILE` with values of template parameters")
+		fs.StringVar(&f.File, "parameters-file", "", "JSON `FILE` with parameter values, also in the formats of CloudFormation and CodePipeline")
 	})
 }
 
@@ -42,13 +46,22 @@ type given struct {
 }
 
 // resolve says which value each parameter of each stack gets: by Stack.ID and parameter name. Every value has to
-// fit a parameter of one of the stacks, and no parameter may get two.
-func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (map[string]map[string]string, error) {
-	list, err := f.read(ctx)
-	if err != nil || len(list) == 0 {
-		return nil, err
+// fit a parameter of one of the stacks, and no parameter may get two. tags are those of a file in CodePipeline's format.
+func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (values map[string]map[string]string, tags map[string]string, err error) {
+	list, err := f.readFlags()
+	if err != nil {
+		return nil, nil, err
+	}
+	inFile, tags, err := f.readFile(ctx, stacks)
+	if list = append(list, inFile...); err != nil || len(list) == 0 {
+		return nil, tags, err
 	}
 	for i, g := range list {
+		if addrs.ParseStack(g.stack).Account != "" {
+			opts := assembly.SelectOptions{Exclusively: true, Home: f.home.Account, HomeRegion: f.home.Region}
+			list[i].meant, _, _ = assembly.Select(&assembly.Assembly{Stacks: stacks}, []string{g.stack}, opts) // assign reports an unknown stack
+			continue
+		}
 		// A value for one account's stack must not reach the stack of that name in another account.
 		named, _ := g.stacks(stacks) // assign reports an unknown stack
 		if g.stack == "" || len(named) < 2 {
@@ -57,10 +70,11 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 		if list[i].meant, err = assembly.InOneAccount(g.stack, named, ""); err != nil {
 			problem := diag.From(err)
 			problem[0].Summary += ", so " + g.from + " can't give it a value by that name"
-			return nil, problem
+			return nil, nil, problem
 		}
 	}
-	return assign(list, stacks)
+	values, err = assign(list, stacks)
+	return values, tags, err
 }
 
 // assign is resolve for values that have been read.
@@ -130,7 +144,7 @@ func (g given) stacks(all []*assembly.Stack) ([]*assembly.Stack, *diag.Diagnosti
 	d := diag.Diagnostic{
 		Severity: diag.Error, Summary: "unknown stack " + g.stack + " in " + g.from,
 		Detail: "it is not among the selected ones: " + strings.Join(names, ", "),
-		Next:   "Name a stack that this command works on, or none for all of them.",
+		Next:   "Name a selected stack, or leave out the stack to set the parameter in all of them.",
 	}
 	if best := template.Closest(g.stack, names); best != "" {
 		d.Detail = "did you mean " + best + "?"
@@ -154,8 +168,8 @@ func (g given) unknown(known []string) diag.Diagnostic {
 	return d
 }
 
-// read collects the values of both flags.
-func (f parameterFlags) read(ctx context.Context) ([]given, error) {
+// readFlags reads the values of --parameters.
+func (f parameterFlags) readFlags() ([]given, error) {
 	var list []given
 	for i, text := range f.Values {
 		left, value, found := strings.Cut(text, "=")
@@ -167,18 +181,23 @@ func (f parameterFlags) read(ctx context.Context) ([]given, error) {
 			d := diag.Diagnostic{Severity: diag.Error, Summary: "--parameters takes KEY=VALUE or STACK:KEY=VALUE", Next: "For example: --parameters Size=3"}
 			if found || len(f.Values) > 1 {
 				// What stands there is not quoted: it may be a value whose key was forgotten.
-				d.Detail = "number " + strconv.Itoa(i+1) + " is neither"
+				d.Detail = "number " + strconv.Itoa(i+1) + " has neither form"
 			}
 			return nil, diag.Diagnostics{d}
 		}
 		list = append(list, given{stack: stack, key: key, value: value, from: "--parameters"})
 	}
+	return list, nil
+}
+
+// readFile reads the file of --parameters-file.
+func (f parameterFlags) readFile(ctx context.Context, stacks []*assembly.Stack) (list []given, tags map[string]string, err error) {
 	if f.File == "" {
-		return list, nil
+		return nil, nil, nil
 	}
 	body, err := input.FileOrPipe(ctx, f.File, limits.Settings)
 	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+		return nil, nil, context.Cause(ctx)
 	}
 	if err == nil {
 		body, err = input.JSON(body)
@@ -188,16 +207,39 @@ func (f parameterFlags) read(ctx context.Context) ([]given, error) {
 		err = fmt.Errorf("%s: %w", f.File, err)
 	}
 	if err != nil {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the parameters file can't be read", Detail: err.Error(), Next: "Give --parameters-file a JSON file."}}
+		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the parameters file can't be read", Detail: err.Error(), Next: "Give --parameters-file a JSON file."}}
 	}
-	more, problem := parseParameters(body)
+	// A key "Parameters" means the stack of that name if there is one.
+	if _, noSuchStack := (given{stack: "Parameters"}).stacks(stacks); noSuchStack != nil {
+		if body, tags, err = fromCodePipeline(f.File, body); err != nil {
+			return nil, nil, err
+		}
+	}
+	list, problem := parseParameters(body)
 	if problem != "" {
-		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the parameters file " + f.File + " does not have the form of one", Detail: problem,
-			Next: `It is {"Key": "Value"}, {"Stack": {"Key": "Value"}}, or CloudFormation's [{"ParameterKey": …, "ParameterValue": …}].`,
+		return nil, nil, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the parameters file " + f.File + " has an unknown format", Detail: problem,
+			Next: `Use {"Key": "Value"}, {"Stack": {"Key": "Value"}}, CloudFormation's [{"ParameterKey": …, "ParameterValue": …}] or CodePipeline's {"Parameters": {…}}.`,
 		}}
 	}
-	return append(list, more...), nil
+	return list, tags, nil
+}
+
+// fromCodePipeline returns the parameters and the tags of a CodePipeline template configuration file. It returns any other file unchanged.
+func fromCodePipeline(path string, body []byte) (parameters []byte, tags map[string]string, err error) {
+	var file map[string]json.RawMessage
+	otherKey := func(key string) bool { return key != "Parameters" && key != "Tags" && key != "StackPolicy" }
+	if json.Unmarshal(body, &file) == nil && bytes.HasPrefix(file["Parameters"], []byte("{")) && !slices.ContainsFunc(slices.Collect(maps.Keys(file)), otherKey) {
+		if file["StackPolicy"] != nil {
+			return nil, nil, usage("the parameters file "+path+" has a StackPolicy, which Slipway can't enforce",
+				"Remove it, and protect the resources with a plan policy. `slipway plan --help` describes --policy.")
+		}
+		if file["Tags"] != nil && json.Unmarshal(file["Tags"], &tags) != nil {
+			return nil, nil, usage("the Tags in the parameters file "+path+" are not an object of strings", `Write them as {"Tags": {"team": "shop"}}.`)
+		}
+		body = file["Parameters"]
+	}
+	return body, tags, nil
 }
 
 // parseParameters reads the plain JSON of a parameters file. The problem never quotes it, and neither does a JSON error.

@@ -46,10 +46,12 @@ func newPlan(env *environment, global *globalFlags) *cobra.Command {
 	var fail, asJSON bool
 	cmd := &cobra.Command{
 		Use:   "plan [STACK…]",
-		Short: "Keep what a deploy would do in a file, to deploy just that",
-		Long: `Plan shows what a deploy with these flags would change, and keeps it in a file: JSON without secrets.
-"slipway deploy --plan FILE" deploys it from the same cloud assembly without asking. It refuses when a
-record, a template, a parameter or a value of another stack has changed since.
+		Short: "Save a plan for deploy --plan",
+		Long: `Plan shows what a deploy with these flags would change, and saves it as JSON without secrets.
+"slipway show FILE" prints the saved plan. "slipway deploy --plan FILE" deploys it from the same cloud assembly
+without asking, unless the state, a template, a parameter or a value of another stack has changed since.
+
+Use plan when the review and the deploy are separate steps. For a quick look, use "slipway diff".
 
 A policy is an expression in CEL that is evaluated for every stack. True or an empty list allows the
 plan. False refuses it, and so does a list of changes, reasons or {logicalId, reason} objects.
@@ -68,15 +70,16 @@ This policy refuses to delete data:
   changes.filter(c, c.stateful && !c.retain && c.action in ["delete", "replace"])`,
 		Example: `  # Plan in one job, deploy after the review in another
   slipway plan --all -o plan.json --policy keep-data.cel --local
+  slipway show plan.json
   slipway deploy --plan plan.json --local`,
 	}
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
-		fs.StringVarP(&out, "out", "o", "", "keep the plan in `FILE`")
+		fs.StringVarP(&out, "out", "o", "", "save the plan in `FILE`")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&fail, "fail", false, "exit with 1 when there are differences")
 	})
-	jsonFlag(cmd, &asJSON, "print the plan as one JSON document, as the file has it")
+	jsonFlag(cmd, &asJSON, "print the plan as one JSON document, in the format of the file")
 	beforeDeploy(env, global, cmd, func(ctx context.Context, plane Plane, d desired, c change) error {
 		file, err := env.planFile(ctx, plane, d, c)
 		if err != nil {

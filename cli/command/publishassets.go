@@ -20,9 +20,11 @@ func newPublishAssets(env *environment, global *globalFlags) *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "publish-assets [STACK…]",
-		Short: "Publish files and container images, and deploy nothing",
-		Long: `Publish-assets brings what stacks need beside their templates to where these expect it: files, zipped
-directories, container images. What is there is neither built nor sent. No stack is touched, and nothing is asked.`,
+		Short: "Publish files and container images without deploying",
+		Long: `Publish-assets publishes the files, zipped directories and container images of stacks. It skips assets that are
+already published, changes no stack, and asks for no approval.
+
+"slipway deploy" publishes assets by itself. Use this command to do it in a separate step of a pipeline.`,
 		Example: `  # Publish the assets of all stacks, then deploy without looking for them again
   slipway publish-assets --all --direct
   slipway deploy --all --skip-assets --direct
@@ -73,14 +75,14 @@ directories, container images. What is there is neither built nor sent. No stack
 			})
 		},
 	}
-	f.selection.register(cmd.Flags(), "what they depend on")
+	f.selection.register(cmd.Flags(), "their dependencies")
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) { buildFlag(fs, &f.BuildImages) })
-	jsonFlag(cmd, &f.JSON, "print what has become of each asset as one JSON document")
+	jsonFlag(cmd, &f.JSON, "print the result for each asset as one JSON document")
 	f.app.register(cmd.Flags())
 	return cmd
 }
 
 // buildFlag is --build.
 func buildFlag(fs *pflag.FlagSet, into *bool) {
-	fs.BoolVar(into, "build", false, "with --local: fail where a container image can't be built")
+	fs.BoolVar(into, "build", false, "with --local: fail if a container image can't be built")
 }

@@ -1,11 +1,18 @@
 package command
 
 import (
+	"context"
+	"slices"
+	"strings"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/mapping"
 	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func newRefactor(env *environment, global *globalFlags) *cobra.Command {
@@ -14,13 +21,14 @@ func newRefactor(env *environment, global *globalFlags) *cobra.Command {
 	var moves []string
 	cmd := &cobra.Command{
 		Use:   "refactor [STACK…]",
-		Short: "Keep resources that have another logical ID or stack",
-		Long: `Refactor lets recorded resources follow constructs that were renamed or moved, so that the next deploy keeps them.
-All records change or none, and nothing in AWS does. Without a STACK it looks at all.
+		Short: "Rename or move resources without replacing them",
+		Long: `Refactor updates the state after you have renamed or moved constructs, so that the next deploy keeps their resources.
+It changes either all stacks or none, and nothing in AWS. Without a STACK it checks all stacks. To rename one logical
+ID without the app, use "slipway state mv".
 
-A resource that the app has lost is taken for a new one when both have the same fixed name or the same properties,
-and no third one has. Name other pairs with --move, or in a file: {"STACK.ID": "STACK.ID"}, or the override file of
-cdk refactor. A nested stack is named PARENT~LOGICALID.`,
+It pairs a removed resource with a new one if only these two have the same custom name or the same properties.
+Name other pairs with --move, or in a file: {"STACK.ID": "STACK.ID"}, or the override file of cdk refactor.
+--move also takes construct paths. A nested stack is named PARENT~LOGICALID.`,
 		Example: `  slipway refactor --dry-run --local
   slipway refactor --move Web.TableCD117FA1=Data.Entries3E0F8A2B --yes`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -32,20 +40,70 @@ cdk refactor. A nested stack is named PARENT~LOGICALID.`,
 				return err
 			}
 			for _, pair := range moves {
-				m, err := mapping.Move(pair)
-				if err != nil {
-					return usage(err.Error(), "`slipway refactor --help` has examples.")
+				from, to, _ := strings.Cut(pair, "=")
+				m := tasks.Move{From: strings.TrimSpace(from), To: strings.TrimSpace(to)}
+				if m.From == "" || m.To == "" {
+					return checkMove(pair)
 				}
 				in.Moves = append(in.Moves, m)
 			}
-			return env.changeOwners(cmd.Context(), global, args, *f, taskCall{command: tasks.Refactor, input: in}, "Move these?")
+			ctx := cmd.Context()
+			return env.changeOwners(ctx, global, args, *f, taskCall{command: tasks.Refactor, input: in}, "Move these?", func(plane Plane, d desired) error {
+				return env.resolveMoves(ctx, plane, d, in.Moves)
+			})
 		},
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.StringArrayVar(&moves, "move", nil, "move a resource as `STACK.ID=STACK.ID`; may be repeated")
+		fs.StringArrayVar(&moves, "move", nil, "move a resource, as `STACK.ID=STACK.ID` or with construct paths; may be repeated")
 		fs.StringVar(&file, "override-file", "", "JSON `FILE` with resources to move")
-		fs.BoolVar(&in.Only, "only-mapped", false, "move nothing else")
+		fs.BoolVar(&in.Only, "only-mapped", false, "move only the resources that you name")
 	})
 	f.register(cmd)
 	return cmd
+}
+
+func checkMove(pair string) error {
+	if _, err := mapping.Move(pair); err != nil {
+		return usage(err.Error(), "Give each side as STACK.ID, or as a construct path that `slipway diff` shows. FROM must be deployed, and TO must be in the app.")
+	}
+	return nil
+}
+
+// resolveMoves changes both sides of each move to "Stack.LogicalID". The source is looked up in the state, and the target in the app.
+func (env *environment) resolveMoves(ctx context.Context, plane Plane, d desired, moves []tasks.Move) error {
+	isPlain := func(address string) bool {
+		stack, _, ok := strings.Cut(address, ".")
+		return ok && slices.ContainsFunc(d.stacks, func(s *assembly.Stack) bool { return s.Name == state.OutermostStack(stack) })
+	}
+	var sources []string
+	for _, m := range moves {
+		if !isPlain(m.From) {
+			sources = append(sources, m.From)
+		}
+	}
+	deployed, declared := env.readResources(ctx, plane, d.stacks, sources).list, env.declaredResources(d.asm, d.stacks)
+	for i := range moves {
+		m := &moves[i]
+		for _, side := range []struct {
+			address *string
+			list    []addrs.Resource
+		}{{&m.From, deployed}, {&m.To, declared}} {
+			if isPlain(*side.address) {
+				continue
+			}
+			// A resource can't move to another account or region, so the source's narrow the search for the target.
+			here := scope{account: m.Account, region: m.Region}
+			r, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(side.list), func(r addrs.Resource) bool { return !here.has(r.Stack) }), *side.address)
+			if err != nil {
+				return err
+			}
+			if ok {
+				*side.address, m.Account, m.Region = r.Stack.Name+"."+r.LogicalID, r.Stack.Account, r.Stack.Region
+			}
+		}
+		if err := checkMove(m.From + "=" + m.To); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -9,11 +9,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/rehearsal"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func newRehearse(env *environment, global *globalFlags) *cobra.Command {
@@ -21,18 +23,20 @@ func newRehearse(env *environment, global *globalFlags) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "rehearse [STACK…]",
-		Short: "Play a deploy without touching anything: its waves, its time, what is in its way",
-		Long: `Rehearse plans a deploy from what is deployed now, and plays it with the times that AWS typically takes,
-without those of assets. It looks for fixed names that are taken, which is exit code 1, and warns of default
-quotas that would be passed. The next deploy of the same changes from this machine says how close it came.`,
+		Short: "Estimate a deploy's duration, and check names and quotas",
+		Long: `Rehearse plans a deploy and simulates it with the times that AWS typically takes, not counting assets. It changes
+nothing. It exits with 1 if a custom name is already in use, and warns if the deploy would exceed a default quota.
+The next deploy of the same changes from this machine reports how accurate the estimate was.
+
+Use rehearse before a large or first deploy. To see the changes property by property, use "slipway diff".`,
 		Example: `  # How long will it take, and why?
   slipway rehearse Prod/Web --local
 
-  # What would be undone if the service did not come up?
+  # What would be rolled back if the service failed to start?
   slipway rehearse Prod/Web --fail-at Service9571FDD8 --local`,
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.StringVar(&failAt, "fail-at", "", "let the resource `[STACK/]ID` fail, and play the rollback")
+		fs.StringVar(&failAt, "fail-at", "", "simulate a failure of the resource `[STACK/]ID` or construct path, and the rollback")
 	})
 	jsonFlag(cmd, &asJSON, "print the rehearsal as one JSON document")
 	beforeDeploy(env, global, cmd, func(ctx context.Context, plane Plane, d desired, c change) error {
@@ -41,7 +45,11 @@ quotas that would be passed. The next deploy of the same changes from this machi
 		if err != nil {
 			return err
 		}
-		r, err := rehearsal.Play(rehearsal.Input{Plan: p.views, Options: c.options, Latency: sandbox.Latency, FailAt: failAt})
+		failing, err := resolveFailAt(p.views, d, failAt)
+		if err != nil {
+			return err
+		}
+		r, err := rehearsal.Play(rehearsal.Input{Plan: p.views, Options: c.options, Latency: sandbox.Latency, FailAt: failing})
 		if err != nil {
 			return err
 		}
@@ -62,6 +70,32 @@ quotas that would be passed. The next deploy of the same changes from this machi
 	return cmd
 }
 
+// resolveFailAt returns the address of --fail-at as the rehearsal takes it.
+func resolveFailAt(plans []plan.StackView, d desired, address string) (string, error) {
+	var changed []addrs.Resource
+	for _, v := range plans {
+		stack, outermost := addrs.Planned(v), addrs.Planned(v)
+		outermost.Name = state.OutermostStack(stack.Name)
+		path := ""
+		if i := position(d.stacks, outermost); i < len(d.stacks) {
+			path = d.stacks[i].DisplayName
+		}
+		for _, c := range v.Changes {
+			if c.LogicalID == address {
+				return address, nil
+			}
+			if c.Leftover == "" {
+				changed = append(changed, addrs.Resource{Stack: stack, StackPath: path, LogicalID: c.LogicalID, Path: c.ConstructPath})
+			}
+		}
+	}
+	r, ok, err := addrs.Find(changed, address)
+	if !ok {
+		return address, err
+	}
+	return addrs.OfPlans(plans).Label(r.Stack) + "/" + r.LogicalID, nil
+}
+
 // rehearsalFile is where the rehearsal of a plan waits for its deploy.
 func rehearsalFile(key string) (string, error) {
 	dir, err := os.UserCacheDir()
@@ -74,7 +108,7 @@ func (env *environment) keepRehearsal(list []plan.StackView, r rehearsal.Rehears
 		err = saveJSON(path, r)
 	}
 	if err != nil {
-		env.streams.Notice("The prediction is not kept for the deploy: %v", err)
+		env.streams.Notice("The estimate could not be saved for the deploy: %v", err)
 	}
 }
 

@@ -177,12 +177,12 @@ var documents = map[string]struct {
 	shape    any
 	commands []string
 }{
-	"result":    {views.ResultDocument{}, []string{"deploy", "destroy", "rollback", "bootstrap", "runs watch"}},
+	"result":    {views.ResultDocument{}, []string{"deploy", "watch", "destroy", "rollback", "bootstrap", "runs watch"}},
 	"started":   {views.StartedDocument{}, nil}, // with --detach
 	"failure":   {views.FailureDocument{}, nil},
 	"event":     {runlog.Event{}, nil}, // a line of --json-into
 	"diff":      {views.DiffDocument{}, []string{"diff"}},
-	"plan":      {planfile.File{}, []string{"plan"}},
+	"plan":      {planfile.File{}, []string{"plan", "show"}},
 	"rehearsal": {rehearsal.Rehearsal{}, []string{"rehearse"}},
 	"stacks":    {[]views.StackEntry{}, []string{"list"}},
 	"synth":     {synthDocument{}, []string{"synth"}},
@@ -209,7 +209,7 @@ var documents = map[string]struct {
 	"rollouts":  {[]story.Summary{}, []string{"rollout list"}},
 	"rollout":   {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel"}},
 	"schemas":   {[]views.SchemaEntry{}, []string{"schema"}},
-	"outputs":   {map[string]map[string]any{}, nil}, // --outputs-file
+	"outputs":   {map[string]map[string]any{}, []string{"outputs"}}, // and --outputs-file
 	"version":   {version{}, []string{"version"}},
 }
 

@@ -63,7 +63,7 @@ func TestARollbackOfNamedStacksNeedsNoRecords(t *testing.T) {
 	if err != nil || len(stacks) != 2 || stacks[1].Name != "api" || stacks[1].Region != "eu-west-1" || stacks[1].Account == "" {
 		t.Errorf("%+v, %v", stacks, err)
 	}
-	if _, err := (scope{}).journaled(context.Background(), plane, nil); err == nil || !strings.Contains(err.Error(), "no stack was named") {
+	if _, err := (scope{}).onlyJournaled(context.Background(), plane, false); err == nil || !strings.Contains(err.Error(), "no stack was named") {
 		t.Errorf("%v", err)
 	}
 }
@@ -96,7 +96,7 @@ func TestAnUploadIsShownWhereverItIsMade(t *testing.T) {
 	if code := execute(t.Context(), env, []string{"deploy", "--app", planeAssembly(t), "--parameters", "StateBucketName=b", "--dry-run", "--json"}); code != exitDone {
 		t.Fatalf("exit code %d:\n%s%s", code, out.String(), errs.String())
 	}
-	if want := "Uploading 40 MB…\nUploading 40 MB: 100 % are there\n"; errs.String() != want {
+	if want := "Uploading 40 MB…\nUploading 40 MB: 100 % done\n"; errs.String() != want {
 		t.Errorf("standard error reads %q", errs.String())
 	}
 	if strings.Contains(out.String(), "Uploading") {

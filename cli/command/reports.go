@@ -21,8 +21,8 @@ import (
 
 // The commands that have a plan to report, and those that have a run.
 var (
-	reportPlans = []string{"plan", "diff", "deploy", "destroy", "rollback"}
-	reportRuns  = []string{"deploy", "destroy", "rollback", "runs watch"}
+	reportPlans = []string{"plan", "diff", "deploy", "watch", "destroy", "rollback"}
+	reportRuns  = []string{"deploy", "watch", "destroy", "rollback", "runs watch"}
 )
 
 // reports tell a pipeline what a command has done. They are written when it has ended, however it has.
@@ -104,17 +104,17 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 }
 
 // quoting are the commands that quote templates and services for people on standard output. Others may print a file there.
-var quoting = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
+var quoting = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "events", "runs show", "state show", "rollout show", "diagnose", "drift"})
 
 // prepare refuses, before anything is touched, a report that could not be written. It empties the files: none is left from before.
 func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error) {
 	detach, _ := cmd.Flags().GetBool("detach")
 	if detach && r.junit+r.trace != "" {
-		return usage("--junit and --trace need the command to stay until the run has ended", "Leave out --detach, or give them to `slipway runs watch`.")
+		return usage("--junit and --trace can't be written if the command returns before the run ends", "Leave out --detach, or give them to `slipway runs watch`.")
 	}
-	if watch, _ := cmd.Flags().GetBool("watch"); watch || cmd.Name() == "deploy" && cmd.CalledAs() == "watch" {
+	if watch, _ := cmd.Flags().GetBool("watch"); watch || cmd.CommandPath() == "slipway watch" {
 		if r.junit+r.trace+r.gitlab != "" {
-			return usage("--junit, --trace and --gitlab-report are about one run", "Leave out --watch.")
+			return usage("--junit, --trace and --gitlab-report describe a single run", "Leave out --watch.")
 		}
 		return nil
 	}
@@ -130,7 +130,7 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 			continue
 		}
 		if r.files[path] != nil {
-			return usage("two reports can't both be "+path, "Give each a file of its own.")
+			return usage("two reports can't both be "+path, "Use a separate file for each.")
 		}
 		if err = os.MkdirAll(filepath.Dir(path), 0o755); err == nil {
 			r.files[path], err = os.Create(path)

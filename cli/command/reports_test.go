@@ -45,7 +45,7 @@ func TestAFailedDeployIsReportedInEveryWay(t *testing.T) {
 	printed{t, out.text + log}.has("## [error]x").lacks("##[")
 	printed{t, annotation}.has("line/Twin::create <b>Twin ##[error]x failed%0A").lacks("\n::")
 	p.file("summary.md").has("slipway deploy: FAILED", "&lt;b&gt;Twin").lacks("<b>")
-	p.file("out/junit.xml").has(`name="create &lt;b&gt;Twin ##[error]x"`, "<failure", `<skipped message="it depends on Twin`, "delete First (undo)")
+	p.file("out/junit.xml").has(`name="create &lt;b&gt;Twin ##[error]x"`, "<failure", `<skipped message="it depends on Twin`, "delete First (rollback)")
 	p.file("plan.json").has(`"create": 4`)
 	p.file("trace.json").has(`"name":"deploy line"`, `"error.type"`)
 
@@ -87,7 +87,7 @@ func TestAReportThatCantBeMadeIsRefusedBeforeAnything(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--junit .":                 "can't be written",
 		"--junit a --trace a":       "can't both be a",
-		"--trace grpc://":           "no URL with http://",
+		"--trace grpc://":           "not an http:// or https:// URL",
 		"--junit a --detach":        "Leave out --detach",
 		"--gitlab-report a --watch": "Leave out --watch",
 	} {

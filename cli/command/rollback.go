@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -32,33 +32,45 @@ func newRollback(env *environment, global *globalFlags) *cobra.Command {
 	f := &rollbackFlags{}
 	cmd := &cobra.Command{
 		Use:   "rollback [STACK…]",
-		Short: "Undo what failed deploys have done to stacks",
-		Long: `Rollback undoes what deploys that failed or were interrupted have left, newest first: created resources
-are deleted, updated ones are updated back, of replaced ones the old half is taken up again. It goes by the
-stack's rollback journal, which Slipway and cdkd share, and needs no app. It may be repeated: what has been undone
-already is left alone. A deletion can't be undone, and says so.
+		Short: "Roll back failed or interrupted deploys",
+		Long: `Rollback reverts the changes of failed or interrupted deploys, newest first. It deletes created resources, restores
+updated ones, and switches back to the original resource after a replacement. It can't restore a deleted resource, and
+reports that. To revert a deploy that succeeded, deploy the previous version instead.
 
-STACK is the stack's name; without one the only stack that has a journal is meant. What is left behind makes
-the result PARTIAL, and what could not be undone stays in the journal for another try.`,
-		Example: `  # Undo the last failed deploy of a stack
+It reads the stack's rollback journal, which Slipway and cdkd share, and needs no app. It is safe to run again.
+Without a STACK it rolls back the only stack that has changes to revert. If a resource is left behind, the result is
+PARTIAL. Changes that could not be reverted stay in the journal for another attempt.`,
+		Example: `  # Roll back the last failed deploy of a stack
   slipway rollback guestbook-web --local
 
-  # See what would be undone
+  # See what would be rolled back
   slipway rollback guestbook-web --dry-run --local
 
-  # Also take back what the failed operations may have changed, but leave one resource as it is
+  # Also revert partial changes of failed operations, but skip one resource
   slipway rollback guestbook-web --revert-failed --orphan TableCD117FA1 --yes --local`,
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				stacks, err := env.scope.journaled(ctx, plane, args)
+				stacks, err := env.eachStack(ctx, plane, args, scope.journaled)
+				if len(args) == 0 {
+					stacks, err = env.scope.onlyJournaled(ctx, plane, f.RevertFailed)
+				}
 				if err != nil {
 					return err
 				}
 				if len(stacks) == 0 {
 					return env.nothingToRollBack(args, f.change.JSON)
+				}
+				deployed := env.readResources(ctx, plane, stacks, f.Orphans)
+				for i, address := range f.Orphans {
+					if deployed.isLiteral(address) {
+						continue
+					}
+					if f.Orphans[i], err = sharedLogicalID(deployed.list, "--orphan", address); err != nil {
+						return err
+					}
 				}
 				return env.change(ctx, plane, nil, stacks, f.change, change{
 					command: runlog.CommandRollback,
@@ -72,40 +84,61 @@ the result PARTIAL, and what could not be undone stays in the journal for anothe
 	}
 	f.change.register(cmd, "rollback")
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&f.RevertFailed, "revert-failed", false, "also take back what failed operations may have changed")
-		fs.StringArrayVar(&f.Orphans, "orphan", nil, "leave the resource with this `LOGICALID` as it is; may be repeated")
-		fs.BoolVar(&f.Force, "force", false, "give up what can't be undone because a secret is not kept: it stays as it is")
+		fs.BoolVar(&f.RevertFailed, "revert-failed", false, "also revert partial changes of the operations that failed")
+		fs.StringArrayVar(&f.Orphans, "orphan", nil, "skip the resource with this `LOGICALID` or construct path; may be repeated")
+		fs.BoolVar(&f.Force, "force", false, "skip changes that can't be reverted because a previous secret value is not stored")
 	})
 	return cmd
 }
 
-// journaled finds the stacks to roll back: the named ones that have a rollback journal, or the only one that has.
-func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
-	can := plane.Capabilities()
-	if can.Reports != nil {
-		return s.named(ctx, plane, names)
-	}
-	if can.SettleDead != nil {
-		// An interrupted deploy has no journal before it is settled.
-		if err := can.SettleDead(ctx); err != nil {
+// journals lists the stacks that have a rollback journal.
+func (s scope) journals(ctx context.Context, plane Plane) ([]runlog.StateAddress, error) {
+	if recoverDead := plane.Capabilities().SettleDead; recoverDead != nil {
+		// An interrupted deploy has no journal before it is recovered.
+		if err := recoverDead(ctx); err != nil {
 			return nil, err
 		}
 	}
 	states := statesOf(plane)
-	journals, err := s.list(ctx, states, states.ListJournals, "")
+	return s.list(ctx, states, states.ListJournals, "")
+}
+
+// onlyJournaled returns the only stack that has something to roll back, or none. The journal of a stack that was rolled back completely
+// still lists the operations that failed, which matter only to --revert-failed.
+func (s scope) onlyJournaled(ctx context.Context, plane Plane, revertFailed bool) ([]*assembly.Stack, error) {
+	if plane.Capabilities().Reports != nil {
+		return s.named(ctx, plane, nil)
+	}
+	journals, err := s.journals(ctx, plane)
+	journals = slices.DeleteFunc(journals, func(at runlog.StateAddress) bool {
+		if state.OutermostStack(at.Name) != at.Name {
+			return true // a nested stack is rolled back with its parent
+		}
+		j, _, unread := statesOf(plane).Of(at).LoadJournal(ctx) // the run reports a journal that can't be read
+		incomplete := func(seg state.Segment) bool {
+			return seg.Reason != state.ReasonRollbackClean || len(seg.Operations) > 0
+		}
+		return !revertFailed && unread == nil && len(j.Segments) > 0 && !slices.ContainsFunc(j.Segments, incomplete)
+	})
+	if err != nil || len(journals) == 0 {
+		return nil, err
+	}
+	if slices.ContainsFunc(journals, func(at runlog.StateAddress) bool { return at.Name != journals[0].Name }) {
+		return nil, severalJournals(identities(journals))
+	}
+	return []*assembly.Stack{stackAt(journals[0].StackRef)}, unambiguous(journals[0].Name, identities(journals))
+}
+
+// journaled returns those of the named stacks that have a rollback journal.
+func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
+	if plane.Capabilities().Reports != nil {
+		return s.named(ctx, plane, names)
+	}
+	journals, err := s.journals(ctx, plane)
 	if err != nil {
 		return nil, err
 	}
-	if len(names) == 0 { // a nested stack is rolled back with the one around it
-		journals = slices.DeleteFunc(journals, func(at runlog.StateAddress) bool { return state.OutermostStack(at.Name) != at.Name })
-		if slices.ContainsFunc(journals, func(at runlog.StateAddress) bool { return at.Name != journals[0].Name }) {
-			return nil, severalJournals(identities(journals))
-		}
-		if len(journals) == 0 {
-			return nil, nil
-		}
-		return []*assembly.Stack{stackAt(journals[0].StackRef)}, unambiguous(journals[0].Name, identities(journals))
-	}
+	states := statesOf(plane)
 	var stacks []*assembly.Stack
 	for _, name := range names {
 		found := slices.DeleteFunc(slices.Clone(journals), func(at runlog.StateAddress) bool { return at.Name != name })
@@ -130,7 +163,7 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 func (s scope) named(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
 	if len(names) == 0 {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "no stack was named", Detail: "which stacks can be rolled back is in their records, which callers of a control plane can't read",
+			Severity: diag.Error, Summary: "no stack was named", Detail: "callers of a control plane can't read the rollback journals, so Slipway can't choose a stack",
 			Next: "Name the stacks.",
 		}}
 	}
@@ -147,13 +180,13 @@ func (s scope) named(ctx context.Context, plane Plane, names []string) ([]*assem
 
 func severalJournals(refs []runlog.StackRef) error {
 	var list []string
-	names := stacknames.Of(refs...)
+	names := addrs.Of(refs...)
 	for _, ref := range refs {
 		list = append(list, fmt.Sprintf("%s (%s)", ref.Name, names.Environment(ref)))
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "several stacks can be rolled back", Detail: strings.Join(list, ", "),
-		Next: "Name the ones that you mean.",
+		Next: "Name the stacks to roll back.",
 	}}
 }
 
@@ -163,9 +196,9 @@ func (env *environment) nothingToRollBack(names []string, asJSON bool) error {
 		return views.WriteJSON(env.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}})
 	}
 	if len(names) == 0 {
-		env.streams.Text("There is nothing to roll back: no deploy here has failed without being undone.")
+		env.streams.Text("There is nothing to roll back: no failed deploy has left changes.")
 		return nil
 	}
-	env.streams.Text("There is nothing to roll back in %s: its last deploy has succeeded, or was undone.", strings.Join(names, ", "))
+	env.streams.Text("There is nothing to roll back in %s: its last deploy succeeded or was rolled back.", strings.Join(names, ", "))
 	return nil
 }

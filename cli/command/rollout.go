@@ -17,19 +17,19 @@ import (
 func newRollout(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rollout",
-		Short: "Take one version through environments, in stages",
-		Long: `A rollout follows a flow definition, which says in which stages and steps a version goes to its environments, and
-where somebody has to approve. Steps for the stacks of an app are built in; drivers in Starlark add others.
+		Short: "Deploy one version to several environments, in stages",
+		Long: `A rollout deploys one version of an app to several environments. A flow file defines its stages, steps and approvals.
+Steps that deploy stacks are built in, and Starlark drivers add others. For a single environment, use "slipway deploy".
 
-A ROLLOUT is the id of one, its last digits, or "latest".`,
+ROLLOUT is a rollout ID, its last digits, or "latest".`,
 		Example: `  slipway rollout run flow.yaml --environments environments.yaml --local
   slipway rollout approve latest --local`,
 	}
 	subcommandsOnly(cmd)
 	cmd.AddCommand(newRolloutValidate(env, global), newRolloutAssemble(env), newRolloutRun(env, global),
 		newRolloutList(env, global), newRolloutShow(env, global), newRolloutWatch(env, global), newRolloutCancel(env, global),
-		newRolloutDecide(env, global, order.Approve, "Let a rollout go on that waits for approval"),
-		newRolloutDecide(env, global, order.Reject, "End a rollout that waits for approval"))
+		newRolloutDecide(env, global, order.Approve, "Approve a rollout that is waiting for approval"),
+		newRolloutDecide(env, global, order.Reject, "Reject a rollout that is waiting for approval"))
 	return cmd
 }
 

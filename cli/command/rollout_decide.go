@@ -17,19 +17,19 @@ func newRolloutDecide(env *environment, global *globalFlags, result, short strin
 	cmd := &cobra.Command{
 		Use:   result + " ROLLOUT",
 		Short: short,
-		Long: short + `. The first answer stands, and is recorded with who has given it.
-"slipway rollout show" tells what is asked.`,
+		Long: short + `. The first decision is final, and is recorded with your name.
+"slipway rollout show" prints the request.`,
 		Example: `  slipway rollout ` + result + ` latest --comment "seen in staging" --local`,
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&d.Comment, "comment", "", "`TEXT` to record with the decision")
-		fs.StringVar(&d.Reply, "reply", "", "answer the request with this reply `CHANNEL` and no other (default: the open one)")
+		fs.StringVar(&d.Reply, "reply", "", "decide only the request with this reply `CHANNEL` (default: the open request)")
 	})
 	return env.aboutRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 		switch {
 		case d.Reply != "":
 		case r.Approval == nil:
-			return usage("rollout "+r.ID+" waits for no approval: it is "+r.Status, "`slipway rollout watch "+r.ID+" --until-approval` returns when it does.")
+			return usage("rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway rollout watch "+r.ID+" --until-approval` returns when it does.")
 		default:
 			d.Reply = r.Approval.Reply
 		}
@@ -45,9 +45,9 @@ func newRolloutDecide(env *environment, global *globalFlags, result, short strin
 func newRolloutCancel(env *environment, global *globalFlags) *cobra.Command {
 	return env.aboutRollout(&cobra.Command{
 		Use:   "cancel ROLLOUT",
-		Short: "End a rollout: finish what is in flight, begin nothing new",
-		Long: `Cancel asks a rollout to end. Its run is cancelled, its step and stage are reported as failed, and nothing is undone.
-It returns at once.`,
+		Short: "Stop a rollout after its current operations",
+		Long: `Cancel stops a rollout. Its current run is cancelled, its step and stage are reported as failed, and nothing is
+rolled back. The command returns at once.`,
 		Example: `  slipway rollout cancel latest --local`,
 	}, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 		if err := p.Capabilities().Rollouts.Cancel(ctx, r.ID, caller(env.getenv)); err != nil {

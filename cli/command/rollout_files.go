@@ -43,7 +43,7 @@ func readPolicies(ctx context.Context, names []string) ([]order.Policy, error) {
 		if !strings.HasPrefix(name, "arn:") {
 			p = order.Policy{Name: filepath.Base(name), Language: strings.TrimPrefix(strings.ToLower(filepath.Ext(name)), ".")}
 			if p.Language != order.CEL && p.Language != order.Rego {
-				return nil, usage(name+" is no policy", "--policy takes a file .cel or .rego, or the ARN of a function.")
+				return nil, usage(name+" is not a valid policy", "--policy takes a .cel or .rego file, or the ARN of a function.")
 			}
 			source, err := readText(ctx, name)
 			if err != nil {

@@ -34,9 +34,9 @@ func (f *flowFlags) register(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Environments, "environments", "", "`FILE` with account, region, role and parameters of each environment")
 		fs.StringArrayVar(&f.Parameters, "parameters", nil, "value of a template parameter as `ENVIRONMENT/[STACK:]KEY=VALUE`; may be repeated")
 		fs.StringVar(&f.VersionSet, "version-set", "", "`FILE` with the versions, for drivers and policies (default: the app's templates)")
-		fs.StringArrayVar(&f.Policies, "policy", nil, "`POLICY` for every boundary: a file .cel or .rego, or the ARN of a function; may be repeated")
+		fs.StringArrayVar(&f.Policies, "policy", nil, "`POLICY` that decides whether the rollout may continue: a .cel or .rego file, or the ARN of a function; may be repeated")
 		fs.StringArrayVar(&f.Functions, "function", nil, "let steps call `NAME=TARGET`, the ARN of a function or a program; may be repeated")
-		fs.StringArrayVar(&f.Repeatable, "repeatable", nil, "call the function `NAME` again where a crash has left its outcome unknown")
+		fs.StringArrayVar(&f.Repeatable, "repeatable", nil, "the function `NAME` is idempotent: call it again if a crash left its outcome unknown")
 	})
 }
 
@@ -82,7 +82,7 @@ func (f *flowFlags) functions() (map[string]order.Function, error) {
 	}
 	for _, name := range f.Repeatable {
 		if _, ok := functions[name]; !ok {
-			return nil, usage("--repeatable names "+name+", and no --function does", "")
+			return nil, usage("--repeatable names "+name+", which no --function defines", "")
 		}
 	}
 	return functions, nil
@@ -140,7 +140,7 @@ func assignAccount(o *order.Order, account string) error {
 		for _, other := range targets {
 			if other.Place == t.Place && other.Environment != t.Environment && !t.Placed && !other.Placed {
 				return usage(fmt.Sprintf("the environments %s and %s would have the same stack %s", t.Environment, other.Environment, t.Place.Name),
-					"Say where each of them is with --environments.")
+					"Set the account or region of each with --environments.")
 			}
 		}
 		where["account"] = account
@@ -169,9 +169,9 @@ func (f *flowFlags) values(o *order.Order) (map[string][]given, error) {
 	}
 	for _, text := range f.Parameters {
 		name, rest, _ := strings.Cut(text, "/")
-		list, err := parameterFlags{Values: []string{rest}}.read(context.Background())
+		list, err := parameterFlags{Values: []string{rest}}.readFlags()
 		if err != nil || order.Members(o.Environments, name) == nil {
-			return nil, usage("--parameters takes ENVIRONMENT/KEY=VALUE or ENVIRONMENT/STACK:KEY=VALUE, with an environment that there is", "For example: --parameters staging/Size=3")
+			return nil, usage("--parameters takes ENVIRONMENT/KEY=VALUE or ENVIRONMENT/STACK:KEY=VALUE, where ENVIRONMENT is one of the rollout's environments", "For example: --parameters staging/Size=3")
 		}
 		values[name] = append(values[name], list...)
 	}

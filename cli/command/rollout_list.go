@@ -18,7 +18,7 @@ func newRolloutList(env *environment, global *globalFlags) *cobra.Command {
 		Use:               "list",
 		Aliases:           []string{"ls"},
 		Short:             "List the rollouts, newest first",
-		Long:              `List shows the rollouts, newest first, and where each one stands.`,
+		Long:              `List shows the rollouts with their status, newest first.`,
 		Example:           `  slipway rollout list --limit 5 --local`,
 		Args:              noArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -61,9 +61,10 @@ func newestRollouts(ctx context.Context, p Plane, limit int) ([]story.Summary, e
 
 func newRolloutShow(env *environment, global *globalFlags) *cobra.Command {
 	return env.aboutRollout(&cobra.Command{
-		Use:     "show ROLLOUT",
-		Short:   "Show the events of a rollout, and where it stands",
-		Long:    `Show prints what a rollout has done, with its runs and decisions, and what it waits for.`,
+		Use:   "show ROLLOUT",
+		Short: "Show the events and the status of a rollout",
+		Long: `Show prints the events of a rollout, with its runs and decisions, and what it is waiting for.
+To follow it until it ends, use "slipway rollout watch".`,
 		Example: `  slipway rollout show latest --json --local`,
 	}, global, func(_ context.Context, _ Plane, r *views.RolloutDocument) error {
 		return env.streams.Rollout(r, env.json)

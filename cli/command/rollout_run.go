@@ -32,12 +32,12 @@ func newRolloutRun(env *environment, global *globalFlags) *cobra.Command {
 	f := &rolloutRunFlags{}
 	cmd := &cobra.Command{
 		Use:   "run FLOW",
-		Short: "Begin a rollout and follow it",
-		Long: `Run synthesizes the app once, checks the whole flow, and takes that one assembly through its stages. It asks nothing:
-where somebody is to agree, the flow has an approval.
+		Short: "Start a rollout and follow it",
+		Long: `Run synthesizes the app once, validates the whole flow, and deploys that one assembly through the stages. It does not
+prompt. Add an approval step to the flow wherever a person has to agree.
 
-Ctrl-C leaves the rollout, and does not end it. A control plane goes on with it. With --local and --direct it rests
-until "slipway rollout watch" or a decision takes it up, as after a crash.`,
+Ctrl-C stops following the rollout, and does not cancel it. A control plane continues it. With --local and --direct it
+pauses until "slipway rollout watch" or a decision resumes it, as it does after a crash.`,
 		Example: `  slipway rollout run flow.yaml --environments environments.yaml --local
 
   # With a policy, in a job that ends when a person is needed
@@ -69,9 +69,9 @@ until "slipway rollout watch" or a decision takes it up, as after a crash.`,
 		fs.StringVar(&f.Callback, "callback", "", "send events to `URL`/api/v4/rollouts/ID, with the token in env "+tokenVariable)
 		fs.StringVar(&f.Number, "rollout-id", "", "`ID` that the receiver and the policies know the rollout by (default: its own)")
 		fs.StringVar(&f.Organization, "organization-id", "1", "`ID` of the organization in the names of steps")
-		fs.DurationVar(&f.ApprovalTimeout, "approval-timeout", 7*24*time.Hour, "fail when an approval has no answer after `TIME`")
-		fs.DurationVar(&f.PolicyTimeout, "policy-timeout", 5*time.Minute, "fail when a policy's function has no answer after `TIME`")
-		fs.BoolVar(&f.Detach, "detach", false, "return when the rollout has begun")
+		durationFlag(fs, &f.ApprovalTimeout, "approval-timeout", 7*24*time.Hour, "fail if an approval is not decided within `TIME`, such as 7d")
+		durationFlag(fs, &f.PolicyTimeout, "policy-timeout", 5*time.Minute, "fail if a policy function does not respond within `TIME`")
+		fs.BoolVar(&f.Detach, "detach", false, "return once the rollout has started")
 	})
 	untilApprovalFlag(cmd, &f.UntilApproval)
 	jsonFlag(cmd, new(bool), "print one JSON document at the end")
@@ -114,7 +114,7 @@ func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, 
 	}
 	r := views.NewRolloutDocument(o.ID)
 	if f.Detach {
-		return env.leaveRollout(ctx, p, r, "has begun", "")
+		return env.leaveRollout(ctx, p, r, "has started", "")
 	}
 	return env.followRollout(ctx, p, r, f.UntilApproval)
 }

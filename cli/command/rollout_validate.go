@@ -22,9 +22,9 @@ func newRolloutValidate(env *environment, global *globalFlags) *cobra.Command {
 	f, all := &flowFlags{}, false
 	cmd := &cobra.Command{
 		Use:   "validate FLOW",
-		Short: "Check a flow definition as a rollout would before its first step",
-		Long: `Validate checks a flow definition, JSON or YAML: its form, its environments, the stacks that it names, and what its
-drivers check. Nothing is done. It tells the first problem, and its place, as a rollout would report it.`,
+		Short: "Validate a flow without running it",
+		Long: `Validate checks a flow in JSON or YAML: its structure, its environments, the stacks that it names, and the checks of
+its drivers. It deploys nothing. It reports the first problem and its location, as "slipway rollout run" would.`,
 		Example: `  slipway rollout validate flow.yaml --environments environments.yaml --all
   slipway rollout validate flow.json --driver canary.star`,
 		Args: oneArgument("the file of a FLOW"),
@@ -57,7 +57,7 @@ drivers check. Nothing is done. It tells the first problem, and its place, as a 
 		},
 	}
 	f.register(cmd.Flags())
-	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) { fs.BoolVar(&all, "all", false, "tell every problem") })
+	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) { fs.BoolVar(&all, "all", false, "report every problem") })
 	jsonFlag(cmd, new(bool), "print a JSON document")
 	return cmd
 }
@@ -95,8 +95,8 @@ func newRolloutAssemble(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "assemble",
 		Short: "Print the engine and drivers as one program",
-		Long: `Assemble prints one Starlark program of the engine and the drivers, for a host that takes a single one. There they share their
-names: two that bind the same one are refused.`,
+		Long: `Assemble prints the engine and the drivers as one Starlark program, for a host that accepts only one. The drivers then
+share a namespace, so it is an error if two of them define the same name.`,
 		Example:           `  slipway rollout assemble --driver canary.star --driver probes.star > program.star`,
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,

@@ -16,9 +16,9 @@ func newRolloutWatch(env *environment, global *globalFlags) *cobra.Command {
 	untilApproval := false
 	cmd := &cobra.Command{
 		Use:   "watch ROLLOUT",
-		Short: "Follow a rollout to its end, and resume one that rests",
-		Long: `Watch shows the events of a rollout as they come, and exits as "rollout run" does. With --local and --direct it goes on
-with a rollout whose process has ended, from where that was.`,
+		Short: "Follow a rollout, and resume it if it is paused",
+		Long: `Watch shows the events of a rollout as they happen, and has the exit codes of "rollout run". With --local and
+--direct it resumes a rollout whose process has ended.`,
 		Example: `  slipway rollout watch latest --local`,
 	}
 	untilApprovalFlag(cmd, &untilApproval)
@@ -53,7 +53,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 			err = env.clock.Sleep(ctx, lookEvery(p))
 		}
 		if err != nil {
-			env.streams.Notice("Rollout %s is left, and not ended: `slipway rollout watch %s` takes it up.", r.ID, r.ID)
+			env.streams.Notice("No longer following rollout %s, which has not ended. Resume with `slipway rollout watch %s`.", r.ID, r.ID)
 			return err
 		}
 	}

@@ -10,22 +10,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// The groups of commands in the help.
-const (
-	commandsDeploy  = "deploy"
-	commandsInspect = "inspect"
-	commandsLocal   = "local"
-	commandsOther   = "other"
-)
-
 // newRoot builds the command tree. Building it opens nothing and reads no file, so that help is instant.
 func newRoot(env *environment) *cobra.Command {
 	global := &globalFlags{}
+	env.global = global
 	root := &cobra.Command{
 		Use:   "slipway",
 		Short: "Deploy AWS CDK apps without CloudFormation",
-		Long: `Slipway deploys AWS CDK apps without CloudFormation: it plans a graph of resources, deploys it in
-waves of what can make progress now, and shows every step.`,
+		Long: `Slipway deploys AWS CDK apps without CloudFormation. It plans the changes, deploys each resource as soon as its
+dependencies are ready, and shows every step.
+
+Every command accepts a stack by its name (Dev-Data) or its construct path (Dev/Data), and a resource by its logical ID
+or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 		Example: `  # Deploy every stack of the app in cdk.json to a simulated AWS on this machine
   slipway deploy --all --local
 
@@ -55,28 +51,26 @@ waves of what can make progress now, and shows every step.`,
 	}
 	subcommandsOnly(root)
 	global.register(root.PersistentFlags(), env.getenv)
-	root.AddGroup(
-		&cobra.Group{ID: commandsDeploy, Title: "Deploy"},
-		&cobra.Group{ID: commandsInspect, Title: "Inspect"},
-		&cobra.Group{ID: commandsLocal, Title: "Simulated AWS"},
-		&cobra.Group{ID: commandsOther, Title: "Other"},
-	)
-	add := func(group string, commands ...*cobra.Command) {
+	group := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title})
 		for _, c := range commands {
-			c.GroupID = group
+			c.GroupID = title
 			root.AddCommand(c)
 		}
 	}
-	add(commandsDeploy, newDeploy(env, global), newDiff(env, global), newPlan(env, global), newRehearse(env, global), newDestroy(env, global), newRollback(env, global), newRollout(env, global), newPublishAssets(env, global), newCancel(env, global, "cancel"))
-	add(commandsDeploy, newImport(env, global), newOrphan(env, global), newRefactor(env, global), newExport(env, global))
-	add(commandsInspect, newSynth(env, global), newList(env, global), newRuns(env, global), newEvents(env, global), newState(env, global), newForceUnlock(env, global), newGC(env, global))
-	add(commandsInspect, newDrift(env, global), newScrub(env, global), newDiagnose(env, global), newConsole(env, global))
-	add(commandsLocal, newSandbox(env, global))
-	add(commandsOther, newBootstrap(env, global), newOnboard(env, global), newDoctor(env, global), newVersion(env), newSchema(env), newCompletion(env))
+	group("Preview (changes nothing)", newSynth(env, global), newList(env, global), newDiff(env, global), newPlan(env, global), newShow(env), newRehearse(env, global))
+	group("Deploy and delete", newDeploy(env, global), newWatch(env, global), newRollout(env, global), newPublishAssets(env, global), newRollback(env, global), newDestroy(env, global))
+	group("Manage runs", newRuns(env, global), newEvents(env, global), newDiagnose(env, global), newConsole(env, global), newCancel(env, global, "cancel"))
+	group("Manage deployed stacks", newOutputs(env, global), newDrift(env, global), newState(env, global),
+		newImport(env, global), newOrphan(env, global), newRefactor(env, global), newExport(env, global))
+	group("Clean up and repair", newGC(env, global), newScrub(env, global), newForceUnlock(env, global))
+	group("Set up", newBootstrap(env, global), newOnboard(env, global), newDoctor(env, global), newSandbox(env, global))
+	const other = "Other"
+	group(other, newVersion(env), newSchema(env), newCompletion(env))
 	takeHabits(root, env.streams)
 	takeReports(root, env)
 	takeStateAccount(root, global)
-	root.SetHelpCommandGroupID(commandsOther)
+	root.SetHelpCommandGroupID(other)
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.streams.Help(helpText(cmd)) })
 	root.SetUsageFunc(func(cmd *cobra.Command) error { env.streams.Help(helpText(cmd)); return nil })
 	root.SetOut(env.streams.Out)

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -22,8 +22,8 @@ func newRuns(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "runs",
 		Short: "List, show, follow and cancel runs",
-		Long: `Runs is about the deploys and destroys that are going on and that have ended. One deploy is a run, and so is
-what it does to each of its stacks.`,
+		Long: `Runs shows current and past deploys, destroys and other commands. A deploy is one run, and each of its stacks has a
+run of its own.`,
 		Example: `  slipway runs list --local
   slipway runs watch guestbook-web --local`,
 	}
@@ -38,7 +38,7 @@ const listedRuns = 500
 // withRun opens the plane for f, with the run that a word means there.
 func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
-		h, err := env.scope.resolveRun(ctx, plane.Log(), word)
+		h, err := byRunOrStack(ctx, env, plane, word, func(s scope, word string) (runlog.Header, error) { return s.resolveRun(ctx, plane.Log(), word) })
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 		if inRegion := slices.DeleteFunc(slices.Clone(of), func(h runlog.Header) bool { return !s.has(h.Stack) }); len(inRegion) > 0 {
 			of = inRegion
 		}
-		if names := stacknames.OfRuns(of); names.SeveralAccounts() {
+		if names := addrs.OfRuns(of); names.SeveralAccounts() {
 			return h, unambiguous(word, names.Named(word))
 		}
 		for _, h := range of {
@@ -92,19 +92,19 @@ func (s scope) resolveRun(ctx context.Context, log runlog.Store, word string) (r
 	case 1:
 		return found[0], nil
 	case 0:
-		return runlog.Header{}, diag.Diagnostics{{
-			Severity: diag.Error, Summary: fmt.Sprintf("no run %q", word),
-			Detail: "there is no run with that id, and no run of a stack with that name" + scope{account: s.account}.String(),
+		return runlog.Header{}, fmt.Errorf("%w: %w", errNoRun, diag.Diagnostics{{
+			Severity: diag.Error, Summary: fmt.Sprintf("run %q was not found", word),
+			Detail: "there is no run with that ID, and no run of a stack with that name" + scope{account: s.account}.String(),
 			Next:   "`slipway runs list` shows the runs.",
-		}}
+		}})
 	}
 	var ids []string
 	for _, h := range found[:min(len(found), 5)] {
 		ids = append(ids, h.RunID)
 	}
 	return runlog.Header{}, diag.Diagnostics{{
-		Severity: diag.Error, Summary: fmt.Sprintf("%q means several runs", word), Detail: strings.Join(ids, ", "),
-		Next: "Give more of the id.",
+		Severity: diag.Error, Summary: fmt.Sprintf("%q matches several runs", word), Detail: strings.Join(ids, ", "),
+		Next: "Give more of the ID.",
 	}}
 }
 

@@ -25,8 +25,8 @@ func newRunsList(env *environment, global *globalFlags) *cobra.Command {
 		Use:     "list",
 		Aliases: []string{"ls"},
 		Short:   "List the runs, newest first",
-		Long: `List shows the deploys and destroys, newest first, with the stacks that each is about. With --stack it shows
-what was done to one stack, and with --all every run: those of single stacks and those that only plan, look or cancel, too.`,
+		Long: `List shows deploys, destroys and other changes with their stacks, newest first. With --stack it shows the runs of one
+stack. With --all it also shows the runs of single stacks, and runs that only plan, read or cancel.`,
 		Example: `  slipway runs list --local
   slipway runs list --stack guestbook-web --limit 5 --json --local`,
 		Args:              noArguments,
@@ -37,7 +37,16 @@ what was done to one stack, and with --all every run: those of single stacks and
 				return usage("--limit must be at least 1", "")
 			}
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				filter := runlog.Filter{Stack: runlog.StackRef{Name: f.Stack}, Limit: max(listedRuns, f.Limit)}
+				stack := runlog.StackRef{}
+				if f.Stack != "" {
+					env.scope.region = "" // --region may only be there to find the control plane
+					within, name, err := env.lookUpStack(ctx, plane, f.Stack)
+					if err != nil {
+						return err
+					}
+					env.scope, stack = within, runlog.StackRef{Region: within.region, Name: name}
+				}
+				filter := runlog.Filter{Stack: stack, Limit: max(listedRuns, f.Limit)}
 				all, err := plane.Log().ListRuns(ctx, filter)
 				if err != nil {
 					return fmt.Errorf("listing the runs: %w", err)
@@ -76,8 +85,8 @@ what was done to one stack, and with --all every run: those of single stacks and
 		},
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.StringVar(&f.Stack, "stack", "", "only the runs of the stack with this `NAME`")
-		fs.BoolVar(&f.All, "all", false, "the runs of single stacks and those that only plan, too")
+		fs.StringVar(&f.Stack, "stack", "", "show only the runs of the stack with this `NAME` or path")
+		fs.BoolVar(&f.All, "all", false, "include the runs of single stacks, and runs that only plan")
 		fs.IntVar(&f.Limit, "limit", 20, "at most `N` runs")
 	})
 	jsonFlag(cmd, &f.JSON, "print the runs as one JSON document")

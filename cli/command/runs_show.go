@@ -17,9 +17,11 @@ func newRunsShow(env *environment, global *globalFlags) *cobra.Command {
 	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "show RUN",
-		Short: "Show one run: its stacks, its operations, how it ended",
-		Long: `Show tells how far a run has come or how it has ended: every stack with its operations, their failures, and how
-to go on. RUN is the id of a run, its beginning or end, or the name of a stack for its latest run.`,
+		Short: "Show a run's stacks, operations and result",
+		Long: `Show prints the progress or the result of a run: every stack with its operations and failures, and how to continue.
+For the root cause of a failure, use "slipway diagnose". To follow a run in progress, use "slipway runs watch".
+
+RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest run.`,
 		Example: `  slipway runs show guestbook-web --local
   slipway runs show 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("a RUN"),
@@ -86,7 +88,7 @@ func nextStep(h runlog.Header) string {
 	case h.Command == runlog.CommandPlan || h.Result == runlog.ResultSucceeded:
 		return ""
 	case h.Result == runlog.ResultPartial:
-		return "Run `slipway " + command + "` again: it takes up what was left behind."
+		return "Run `slipway " + command + "` again to finish what was left behind."
 	}
-	return "Run `slipway " + command + "` again when the cause is gone: it goes on from what is recorded, and does nothing twice."
+	return "Run `slipway " + command + "` again after you have fixed the cause. It continues from the saved state."
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -16,14 +16,14 @@ func newRunsWatch(env *environment, global *globalFlags) *cobra.Command {
 	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "watch RUN",
-		Short: "Follow a run to its end",
-		Long: `Watch follows a run as the deploy that began it does, and tells how it has ended. Of a run that has ended it
-tells the story. Ctrl-C stops watching; the run goes on.
+		Short: "Follow a run until it ends",
+		Long: `Watch shows the progress of a run as "slipway deploy" does, and then its result. For a finished run it replays the
+events. Ctrl-C stops watching, and the run continues.
 
-RUN is the id of a run, its beginning or end, or the name of a stack for what is on it now.`,
+RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run.`,
 		Example: `  slipway runs watch guestbook-web --local
 
-  # Wait for the end of a deploy that was begun with --detach
+  # Wait for the end of a deploy that was started with --detach
   slipway runs watch 20261129T213124236Z-9d519276 --json --local`,
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		Args:              oneArgument("a RUN"),
@@ -36,11 +36,11 @@ RUN is the id of a run, its beginning or end, or the name of a stack for what is
 					return fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
 				}
 				follower, view := env.follower(plane, "Run "+h.RunID, views.Expectation{})
-				views.SetStacks(view, stacknames.OfRuns(family))
+				views.SetStacks(view, addrs.OfRuns(family))
 				root, err := watch(ctx, plane, follower, h.RunID)
 				if err != nil {
 					if errors.Is(context.Cause(ctx), errInterrupted) {
-						env.streams.Notice("No longer watching run %s, which goes on.", h.RunID)
+						env.streams.Notice("No longer watching run %s, which continues.", h.RunID)
 					}
 					return err
 				}

@@ -26,8 +26,8 @@ func sandboxEntries(list []sandbox.Resource) []views.SandboxEntry {
 func newSandbox(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sandbox",
-		Short: "Look into the simulated AWS of --local",
-		Long:  "Sandbox looks into the simulated AWS that --local deploys to: what lives there, as AWS would show it.",
+		Short: "Inspect or reset the simulated AWS of --local",
+		Long:  "Sandbox shows the resources of the simulated AWS that --local deploys to, as AWS would return them.\nFor Slipway's own view of a stack, use \"slipway state show\".",
 		Example: `  slipway sandbox list
   slipway sandbox show AWS::SQS::Queue my-queue
   slipway sandbox reset --yes`,

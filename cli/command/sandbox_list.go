@@ -13,7 +13,7 @@ func newSandboxList(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List the resources that live in the simulated AWS",
+		Short:   "List the resources in the simulated AWS",
 		Example: `  slipway sandbox list
   slipway sandbox list --json`,
 		Args: noArguments,

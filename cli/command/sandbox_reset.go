@@ -19,9 +19,9 @@ func newSandboxReset(env *environment, global *globalFlags) *cobra.Command {
 	var yes, asJSON bool
 	cmd := &cobra.Command{
 		Use:   "reset",
-		Short: "Empty the simulated AWS and start over",
-		Long: `Reset removes every resource of the simulated AWS and all that is recorded of it: stacks, locks, runs and their
-events. The next deploy makes everything afresh. While another command works in the folder, reset refuses.`,
+		Short: "Delete everything in the simulated AWS",
+		Long: `Reset deletes every resource of the simulated AWS, with all state, locks, runs and events. It fails while another
+command uses the directory. To delete single stacks, use "slipway destroy --local".`,
 		Example: `  slipway sandbox reset --yes`,
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -34,12 +34,12 @@ events. The next deploy makes everything afresh. While another command works in 
 					if !env.streams.InTerminal {
 						return diag.Diagnostics{{
 							Severity: diag.Error,
-							Summary:  "approval is needed, and nobody can be asked",
-							Detail:   "standard input is not a terminal, and every resource of the simulated AWS would go, with the records of stacks and runs",
+							Summary:  "approval is needed, but Slipway can't prompt for it",
+							Detail:   "standard input is not a terminal, and every resource of the simulated AWS would be deleted, with all state and runs",
 							Next:     "Repeat the command with --yes.",
 						}}
 					}
-					ok, err := env.streams.Ask(ctx, "Remove every resource of the simulated AWS, and the records of stacks and runs?")
+					ok, err := env.streams.Ask(ctx, "Delete every resource of the simulated AWS, with all state and runs?")
 					if err != nil {
 						return err
 					}

@@ -41,7 +41,7 @@ func newSandboxShow(env *environment, global *globalFlags) *cobra.Command {
 					return diag.Diagnostics{{
 						Severity: diag.Error,
 						Summary:  fmt.Sprintf("no %s %q in the simulated AWS", args[0], args[1]),
-						Next:     "`slipway sandbox list` shows what is there.",
+						Next:     "`slipway sandbox list` shows the resources.",
 					}}
 				default:
 					return diag.Diagnostics{{
@@ -54,6 +54,6 @@ func newSandboxShow(env *environment, global *globalFlags) *cobra.Command {
 			})
 		},
 	}
-	jsonFlag(cmd, &asJSON, "print a JSON document (what it does anyway)")
+	jsonFlag(cmd, &asJSON, "print a JSON document (the default)")
 	return cmd
 }

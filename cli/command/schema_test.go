@@ -25,8 +25,8 @@ import (
 
 // occasions are when the documents are written whose commands don't say it all.
 var occasions = map[string]string{
-	"plan":    "plan; the file of deploy --plan",
-	"started": "deploy, destroy, rollback with --detach", "failure": "A command that has failed", "event": "A line of --json-into", "outputs": "What --outputs-file writes",
+	"plan":    "plan, show; the file of deploy --plan",
+	"started": "deploy, destroy, rollback with --detach", "failure": "A command that has failed", "event": "A line of --json-into", "outputs": "outputs; the file of --outputs-file",
 }
 
 func TestJSONSchemas(t *testing.T) {
@@ -68,7 +68,7 @@ func parametersSchema(t *testing.T) {
 
 func mappingSchemas(t *testing.T) {
 	shapes.Keep(t, "import-file", "The file of import --resource-mapping", shapes.MapOf(&shapes.Schema{
-		Description: "By logical ID: what the resource is called, tag:KEY=VALUE, or the parts of its identifier.",
+		Description: "By logical ID: the resource's name or physical ID, tag:KEY=VALUE, or the parts of its identifier.",
 		Types:       []string{"string", "object"}, MinLength: new(1), MinProperties: new(1), AdditionalProperties: &shapes.Schema{Type: "string"},
 	}))
 	shapes.Agree(t, "import-file", func(b []byte) error { return mapping.Resources{}.AddFile(b) }, map[string]bool{
@@ -153,10 +153,10 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 var tour = []struct{ document, line string }{
 	{"version", "version"}, {"schemas", "schema"}, {"failure", "schema none"}, {"checks", "doctor"},
 	{"runs", "runs list"}, {"records", "state list"}, {"resources", "sandbox list"}, {"rollouts", "rollout list"},
-	{"stacks", "list"}, {"synth", "synth"}, {"diff", "diff"}, {"plan", "plan"}, {"rehearsal", "rehearse"}, {"rehearsal", "rehearse --fail-at Behind"},
+	{"stacks", "list"}, {"synth", "synth"}, {"diff", "diff"}, {"plan", "plan -o plan.json"}, {"plan", "show plan.json"}, {"rehearsal", "rehearse"}, {"rehearsal", "rehearse --fail-at Behind"},
 	{"published", "publish-assets"}, {"result", "deploy"},
 	{"result", "deploy --yes --json-into events.jsonl --outputs-file outputs.json"},
-	{"records", "state list"}, {"record", "state show line"}, {"record", "state pull line"}, {"drift", "drift line"},
+	{"records", "state list"}, {"record", "state show line"}, {"record", "state pull line"}, {"drift", "drift line"}, {"outputs", "outputs line"},
 	{"resources", "sandbox list"}, {"resource", "sandbox show AWS::Logs::LogGroup taken"}, {"unused", "gc"},
 	{"result", "deploy --yes --no-rollback --parameters Name=taken"}, {"diagnosis", "diagnose"},
 	{"runs", "runs list"}, {"run", "runs show line"}, {"events", "events line"}, {"result", "rollback line --yes"},

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -88,7 +88,7 @@ func (s scope) locks(ctx context.Context, states stackstate.Bucket, name string)
 // oneAccount returns an error if a name means one of the given stacks, and also a deployed stack of another account.
 func (s scope) oneAccount(ctx context.Context, states stackstate.Bucket, name string, found []runlog.StateAddress) error {
 	deployed, err := s.list(ctx, states, states.List, name)
-	if all := identities(slices.Concat(found, deployed)); err != nil || stacknames.Of(all...).SeveralAccounts() {
+	if all := identities(slices.Concat(found, deployed)); err != nil || addrs.Of(all...).SeveralAccounts() {
 		return cmp.Or(err, unambiguous(name, all))
 	}
 	return nil
@@ -112,7 +112,7 @@ func (s scope) find(ctx context.Context, states stackstate.Bucket, name string) 
 // noState returns the error for a name without state in the scope. It names the other accounts that have such a stack.
 func (s scope) noState(ctx context.Context, states stackstate.Bucket, name string) error {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: fmt.Sprintf("no record of stack %q", name), Detail: "it has not been deployed here" + s.String(),
+		Severity: diag.Error, Summary: fmt.Sprintf("stack %q has no state", name), Detail: "it has not been deployed here" + s.String(),
 		Next: "`slipway state list` shows the stacks that have been deployed.",
 	}
 	if s.account != "" && name != "" {
@@ -185,7 +185,7 @@ func unambiguous(name string, candidates []runlog.StackRef) error {
 	slices.Sort(places)
 	regions, places = slices.Compact(regions), slices.Compact(places)
 	d := diag.Diagnostic{Severity: diag.Error, Summary: fmt.Sprintf("stack %q is in several accounts", name), Detail: strings.Join(places, ", ")}
-	switch accounts := stacknames.Of(candidates...).SeveralAccounts(); {
+	switch accounts := addrs.Of(candidates...).SeveralAccounts(); {
 	case accounts && len(regions) > 1:
 		d.Next = "Say which with --account, and with --region if that account has several."
 	case accounts:

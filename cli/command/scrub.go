@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
 // scrubFlags are the flags of scrub.
@@ -23,12 +24,12 @@ func newScrub(env *environment, global *globalFlags) *cobra.Command {
 	f := &scrubFlags{selection: selectionFlags{otherAccounts: true}}
 	cmd := &cobra.Command{
 		Use:   "scrub [STACK…]",
-		Short: "Take secrets out of old records",
-		Long: `Scrub replaces the secrets that older releases of cdkd have recorded in clear: by their dynamic references, and
-NoEcho values by ***. It goes through records, outputs, the exports index and rollback journals.
+		Short: "Remove plaintext secrets from old state",
+		Long: `Scrub removes the secrets that older releases of cdkd stored in plaintext. It replaces them with their dynamic
+references, and NoEcho values with ***. It covers state, outputs, the exports index and rollback journals.
 
-The app tells where the secrets are, so take the version that is deployed, with the same parameters. Earlier
-versions of the objects stay in a versioned bucket: change every secret that was found.`,
+Scrub finds the secrets through the app, so use the deployed version with the same parameters. A versioned bucket keeps
+the earlier versions of the files, so rotate every secret that scrub finds.`,
 		Example: `  slipway scrub --all --direct
 
   # In a pipeline: exit code 1 when there is something to scrub
@@ -41,7 +42,7 @@ versions of the objects stay in a versioned bucket: change every secret that was
 				if err != nil {
 					return err
 				}
-				t, found := taskCall{command: tasks.Scrub, asm: d.asm, stacks: d.stacks, parameters: d.parameters}, false
+				t, found := taskCall{command: tasks.Scrub, asm: d.asm, stacks: d.stacks, parameters: d.parameters, options: run.Options{Tags: d.tags}}, false
 				err = changeRecords(ctx, env, plane, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
 					found = views.Edits(w, r)
 					return found
@@ -53,7 +54,7 @@ versions of the objects stay in a versioned bucket: change every secret that was
 			})
 		},
 	}
-	f.selection.register(cmd.Flags(), "what they depend on")
+	f.selection.register(cmd.Flags(), "their dependencies")
 	f.register(cmd)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) { fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when a secret is found") })
 	f.values.register(cmd.Flags())

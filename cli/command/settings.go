@@ -34,7 +34,7 @@ func describeSetting(key string, s synth.Setting) string {
 // applySettings takes from cdk.json what neither a flag nor an environment variable has set, and names the settings that are ignored.
 func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error {
 	command, _, _ := strings.Cut(strings.TrimPrefix(cmd.CommandPath(), "slipway "), " ")
-	if slices.Contains([]string{"slipway", "help", "version", "schema", "completion"}, command) || cmd.Hidden {
+	if slices.Contains([]string{"slipway", "help", "version", "schema", "completion", "show"}, command) || cmd.Hidden {
 		return nil
 	}
 	home, _ := os.UserHomeDir() // without one there is no .cdk.json of the user's
@@ -49,7 +49,7 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 	if err := env.applyPlace(cmd, g, settings); err != nil {
 		return err
 	}
-	if slices.Contains([]string{"deploy", "plan", "rehearse"}, command) {
+	if slices.Contains([]string{"deploy", "watch", "plan", "rehearse"}, command) {
 		if err := env.applyDeploySettings(cmd, &settings); err != nil {
 			return err
 		}

@@ -29,7 +29,7 @@ func TestWhatIsNoTemplateIsRefusedUnread(t *testing.T) {
 	t.Parallel()
 	for want, put := range map[string]func(string) error{
 		"it is a named pipe and not a regular file": func(path string) error { return syscall.Mkfifo(path, 0o600) },
-		"it has 100,000,000 bytes, and 16,777,216 is the most": func(path string) error {
+		"it has 100,000,000 bytes, and the limit is 16,777,216": func(path string) error {
 			f, err := os.Create(path)
 			if err != nil {
 				return err

@@ -14,7 +14,7 @@ import (
 // destroy.
 func (env *environment) chooseWithStages(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)
-	implied := impliedStacks(asm, patterns, opts)
+	implied := impliedStacks(asm, patterns, env.atHome(opts))
 	pipelines := asm.PipelineStages()
 	ofPipeline := slices.DeleteFunc(slices.Clone(implied), func(s *assembly.Stack) bool { return !slices.Contains(pipelines, s.Stage()) })
 	var kept []string

@@ -15,7 +15,7 @@ func newStateList(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List the stacks that have a record",
+		Short:   "List the deployed stacks",
 		Example: `  slipway state list --local
   slipway state list --json --local`,
 		Args: noArguments,

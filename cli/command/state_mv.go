@@ -1,29 +1,69 @@
 package command
 
 import (
+	"context"
+	"slices"
+
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
 func newStateMove(env *environment, global *globalFlags) *cobra.Command {
 	f := &taskFlags{}
 	cmd := &cobra.Command{
 		Use:   "mv STACK FROM TO",
-		Short: "Give a resource another logical ID in its record",
-		Long: `Mv renames a resource in the record of its stack, so that the next deploy keeps it under the logical ID that the
-app has for it now. Nothing in AWS is touched. A nested stack is named PARENT~LOGICALID.
+		Short: "Change a resource's logical ID in the state",
+		Long: `Mv renames a resource in the state of its stack, so that the next deploy keeps it under its new logical ID. It changes
+nothing in AWS. To detect renames automatically, or to move resources between stacks, use "slipway refactor".
 
-FROM may also be the physical ID of an old resource that awaits deletion.`,
+FROM and TO are logical IDs or construct paths. FROM may also be the physical ID of an old resource that awaits
+deletion. A nested stack is named PARENT~LOGICALID.`,
 		Example: `  slipway state mv guestbook-data TableCD117FA1 Entries3E0F8A2B --local
   slipway state mv guestbook-data TableCD117FA1 Entries3E0F8A2B --yes --json`,
 		Args:              argumentsBetween(3, 3),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			t := taskCall{command: tasks.StateMove, input: tasks.MoveInput{Stack: args[0], From: args[1], To: args[2]}}
-			return env.editRecord(cmd, global, args[0], t, *f, "Rename it?")
+			ctx := cmd.Context()
+			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
+				stacks, err := env.scope.recordedStacks(ctx, plane, []string{stack})
+				if err != nil {
+					return err
+				}
+				in, err := env.moveInput(ctx, plane, stacks[0], tasks.MoveInput{Stack: stack, From: args[1], To: args[2]})
+				if err != nil {
+					return err
+				}
+				return changeRecords(ctx, env, plane, taskCall{command: tasks.StateMove, stacks: stacks, input: in}, *f, "Rename it?", views.Edits)
+			})
 		},
 	}
 	f.register(cmd)
 	return cmd
+}
+
+// moveInput resolves the addresses of a move. The new logical ID is only in the app, which is run unless both addresses are plain IDs.
+func (env *environment) moveInput(ctx context.Context, plane Plane, outermost *assembly.Stack, in tasks.MoveInput) (tasks.MoveInput, error) {
+	from, err := env.logicalIDs(ctx, plane, outermost, in.Stack, []string{in.From})
+	if err != nil || from[0] == in.From && mayBeID(in.To) {
+		return in, err
+	}
+	in.From = from[0]
+	app, err := env.appForAddresses(ctx, plane, true)
+	if err != nil {
+		return in, err
+	}
+	stack := targetOf(outermost, env.home)
+	stack.Name = in.Stack
+	to, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(app.resources), func(r addrs.Resource) bool { return r.Stack != stack }), in.To)
+	if ok {
+		in.To = to.LogicalID
+	} else if err == nil && mayBeID(in.To) {
+		// It could be a construct's name, and a wrong logical ID would make the next deploy delete the resource.
+		err = usage("the app has no resource "+in.To+" in stack "+in.Stack, "To rename it anyway, give both resources by their logical IDs. FROM is "+in.From+".")
+	}
+	return in, err
 }

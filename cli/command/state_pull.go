@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"context"
 
 	"github.com/spf13/cobra"
 
@@ -13,15 +14,17 @@ func newStatePull(env *environment, global *globalFlags) *cobra.Command {
 	f := &taskFlags{}
 	cmd := &cobra.Command{
 		Use:   "pull STACK",
-		Short: "Print a record as it is stored",
-		Long: `Pull prints the record of a stack byte for byte, also a damaged one: to keep, or to edit and push. It has the
-stack's instance id, which tells the names that its next resources will have: keep the file to yourself.`,
-		Example: `  slipway state pull guestbook-web > record.json
+		Short: "Print a stack's state file",
+		Long: `Pull prints a stack's state file byte for byte, even if it is damaged. Use it for a backup, or to edit the file for
+"slipway state push". To read the state, use "slipway state show".
+
+Keep the file private. It has the stack's instance ID, from which the names of future resources can be predicted.`,
+		Example: `  slipway state pull guestbook-web > state.json
   slipway state pull guestbook-web --local | jq .outputs`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := env.pull(cmd, global, args[0])
+			body, err := env.pullAddress(cmd.Context(), global, args[0])
 			if err != nil {
 				return err
 			}
@@ -32,27 +35,31 @@ stack's instance id, which tells the names that its next resources will have: ke
 	return cmd
 }
 
-// pull reads a record. Only where that is out of reach does it take a run, whose report is one more copy of it.
-func (env *environment) pull(cmd *cobra.Command, global *globalFlags, stack string) (body []byte, err error) {
-	ctx := cmd.Context()
-	err = env.withPlane(ctx, global, func(plane Plane) error {
-		if plane.Capabilities().Reports == nil {
-			files, err := env.scope.find(ctx, statesOf(plane), stack)
-			if err == nil {
-				body, err = files.Stored(ctx)
-			}
-			return err
-		}
-		stacks, err := env.scope.recordedStacks(ctx, plane, []string{stack})
-		if err != nil {
-			return err
-		}
-		out, err := runTask[tasks.PullReport](ctx, env, plane, taskCall{command: tasks.StatePull, input: tasks.PullInput{Stack: stack}, stacks: stacks})
-		if err := cmp.Or(err, headerDiagnostics(out.Header).Err()); err != nil {
-			return err
-		}
-		body = out.Report.Record
-		return nil
+// pullAddress is pull for a command that needs nothing else.
+func (env *environment) pullAddress(ctx context.Context, global *globalFlags, address string) (body []byte, err error) {
+	err = env.withStack(ctx, global, address, func(plane Plane, stack string) error {
+		body, err = env.pull(ctx, plane, env.scope, stack)
+		return err
 	})
 	return body, err
+}
+
+// pull reads a stack's state file. Only a control plane needs a run for that, whose report is one more copy of the state.
+func (env *environment) pull(ctx context.Context, plane Plane, within scope, stack string) ([]byte, error) {
+	if plane.Capabilities().Reports == nil {
+		files, err := within.find(ctx, statesOf(plane), stack)
+		if err != nil {
+			return nil, err
+		}
+		return files.Stored(ctx)
+	}
+	stacks, err := within.recordedStacks(ctx, plane, []string{stack})
+	if err != nil {
+		return nil, err
+	}
+	out, err := runTask[tasks.PullReport](ctx, env, plane, taskCall{command: tasks.StatePull, input: tasks.PullInput{Stack: stack}, stacks: stacks})
+	if err := cmp.Or(err, headerDiagnostics(out.Header).Err()); err != nil {
+		return nil, err
+	}
+	return out.Report.Record, nil
 }

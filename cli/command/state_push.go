@@ -22,15 +22,15 @@ func newStatePush(env *environment, global *globalFlags) *cobra.Command {
 	t := taskCall{command: tasks.StatePush}
 	cmd := &cobra.Command{
 		Use:   "push STACK FILE",
-		Short: "Replace a record with a file",
-		Long: `Push makes a file the record of a stack: one that was pulled and edited, or kept. Nothing in AWS is touched.
+		Short: "Replace a stack's state with a file",
+		Long: `Push replaces a stack's state with a file from "slipway state pull". It changes nothing in AWS.
 
-It refuses a record with a wrong member, of another stack or region, or with a resource that has another owner.
-Without --force it also refuses one that was pulled before the last change, has members that are not known, or
-drops an export that is imported.`,
-		Example: `  slipway state push guestbook-web record.json --local
+It refuses a file that has an invalid field, belongs to another stack or region, or has a resource of another stack.
+Without --force it also refuses a file that was pulled before the last change, has unknown fields, or removes an
+export that another stack imports.`,
+		Example: `  slipway state push guestbook-web state.json --local
 
-  # Bring back a copy from before the last deploy
+  # Restore a copy from before the last deploy
   slipway state push guestbook-web yesterday.json --force --yes`,
 		Args: argumentsBetween(2, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,27 +39,27 @@ drops an export that is imported.`,
 			if err != nil {
 				return diag.From(err).InStack(args[0])
 			}
-			ref := state.Ref{Stack: state.OutermostStack(args[0]), Region: cmp.Or(askedRegion(cmd, global), rec.Region)}
-			if err := checkRef(ref); err != nil {
-				return err
-			}
-			return env.withPlane(ctx, global, func(plane Plane) error {
+			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
+				ref := state.Ref{Stack: state.OutermostStack(stack), Region: cmp.Or(env.scope.region, rec.Region)}
+				if err := checkRef(ref); err != nil {
+					return err
+				}
 				within := env.scope
-				within.region, t.input = ref.Region, tasks.PushInput{Stack: args[0], Record: body}
+				within.region, t.input = ref.Region, tasks.PushInput{Stack: stack, Record: body}
 				if t.stacks, err = within.recordedOrNew(ctx, plane, ref.Stack); err != nil {
 					return err
 				}
-				return changeRecords(ctx, env, plane, t, *f, "Replace the record?", views.Edits)
+				return changeRecords(ctx, env, plane, t, *f, "Replace the state?", views.Edits)
 			})
 		},
 	}
 	f.register(cmd)
-	forceFlag(cmd, &t.options.Force)
+	forceFlag(cmd, &t.options.Force, "push the file even if it is outdated, has unknown fields or removes an export that is in use")
 	return cmd
 }
 
-func forceFlag(cmd *cobra.Command, into *bool) {
-	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) { fs.BoolVar(into, "force", false, "pass the guards that --help names") })
+func forceFlag(cmd *cobra.Command, into *bool, usage string) {
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) { fs.BoolVar(into, "force", false, usage) })
 }
 
 // keyPart is a name that can stand in the keys of a stack's files.
@@ -68,7 +68,7 @@ var keyPart = regexp.MustCompile(`^[A-Za-z0-9][-\w.]*$`)
 // checkRef refuses a stack or a region that no record was found by, and that can't be one.
 func checkRef(ref state.Ref) error {
 	if !keyPart.MatchString(ref.Stack) || ref.Region != "" && !keyPart.MatchString(ref.Region) {
-		return usage(fmt.Sprintf("there can be no stack %q%s", ref.Stack, inRegion(ref.Region)), "Stacks and regions have names of letters, digits and hyphens.")
+		return usage(fmt.Sprintf("%q%s is not a valid stack", ref.Stack, inRegion(ref.Region)), "Stacks and regions have names of letters, digits and hyphens.")
 	}
 	return nil
 }
@@ -80,12 +80,12 @@ func readRecordFile(ctx context.Context, path string) ([]byte, *state.Record, er
 		body, err = input.JSON(body)
 	}
 	if err != nil {
-		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Summary: path + " can't be read", Detail: err.Error(), Next: "`slipway state pull` prints a record."}}
+		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Summary: path + " can't be read", Detail: err.Error(), Next: "`slipway state pull` prints a state file."}}
 	}
 	rec, err := state.Decode(body)
 	wrong := diag.From(err)
 	for i := range wrong {
-		wrong[i].Next = "Correct " + path + ", or begin again with `slipway state pull`."
+		wrong[i].Next = "Correct " + path + ", or start again with `slipway state pull`."
 	}
 	return body, rec, wrong.Err()
 }

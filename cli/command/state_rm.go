@@ -3,6 +3,7 @@ package command
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
@@ -12,24 +13,37 @@ func newStateRemove(env *environment, global *globalFlags) *cobra.Command {
 	t := taskCall{command: tasks.StateRemove}
 	cmd := &cobra.Command{
 		Use:   "rm STACK [LOGICALID…]",
-		Short: "Forget resources, or a whole stack",
-		Long: `Rm takes resources out of the record of a stack, or without a LOGICALID removes the record, with those of its
-nested stacks. Nothing in AWS is touched. The next deploy makes anew what the app still has.
-Name an old resource that awaits deletion by its physical ID.
+		Short: "Remove resources or a whole stack from the state",
+		Long: `Rm removes resources from a stack's state. Without a LOGICALID it removes the whole state, including that of nested
+stacks. It changes nothing in AWS. The next deploy recreates the resources that are still in the app.
 
-Without --force it keeps a record that is damaged, protected, or left by a failed deploy, or whose exports are imported.`,
-		Example: `  # Have a queue made again that somebody has deleted
+Use it for a resource that was deleted outside of Slipway. To stop managing a construct with everything in it, use
+"slipway orphan". To delete the resources, use "slipway destroy".
+
+Name a resource by its logical ID or construct path, and an old resource that awaits deletion by its physical ID.
+Without --force, rm refuses state that is damaged, protected or left by a failed deploy, or whose exports are imported.`,
+		Example: `  # Let the next deploy recreate a queue that was deleted by hand
   slipway state rm guestbook-web Queue4A7E3555 --local
 
   slipway state rm guestbook-web --dry-run`,
 		Args:              argumentsBetween(1, 1+limits.Resources),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			t.input = tasks.RemoveInput{Stack: args[0], LogicalIDs: args[1:]}
-			return env.editRecord(cmd, global, args[0], t, *f, "Forget these? They stay in AWS.")
+			ctx := cmd.Context()
+			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) (err error) {
+				if t.stacks, err = env.scope.recordedStacks(ctx, plane, []string{stack}); err != nil {
+					return err
+				}
+				ids, err := env.logicalIDs(ctx, plane, t.stacks[0], stack, args[1:])
+				if err != nil {
+					return err
+				}
+				t.input = tasks.RemoveInput{Stack: stack, LogicalIDs: ids}
+				return changeRecords(ctx, env, plane, t, *f, "Remove these from the state? They stay in AWS.", views.Edits)
+			})
 		},
 	}
 	f.register(cmd)
-	forceFlag(cmd, &t.options.Force)
+	forceFlag(cmd, &t.options.Force, "remove state even if it is damaged, protected, left by a failed deploy, or its exports are in use")
 	return cmd
 }

@@ -14,19 +14,19 @@ func newStateShow(env *environment, global *globalFlags) *cobra.Command {
 	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "show STACK",
-		Short: "Show the record of a stack",
-		Long: `Show lists the resources and outputs in the record of a stack. With --json it prints the record as
-it is stored, property values included, but for the stack's instance id: who knows it can tell the names that
-its next resources will have. Don't restore a record from this. STACK is the stack's name.`,
+		Short: "Show a stack's resources and outputs",
+		Long: `Show lists the resources and outputs in a stack's state. With --json it prints the state file with all property
+values, but hides the stack's instance ID, from which the names of future resources can be predicted.
+For a backup use "slipway state pull", and for the outputs alone "slipway outputs".`,
 		Example: `  slipway state show guestbook-web --local
-  slipway state show guestbook-web --json --local > record.json`,
+  slipway state show guestbook-web --json --local`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
+			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
 				states := statesOf(plane)
-				files, err := env.scope.find(ctx, states, args[0])
+				files, err := env.scope.find(ctx, states, stack)
 				if err != nil {
 					return err
 				}
@@ -56,6 +56,6 @@ its next resources will have. Don't restore a record from this. STACK is the sta
 			})
 		},
 	}
-	jsonFlag(cmd, &asJSON, "print the record as it is stored")
+	jsonFlag(cmd, &asJSON, "print the state file, without the stack's instance ID")
 	return cmd
 }

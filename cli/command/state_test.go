@@ -64,12 +64,12 @@ func TestOldEventsAndRunsGo(t *testing.T) {
 		k.does("deploy --app @ --yes", exitDone)
 	}
 	k.store("cdkd/App/us-east-1/deployments/20200101T000000000Z-00000000.jsonl", "")
-	k.does("events prune App --yes", exitDone, "of 0 runs go")
+	k.does("events prune App --yes", exitDone, "of 0 runs are deleted")
 	k.does("events prune App --older-than 24h --yes --json", exitDone, `"20200101T`, `"kept": 4`)
-	k.does("events prune App --keep 1 --dry-run", exitDone, "of 3 runs go")
-	k.does("events prune App --keep 1 --yes", exitDone, "of 3 runs go")
+	k.does("events prune App --keep 1 --dry-run", exitDone, "of 3 runs are deleted")
+	k.does("events prune App --keep 1 --yes", exitDone, "of 3 runs are deleted")
 	k.does("events App", exitDone, "Group")
-	k.does("events prune App --all --yes", exitDone, "of 1 run go")
+	k.does("events prune App --all --yes", exitDone, "of 1 run are deleted")
 	if text := k.does("events App", exitDone); strings.Contains(text, "Group") {
 		t.Errorf("events are left:\n%s", text)
 	}

@@ -34,8 +34,8 @@ func newSynth(env *environment, global *globalFlags) *cobra.Command {
 		Use:     "synth [STACK]",
 		Aliases: []string{"synthesize"},
 		Short:   "Run the app and write its cloud assembly",
-		Long: `Synth runs the app, answers what it asks about the account, and writes the cloud assembly. With a
-STACK it prints that stack's template.`,
+		Long: `Synth runs the app, performs its context lookups, and writes the cloud assembly. With a STACK it prints that stack's
+template. Other commands synthesize by themselves, so use synth to read a template or to build an assembly once.`,
 		Example: `  # Write cdk.out and list its stacks
   slipway synth
 
@@ -89,8 +89,8 @@ STACK it prints that stack's template.`,
 		fs.BoolVar(&f.Images, "images", false, "build the container images into the assembly")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
-		fs.BoolVarP(&f.Quiet, "quiet", "q", false, "print neither template nor stacks")
-		fs.BoolP("exclusively", "e", false, "only the named stack is looked at anyway")
+		fs.BoolVarP(&f.Quiet, "quiet", "q", false, "print neither the template nor the stacks")
+		fs.BoolP("exclusively", "e", false, "has no effect; only the named stack is printed")
 	})
 	jsonFlag(cmd, &f.JSON, "print directory and stacks as one JSON document")
 	f.app.register(cmd.Flags())

@@ -34,8 +34,8 @@ type taskFlags struct {
 func (f *taskFlags) register(cmd *cobra.Command) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
-		fs.BoolVar(&f.DryRun, "dry-run", false, "only show what would change")
-		fs.DurationVar(&f.WaitForLock, "wait-for-lock", 0, "wait for up to `TIME` (10m) while somebody else works on a stack")
+		fs.BoolVar(&f.DryRun, "dry-run", false, "show the changes and stop")
+		durationFlag(fs, &f.WaitForLock, "wait-for-lock", 0, "wait up to `TIME` (such as 10m) for a locked stack")
 	})
 	f.registerReading(cmd)
 }
@@ -79,7 +79,7 @@ func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCa
 	}
 	t.options.StateAccount = env.scope.stateAccount
 	if t.asm != nil {
-		t.options.Tags = env.settings.tags
+		t.options.Tags = merged(t.options.Tags, env.settings.tags)
 	}
 	t.options.Task = &request.Task{Input: asked, Templates: t.asm != nil, DryRun: t.dryRun, Seen: t.seen}
 	if t.options.StateFormat, err = state.ParseFormat(env.getenv(state.FormatVariable)); err != nil {
@@ -98,7 +98,7 @@ func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCa
 		err = format.Unmarshal(report.Body, &out.Report)
 	}
 	if err == nil && out.Report == nil && out.Header.Result != runlog.ResultFailed {
-		err = errors.New("the run has done its work, but its report is lost")
+		err = errors.New("the run has finished, but its report is missing")
 	}
 	if err != nil {
 		return out, fmt.Errorf("reading the report of run %s: %w", runID, err)
@@ -173,8 +173,8 @@ func changeRecords[R any](ctx context.Context, env *environment, plane Plane, t 
 func (env *environment) confirm(ctx context.Context, question string) error {
 	if !env.streams.InTerminal {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "approval is needed, and nobody can be asked", Detail: "standard input is not a terminal",
-			Next: "Read what would change, then repeat the command with --yes.",
+			Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
+			Next: "Review the changes, then repeat the command with --yes.",
 		}}
 	}
 	yes, err := env.streams.Ask(ctx, question)

@@ -4,10 +4,27 @@ import (
 	"context"
 	"errors"
 
+	"github.com/spf13/cobra"
+
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/filewatch"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
+
+// newWatch is deploy --watch under the name that cdk has for it.
+func newWatch(env *environment, global *globalFlags) *cobra.Command {
+	cmd := newDeploy(env, global)
+	cmd.Use, cmd.Short = "watch [STACK…]", "Deploy whenever a file of the app changes"
+	cmd.Long = `Watch deploys now, and again whenever a file of the app changes. It is the same as "slipway deploy --watch". Use it for
+your own development stacks. To follow a deploy that is already running, use "slipway runs watch".
+
+Unlike cdk watch it does not hotswap: every change is a full deploy. It asks only before it deletes or replaces a
+stateful resource, and it does so even with --yes.
+
+"watch" in cdk.json says which files count ("include") and which don't ("exclude").`
+	cmd.Example = `  slipway watch Dev/Web --direct`
+	return cmd
+}
 
 // redeploy deploys now and after every change of the app's files. What fails is told, and the next change is waited for.
 func (env *environment) redeploy(ctx context.Context, f deployFlags, global globalFlags, deploy func(context.Context) error) error {

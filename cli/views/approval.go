@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -36,9 +36,9 @@ type NotCompared struct {
 // RisksOf finds the risks in the plans of all stacks.
 func RisksOf(list []plan.StackView) Risks {
 	var r Risks
-	among := stacknames.OfPlans(list)
+	among := addrs.OfPlans(list)
 	for _, v := range list {
-		stack := among.Label(stacknames.Planned(v))
+		stack := among.Label(addrs.Planned(v))
 		r.Broadened += len(v.Broadened)
 		for _, c := range v.Changes {
 			if c.Destructive() {
@@ -120,12 +120,12 @@ func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
 // Security prints only the IAM and security group changes of plans, and the stacks that may have some and were not compared.
 func (s *Streams) Security(to Stream, list []plan.StackView) {
 	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: Detail, verbose: s.Verbose}
-	among := stacknames.OfPlans(list)
+	among := addrs.OfPlans(list)
 	for _, v := range list {
 		if len(v.Broadened) > 0 {
 			heading := p.bold("Stack " + title(v))
 			if among.SeveralAccounts() {
-				heading += p.dim(" (" + Clean(among.Environment(stacknames.Planned(v))) + ")")
+				heading += p.dim(" (" + Clean(among.Environment(addrs.Planned(v))) + ")")
 			}
 			p.line(heading)
 			p.broadened(v.Broadened)

@@ -23,16 +23,16 @@ type BootstrapPart struct {
 // read before something is decided.
 func (s *Streams) BootstrapIntent(in BootstrapIntent) {
 	say := s.Notice
-	bucket := "is there; what it lacks is completed"
+	bucket := "exists; missing settings are added"
 	if in.NewBucket {
-		bucket = "is made: private, versioned, encrypted, TLS only, for this account only"
+		bucket = "is created: private, versioned, encrypted, TLS only, for this account only"
 	}
 	say("Account %s, region %s", in.Account, in.Region)
 	say("  state bucket %s %s", in.StateBucket, bucket)
 	if len(in.Parts) == 0 {
 		return
 	}
-	say("  the control plane is made of")
+	say("  the control plane consists of")
 	for _, p := range in.Parts {
 		cost := ""
 		if p.Monthly > 0 {
@@ -40,5 +40,5 @@ func (s *Streams) BootstrapIntent(in BootstrapIntent) {
 		}
 		say("  %6d %s%s", p.Count, p.Type, cost)
 	}
-	say("At rest it costs about %.2f USD a month at list prices, and storage; deploys are charged by use.", in.Monthly)
+	say("When idle it costs about %.2f USD a month at list prices, including its scheduled sweeps, plus storage. Deploys are charged by use.", in.Monthly)
 }

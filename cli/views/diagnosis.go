@@ -15,13 +15,13 @@ const causesShown = 3
 // Diagnosis tells why a run has failed, the root cause first.
 func (s *Streams) Diagnosis(r diagnosis.Report) {
 	if len(r.Causes) == 0 {
-		s.Text("Nothing has gone wrong in %s %s: %s.", r.Command, r.RunID, r.Standing)
+		s.Text("Nothing failed in %s %s: %s.", r.Command, r.RunID, r.Standing)
 		return
 	}
 	head := "Root cause: "
 	for i, c := range r.Causes {
 		if i == causesShown && !s.Verbose {
-			s.Text("%d more: --verbose tells all.", len(r.Causes)-i)
+			s.Text("%d more: --verbose shows all.", len(r.Causes)-i)
 			break
 		}
 		s.diagnosedCause(head, c)
@@ -51,7 +51,7 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	part("where", words(" ", words("/", c.Stack, c.LogicalID), c.Type, c.Property))
 	part("account", c.Account)
 	if c.Said != nil {
-		part("answer", words(": ", c.Said.Code, c.Said.Message))
+		part("error", words(": ", c.Said.Code, c.Said.Message))
 		part("request", c.Said.RequestID)
 	}
 	if c.Attempts > 1 {

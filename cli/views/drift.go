@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/drift"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -42,7 +42,7 @@ func (s *Streams) drift(w io.Writer, r tasks.DriftReport, asked []runlog.StackRe
 	for _, stack := range r.Stacks {
 		refs = append(refs, runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: stack.Stack})
 	}
-	among := stacknames.Of(slices.Concat(refs, asked)...)
+	among := addrs.Of(slices.Concat(refs, asked)...)
 	for i, stack := range r.Stacks {
 		fmt.Fprintln(w, Clean(fmt.Sprintf("%s (%s): %s", stack.Stack, among.Environment(refs[i]), stack.Summary())))
 		for _, f := range stack.Resources {

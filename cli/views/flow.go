@@ -34,5 +34,13 @@ func (s *Streams) Flow(file string, problems []rollout.Data, asJSON bool) error 
 }
 
 func (s *Streams) flowFailure(what string, d rollout.Data) {
-	s.Diagnostics(diag.Diagnostics{{Severity: diag.Error, Summary: what + ": " + d.Error, Detail: d.Reason, Path: d.Path()}})
+	problem := diag.Diagnostic{Severity: diag.Error, Summary: what + ": " + d.Error, Path: d.Path()}
+	switch {
+	case d.Reason == "":
+	case s.Verbose:
+		problem.Detail = "reason code " + d.Reason
+	default: // the namespace, such as com.gitlab.cd.reason, means nothing to the reader
+		problem.Detail = "reason code " + lastWord(d.Reason)
+	}
+	s.Diagnostics(diag.Diagnostics{problem})
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/timeleft"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -17,7 +17,7 @@ type ProgressView interface {
 
 // SetStacks tells a view from Progress which stacks its run is known to have, before the first event. The view learns of others from
 // their events.
-func SetStacks(view ProgressView, known *stacknames.Set) {
+func SetStacks(view ProgressView, known *addrs.Set) {
 	switch v := view.(type) {
 	case *Live:
 		v.p.names = known

@@ -9,7 +9,9 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -94,20 +96,15 @@ func (p planPrinter) stack(v plan.StackView) {
 		_, _ = fmt.Fprintln(p.to, heading)
 		p.change(changes[i], actions)
 	}
-	shown := false
-	for _, o := range v.Outputs {
-		if !outputDiffers(o, len(changes)) {
-			continue
-		}
-		if !shown {
-			shown = true
-			p.line("  Outputs")
-		}
-		p.output(o)
-	}
+	shown := p.outputs(slices.DeleteFunc(slices.Clone(v.Outputs), func(o diff.OutputChange) bool { return !outputDiffers(o, len(changes)) }))
 	p.broadened(v.Broadened)
+	printed := map[[2]string]bool{}
 	for _, e := range v.Replay {
-		p.entry(e)
+		// Each failed deploy has its own entry for a resource.
+		if key := [2]string{e.LogicalID, e.Reason}; !printed[key] {
+			printed[key] = true
+			p.entry(e)
+		}
 	}
 	if len(changes) == 0 && !shown && len(v.Replay) == 0 {
 		p.line("  no changes (" + plural(v.Unchanged, "resource") + " unchanged)")
@@ -118,7 +115,7 @@ func (p planPrinter) stack(v plan.StackView) {
 // entry prints what a rollback does not undo, and why.
 func (p planPrinter) entry(e plan.Entry) {
 	word := map[plan.Fate]string{
-		plan.EntryReverted: "skipped", plan.EntryLeft: "left as it is", plan.EntryLost: "can't be undone",
+		plan.EntryReverted: "skipped", plan.EntryLeft: "not reverted", plan.EntryLost: "can't be reverted",
 	}[e.Fate]
 	if word == "" {
 		return
@@ -127,7 +124,7 @@ func (p planPrinter) entry(e plan.Entry) {
 }
 
 // stackTitle names a stack. A nested one is named by the way that leads to it: no stack name has a "~" of its own.
-func stackTitle(name string) string { return strings.ReplaceAll(Clean(name), "~", " / nested ") }
+func stackTitle(name string) string { return addrs.Title(Clean(name)) }
 
 // title names the stack of a plan.
 func title(v plan.StackView) string {
@@ -165,7 +162,7 @@ func (p planPrinter) heading(c diff.Change) []string {
 	notes := ""
 	note := func(s string) { notes += "  " + p.dim("("+s+")") }
 	if c.Adopted {
-		note("taken back: an earlier run left it in AWS")
+		note("reused: an earlier run left it in AWS")
 	} else if c.TakesOver != "" {
 		note("takes over from " + Clean(c.TakesOver) + ", which is not deleted")
 	} else if c.SharedWith != "" {
@@ -260,7 +257,7 @@ func (p planPrinter) property(c diff.Change, ch diff.PropertyChange, actions map
 		case diff.ActionCreate:
 			how = "is created"
 		}
-		reason += p.dim(" (because " + Clean(ch.Cause) + " " + how + ")")
+		reason += p.dim(" (because " + valueSource(ch.Cause) + " " + how + ")")
 	}
 	path := Clean(ch.Path)
 	if p.style == Summary {
@@ -300,7 +297,7 @@ func (p planPrinter) new(ch diff.PropertyChange) string {
 		if len(ch.NewRefs) > 0 {
 			refs := make([]string, len(ch.NewRefs))
 			for i, r := range ch.NewRefs {
-				refs[i] = Clean(r)
+				refs[i] = valueSource(r)
 			}
 			sort.Strings(refs)
 			from = " from " + strings.Join(refs, ", ")
@@ -338,6 +335,49 @@ func (p planPrinter) block(paint func(string) string, mark string, v any) {
 	if cut > 0 {
 		p.line("         " + p.dim("… "+plural(cut, "more line")+": --verbose shows all, --json too"))
 	}
+}
+
+// outputs prints the changes of outputs, and reports whether there are any. New outputs that the CDK has generated are only counted. Their
+// updates and removals affect other stacks, so those are listed, after the app's own.
+func (p planPrinter) outputs(list []diff.OutputChange) bool {
+	if len(list) == 0 {
+		return false
+	}
+	p.line("  Outputs")
+	var generated []diff.OutputChange
+	added := map[string]bool{}
+	for _, o := range list {
+		name := o.Name[strings.LastIndexByte(o.Name, ':')+1:] // a generated export is named "Stack:Output"
+		switch {
+		case !generatedOutput.MatchString(name):
+			p.output(o)
+		case o.Kind == "add" && !p.verbose:
+			added[name] = true
+		default:
+			generated = append(generated, o)
+		}
+	}
+	for _, o := range generated {
+		p.output(o)
+	}
+	if len(added) > 0 {
+		mark, word := p.symbol("add")
+		p.line(fmt.Sprintf("  %s %s  %s", mark, pad(word, 7), p.dim(generatedOutputs(len(added)))))
+	}
+	return true
+}
+
+// valueSource names what a value comes from. The plan has another stack's value as "export:Name" or "output:Stack|Region|Name".
+func valueSource(ref string) string {
+	if name, ok := strings.CutPrefix(ref, intrinsic.ExportPrefix); ok {
+		return "export " + Clean(name)
+	}
+	if key, ok := strings.CutPrefix(ref, intrinsic.OutputPrefix); ok {
+		if parts := strings.Split(key, "|"); len(parts) >= 3 {
+			return Clean("output " + parts[2] + " of stack " + parts[0])
+		}
+	}
+	return Clean(ref)
 }
 
 func (p planPrinter) output(o diff.OutputChange) {

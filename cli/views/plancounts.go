@@ -97,7 +97,7 @@ func (c PlanCounts) String() string {
 	add(c.Replace, "to replace")
 	add(c.Delete, "to delete")
 	add(c.Retain, "to leave in AWS")
-	add(c.Record, "in the record only")
+	add(c.Record, "in the state only")
 	if c.Outputs > 0 {
 		parts = append(parts, plural(c.Outputs, "output")+" to change")
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -24,7 +24,7 @@ type progress struct {
 	done     map[opKey]int // attempts that have ended, so that a late start is not shown
 	failures []runlog.Event
 	stacks   map[string]int // expected operations by stack, from the plan that was shown
-	names    *stacknames.Set
+	names    *addrs.Set
 }
 
 type runProgress struct {
@@ -47,13 +47,13 @@ type flight struct {
 	since   time.Time
 }
 
-// Expectation is what the shown plan lets a renderer expect: operations by the stack's key in the plan's stacknames.Set.
+// Expectation is what the shown plan lets a renderer expect: operations by the stack's key in the plan's addrs.Set.
 type Expectation map[string]int
 
 func newProgress(expect Expectation) *progress {
 	p := &progress{
 		expected: expect,
-		names:    &stacknames.Set{},
+		names:    &addrs.Set{},
 		runs:     map[string]*runProgress{},
 		inFlight: map[opKey]*flight{},
 		done:     map[opKey]int{},
@@ -68,7 +68,7 @@ func newProgress(expect Expectation) *progress {
 func (p *progress) run(e runlog.Event) *runProgress {
 	r := p.runs[e.RunID]
 	if r == nil {
-		r = &runProgress{stack: stacknames.OfEvent(e)}
+		r = &runProgress{stack: addrs.OfEvent(e)}
 		p.runs[e.RunID] = r
 	}
 	switch e.Type {
@@ -93,7 +93,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	if p.started.IsZero() {
 		p.started = e.Time
 	}
-	p.names.Add(stacknames.OfEvent(e))
+	p.names.Add(addrs.OfEvent(e))
 	r := p.run(e)
 	switch e.Type {
 	case runlog.RunStarted:
@@ -227,10 +227,10 @@ func (p *progress) rollingBack() bool {
 
 // name is how an operation is called: "stack/LogicalID", or the asset's name.
 func (p *progress) name(e runlog.Event) string {
-	if stack, ok := stacknames.OfOperation(e.Subject()); ok {
+	if stack, ok := addrs.OfOperation(e.Subject()); ok {
 		return Clean(p.names.Label(stack))
 	}
-	stack := cmp.Or(p.names.Label(stacknames.OfEvent(e)), p.names.Label(p.run(e).stack))
+	stack := cmp.Or(p.names.Label(addrs.OfEvent(e)), p.names.Label(p.run(e).stack))
 	switch {
 	case e.LogicalID == "":
 		return Clean(stack)
@@ -243,14 +243,14 @@ func (p *progress) name(e runlog.Event) string {
 
 // label is name with the construct's path in place of the logical ID, where that is known.
 func (p *progress) label(e runlog.Event) string {
-	if _, planned := p.expected[p.plannedAs(stacknames.OfEvent(e))]; p.oneStack && planned && e.LogicalID != "" {
+	if _, planned := p.expected[p.plannedAs(addrs.OfEvent(e))]; p.oneStack && planned && e.LogicalID != "" {
 		return Clean(e.Label(e.LogicalID))
 	}
 	if e.ConstructPath == "" {
 		return p.name(e)
 	}
 	first, _, _ := strings.Cut(e.ConstructPath, "/")
-	return Clean(words("/", p.names.Account(stacknames.OfEvent(e)), first, e.Label(e.LogicalID)))
+	return Clean(words("/", p.names.Account(addrs.OfEvent(e)), first, e.Label(e.LogicalID)))
 }
 
 func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
@@ -298,7 +298,7 @@ func (p *progress) finished(e runlog.Event) line {
 const never = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {
-	return Clean(cmp.Or(p.names.Label(stacknames.OfEvent(e)), e.LogicalID))
+	return Clean(cmp.Or(p.names.Label(addrs.OfEvent(e)), e.LogicalID))
 }
 
 // plannedAs returns a stack's key in the Expectation. The events of a control plane of release 0.2.0 have no account, but there the region
@@ -364,6 +364,6 @@ func conjugate(action, ending string) string {
 		}
 		return "working on"
 	default:
-		return Clean(action) + " " + map[string]string{"ing": "going on", "ed": "done"}[ending]
+		return Clean(action) + " " + map[string]string{"ing": "in progress", "ed": "done"}[ending]
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/rehearsal"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -17,7 +17,7 @@ const namedAtMost = 4
 
 // Rehearsal prints how a deploy would go.
 func (s *Streams) Rehearsal(r rehearsal.Rehearsal) {
-	among := &stacknames.Set{}
+	among := &addrs.Set{}
 	for _, stack := range r.Stacks {
 		among.Add(runlog.StackRef{Account: stack.Account, Name: stack.Stack})
 	}
@@ -33,19 +33,19 @@ func (s *Streams) Rehearsal(r rehearsal.Rehearsal) {
 	s.Text("The slowest path:")
 	s.steps(r.SlowestPath, len(r.Stacks) > 1, among)
 	s.Text("")
-	s.Text("About %s; %s where AWS is slow throughout.", predicted(r.Seconds), predicted(r.SlowSeconds))
+	s.Text("About %s, or %s if every operation is slow.", predicted(r.Seconds), predicted(r.SlowSeconds))
 }
 
 var rehearsedOutcomes = map[string]string{
 	rehearsal.Deployed:    "would be deployed",
-	rehearsal.NotBegun:    "would not be begun",
-	rehearsal.NotCompared: "can't be played before the stacks that it reads are deployed",
-	rehearsal.LeftBehind:  "would be deployed, and leave behind what fails to be deleted",
-	rehearsal.Failed:      "would fail, and keep what it has done",
+	rehearsal.NotBegun:    "would be skipped",
+	rehearsal.NotCompared: "can't be simulated before the stacks that it reads are deployed",
+	rehearsal.LeftBehind:  "would be deployed, and leave behind the resource that fails to be deleted",
+	rehearsal.Failed:      "would fail and keep its changes",
 	rehearsal.RolledBack:  "would be rolled back",
 }
 
-func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *stacknames.Set) {
+func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 	where := among.Environment(runlog.StackRef{Account: stack.Account, Region: stack.Region})
 	s.Text("%s (%s) %s", stack.Stack, where, rehearsedOutcomes[stack.Outcome])
 	var rows [][]string
@@ -65,19 +65,19 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *stacknames.Set) {
 		}
 	}
 	if len(stack.NotBegun) > 0 {
-		s.Text("Not begun: %s", someOf(stack.NotBegun))
+		s.Text("Skipped: %s", someOf(stack.NotBegun))
 	}
 	if len(stack.Rollback) > 0 {
 		s.Text("The rollback:")
 		s.steps(stack.Rollback, false, among)
 	}
 	for _, lost := range stack.Irreversible {
-		s.Text("%s does not come back as it was: %s.", lost.LogicalID, lost.Reason)
+		s.Text("%s can't be restored: %s.", lost.LogicalID, lost.Reason)
 	}
 	s.Text("")
 }
 
-func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *stacknames.Set) {
+func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set) {
 	var rows [][]string
 	for _, step := range list {
 		name, action := step.LogicalID, string(step.Action)
@@ -94,7 +94,7 @@ func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *stacknames
 
 // Rehearsed says how close a deploy has come to its rehearsal.
 func (s *Streams) Rehearsed(c rehearsal.Comparison) {
-	s.Notice("The rehearsal said %s, and it took %s (%+.0f %%). Furthest off: %s, with %s for %s.",
+	s.Notice("The rehearsal estimated %s, and the deploy took %s (%+.0f %%). Largest error: %s, with %s instead of %s.",
 		predicted(c.Predicted), predicted(c.Took), 100*(c.Took/c.Predicted-1), c.Furthest.LogicalID, predicted(c.FurthestTook), predicted(c.Furthest.Seconds))
 }
 

@@ -3,13 +3,11 @@ package views
 import (
 	"cmp"
 	"fmt"
-	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -36,7 +34,7 @@ type RunDocument struct {
 	Counts     runlog.Counts  `json:"counts"`
 	Outputs    map[string]any `json:"outputs"`
 	Error      *ErrorDocument `json:"error,omitempty"`
-	// Cancelled: the result is FAILED because somebody has cancelled the run.
+	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
 }
 
@@ -45,7 +43,7 @@ type ResultDocument struct {
 	Result runlog.Result `json:"result"`
 	// Runs has the run of each stack, in dependency order. A stack whose cleanup waited for other stacks has a second run.
 	Runs []RunDocument `json:"runs"`
-	// Cancelled: the result is FAILED because somebody has cancelled the run.
+	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
 	// Plan is there on a dry run, and when approval is what was missing.
 	Plan []plan.StackView `json:"plan,omitempty"`
@@ -80,8 +78,8 @@ type Outcome struct {
 }
 
 // StacksOf returns the stacks of some runs.
-func StacksOf(list []Outcome) *stacknames.Set {
-	stacks := &stacknames.Set{}
+func StacksOf(list []Outcome) *addrs.Set {
+	stacks := &addrs.Set{}
 	for _, o := range list {
 		stacks.Add(o.Header.Stack)
 	}
@@ -135,10 +133,10 @@ func Duration(h runlog.Header) time.Duration {
 }
 
 // Failures repeats failed operations on Err, so that they need not be looked for among the finished lines.
-func (s *Streams) Failures(list []runlog.Event) { s.FailuresAmong(list, &stacknames.Set{}) }
+func (s *Streams) Failures(list []runlog.Event) { s.FailuresAmong(list, &addrs.Set{}) }
 
 // FailuresAmong is Failures for a run whose stacks may be in several accounts.
-func (s *Streams) FailuresAmong(list []runlog.Event, stacks *stacknames.Set) {
+func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 	if len(list) == 0 {
 		return
 	}
@@ -147,7 +145,7 @@ func (s *Streams) FailuresAmong(list []runlog.Event, stacks *stacknames.Set) {
 	for _, e := range list {
 		name := Clean(e.LogicalID)
 		if e.Stack != "" && e.Type == runlog.OpFail {
-			name = Clean(stacks.Label(stacknames.OfEvent(e))) + "/" + name
+			name = Clean(stacks.Label(addrs.OfEvent(e))) + "/" + name
 		}
 		s.Err.say("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+words("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
@@ -189,16 +187,41 @@ func (s *Streams) Result(root runlog.Header, list []Outcome) {
 		listed[h.Stack], total = true, addCounts(total, h.Counts)
 		line := p.bold(title+stackTitle(h.Stack.Name)) + " " + p.dim("("+Clean(stacks.Environment(h.Stack))+")") + "  " + endingWord(p, h)
 		if !h.Failure.NotBegun() {
-			line += " in " + Elapsed(Duration(h)) + ": " + CountsLine(h.Counts)
+			line += " in " + Elapsed(Duration(h)) + ": " + OutcomeLine(h)
 		}
 		s.Out.say(line, tailHang)
 		if h.Command == runlog.CommandDeploy && !cleanup {
-			writeOutputs(s.Out, o.Outputs)
+			s.Outputs(o.Outputs, "  ")
 		}
 	}
 	if len(list) > 1 {
-		s.Out.say(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(Duration(root)), CountsLine(total)), tailHang)
+		s.Out.say(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(Duration(root)), CountsLine(total)+rolledBackStacks(list)), tailHang)
 	}
+}
+
+// rolledBack reports whether a deploy failed and went on to its rollback.
+func rolledBack(h runlog.Header) bool {
+	return h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback
+}
+
+// OutcomeLine is CountsLine for a stack's run. The counts are those of the deploy, so it says if a rollback has followed.
+func OutcomeLine(h runlog.Header) string {
+	if !rolledBack(h) {
+		return CountsLine(h.Counts)
+	}
+	// The run warns of each resource that its rollback could not revert.
+	if h.Cancelled() || slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.LogicalID != "" }) {
+		return "rollback attempted after " + CountsLine(h.Counts)
+	}
+	return "rolled back after " + CountsLine(h.Counts)
+}
+
+func rolledBackStacks(list []Outcome) string {
+	n := len(slices.DeleteFunc(slices.Clone(list), func(o Outcome) bool { return !rolledBack(o.Header) }))
+	if n == 0 {
+		return ""
+	}
+	return ", before the rollback of " + plural(n, "stack")
 }
 
 // endingWord is how a run has ended, in its colour.
@@ -219,15 +242,5 @@ func resultWord(p palette, r runlog.Result) string {
 		return p.red(string(r))
 	default:
 		return "UNKNOWN"
-	}
-}
-
-func writeOutputs(w io.Writer, outputs map[string]any) {
-	for _, name := range slices.Sorted(maps.Keys(outputs)) {
-		text := value(outputs[name], 0)
-		if v, ok := outputs[name].(string); ok {
-			text = Clean(v)
-		}
-		_, _ = fmt.Fprintf(w, "  %s = %s\n", Clean(name), text)
 	}
 }

@@ -27,7 +27,7 @@ func (s *Streams) Rollouts(list []story.Summary, asJSON bool) error {
 		return WriteJSON(s.Out, list)
 	}
 	if len(list) == 0 {
-		s.Notice("No rollout is recorded here.")
+		s.Notice("There are no rollouts.")
 		return nil
 	}
 	var rows [][]string
@@ -35,7 +35,7 @@ func (s *Streams) Rollouts(list []story.Summary, asJSON bool) error {
 		at := cmp.Or(r.Failure, r.Approval, r.Service, r.Step, r.Stage, &rollout.Data{})
 		rows = append(rows, []string{r.ID, r.Flow, r.Caller, moment(r.StartedAt), r.Status, place(*at)})
 	}
-	s.table([]string{"rollout", "flow", "by", "begun", "state", "at"}, rows)
+	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows)
 	return nil
 }
 
@@ -68,7 +68,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 		}
 		to.say(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))), 10)
 		if e.Type == rollout.ApprovalRequested && r.Approval != nil && r.Approval.Reply == e.Data.Reply {
-			s.Notice("`slipway rollout approve %s` lets it go on, `reject` ends it.", r.ID)
+			s.Notice("Approve it with `slipway rollout approve %s`, or stop it with `reject`.", r.ID)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -29,7 +29,7 @@ type RunEntry struct {
 	FinishedAt time.Time      `json:"finishedAt,omitzero"`
 	Counts     runlog.Counts  `json:"counts"`
 	Error      *ErrorDocument `json:"error,omitempty"`
-	// Cancelled: the result is FAILED because somebody has cancelled the run.
+	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
 
 	stacks []runlog.StackRef
@@ -44,7 +44,7 @@ func (e *RunEntry) AddStack(stack runlog.StackRef) {
 }
 
 // labels lists the run's stacks for people.
-func (e RunEntry) labels(among *stacknames.Set) string {
+func (e RunEntry) labels(among *addrs.Set) string {
 	labels := slices.Clone(e.Stacks)
 	for i, stack := range e.stacks {
 		labels[i] = among.Label(stack)
@@ -174,7 +174,7 @@ func stateOf(e RunEntry) string {
 // RunTable prints runs, one a line.
 func (s *Streams) RunTable(list []RunEntry) {
 	if len(list) == 0 {
-		s.Notice("No run is recorded here.")
+		s.Notice("There are no runs.")
 		return
 	}
 	var stacks []runlog.StackRef
@@ -182,7 +182,7 @@ func (s *Streams) RunTable(list []RunEntry) {
 		stacks = append(stacks, e.stacks...)
 	}
 	var rows [][]string
-	among := stacknames.Of(stacks...)
+	among := addrs.Of(stacks...)
 	for _, e := range list {
 		took := "-"
 		if !e.FinishedAt.IsZero() && !e.StartedAt.IsZero() {
@@ -190,15 +190,15 @@ func (s *Streams) RunTable(list []RunEntry) {
 		}
 		rows = append(rows, []string{e.RunID, string(e.Command), e.labels(among), moment(e.CreatedAt), took, stateOf(e), CountsLine(e.Counts)})
 	}
-	s.table([]string{"run", "command", "stacks", "asked for", "took", "state", "changes"}, rows)
+	s.table([]string{"run", "command", "stacks", "requested", "took", "state", "changes"}, rows)
 }
 
 // RunDetail prints one run with its stacks and operations.
 func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
-	s.Out.say(fmt.Sprintf("%s  %s, asked for %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, moment(d.CreatedAt), s.state(d.RunEntry)), 2)
+	s.Out.say(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, moment(d.CreatedAt), s.state(d.RunEntry)), 2)
 	s.cause(d.RunEntry, "")
-	among := stacknames.Of(d.stacks...)
+	among := addrs.Of(d.stacks...)
 	for _, r := range d.Runs {
 		if r.RunID != d.RunID {
 			where := among.Environment(runlog.StackRef{Account: r.Account, Region: r.Region})

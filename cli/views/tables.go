@@ -83,18 +83,18 @@ type StateEntry struct {
 	StatePrefix  string    `json:"statePrefix,omitempty"`
 	Resources    int       `json:"resources"`
 	LastModified time.Time `json:"lastModified"`
-	// LockedBy is who works on the stack now, "" when nobody does.
+	// LockedBy is the owner of the stack's lock, or "" if it is not locked.
 	LockedBy string `json:"lockedBy,omitempty"`
-	// Damaged: the record can't be read as one.
+	// Damaged is true if the state file is not valid.
 	Damaged bool `json:"damaged,omitempty"`
-	// Newer: a newer Slipway has written the record, and this one can't read it.
+	// Newer is true if a newer Slipway wrote the state, and this one can't read it.
 	Newer bool `json:"newer,omitempty"`
 }
 
 // StateTable prints the stacks that have a record.
 func (s *Streams) StateTable(list []StateEntry) {
 	if len(list) == 0 {
-		s.Notice("No stack is recorded here.")
+		s.Notice("No stack is deployed here.")
 		return
 	}
 	var rows [][]string
@@ -145,7 +145,7 @@ func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[s
 	}
 	if len(outputs) > 0 {
 		_, _ = fmt.Fprintln(s.Out, "Outputs")
-		writeOutputs(s.Out, outputs)
+		s.Outputs(outputs, "  ")
 	}
 }
 

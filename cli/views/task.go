@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/retention"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -26,7 +26,7 @@ type TaskDocument[R any] struct {
 
 // Edits lists changes of records, and reports whether there are any.
 func Edits(w io.Writer, r tasks.EditReport) bool {
-	var among stacknames.Set
+	var among addrs.Set
 	for _, e := range r.Edits {
 		among.Add(runlog.StackRef{Account: e.Account, Name: e.Stack})
 	}
@@ -41,12 +41,22 @@ func Edits(w io.Writer, r tasks.EditReport) bool {
 	return len(r.Edits) > 0
 }
 
+// Imports is Edits for an import. It says why there may be nothing to import.
+func Imports(w io.Writer, r tasks.EditReport) bool {
+	if len(r.Edits) > 0 {
+		return Edits(w, r)
+	}
+	fmt.Fprintln(w, "No resource was imported: the stack's resources are already in its state, or were not found in AWS.")
+	fmt.Fprintln(w, "Only custom names and tags are searched. Name other resources with --resource ID=VALUE.")
+	return false
+}
+
 // Pruned lists the runs whose events go, and reports whether there are any.
 func Pruned(w io.Writer, r tasks.PruneReport) bool {
 	for _, id := range r.Pruned {
 		fmt.Fprintln(w, "prune  "+Clean(id))
 	}
-	fmt.Fprintf(w, "The events of %s go, those of %d stay.\n", plural(len(r.Pruned), "run"), r.Kept)
+	fmt.Fprintf(w, "The events of %s are deleted, and those of %d are kept.\n", plural(len(r.Pruned), "run"), r.Kept)
 	return len(r.Pruned) > 0
 }
 

@@ -16,7 +16,7 @@ type UnusedDocument struct {
 	Deleted bool           `json:"deleted"`
 	Unused  []unused.Asset `json:"unused"`
 	Bytes   int64          `json:"bytes"`
-	// Published is how many assets there are, or were, in all, and Records how many records were read.
+	// Published is how many assets there are, or were, in all, and Records how many state files were read.
 	Published int `json:"published"`
 	Records   int `json:"records"`
 	// Unrecorded are the keys of the states whose assets are not recorded. If there is one, no asset is listed.
@@ -48,7 +48,7 @@ func (s *Streams) Unused(doc UnusedDocument, age time.Duration) {
 	if doc.Deleted {
 		what = "deleted"
 	}
-	s.Text("%d of %d assets %s, %s; %d records were read.", len(doc.Unused), doc.Published, what, size(doc.Bytes), doc.Records)
+	s.Text("%d of %d assets %s, %s; %d state files were read.", len(doc.Unused), doc.Published, what, size(doc.Bytes), doc.Records)
 	if !doc.Deleted && len(doc.Unused) > 0 {
 		s.Notice("They were published more than %s ago. --delete removes them.", days(age))
 	}

@@ -45,7 +45,7 @@ func (u *upload) sent(done, total int64) {
 	u.begun = true
 	text := fmt.Sprintf("Uploading %s…", size(total))
 	if done > 0 {
-		text = fmt.Sprintf("Uploading %s: %d %% are there", size(total), done*100/max(total, 1))
+		text = fmt.Sprintf("Uploading %s: %d %% done", size(total), done*100/max(total, 1))
 	}
 	to := u.streams.Err
 	switch {

@@ -20,7 +20,7 @@ func TestALogIsToldOfALargeUploadNowAndThen(t *testing.T) {
 		sent(1, total) // a call that was overtaken
 	}
 	end()
-	want := "Uploading 64 MB…\nUploading 64 MB: 31 % are there\nUploading 64 MB: 62 % are there\nUploading 64 MB: 93 % are there\nUploading 64 MB: 100 % are there\n"
+	want := "Uploading 64 MB…\nUploading 64 MB: 31 % done\nUploading 64 MB: 62 % done\nUploading 64 MB: 93 % done\nUploading 64 MB: 100 % done\n"
 	if out.String() != want {
 		t.Errorf("it reads\n%s", out.String())
 	}
@@ -40,12 +40,12 @@ func TestALogIsNotToldOfASmallUpload(t *testing.T) {
 
 func TestATerminalShowsAnUploadInPlaceAndKeepsNothing(t *testing.T) {
 	var out bytes.Buffer
-	s := &Streams{Live: true, Err: Stream{Writer: &out, Terminal: true, Size: func() (int, int) { return 30, 8 }}}
+	s := &Streams{Live: true, Err: Stream{Writer: &out, Terminal: true, Size: func() (int, int) { return 27, 8 }}}
 	sent, end := s.Upload(time.Now)
 	sent(0, 5_000_000)
 	sent(2_500_000, 5_000_000)
 	end()
-	if want := "\rUploading 5.0 MB…\x1b[K\rUploading 5.0 MB: 50 % are t…\x1b[K\r\x1b[K"; out.String() != want {
+	if want := "\rUploading 5.0 MB…\x1b[K\rUploading 5.0 MB: 50 % do…\x1b[K\r\x1b[K"; out.String() != want {
 		t.Errorf("it writes %q", out.String())
 	}
 	if strings.Contains(out.String(), "\n") {

@@ -72,17 +72,13 @@ func (c counted) bill() []line {
 	}
 }
 
-// sweeps is how often the janitor sweeps in a month of 30 days. So does the function of rollouts, with one listing.
-const sweeps = 30 * 24 * 12
-
-// atRest is a month in which nothing is deployed: what is paid for being there, and the sweeps.
+// atRest is a month in which nothing is deployed: the fixed charges, and the sweeps.
 func atRest() []line {
-	a := assumed["janitor"]
-	return []line{
-		{prices.Key, 1}, {prices.Alarm, 9}, {prices.Dashboard, 1},
-		{prices.Invocation, sweeps * 2}, {prices.GBSecond, sweeps * 2 * a.memory * a.seconds},
-		{prices.Read, sweeps * 2}, {prices.Put, sweeps * 4}, {prices.Logged, sweeps * 2 * loggedEach},
+	bill := []line{{prices.Key, 1}, {prices.Alarm, 9}, {prices.Dashboard, 1}}
+	for _, price := range []string{prices.Invocation, prices.GBSecond, prices.Read, prices.Put, prices.Logged} {
+		bill = append(bill, line{price, prices.IdleSweeps()[price]})
 	}
+	return bill
 }
 
 func total(bill []line) (sum float64) {

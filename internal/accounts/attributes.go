@@ -75,7 +75,7 @@ func attribute(ctx context.Context, client *ec2.Client, typeName, id, name strin
 // only reads the one thing that was asked for.
 func only[T any](found []T, read func(T) string) (string, error) {
 	if len(found) != 1 {
-		return "", fmt.Errorf("there are %d of it, not one", len(found))
+		return "", fmt.Errorf("found %d resources instead of one", len(found))
 	}
 	return read(found[0]), nil
 }

@@ -46,7 +46,7 @@ func (f facts) CloudFormationOutputs(ctx context.Context, account, role, region,
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("asking CloudFormation for the stack: %w", err)
+		return nil, fmt.Errorf("describing the CloudFormation stack: %w", err)
 	}
 	values := map[string]any{}
 	for _, s := range out.Stacks {

@@ -50,7 +50,7 @@ func (f facts) SSMParameter(ctx context.Context, account, region, name string) (
 		return "", fmt.Errorf("reading SSM parameter %s in %s: %w", name, region, err)
 	}
 	if out.Parameter == nil {
-		return "", fmt.Errorf("reading SSM parameter %s in %s: the answer has none", name, region)
+		return "", fmt.Errorf("reading SSM parameter %s in %s: the response has no parameter", name, region)
 	}
 	if out.Parameter.Type == ssmtypes.ParameterTypeSecureString {
 		return "", errors.New("SSM parameter " + name + " is a SecureString: use a dynamic reference, {{resolve:ssm-secure:…}}, instead")

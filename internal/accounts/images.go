@@ -64,16 +64,16 @@ func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, 
 	}
 	out, err := ecr.NewFromConfig(r.aws.Config(at.Account, at.Region)).GetAuthorizationToken(ctx, &ecr.GetAuthorizationTokenInput{})
 	if err != nil {
-		return have, fmt.Errorf("asking ECR for access: %w", err)
+		return have, fmt.Errorf("getting an ECR authorization token: %w", err)
 	}
 	if len(out.AuthorizationData) == 0 {
-		return have, errors.New("asking ECR for access: it gives none")
+		return have, errors.New("getting an ECR authorization token: the response has none")
 	}
 	given := out.AuthorizationData[0]
 	plain, err := base64.StdEncoding.DecodeString(aws.ToString(given.AuthorizationToken))
 	user, password, both := strings.Cut(string(plain), ":")
 	if err != nil || !both {
-		return have, errors.New("asking ECR for access: its token can't be read") // the error could quote it
+		return have, errors.New("getting an ECR authorization token: the token can't be read") // the error could quote it
 	}
 	_, host, _ := strings.Cut(aws.ToString(given.ProxyEndpoint), "://")
 	have = registryLogin{host: strings.TrimSuffix(host, "/"), auth: authn.AuthConfig{Username: user, Password: password}, until: aws.ToTime(given.ExpiresAt)}

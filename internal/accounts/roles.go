@@ -64,9 +64,9 @@ func (e *RoleError) Next() string {
 	case e.Direct && (e.Role == "" || e.Foreign):
 		return "Use credentials of account " + e.Account + ", or name a role there with --role-arn. The flag can be repeated, once for each account."
 	case e.Direct:
-		return "Check that the role exists and that its trust policy lets your own identity assume it (sts:AssumeRole and sts:TagSession). A role that was made a moment ago needs a while."
+		return "Check that the role exists and that its trust policy lets your own identity assume it (sts:AssumeRole and sts:TagSession). A new role can take a moment to become usable."
 	case e.Role == "":
-		return "Make an execution role in account " + e.Account + " and name it for the stack in the control plane's policy."
+		return "Create an execution role in account " + e.Account + " and name it for the stack in the control plane's policy."
 	case e.Foreign:
 		return "Name a role of account " + e.Account + " for the stack in the control plane's policy."
 	}
@@ -74,7 +74,7 @@ func (e *RoleError) Next() string {
 	if e.ExternalID {
 		next += ", with the external ID of the control plane's policy"
 	}
-	return next + "), and that its name is one that the control plane's ExecutionRoleNames allow. A role that was made a moment ago needs a while."
+	return next + "), and that its name is one that the control plane's ExecutionRoleNames allow. A new role can take a moment to become usable."
 }
 
 // Unwrap returns the cause.

@@ -38,11 +38,11 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
 		// GetTemplate gives "?" for what is not ASCII.
 		return false, refusal(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
-			"the template that CloudFormation gives back is not the one that it has deployed; give every resource the DeletionPolicy Retain with cdk deploy")
+			"the template that CloudFormation returns differs from the deployed one; set DeletionPolicy Retain on every resource with cdk deploy")
 	case p.Execution == "AVAILABLE":
 		return false, d.Execute(ctx, d.Begun[name])
 	case p.Status == "FAILED", p.Execution == "UNAVAILABLE", p.Execution == "OBSOLETE":
-		return false, refusal("", "CloudFormation does not take the change of its stack "+Name(c.Stack), cmp.Or(p.Reason, p.Execution))
+		return false, refusal("", "CloudFormation rejected the change to its stack "+Name(c.Stack), cmp.Or(p.Reason, p.Execution))
 	}
 	s, err := d.Stack(ctx, c.Stack)
 	if err != nil || s.Busy() {

@@ -16,7 +16,7 @@ const (
 )
 
 // ErrSilent is the error of a command that was given up.
-var ErrSilent = errors.New("it was given up")
+var ErrSilent = errors.New("it was abandoned")
 
 // Command builds something.
 type Command struct {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -86,13 +86,13 @@ func New(runID string) *Chronicle {
 func (c *Chronicle) Run(id string) *Run { return c.byID[id] }
 
 // Stacks returns the stacks of the runs whose headers have been read, and the skipped ones whose accounts are known.
-func (c *Chronicle) Stacks() *stacknames.Set {
-	stacks := &stacknames.Set{}
+func (c *Chronicle) Stacks() *addrs.Set {
+	stacks := &addrs.Set{}
 	for _, r := range c.Runs {
 		stacks.Add(r.Stack)
 	}
 	for _, op := range c.Runs[0].Ops {
-		if stack, ok := stacknames.OfOperation(op.ID); ok {
+		if stack, ok := addrs.OfOperation(op.ID); ok {
 			stacks.Add(stack)
 		}
 	}
@@ -101,7 +101,7 @@ func (c *Chronicle) Stacks() *stacknames.Set {
 
 // name returns what people call an operation's resource. A stack whose name occurs twice in its deployment is "account/region/name".
 func (op *Op) name() string {
-	if stack, ok := stacknames.OfOperation(op.ID); ok {
+	if stack, ok := addrs.OfOperation(op.ID); ok {
 		return stack.String()
 	}
 	return op.Label(op.LogicalID)

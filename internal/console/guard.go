@@ -50,13 +50,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	host, origin := (&url.URL{Host: r.Host}).Hostname(), r.Header.Get("Origin")
 	if host != "127.0.0.1" && host != "localhost" || origin != "" && origin != "http://"+r.Host {
-		http.Error(w, "the console answers only its own page, on 127.0.0.1 or localhost", http.StatusForbidden)
+		http.Error(w, "the console accepts requests only from its own page, on 127.0.0.1 or localhost", http.StatusForbidden)
 		return
 	}
 	s.routes.ServeHTTP(w, r)
 }
 
-var errStranger = refusal{http.StatusUnauthorized, "This browser has not been let in. Open the last link that `slipway console` has printed: each works once."}
+var errStranger = refusal{http.StatusUnauthorized, "This browser is not signed in. Open the last link that `slipway console` printed. Each link works once."}
 
 func (s *Server) enter(_ context.Context, r *http.Request) (any, error) {
 	var body struct{ Token string }
@@ -84,7 +84,7 @@ func (s *Server) guarded(next answer) answer {
 		case r.Method != http.MethodGet && !s.options.AllowActions:
 			return nil, refusal{http.StatusForbidden, "this console is read-only: start it with --allow-actions"}
 		case !plainID.MatchString(r.PathValue("id")):
-			return nil, refusal{http.StatusNotFound, "that is no id of a run or a rollout"}
+			return nil, refusal{http.StatusNotFound, "that is not a valid run or rollout ID"}
 		}
 		return next(ctx, r)
 	}

@@ -57,7 +57,7 @@ func (s *Server) listRollouts(ctx context.Context, _ *http.Request) (any, error)
 func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 	w, err := s.readRollout(ctx, r.PathValue("id"))
 	if err == nil && len(w.Events) == 0 {
-		return nil, refusal{http.StatusNotFound, "There is no rollout " + w.ID + " in this plane."}
+		return nil, refusal{http.StatusNotFound, "There is no rollout " + w.ID + " here."}
 	}
 	w.Events = w.Events[min(number(r, "events"), len(w.Events)):]
 	return w, err
@@ -83,7 +83,7 @@ func (s *Server) cancelRollout(ctx context.Context, r *http.Request) (any, error
 // tellRollout tells a rollout something, and sees to it that it goes on without the console.
 func (s *Server) tellRollout(ctx context.Context, r *http.Request, tell func(to plane.Rollouts, id string) error) (any, error) {
 	if s.can.Rollouts == nil {
-		return nil, refusal{http.StatusNotFound, "this plane has no rollouts"}
+		return nil, refusal{http.StatusNotFound, "this control plane has no rollouts"}
 	}
 	if err := tell(s.can.Rollouts, r.PathValue("id")); err != nil {
 		return nil, err

@@ -77,7 +77,7 @@ func (s *Server) watch(ctx context.Context, id string) (w *watchedRun, release f
 		*w = watchedRun{Chronicle: chronicle.New(id), reading: rand.Text(), sources: map[string]string{}}
 	}
 	if err = w.ReadOn(ctx, s.plane.Log()); errors.Is(err, runlog.ErrNotFound) {
-		err = refusal{http.StatusNotFound, "There is no run " + id + " in this plane."}
+		err = refusal{http.StatusNotFound, "There is no run " + id + " here."}
 	}
 	if now := s.now(); err == nil && now-w.examined > examineEvery {
 		w.examined, err = now, w.FindAbandoned(ctx, s.can.Dead)

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/chronicle"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -64,7 +64,7 @@ func (s *Server) runsAmong(ctx context.Context, limit int) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
-	stacks, names := map[string][]string{}, stacknames.OfRuns(headers)
+	stacks, names := map[string][]string{}, addrs.OfRuns(headers)
 	for _, h := range headers {
 		stacks[h.Parent] = append(stacks[h.Parent], names.Label(h.Stack))
 	}

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/chronicle"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/internal/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -116,7 +116,7 @@ func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 		return nil, err
 	}
 	list, seen := []recorded{}, map[runlog.StackRef]bool{}
-	var names stacknames.Set
+	var names addrs.Set
 	for _, run := range runs {
 		names.Add(run.Stack)
 	}
@@ -148,7 +148,7 @@ func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 func (s *Server) record(ctx context.Context, h runlog.Header) (rec *state.Record, note string, err error) {
 	if s.can.Reports != nil {
 		outputs, err := s.can.Reports.Outputs(ctx, h.RunID)
-		return &state.Record{Outputs: outputs}, "Callers of a control plane get only the outputs of their own runs. --direct reads records.", err
+		return &state.Record{Outputs: outputs}, "Callers of a control plane see only the outputs of their own runs. Use --direct to read the state.", err
 	}
 	files, err := stackstate.New(s.plane.States(), s.plane.Log()).Find(ctx, h.Stack)
 	if err != nil {
@@ -156,7 +156,7 @@ func (s *Server) record(ctx context.Context, h runlog.Header) (rec *state.Record
 	}
 	rec, _, warnings, err := files.LoadLenient(ctx)
 	if state.IsNotFound(err) {
-		return &state.Record{}, "The stack has no record.", nil
+		return &state.Record{}, "The stack has no state.", nil
 	}
 	if len(warnings) > 0 {
 		note = warnings[0].Error()

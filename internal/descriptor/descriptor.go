@@ -90,7 +90,7 @@ func Read(ctx context.Context, client ParameterReader, plane string) (Descriptor
 	case err != nil:
 		return Descriptor{}, fmt.Errorf("reading SSM parameter %s of control plane %q: %w", name, plane, err)
 	case out.Parameter == nil:
-		return Descriptor{}, fmt.Errorf("reading SSM parameter %s of control plane %q: the answer has none", name, plane)
+		return Descriptor{}, fmt.Errorf("reading SSM parameter %s of control plane %q: the response has no parameter", name, plane)
 	}
 	d, err := Parse([]byte(aws.ToString(out.Parameter.Value)))
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/chronicle"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -25,7 +25,7 @@ type Report struct {
 	Standing string `json:"standing"`
 	// Causes begin with the root cause, the earliest. There are none where nothing has gone wrong.
 	Causes []Cause `json:"causes"`
-	// Aftermath tells what has followed, a sentence for each stack.
+	// Aftermath describes what happened after the failure, in one sentence for each stack.
 	Aftermath []string `json:"aftermath,omitempty"`
 }
 
@@ -47,7 +47,7 @@ type Cause struct {
 	construct.Origin
 	// Property is the place in the template that the plan has refused.
 	Property string `json:"property,omitempty"`
-	// Said is what the service, or a handler, has answered to the last of Attempts; Detail what Slipway itself has to say.
+	// Said is the error that the service or a handler returned for the last of Attempts; Detail what Slipway itself has to say.
 	Said     *runlog.OpError `json:"said,omitempty"`
 	Attempts int             `json:"attempts,omitempty"`
 	Detail   string          `json:"detail,omitempty"`
@@ -79,7 +79,7 @@ type Reader struct {
 	Home Home
 
 	// stacks are those of the run that is being diagnosed.
-	stacks stacknames.Set
+	stacks addrs.Set
 }
 
 // Diagnose makes the report of a run.
@@ -175,12 +175,12 @@ func (to Reader) refusals(r *chronicle.Run) (found []Cause) {
 // ending explains a run that has not succeeded although nothing in it was refused.
 func (to Reader) ending(r *chronicle.Run) []Cause {
 	c := Cause{Kind: "failed", Time: r.FinishedAt, RunID: r.RunID, Stack: r.Stack.Name, Commands: []string{to.again(r.Header)}}
-	c.Advice = "The same command goes on from what is recorded."
+	c.Advice = "Run the same command again. It continues from the saved state."
 	switch {
 	case r.Failure != nil && !r.Failure.NotBegun():
 		c.Summary, c.Detail, c.LogicalID = r.Failure.Summary, r.Failure.Detail, r.Failure.LogicalID
 	case r.Abandoned && r.Result == "":
-		c.Summary, c.Detail, c.Time = "the run was interrupted", "the process that carried it is gone", r.CreatedAt
+		c.Summary, c.Detail, c.Time = "the run was interrupted", "its process has ended", r.CreatedAt
 	case r.Result == runlog.ResultPartial:
 		c.Kind, c.Summary, c.Detail = "left-behind", "something was skipped or left behind", leftBehind(r)
 		return []Cause{c}
@@ -193,7 +193,7 @@ func (to Reader) ending(r *chronicle.Run) []Cause {
 		c.Kind = "interrupted"
 	}
 	if r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed" && len(r.Ops) > 0 {
-		c.Advice = "Deploy again to go on, or else roll back what was done."
+		c.Advice = "Deploy again to continue, or roll back."
 		c.Commands = append(c.Commands, to.onState("rollback", r.Stack))
 	}
 	return []Cause{c}
@@ -234,7 +234,7 @@ func aftermath(r *chronicle.Run, stack string) string {
 	text := fmt.Sprintf("%s: %d done, %d skipped", stack, done, len(skipped))
 	switch {
 	case r.Kind == runlog.KindDeployment && len(skipped) > 0:
-		return "Not begun: " + strings.Join(skipped, ", ") + "."
+		return "Skipped: " + strings.Join(skipped, ", ") + "."
 	case r.Kind == runlog.KindDeployment || len(r.Ops) == 0:
 		return ""
 	case undos > 0:

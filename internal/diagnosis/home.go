@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -16,7 +16,7 @@ type Home struct {
 }
 
 // AppFlags returns the flags for a command that takes the stack from the app, such as deploy. among are the stacks of the same run.
-func (h Home) AppFlags(stack runlog.StackRef, among *stacknames.Set) []string {
+func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	if h.Account == "" || stack.Account == "" || stack.Account == h.Account && !among.SeveralAccounts() {
 		return nil
 	}
@@ -25,7 +25,7 @@ func (h Home) AppFlags(stack runlog.StackRef, among *stacknames.Set) []string {
 
 // StateFlags returns the flags for a command that finds the stack by its name, such as rollback. Callers of a control plane can't search
 // the state, so they have to name every region but the default one.
-func (h Home) StateFlags(stack runlog.StackRef, among *stacknames.Set) []string {
+func (h Home) StateFlags(stack runlog.StackRef, among *addrs.Set) []string {
 	flags := h.AppFlags(stack, among)
 	otherRegion := func(other runlog.StackRef) bool {
 		return other.Account == stack.Account && other.Region != stack.Region

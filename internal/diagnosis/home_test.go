@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -23,7 +23,7 @@ func TestSuggestedCommandsLeadToTheStack(t *testing.T) {
 		{"in one of two regions", direct, []runlog.StackRef{europe, own}, "--account=1 --region=eu"},
 		{"outside the control plane's region", plane, []runlog.StackRef{europe}, "--account=1 --region=eu --plane-region=us"},
 	} {
-		to := Reader{Home: c.home, Flags: []string{"--account=1"}, stacks: *stacknames.Of(c.among...)}
+		to := Reader{Home: c.home, Flags: []string{"--account=1"}, stacks: *addrs.Of(c.among...)}
 		if got := to.onState("rollback", c.among[0]); got != "slipway rollback web "+c.want {
 			t.Errorf("%s: got %q, want the flags %q", c.name, got, c.want)
 		}

@@ -18,19 +18,19 @@ type finding struct {
 }
 
 var byKind = map[provider.Kind]struct{ kind, why, advice string }{
-	provider.KindAlreadyExists:       {"name-taken", "its name is taken", "Give it another name, or none so that one is generated. If the other one is meant to be this resource, import it."},
-	provider.KindRecentlyDeleted:     {"name-not-free", "its name belongs to something that was just deleted", "Wait until the service has let go of the name, or take another."},
-	provider.KindInvalid:             {"bad-value", "a value is not accepted", "Correct the value that the message names, where the construct is made."},
-	provider.KindImmutable:           {"immutable", "a property can't be changed in place", "Take the change back, or give the construct another id: that makes a new resource, without the data of this one."},
-	provider.KindNotFound:            {"missing", "it, or something that it refers to, does not exist", "Check the names and ARNs that it is given, and whether somebody has deleted something by hand."},
-	provider.KindDependencyViolation: {"in-use", "it is still in use, or not empty", "Remove what uses it or is in it."},
+	provider.KindAlreadyExists:       {"name-taken", "its name is already in use", "Choose another name, or remove the name so that one is generated. To manage the existing resource in this stack, import it."},
+	provider.KindRecentlyDeleted:     {"name-not-free", "its name belongs to something that was just deleted", "Wait until the service releases the name, or choose another."},
+	provider.KindInvalid:             {"bad-value", "a value is not accepted", "Correct the value that the message names in the construct's properties."},
+	provider.KindImmutable:           {"immutable", "a property can't be changed in place", "Revert the change, or give the construct another ID. A new ID creates a new resource, without the data of this one."},
+	provider.KindNotFound:            {"missing", "it, or something that it refers to, does not exist", "Check the names and ARNs in its properties, and whether a resource was deleted outside of Slipway."},
+	provider.KindDependencyViolation: {"in-use", "it is still in use, or not empty", "Remove the resources that use it, or empty it."},
 	provider.KindProtected:           {"protected", "its deletion protection is on", "Turn the protection off first, or retain the resource."},
 	provider.KindConflict:            {"busy", "something else is changing it", "Wait until the other change has ended."},
-	provider.KindThrottled:           {"throttled", "the service keeps throttling", "Try again when less is going on in the account."},
-	provider.KindUnavailable:         {"unavailable", "the service fails or can't be reached", "Look at https://health.aws.amazon.com/health/status and at the network, then try again."},
+	provider.KindThrottled:           {"throttled", "the service keeps throttling", "Try again when the account is less busy."},
+	provider.KindUnavailable:         {"unavailable", "the service fails or can't be reached", "Check https://health.aws.amazon.com/health/status and your network, then try again."},
 	provider.KindPropagation:         {"role-unusable", "the service can't use a role, policy or key that it is given", "Check that the role trusts the service and allows what the message names, and that the resource depends on its policy."},
-	provider.KindUnsupported:         {"unsupported", "this can't be done for its type here", "Check that the type and this feature exist in the region."},
-	provider.KindTimeout:             {"timeout", "it did not become ready in time", "Look in its service for what it waits for: a health check, a validation record, capacity. --no-rollback keeps what is around it."},
+	provider.KindUnsupported:         {"unsupported", "the resource type does not support this here", "Check that the type and this feature exist in the region."},
+	provider.KindTimeout:             {"timeout", "it did not stabilize in time", "Check in its service what it is waiting for, such as a health check, a validation record or capacity. --no-rollback keeps the other resources."},
 }
 
 var (
@@ -54,18 +54,18 @@ func (to Reader) explain(r *chronicle.Run, op *chronicle.Op) finding {
 	case e.Code == "NotInvoked":
 		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{to.slipway("doctor")}}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindTimeout:
-		return finding{"handler-silent", "its handler never answered",
-			"Read the handler's log. It must answer on every path, and from a VPC it needs a route to S3.", to.handlerLog(r, op)}
+		return finding{"handler-silent", "its handler never responded",
+			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3.", to.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
 		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", to.handlerLog(r, op)}
 	case e.Kind == provider.KindAccessDenied, !known && deniedAction.MatchString(e.Message):
 		return permission(e.Message)
 	case e.Kind != provider.KindThrottled && (quota.MatchString(e.Code) || quota.MatchString(e.Message)), quotaOfThrottled(e.Message):
-		return finding{"quota", "a quota of the account is used up", "Remove what is not needed, or ask for more in Service Quotas.", to.quotas(region, op.Type)}
+		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", to.quotas(region, op.Type)}
 	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
 		f.commands = []string{to.onState("drift", r.Stack)}
 	case !known:
-		return finding{kind: "failed", why: "the call has failed", advice: "Go by the message; AWS Support can look up a request's id."}
+		return finding{kind: "failed", why: "the call has failed", advice: "Read the error message. AWS Support can look up the request ID."}
 	}
 	return f
 }
@@ -87,7 +87,7 @@ func permission(message string) finding {
 	}
 	switch by := deniedBy.FindString(message); {
 	case by != "":
-		f.advice = "A " + by + " is in the way: have it allow " + what + " to " + who + "."
+		f.advice = "A " + by + " blocks the call: change it to allow " + what + " to " + who + "."
 	case strings.Contains(message, "explicit deny"):
 		f.advice = "Remove the statement that denies " + what + " to " + who + "."
 	default:

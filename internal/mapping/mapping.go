@@ -46,7 +46,7 @@ func (r Resources) AddFile(body []byte) error {
 	return entries(text, func(id string, value json.RawMessage) error {
 		var s tasks.Selector
 		if json.Unmarshal(value, &s.Called) != nil && json.Unmarshal(value, &s.Identifier) != nil {
-			return fmt.Errorf("%s must be a text, or an object of texts", id)
+			return fmt.Errorf("%s must be a string, or an object of strings", id)
 		}
 		return r.add(id, s)
 	})
@@ -64,7 +64,7 @@ func (r Resources) add(id string, s tasks.Selector) (err error) {
 		return fmt.Errorf("%s is named twice", id)
 	}
 	if id == "" || s.Called == "" && len(s.Identifier) == 0 {
-		return fmt.Errorf("%q needs a logical ID, and what the resource is called", id+s.Called)
+		return fmt.Errorf("%q needs a logical ID and the resource's name or ID", id+s.Called)
 	}
 	if tag, byTag := strings.CutPrefix(s.Called, "tag:"); byTag {
 		s.Called = ""
@@ -85,7 +85,7 @@ func Tags(pairs ...string) (map[string]string, error) {
 		case twice:
 			return nil, fmt.Errorf("the tag %s is named twice", key)
 		case strings.HasPrefix(key, "aws:"):
-			return nil, fmt.Errorf("%s is a tag of AWS's own, which are not searched", key)
+			return nil, fmt.Errorf("%s is an AWS-reserved tag, which can't be searched", key)
 		}
 		tags[key] = value
 	}
@@ -124,7 +124,7 @@ func Moves(body []byte) (moves []tasks.Move, err error) {
 		err := entries(e.Resources, func(from string, value json.RawMessage) error {
 			var to string
 			if json.Unmarshal(value, &to) != nil {
-				return fmt.Errorf("%s must be a text", from)
+				return fmt.Errorf("%s must be a string", from)
 			}
 			m, err := Move(from + "=" + to)
 			m.Account, m.Region = e.Account, e.Region

@@ -185,7 +185,7 @@ func TestWhatOthersCreatedIsLeftAlone(t *testing.T) {
 func TestAnIncompleteRequestCreatesNothing(t *testing.T) {
 	e := newEmulated(t)
 	r := e.bare
-	e.refuses(r, "nobody could assume")
+	e.refuses(r, "no principal could assume")
 	r.PlaneAccount = planeAccount
 	e.refuses(r, "policies of the execution role are needed")
 	r.Policies = []string{e.full.Policies[0] + "-mistyped"}

@@ -139,7 +139,7 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 		return nil, problem("the trust policy of role "+have.ARN+" was changed outside Slipway", "replacing it would discard that change",
 			"Edit the trust policy in IAM, or remove the role with --destroy and onboard the account again.")
 	case want.PlaneAccount == "" && len(want.Principals) == 0:
-		return nil, problem("nobody could assume the execution role", "it would trust neither a control plane nor a principal",
+		return nil, problem("no principal could assume the execution role", "it would trust neither a control plane nor a principal",
 			"Give --trust with the account of your control plane, or --trust-principal for --direct. --assets-only creates no role.")
 	}
 	if len(want.Policies) == 0 {

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -27,12 +27,12 @@ const Version = 1
 type File struct {
 	// Version is that of this format.
 	Version int `json:"version"`
-	// CreatedAt is when the plan was made.
+	// CreatedAt is when the plan was created.
 	CreatedAt time.Time `json:"createdAt"`
 	// Account and Region are where stacks go that name none.
 	Account string `json:"account"`
 	Region  string `json:"region"`
-	// OnlyAccount is the --account that the plan was made with. It takes the place of Account for stacks that name none.
+	// OnlyAccount is the --account that the plan was created with. It takes the place of Account for stacks that name none.
 	OnlyAccount string `json:"onlyAccount,omitempty"`
 	// Simulated says that it is a plan for the simulated AWS.
 	Simulated bool `json:"simulated,omitempty"`
@@ -47,7 +47,7 @@ type File struct {
 	Plan []plan.StackView `json:"plan"`
 }
 
-const planAgain = "Nothing was changed. Make a new plan with `slipway plan`, and have that looked at."
+const planAgain = "Nothing was changed. Create a new plan with `slipway plan`, and review it."
 
 // Read reads a file. The error is diag.Diagnostics.
 func Read(ctx context.Context, path string) (File, error) {
@@ -85,7 +85,7 @@ func (f File) For(account, region string, simulated bool) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Stack: f.Plan[0].Stack, Summary: "the plan is for " + was, Detail: "this command works in " + is,
-		Next: "Use the credentials and the --region that it was made with, or make a new plan.",
+		Next: "Use the credentials and the --region that the plan was created with, or create a new plan.",
 	}}
 }
 
@@ -96,7 +96,7 @@ func (f File) Within(account string) error {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Stack: v.Stack, Summary: "the plan has stack " + v.Stack + " in account " + v.Account,
 				Detail: "this command is limited to account " + account,
-				Next:   "Leave out --account and SLIPWAY_ACCOUNT, or make a new plan for that account.",
+				Next:   "Leave out --account and SLIPWAY_ACCOUNT, or create a new plan for that account.",
 			}}
 		}
 	}
@@ -111,11 +111,11 @@ func (f File) Holds(now []plan.StackView) error {
 		saved[key(v)] = v
 	}
 	var diags diag.Diagnostics
-	names := stacknames.OfPlans(f.Plan)
+	names := addrs.OfPlans(f.Plan)
 	refuse := func(v plan.StackView, id, why string) {
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, Stack: v.Stack, Account: names.Account(stacknames.Planned(v)), LogicalID: id,
-			Summary: "the plan no longer holds", Detail: why, Next: planAgain,
+			Severity: diag.Error, Stack: v.Stack, Account: names.Account(addrs.Planned(v)), LogicalID: id,
+			Summary: "the plan is stale", Detail: why, Next: planAgain,
 		})
 	}
 	for _, v := range now {
@@ -141,7 +141,7 @@ func (f File) Holds(now []plan.StackView) error {
 func moved(was, is plan.Basis) string {
 	switch {
 	case was.Record != is.Record:
-		return "the record of the stack has been written since it was made"
+		return "the stack's state has changed since the plan was created"
 	case was.Template != is.Template:
 		return "the stack has another template, or other tags or settings"
 	case was.Parameters != is.Parameters:

@@ -105,7 +105,7 @@ func ask(ctx context.Context, p plan.Policy, input map[string]any, changes int) 
 
 // objection reads an item of a result: a reason, a change, or an object with logicalId and reason.
 func objection(p plan.Policy, item ref.Val) diag.Diagnostic {
-	d := diag.Diagnostic{Severity: diag.Error, Summary: "the policy " + p.Name + " does not allow this", Next: "Change the app, or ask whoever keeps the policy."}
+	d := diag.Diagnostic{Severity: diag.Error, Summary: "the policy " + p.Name + " does not allow this", Next: "Change the app, or ask the owner of the policy."}
 	d.Detail, _ = item.Value().(string)
 	if object, ok := item.(traits.Mapper); ok {
 		member := func(name string) string {

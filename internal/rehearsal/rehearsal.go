@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -40,10 +40,10 @@ type Stack struct {
 	Region  string `json:"region"`
 	// Outcome is deployed, not begun, not compared, left behind, failed or rolled back.
 	Outcome string `json:"outcome"`
-	// Steps are those that begin, by wave, and Rollback those that undo them.
+	// Steps are the operations that start, by wave. Rollback has the operations that revert them.
 	Steps    []Step `json:"steps,omitempty"`
 	Rollback []Step `json:"rollback,omitempty"`
-	// NotBegun are the logical IDs whose turn does not come.
+	// NotBegun are the logical IDs of the resources that are skipped.
 	NotBegun []string `json:"notBegun,omitempty"`
 	// Irreversible is what the rollback does not bring back.
 	Irreversible []plan.Irreversible `json:"irreversible,omitempty"`
@@ -93,7 +93,7 @@ func Play(in Input) (Rehearsal, error) {
 	r := Rehearsal{Version: Version}
 	for _, v := range in.Plan {
 		if v.Outline == nil {
-			return r, diag.Errorf("the plan of stack "+v.Stack+" can't be played", "it has no outline")
+			return r, diag.Errorf("the plan of stack "+v.Stack+" can't be simulated", "it has no outline")
 		}
 		r.Obstacles = append(r.Obstacles, v.Outline.Obstacles...)
 	}
@@ -120,15 +120,15 @@ func Play(in Input) (Rehearsal, error) {
 // resource is one of a stack, by the key of that.
 type resource struct{ stack, id string }
 
-func keyOf(v plan.StackView) string { return stacknames.Planned(v).String() }
+func keyOf(v plan.StackView) string { return addrs.Planned(v).String() }
 
 // failing finds the resource that FailAt means.
 func (in Input) failing() (resource, error) {
 	var found []resource
 	var names []string
-	among := stacknames.OfPlans(in.Plan)
+	among := addrs.OfPlans(in.Plan)
 	for _, v := range in.Plan {
-		label := among.Label(stacknames.Planned(v))
+		label := among.Label(addrs.Planned(v))
 		id, labelled := strings.CutPrefix(in.FailAt, label+"/")
 		if !labelled {
 			id = strings.TrimPrefix(id, v.Stack+"/")
@@ -142,7 +142,7 @@ func (in Input) failing() (resource, error) {
 	case in.FailAt == "":
 		return resource{}, nil
 	case len(found) == 0:
-		d.Summary, d.Next = "the deploy does nothing to "+in.FailAt, "Give --fail-at a logical ID that `slipway diff` shows."
+		d.Summary, d.Next = "the deploy does nothing to "+in.FailAt, "Give --fail-at a logical ID or construct path that `slipway diff` shows."
 	case len(slices.Compact(names)) > 1:
 		d.Summary, d.Next = "several stacks have a "+in.FailAt, fmt.Sprintf("Give --fail-at the stack too, as in %s.", names[0])
 	default:

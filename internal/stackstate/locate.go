@@ -117,7 +117,7 @@ func (f Files) Confirm(ctx context.Context, exists bool) error {
 func (f Files) moved() diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Stack: f.Name, Account: f.Account,
-		Summary: fmt.Sprintf("the state of stack %s in %s has changed its place since the run was submitted", f.Name, f.Region),
+		Summary: fmt.Sprintf("the state of stack %s in %s has moved since the run was submitted", f.Name, f.Region),
 		Next:    "Nothing was changed. Run the command again.",
 	}}
 }

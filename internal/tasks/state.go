@@ -40,7 +40,7 @@ type Edit struct {
 	PhysicalID string `json:"physicalId,omitempty"`
 	// To is the new logical ID.
 	To string `json:"to,omitempty"`
-	// Members are those that change.
+	// Members are the fields that change.
 	Members []string `json:"members,omitempty"`
 }
 

@@ -52,10 +52,10 @@ const maxFollowed = 20_000
 func Parse(name string, document []byte) (*schema.Type, error) {
 	r := &regType{limit: maxFollowed}
 	if err := json.Unmarshal(document, r); err != nil {
-		return nil, fmt.Errorf("it is no resource type schema: %w", err)
+		return nil, fmt.Errorf("it is not a valid resource type schema: %w", err)
 	}
 	if len(r.Properties) == 0 || len(r.PrimaryIdentifier) == 0 {
-		return nil, errors.New("it is no resource type schema: it needs properties and a primaryIdentifier")
+		return nil, errors.New("it is not a valid resource type schema: it needs properties and a primaryIdentifier")
 	}
 	t := mergeType(name, &serviceSpec{}, &registry{types: map[string]*regType{name: r}}, &statistics{})
 	if r.followed > r.limit {

@@ -37,7 +37,7 @@ const endless = `{"properties": {"A": {"$ref": "#/definitions/A"}}, "primaryIden
 
 func TestWhatIsNoSchemaIsRefused(t *testing.T) {
 	for document, says := range map[string]string{
-		`[`: "no resource type schema", `{"properties": {"A": null}}`: "primaryIdentifier", endless: "without end",
+		`[`: "not a valid resource type schema", `{"properties": {"A": null}}`: "primaryIdentifier", endless: "without end",
 	} {
 		if _, err := Parse("A::B::C", []byte(document)); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v", document, err)

@@ -50,8 +50,8 @@ var _ run.Admission = (*Desk)(nil)
 func (d *Desk) Caller(ref run.UploadRef) (string, error) {
 	p, ok := placeOf(ref.Key)
 	if !ok {
-		return "", refusal("the upload is in nobody's place", fmt.Sprintf("%q is neither below uploads/CALLER/ nor below inbox/NAME/", clip(ref.Key)),
-			"Put archives below a prefix of their own: inbox/NAME/FILE.zip.")
+		return "", refusal("the upload has no known owner", fmt.Sprintf("%q is neither below uploads/CALLER/ nor below inbox/NAME/", clip(ref.Key)),
+			"Upload archives to an inbox: inbox/NAME/FILE.zip.")
 	}
 	return p.who.String(), nil
 }
@@ -81,7 +81,7 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef) (target, by string, err error) {
 	p, ok := placeOf(ref.Key)
 	if !ok || p.who.Principal == "" {
-		return "", "", refusal("the upload can't cancel a run", "it is in no caller's place", "")
+		return "", "", refusal("the upload can't cancel a run", "it is not under a caller's prefix", "")
 	}
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
@@ -92,7 +92,7 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef
 	if err != nil {
 		return "", "", asRefusal(err)
 	}
-	unknown := refusal("there is no run "+clip(sub.Run)+" that you may cancel", "nobody knows it, or your rules do not allow that", "`slipway runs list` shows the runs.")
+	unknown := refusal("there is no run "+clip(sub.Run)+" that you may cancel", "the run does not exist, or your rules do not allow it", "`slipway runs list` shows the runs.")
 	if !run.ValidRunID(sub.Run) {
 		return "", "", unknown
 	}
@@ -160,16 +160,16 @@ func (a *admitting) document(ctx context.Context, into any) error {
 	}
 	switch {
 	case obj.Size > maxSubmission:
-		return refusal("the submission is too large", fmt.Sprintf("it has %d bytes, and %d is the most", obj.Size, maxSubmission), "")
+		return refusal("the submission is too large", fmt.Sprintf("it has %d bytes, and the limit is %d", obj.Size, maxSubmission), "")
 	case !obj.Modified.IsZero() && a.desk.Engine.Clock.Now().Sub(obj.Modified) > submissionLife:
-		return refusal("the submission has expired", "it was uploaded more than a day ago and not begun", "Run the command again.")
+		return refusal("the submission has expired", "it was uploaded more than a day ago and never started", "Run the command again.")
 	}
 	body, err := io.ReadAll(io.NewSectionReader(obj, 0, obj.Size))
 	if err != nil {
 		return err
 	}
 	if err := strictly(body, into); err != nil {
-		return refusal("the submission can't be read", err.Error(), "Use the release of Slipway that the control plane was made with.")
+		return refusal("the submission can't be read", err.Error(), "Use the release of Slipway that the control plane has.")
 	}
 	return nil
 }
@@ -184,7 +184,7 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 		Command: s.Command, Of: s.Of, Options: s.Options, PlanRun: s.PlanRun, Caller: a.caller(s.Caller), Parameters: s.Parameters,
 	}
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
-		return run.Request{}, refusal("the submission says not what to plan", "", "")
+		return run.Request{}, refusal("the submission does not say what to plan", "", "")
 	}
 	a.account = s.Account
 	return a.submitted(ctx, s, sub)
@@ -196,7 +196,7 @@ func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submiss
 		return a.request(ctx, nil, s.described(), sub, s.Region, s.Role)
 	}
 	if b, err := hex.DecodeString(s.Assembly); err != nil || len(b) != sha256.Size {
-		return run.Request{}, refusal("the submission has no assembly", "it does not say the digest of one", "")
+		return run.Request{}, refusal("the submission has no assembly", "it has no assembly digest", "")
 	}
 	arch, err := a.desk.open(ctx, upload.Ref{Key: ArchiveKey(a.place.who.Principal, s.Assembly)})
 	if err != nil {
@@ -250,7 +250,7 @@ func (s Submission) among(asm *assembly.Assembly) ([]*assembly.Stack, error) {
 		}
 	}
 	if len(wanted) > 0 {
-		return nil, refusal("the assembly has not all of the submission's stacks", "it lacks "+clip(strings.Join(slices.Sorted(maps.Keys(wanted)), ", ")), "")
+		return nil, refusal("the assembly lacks some of the submission's stacks", "it lacks "+clip(strings.Join(slices.Sorted(maps.Keys(wanted)), ", ")), "")
 	}
 	return out, nil
 }
@@ -293,9 +293,9 @@ func readable(stacks []*assembly.Stack, parameters map[string]map[string]string)
 		if len(secret) > 0 {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Stack: s.Name, Path: "Parameters",
-				Summary: "the value of parameter " + slices.Sorted(maps.Keys(secret))[0] + " was uploaded for everybody to read who may",
+				Summary: "the value of parameter " + slices.Sorted(maps.Keys(secret))[0] + " was uploaded in plaintext",
 				Detail:  "it is a NoEcho parameter, or one that the template does not declare",
-				Next:    "Change that secret. Take a dynamic reference in place of the parameter, or give its value to `slipway deploy`, which seals it.",
+				Next:    "Rotate that secret. Use a dynamic reference instead of the parameter, or pass its value to `slipway deploy`, which encrypts it.",
 			}}
 		}
 	}
@@ -325,7 +325,7 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 		region = d.Region
 	}
 	if len(stacks) == 0 {
-		return run.Request{}, refusal("the submission is about no stack", "", "")
+		return run.Request{}, refusal("the submission names no stack", "", "")
 	}
 	roles := map[string]*run.Role{}
 	desk := submit.Desk{
@@ -335,7 +335,7 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	var denied diag.Diagnostics
 	for _, s := range stacks {
 		if why := illegal(desk.Place(s)); why != "" {
-			return run.Request{}, refusal("the submission names a stack that can't be", clip(s.Name)+": "+why, "Synthesize the app again.")
+			return run.Request{}, refusal("the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
 		}
 		var no *diag.Diagnostic
 		ask := Ask{Who: a.place.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}

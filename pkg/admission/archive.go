@@ -82,7 +82,7 @@ func (a *archive) lacking(stacks []*assembly.Stack, beside map[string]string) di
 				continue
 			}
 			d := diag.Diagnostic{
-				Severity: diag.Error, Stack: s.Name, Summary: "the upload does not hold the container image " + clip(cmp.Or(i.DisplayName, i.ID)), Detail: "a control plane builds none",
+				Severity: diag.Error, Stack: s.Name, Summary: "the upload does not hold the container image " + clip(cmp.Or(i.DisplayName, i.ID)), Detail: "a control plane does not build images",
 				Next: "Put it into the assembly with `slipway synth --images`, or use `slipway deploy`.",
 			}
 			if !errors.Is(err, fs.ErrNotExist) {

@@ -28,7 +28,7 @@ type Grant struct{ a admitting }
 func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 	p, ok := placeOf(key)
 	if !ok || p.who.Principal == "" || !strings.HasPrefix(p.rest, rolloutsPrefix) {
-		return nil, refusal("the upload is no message about a rollout", "it is not below uploads/CALLER/"+rolloutsPrefix, "")
+		return nil, refusal("the upload is not a valid rollout message", "it is not below uploads/CALLER/"+rolloutsPrefix, "")
 	}
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
@@ -65,7 +65,7 @@ func (g *Grant) Read(ctx context.Context, into any) error { return asRefusal(g.a
 func (g *Grant) Stack(ask Ask) error {
 	ask.Who, ask.Own = g.a.place.who, g.a.desk.Account
 	if why := illegal(ask.Stack); why != "" && ask.Command != CommandApprove && ask.Command != runlog.CommandCancel {
-		return refusal("the rollout names a stack that can't be", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
+		return refusal("the rollout names an invalid stack", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
 	}
 	if _, no := g.a.policy.Decide(ask); no != nil {
 		return diag.Diagnostics{*no}

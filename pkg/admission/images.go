@@ -48,7 +48,7 @@ func (s images) Image(ctx context.Context, a assembly.Asset) (*image.Image, erro
 	}
 	f, err := os.CreateTemp(s.tempDir, "slipway-image-*.tar")
 	if err != nil {
-		return nil, fmt.Errorf("making room for it: %w", err)
+		return nil, fmt.Errorf("creating temporary storage for it: %w", err)
 	}
 	defer os.Remove(f.Name())
 	defer f.Close()
@@ -62,7 +62,7 @@ func (s images) Image(ctx context.Context, a assembly.Asset) (*image.Image, erro
 func (s images) beside(ctx context.Context, digest string) (*image.Image, error) {
 	from, ok := placeOf(s.source.from.Key)
 	if !ok || from.who.Principal == "" {
-		return nil, errors.New("it is in no caller's place")
+		return nil, errors.New("it is not under a caller's prefix")
 	}
 	open := func(ctx context.Context, digest string) (*upload.Object, error) {
 		d := s.source.desk
@@ -74,7 +74,7 @@ func (s images) beside(ctx context.Context, digest string) (*image.Image, error)
 			return nil, err
 		}
 		if object.Size > maxDocument {
-			return nil, fmt.Errorf("its document %s has %d bytes, and %d is the most", digest, object.Size, maxDocument)
+			return nil, fmt.Errorf("its document %s has %d bytes, and the limit is %d", digest, object.Size, maxDocument)
 		}
 		return io.ReadAll(io.NewSectionReader(object, 0, object.Size))
 	}

@@ -75,7 +75,7 @@ func (a *archive) options() (Options, error) {
 		err = strictly(body, &o)
 	}
 	if err != nil {
-		return o, refusal(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it: docs/admission.md has its members.")
+		return o, refusal(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it. docs/admission.md lists its fields.")
 	}
 	if !waits(body) {
 		o.Options.WaitForLock = run.MaxWaitForLock

@@ -54,7 +54,7 @@ type Rule struct {
 	// Name is for people.
 	Name string `json:"name,omitempty"`
 	// Principals are callers by their aws:userid: "AIDA…" is a user, "AROA…:*" all sessions of a role. Inboxes are the
-	// names of inboxes. A rule without both is for nobody.
+	// names of inboxes. A rule with neither matches no caller.
 	Principals []string `json:"principals,omitempty"`
 	Inboxes    []string `json:"inboxes,omitempty"`
 	// Stacks are names of stacks. A rule without any allows none.
@@ -64,7 +64,7 @@ type Rule struct {
 	// Regions are those of the stacks: any when there are none.
 	Regions []string `json:"regions,omitempty"`
 	// Commands are deploy, destroy, rollback, plan, cancel, approve and run.TaskCommands; deploy, plan and cancel when there are none.
-	// Who may do something may plan and cancel it as well.
+	// A rule that allows a command also allows planning and cancelling it.
 	Commands []string `json:"commands,omitempty"`
 	// Roles are execution roles that the stacks may be worked on with; the first that fits the account is taken, unless
 	// the upload names another one of them. Without any the control plane's own permissions are used.
@@ -151,7 +151,7 @@ func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) 
 	if err != nil {
 		return Policy{}, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "this control plane admits nothing: its policy can't be used", Detail: err.Error(),
-			Next: "Whoever administers the control plane has to correct " + PolicyKey + " in its state bucket.",
+			Next: "An administrator of the control plane has to correct " + PolicyKey + " in its state bucket.",
 		}}
 	}
 	return p, nil
@@ -367,6 +367,6 @@ func doing(a Ask) string {
 func denied(a Ask, why string) *diag.Diagnostic {
 	return &diag.Diagnostic{
 		Severity: diag.Error, Stack: a.Stack.Name, Summary: "the control plane does not allow this", Detail: why,
-		Next: "Whoever administers the control plane can add a rule to " + PolicyKey + "; you are " + a.Who.String() + " to it.",
+		Next: "An administrator of the control plane can add a rule to " + PolicyKey + "; you are " + a.Who.String() + " to it.",
 	}
 }

@@ -23,11 +23,11 @@ var (
 func illegal(s runlog.StackRef) string {
 	switch {
 	case !state.ValidStackName(s.Name):
-		return "that is no name of a stack"
+		return "that is not a valid stack name"
 	case !accountID().MatchString(s.Account):
-		return "its account is no account"
+		return "its account is not a valid account ID"
 	case !regionName().MatchString(s.Region):
-		return "its region is no region"
+		return "its region is not a valid region"
 	}
 	return ""
 }
@@ -47,7 +47,7 @@ func asRefusal(err error) error {
 	case errors.As(err, &diags):
 		return diags
 	case errors.As(err, &no):
-		return refusal("the upload is refused", strings.TrimPrefix(no.Error(), "the upload is refused: "), "Make the archive again from a cdk.out that the app has synthesized.")
+		return refusal("the upload is refused", strings.TrimPrefix(no.Error(), "the upload is refused: "), "Create the archive again from a cdk.out that the app has synthesized.")
 	case errors.Is(err, upload.ErrNoUpload):
 		return refusal("the upload is gone", err.Error(), "Upload it again: uploads are kept for a limited time.")
 	}

@@ -65,7 +65,7 @@ func strictValue(d *json.Decoder) (any, error) {
 			}
 			name := key.(string)
 			if _, twice := object[name]; twice {
-				return nil, fmt.Errorf("member %q stands twice in one object", name)
+				return nil, fmt.Errorf("key %q occurs twice in one object", name)
 			}
 			if object[name], err = strictValue(d); err != nil {
 				return nil, err

@@ -59,7 +59,7 @@ func (l *loader) transition(s *state, o *object) {
 	case hasEnd && end != true:
 		l.refuse(s.name, "End must be true")
 	case hasEnd && o.has("Next"):
-		l.refuse(s.name, "Next and End stand side by side")
+		l.refuse(s.name, "Next and End exclude each other")
 	case !hasEnd && s.next == "":
 		l.refuse(s.name, "Next or End is missing")
 	}
@@ -99,7 +99,7 @@ func (l *loader) task(s *state, o *object) {
 	if o.has("TimeoutSecondsPath") {
 		p := l.path(s.name, "TimeoutSecondsPath", o.text("TimeoutSecondsPath"), false)
 		if s.timeoutPath = &p; s.timeout != 0 {
-			l.refuse(s.name, "TimeoutSeconds and TimeoutSecondsPath stand side by side")
+			l.refuse(s.name, "TimeoutSeconds and TimeoutSecondsPath exclude each other")
 		}
 	}
 	l.errorHandlers(s, o)

@@ -60,7 +60,7 @@ func parseObjectTemplate(object map[string]any) (*template, error) {
 			continue
 		}
 		if _, twice := object[name]; twice {
-			return nil, fmt.Errorf("%q and %q stand side by side", name, key)
+			return nil, fmt.Errorf("%q and %q exclude each other", name, key)
 		}
 		text, ok := object[key].(string)
 		if !ok {

@@ -61,7 +61,7 @@ func (s *scalar) UnmarshalJSON(b []byte) error {
 		return nil
 	}
 	if b[0] == '{' || b[0] == '[' || string(b) == "null" {
-		return errors.New("expected a text")
+		return errors.New("expected a string")
 	}
 	*s = scalar(b)
 	return nil

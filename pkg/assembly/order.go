@@ -65,7 +65,7 @@ func circle(stacks []*Stack, placed map[*Stack]bool) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error,
-		Summary:  "stacks depend on each other in a circle",
+		Summary:  "stacks have a circular dependency",
 		Detail:   strings.Join(path, " → "),
 		Next:     "Move what they share into a stack of its own.",
 	}}

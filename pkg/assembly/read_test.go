@@ -213,7 +213,7 @@ func TestReadRefuses(t *testing.T) {
 				"B": {"type": "aws:cloudformation:stack", "dependencies": ["C"], "properties": {"templateFile": "t"}},
 				"C": {"type": "aws:cloudformation:stack", "dependencies": ["B"], "properties": {"templateFile": "t"}}}}`,
 			"t": emptyTemplate,
-		}, "circle: B → C → B"},
+		}, "circular dependency: B → C → B"},
 		{"two stacks of one name in one environment", map[string]string{
 			"manifest.json": `{"version": "55.0.0", "artifacts": {
 				"A": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t", "stackName": "S"}},

@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -9,7 +10,9 @@ import (
 	"github.com/agext/levenshtein"
 	"github.com/bmatcuk/doublestar/v4"
 
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // SelectOptions say how Select chooses.
@@ -28,10 +31,13 @@ type SelectOptions struct {
 	// Unambiguous makes it an error if a literal name matches stacks of several accounts. Home is the account of stacks that name none.
 	Unambiguous bool
 	Home        string
+	// HomeRegion is the region of stacks that name none.
+	HomeRegion string
 }
 
 // Select chooses stacks by physical name, construct path ("Prod/Web") or artifact id, or by a glob over any
-// of these ("Prod/*", "**/Web"). Without a pattern the only stack is meant. The result is in the order of
+// of these ("Prod/*", "**/Web"). A literal one may follow "ACCOUNT/" or "ACCOUNT/REGION/".
+// Without a pattern the only stack is meant. The result is in the order of
 // asm.Stacks; added are those of it that no pattern named, present because of a dependency.
 //
 // A pattern that begins with "!" excludes the stacks that it matches, also as dependencies. If all patterns exclude, the other stacks are
@@ -44,7 +50,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 		return nil, nil, diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  "the app has no stacks",
-			Detail:   "the cloud assembly in " + asm.Dir + " holds none",
+			Detail:   "the cloud assembly in " + asm.Dir + " has none",
 			Next:     "Define a stack in the app, and check the context that decides about it.",
 		}}
 	}
@@ -55,7 +61,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	if len(eligible) == 0 {
 		return nil, nil, opts.elsewhere("the app has no stack in account "+opts.Account, asm.Stacks)
 	}
-	patterns, excluded, err := exclusions(asm, patterns)
+	patterns, excluded, err := opts.exclusions(asm, patterns)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -80,7 +86,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	default:
 		var ds diag.Diagnostics
 		for _, p := range patterns {
-			found, err := match(asm, p)
+			found, err := opts.match(asm, p)
 			if err == nil {
 				found, err = opts.narrow(p, found)
 			}
@@ -131,14 +137,14 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 
 // exclusions returns the patterns that select, and the stacks that the other patterns exclude. An exclusion that matches nothing is an
 // error, because a typo would otherwise select the stack that it was meant to protect.
-func exclusions(asm *Assembly, patterns []string) (selecting []string, excluded []*Stack, err error) {
+func (o SelectOptions) exclusions(asm *Assembly, patterns []string) (selecting []string, excluded []*Stack, err error) {
 	for _, p := range patterns {
 		rest, excludes := strings.CutPrefix(p, "!")
 		if !excludes {
 			selecting = append(selecting, p)
 			continue
 		}
-		found, err := match(asm, rest)
+		found, err := o.match(asm, rest)
 		if err != nil {
 			return nil, nil, diag.Diagnostics{{
 				Severity: diag.Error, Summary: fmt.Sprintf("%q excludes no stack", p), Detail: "the app has " + listing(asm),
@@ -152,7 +158,7 @@ func exclusions(asm *Assembly, patterns []string) (selecting []string, excluded 
 
 // match returns the stacks that one pattern means. A literal name is tried before a glob, so that a stack
 // whose name holds a glob character can be named.
-func match(asm *Assembly, pattern string) ([]*Stack, error) {
+func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 	var found []*Stack
 	for _, s := range asm.Stacks {
 		if pattern == s.Name || pattern == s.DisplayName || pattern == s.ID {
@@ -161,6 +167,17 @@ func match(asm *Assembly, pattern string) ([]*Stack, error) {
 	}
 	if len(found) > 0 {
 		return found, nil
+	}
+	if address := addrs.ParseStack(pattern); address.Account != "" && address.Nested == "" {
+		for _, s := range asm.Stacks {
+			ref := runlog.StackRef{Account: cmp.Or(s.Account, o.Home), Region: cmp.Or(s.Region, o.HomeRegion), Name: s.Name}
+			if address.Matches(ref, s.DisplayName, s.ID) {
+				found = append(found, s)
+			}
+		}
+		if len(found) > 0 {
+			return found, nil
+		}
 	}
 	if !doublestar.ValidatePattern(pattern) {
 		return nil, diag.Diagnostics{{

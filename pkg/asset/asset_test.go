@@ -204,7 +204,7 @@ func TestPublishRefuses(t *testing.T) {
 		want  string
 	}{
 		{"an image", with(func(a *assembly.Asset) { a.Kind = assembly.AssetImage }), env, "", "container image"},
-		{"an executable", with(func(a *assembly.Asset) { a.Executable = []string{"make"} }), env, "", "made by a command"},
+		{"an executable", with(func(a *assembly.Asset) { a.Executable = []string{"make"} }), env, "", "built by a command"},
 		{"an unknown placeholder", with(func(a *assembly.Asset) { a.Destinations[0].Key = "${AWS::StackName}" }), env, "", "unknown placeholder"},
 		{"a placeholder without value", base, Env{Region: "eu-west-1"}, "", "${AWS::AccountId} has no value"},
 		{"a destination without bucket", with(func(a *assembly.Asset) { a.Destinations[0].Bucket = "" }), env, "", "no bucket"},

@@ -46,7 +46,7 @@ func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSe
 	}
 	f, err := os.CreateTemp(p.TempDir, "slipway-asset-*")
 	if err != nil {
-		return nil, 0, nil, fmt.Errorf("making room for it: %v", err) //nolint:errorlint // a missing temporary directory is not a missing source
+		return nil, 0, nil, fmt.Errorf("creating temporary storage for it: %v", err) //nolint:errorlint // a missing temporary directory is not a missing source
 	}
 	cleanup = func() {
 		f.Close()

@@ -87,7 +87,7 @@ func CheckRegion(ctx context.Context, states *state.Store, plane, region string)
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "there is a control plane named " + plane + " in " + elsewhere,
-		Detail: "the IAM roles of both would have the same names, which are one for all regions of an account",
+		Detail: "both would have IAM roles with the same names, and role names are global in an account",
 		Next:   "Give the one in " + region + " another name: --plane NAME.",
 	}}
 }

@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/prices"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -234,5 +236,13 @@ func TestOtherControlPlanesOfARegionAreFoundByTheirRecords(t *testing.T) {
 		if err := CheckRegion(ctx, states, c.plane, c.region); (err == nil) != c.ok {
 			t.Errorf("%s in %s: %v", c.plane, c.region, err)
 		}
+	}
+}
+
+func TestTheIdleCostIsThatOfTheManual(t *testing.T) {
+	fixed := prices.AtRest("AWS::KMS::Key") + 9*prices.AtRest("AWS::CloudWatch::Alarm") + prices.AtRest("AWS::CloudWatch::Dashboard")
+	row := fmt.Sprintf("| a month in which nothing is deployed | %.2f |", fixed+MonthlySweeps())
+	if page, err := os.ReadFile("../../docs/self-hosting.md"); err != nil || !strings.Contains(string(page), row) {
+		t.Errorf("docs/self-hosting.md lacks %q: %v", row, err)
 	}
 }

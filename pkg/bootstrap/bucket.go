@@ -44,7 +44,7 @@ func (b Bucket) Make(ctx context.Context, cfg aws.Config) (made bool, err error)
 	client := store.NewClient(cfg, b.Region)
 	made, err = b.create(ctx, client)
 	if err != nil {
-		return made, fmt.Errorf("making bucket %s: %w", b.Name, err)
+		return made, fmt.Errorf("creating bucket %s: %w", b.Name, err)
 	}
 	for _, step := range []struct {
 		what string

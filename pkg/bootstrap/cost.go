@@ -45,3 +45,11 @@ func Monthly(parts []Part) float64 {
 	}
 	return sum
 }
+
+// MonthlySweeps is what the scheduled sweeps of an idle control plane cost, in US dollars a month. It comes on top of Monthly.
+func MonthlySweeps() (sum float64) {
+	for price, amount := range prices.IdleSweeps() {
+		sum += amount * prices.Table()[price].Each
+	}
+	return sum
+}

@@ -60,7 +60,7 @@ func Recall(ctx context.Context, states *state.Store, stack, region string) erro
 		return err
 	}
 	if _, err := states.Save(ctx, note, ""); err != nil {
-		return fmt.Errorf("taking back what an earlier stack %s has left: %w", stack, err)
+		return fmt.Errorf("restoring the retained resources of an earlier stack %s: %w", stack, err)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 type Origin struct {
 	// ConstructPath is the path in the tree of constructs: "Shop/Jobs/Resource".
 	ConstructPath string `json:"constructPath,omitempty"`
-	// Source is the line of the app's own code that has made the construct, on the machine that has synthesized it: "/app/lib/shop.ts:12".
+	// Source is the line of the app's own code that created the construct, on the machine that synthesized it: "/app/lib/shop.ts:12".
 	Source string `json:"source,omitempty"`
 }
 

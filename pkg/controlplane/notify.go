@@ -63,7 +63,7 @@ func (b bus) notify(ctx context.Context, events []runlog.Event) {
 			continue
 		}
 		if err := b.send(ctx, e); err != nil && b.logger != nil {
-			b.logger.WarnContext(ctx, "EventBridge was not told of a run", "runId", e.RunID, "error", clip(err.Error()))
+			b.logger.WarnContext(ctx, "the run's event could not be sent to EventBridge", "runId", e.RunID, "error", clip(err.Error()))
 		}
 	}
 }
@@ -84,5 +84,5 @@ func (b bus) send(ctx context.Context, e runlog.Event) error {
 			return err
 		}
 	}
-	return errors.New("it has not taken the event")
+	return errors.New("EventBridge rejected the event")
 }

@@ -82,7 +82,7 @@ func (p *Plane) startDrift(ctx context.Context, stack run.StackRequest) (string,
 		})
 	}
 	if err != nil && awscall.Code(err) != "ExecutionAlreadyExists" {
-		return id, fmt.Errorf("starting the look for drift of stack %s: %w", stack.Name, err)
+		return id, fmt.Errorf("starting the drift check of stack %s: %w", stack.Name, err)
 	}
 	return id, nil
 }

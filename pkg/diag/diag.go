@@ -35,7 +35,7 @@ type Diagnostic struct {
 	Path string `json:"path,omitempty"`
 	// Next is one sentence that says what to do about it.
 	Next string `json:"next,omitempty"`
-	// ShowValue: the problem is the value at Path. Whoever shows the diagnostic to somebody who has the template adds it.
+	// ShowValue: the problem is the value at Path. The command line adds the value, because only it has the template.
 	ShowValue bool `json:"showValue,omitempty"`
 	// Origin is where in the app the resource comes from.
 	construct.Origin

@@ -24,7 +24,7 @@ func Account(ctx context.Context, cfg aws.Config) (string, error) {
 	out, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", err, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "AWS does not know who is asking", Detail: err.Error(),
+			Severity: diag.Error, Summary: "the AWS credentials could not be verified", Detail: err.Error(),
 			Next: "Check the credentials: `aws sts get-caller-identity` must work, or name others with --profile.",
 		}})
 	}

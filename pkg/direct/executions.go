@@ -203,7 +203,7 @@ func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, er
 	for _, info := range infos {
 		arn, err := url.PathUnescape(strings.TrimSuffix(strings.TrimPrefix(info.Key, prefix), ".json"))
 		if err != nil {
-			return nil, fmt.Errorf("object %q is no execution: %w", info.Key, err)
+			return nil, fmt.Errorf("object %q is not a valid execution: %w", info.Key, err)
 		}
 		if l, ours := s.left(arn); ours && l.execution.Status != asl.StatusRunning && prefix == runningPrefix {
 			continue // the note is about to be removed

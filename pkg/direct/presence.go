@@ -36,7 +36,7 @@ func processKey(name string) string { return processesPrefix + url.PathEscape(na
 
 // ErrSilent is in the chain of the error with which a process refuses to touch anything, because it has not been able
 // to say that it is alive and others may be settling its runs.
-var ErrSilent = errors.New("this process was held up or cut off for too long, and others may have taken over its runs")
+var ErrSilent = errors.New("this process was suspended or offline for too long, and others may have taken over its runs")
 
 // presence is this process as others see it. It implements inprocess.Holder.
 //
@@ -124,7 +124,7 @@ func (p *presence) beats(ctx context.Context) {
 		}
 		if err := p.beat(ctx); err != nil {
 			if ctx.Err() == nil {
-				p.logger.WarnContext(ctx, "could not say that this process is alive", "error", err)
+				p.logger.WarnContext(ctx, "could not send this process's heartbeat", "error", err)
 			}
 			continue
 		}
@@ -158,7 +158,7 @@ func (p *presence) Alive(ctx context.Context, name string) bool {
 		p.dead[name] = true
 		p.mu.Unlock()
 		if err := p.objects.Delete(ctx, processKey(name), objectstore.Condition{}); err != nil {
-			p.logger.WarnContext(ctx, "could not tell others that a process is dead", "process", name, "error", err)
+			p.logger.WarnContext(ctx, "could not mark a process as ended", "process", name, "error", err)
 		}
 		return false
 	}

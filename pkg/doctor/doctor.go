@@ -125,7 +125,7 @@ func (x *examination) stateBucket(ctx context.Context) (statebucket.Found, bool)
 	}
 	client := store.NewClient(x.Config, found.Region)
 	versioning, err := client.GetBucketVersioning(ctx, &s3.GetBucketVersioningInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
-	x.setting(name+": versioning", err, err == nil && versioning.Status == "Enabled", "what is overwritten is kept", "it is off: a record that is overwritten by mistake is lost")
+	x.setting(name+": versioning", err, err == nil && versioning.Status == "Enabled", "previous versions are kept", "it is off, so state that is overwritten by mistake is lost")
 	encryption, err := client.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
 	if awscall.Code(err) == "ServerSideEncryptionConfigurationNotFoundError" {
 		err = nil
@@ -140,12 +140,12 @@ func (x *examination) stateBucket(ctx context.Context) (statebucket.Found, bool)
 		b := public.PublicAccessBlockConfiguration
 		blocked = aws.ToBool(b.BlockPublicAcls) && aws.ToBool(b.BlockPublicPolicy) && aws.ToBool(b.IgnorePublicAcls) && aws.ToBool(b.RestrictPublicBuckets)
 	}
-	x.setting(name+": public access", err, blocked, "it is blocked", "it is not blocked altogether")
+	x.setting(name+": public access", err, blocked, "it is blocked", "it is not fully blocked")
 	policy, err := client.GetBucketPolicy(ctx, &s3.GetBucketPolicyInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
 	if awscall.Code(err) == "NoSuchBucketPolicy" {
 		err = nil
 	}
-	x.setting(name+": TLS", err, policy != nil && strings.Contains(aws.ToString(policy.Policy), "aws:SecureTransport"), "the policy refuses what is not encrypted on its way", "the policy does not refuse what is not encrypted on its way")
+	x.setting(name+": TLS", err, policy != nil && strings.Contains(aws.ToString(policy.Policy), "aws:SecureTransport"), "the policy requires TLS", "the policy does not require TLS")
 	return found, true
 }
 
@@ -157,7 +157,7 @@ func (x *examination) setting(name string, err error, ok bool, good, bad string)
 	case ok:
 		x.say(name, OK, good, "")
 	default:
-		x.say(name, Warning, bad, "`slipway bootstrap` completes what the bucket lacks; a policy of yours it leaves as it is.")
+		x.say(name, Warning, bad, "`slipway bootstrap --bucket-only` adds the missing settings. It does not change a bucket policy of your own.")
 	}
 }
 
@@ -174,7 +174,7 @@ func (x *examination) controlPlane(ctx context.Context) (descriptor.Descriptor, 
 	}
 	x.say(name, OK, d.StateMachine, "")
 	if d.Account != x.account {
-		x.say(name, Failed, "it says that it is of account "+d.Account, "Use credentials of that account.")
+		x.say(name, Failed, "it belongs to account "+d.Account, "Use credentials of that account.")
 	}
 	if d.Release == x.Release {
 		x.say("release", OK, "control plane and command line are "+x.Release, "")
@@ -194,7 +194,7 @@ func (x *examination) drift(ctx context.Context, objects objectstore.Store, d de
 		x.say(name, Unknown, "its stack was not deployed with Slipway, or the state bucket is another one", "")
 		return
 	case err != nil:
-		x.say(name, Unknown, "its record can't be read: "+err.Error(), "")
+		x.say(name, Unknown, "its state can't be read: "+err.Error(), "")
 		return
 	}
 	providers := x.Providers(x.account)
@@ -212,7 +212,7 @@ func (x *examination) drift(ctx context.Context, objects objectstore.Store, d de
 			PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
 		})
 		if provider.IsNotFound(err) {
-			x.say(name, Failed, id+" ("+r.ResourceType+") is gone", "`slipway bootstrap` does not see that yet: make it again under its name, or remove and install the control plane.")
+			x.say(name, Failed, id+" ("+r.ResourceType+") is gone", "`slipway bootstrap` does not detect this. Recreate the resource with the same name, or remove and reinstall the control plane.")
 			drifted++
 			continue
 		}
@@ -225,7 +225,7 @@ func (x *examination) drift(ctx context.Context, objects objectstore.Store, d de
 			unsure = append(unsure, id+"."+property)
 		}
 		for _, property := range differ {
-			x.say(name, Warning, id+" ("+r.ResourceType+"): "+property+" is not what was deployed", "Set it back, or deploy a change of it.")
+			x.say(name, Warning, id+" ("+r.ResourceType+"): "+property+" is not what was deployed", "Revert the change, or deploy an update to the resource.")
 			drifted++
 		}
 	}
@@ -234,7 +234,7 @@ func (x *examination) drift(ctx context.Context, objects objectstore.Store, d de
 	}
 	switch {
 	case len(unsure) > 0:
-		x.say(name, Unknown, "whether these are as they were deployed can't be told, because they are not read back, or in another shape: "+strings.Join(unsure, ", "), "Look at them by hand.")
+		x.say(name, Unknown, "these could not be compared, because their properties can't be read or have another format: "+strings.Join(unsure, ", "), "Check them manually.")
 	case drifted == 0 && len(unread) == 0:
 		x.say(name, OK, fmt.Sprintf("all %d are as they were deployed", len(rec.Resources)), "")
 	}

@@ -67,7 +67,7 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
 	case errors.Is(err, attached.ErrNoRole):
-		x.say(executionRole, Failed, role+" does not exist, and "+admission.PolicyKey+" names it", "Make the role, or name another one there.")
+		x.say(executionRole, Failed, role+" does not exist, and "+admission.PolicyKey+" names it", "Create the role, or name another one there.")
 		return
 	case errors.Join(err, found.Unread) != nil:
 		x.say(executionRole, Unknown, "what "+role+" may do can't be read: "+errors.Join(err, found.Unread).Error(),
@@ -137,13 +137,13 @@ func (x *examination) judge(who string, g iampolicy.Grants, session grants.Sessi
 		findings, err = grants.Foreseen(g, session)
 	}
 	if err != nil {
-		x.say(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Look at its policies by hand: docs/self-hosting.md says what stacks need.")
+		x.say(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/self-hosting.md lists the permissions that stacks need.")
 		return
 	}
 	before := len(x.checks)
 	x.lacks(session.Role, Warning, who+" may not ", findings.Lacks, "Allow it in a policy of the role, and in its permissions boundary if it has one: a deploy that needs it fails.")
-	x.lacks(session.Role, Unknown, "conditions decide whether "+who+" may ", findings.Depends, "Look at them by hand.")
-	x.lacks(session.Role, Unknown, "of what AWS lists, "+who+" may not ", findings.Listed, "Some of it is needed with some properties only: allow what your stacks use.")
+	x.lacks(session.Role, Unknown, "conditions decide whether "+who+" may ", findings.Depends, "Check them manually.")
+	x.lacks(session.Role, Unknown, "of the permissions that AWS lists, "+who+" may not ", findings.Listed, "Some of these are needed only for certain properties. Allow those that your stacks use.")
 	if len(x.checks) == before {
 		x.say(executionRole, OK, who+" may do what its stacks need", "")
 	}

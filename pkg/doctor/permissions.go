@@ -38,15 +38,15 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 			x.say(name, Failed, source+" may not "+strings.Join(answer.denied, ", "), x.whatIsNeeded(has))
 			return
 		case err == nil && len(answer.depends) > 0:
-			x.say(name, Unknown, "what "+source+" may do depends on "+strings.Join(answer.depends, ", ")+", of which IAM is not told here", x.whatIsNeeded(has))
+			x.say(name, Unknown, "what "+source+" may do depends on "+strings.Join(answer.depends, ", ")+", which the simulation does not know", x.whatIsNeeded(has))
 			return
 		case err == nil:
-			x.say(name, OK, source+" may do what a deploy needs, as IAM says", "")
+			x.say(name, OK, source+" has the permissions for a deploy, according to IAM", "")
 			return
 		}
 	}
 	if !found {
-		x.say(name, Unknown, "IAM does not tell (iam:SimulatePrincipalPolicy)", "")
+		x.say(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
 		return
 	}
 	_, err := store.NewClient(x.Config, bucket.Region).ListObjectsV2(ctx, &s3.ListObjectsV2Input{
@@ -54,11 +54,11 @@ func (x *examination) permissions(ctx context.Context, bucket statebucket.Found,
 	})
 	switch {
 	case has && err != nil:
-		x.say(name, Unknown, "IAM does not tell (iam:SimulatePrincipalPolicy); the state bucket can't be read, which callers of a control plane need not", "")
+		x.say(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy); the state bucket can't be read, which is expected for callers of a control plane", "")
 	case err != nil:
 		x.say(name, Failed, "the state bucket can't be listed: "+err.Error(), "Ask for s3:ListBucket, GetObject, PutObject and DeleteObject on it.")
 	default:
-		x.say(name, OK, "the state bucket can be listed; IAM does not tell of the rest (iam:SimulatePrincipalPolicy)", "")
+		x.say(name, OK, "the state bucket can be listed; the other permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
 	}
 }
 
@@ -67,7 +67,7 @@ func (x *examination) whatIsNeeded(has bool) string {
 	if has {
 		return "`slipway doctor --print-caller-policy` prints what is needed."
 	}
-	return "docs/direct.md says what --direct needs of the bucket."
+	return "docs/direct.md lists the bucket permissions that --direct needs."
 }
 
 // principal is the ARN of the user or role behind a caller's ARN; a role's path is not in the ARN of its session, so a

@@ -79,7 +79,7 @@ func damaged(file string, version int, body []byte, err error) error {
 		d.Reason = fmt.Sprintf("at byte %d it is not JSON: %s", syntax.Offset, syntax.Error())
 	case errors.As(err, &member) && member.Field != "":
 		found, _, _ := strings.Cut(member.Value, " ")
-		d.Reason = fmt.Sprintf("member %s is of the kind %s and should be %s", member.Field, found, kind(member.Type))
+		d.Reason = fmt.Sprintf("field %s is of the kind %s and should be %s", member.Field, found, kind(member.Type))
 	default:
 		d.Reason = err.Error()
 	}

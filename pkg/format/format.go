@@ -79,7 +79,7 @@ func (d Document) version(file string, body []byte) (int, error) {
 	n, err := strconv.Atoi(string(raw))
 	switch {
 	case err != nil || n < 0:
-		return 0, &DamagedError{File: file, Reason: "member " + d.Member + " is no version"}
+		return 0, &DamagedError{File: file, Reason: "field " + d.Member + " is not a valid version"}
 	case n > d.Newest:
 		return n, &NewerError{File: file, Version: n, Reads: d.Newest}
 	}

@@ -25,7 +25,7 @@ type Lack struct {
 	For string `json:"for"`
 	// Resource is an ARN that the action is not allowed on, though it is on others.
 	Resource string `json:"resource,omitempty"`
-	// Conditions are the condition keys that decide whether it is allowed, and that nobody can know before.
+	// Conditions are the condition keys that decide whether it is allowed, and whose values are not known in advance.
 	Conditions []string `json:"conditions,omitempty"`
 }
 
@@ -74,7 +74,7 @@ var throughCloudControl = []string{
 	"cloudformation:DeleteResource",
 }
 
-const cloudControl = "resources that Cloud Control makes"
+const cloudControl = "resources that Cloud Control provisions"
 
 // Of tells what deployed resources need that the policies do not allow.
 func Of(g iampolicy.Grants, s Session, resources []Resource) (Findings, error) {

@@ -46,7 +46,7 @@ func FromArchive(ctx context.Context, file, tempDir string) (_ *Image, err error
 	}
 	dir, err := os.MkdirTemp(tempDir, "slipway-image-*")
 	if err != nil {
-		return nil, fmt.Errorf("making room for its layers: %w", err)
+		return nil, fmt.Errorf("creating temporary storage for its layers: %w", err)
 	}
 	defer func() {
 		if err != nil {

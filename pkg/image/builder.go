@@ -56,7 +56,9 @@ type NoBuilder struct {
 }
 
 // Error implements error.
-func (e *NoBuilder) Error() string { return "no builder answers: " + e.Command + " " + e.Why }
+func (e *NoBuilder) Error() string {
+	return "no image builder is available: " + e.Command + " " + e.Why
+}
 
 // Image makes the image of an asset: it reads its archive, runs its command, or has its directory built unless the builder
 // has that image already. Errors are diag.Diagnostics, with a *NoBuilder in the chain where nothing could be built.
@@ -81,7 +83,7 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 	}
 	archive, err := os.CreateTemp(b.TempDir, "slipway-image-*.tar")
 	if err != nil {
-		return nil, fmt.Errorf("making room for it: %w", err)
+		return nil, fmt.Errorf("creating temporary storage for it: %w", err)
 	}
 	archive.Close()
 	defer os.Remove(archive.Name())
@@ -134,7 +136,7 @@ func (b *Builder) build(ctx context.Context, a assembly.Asset, tag, archive stri
 	})
 	if err != nil && ctx.Err() == nil {
 		if silent := b.run(ctx, cmp.Or(b.Answer, answerWithin), "version"); silent != nil {
-			return &NoBuilder{Command: b.command(), Why: "can be started, and reaches nothing that builds: " + lastLine(silent)}
+			return &NoBuilder{Command: b.command(), Why: "starts, but can't reach its build daemon: " + lastLine(silent)}
 		}
 	}
 	return err
@@ -264,13 +266,13 @@ func explained(a assembly.Asset, err error) error {
 		return nil
 	}
 	name := cmp.Or(a.DisplayName, a.ID)
-	d := diag.Diagnostic{Severity: diag.Error, Summary: "the image " + name + " could not be made", Detail: err.Error()}
+	d := diag.Diagnostic{Severity: diag.Error, Summary: "the image " + name + " could not be built", Detail: err.Error()}
 	var none *NoBuilder
 	switch {
 	case errors.As(err, &none):
 		d.Next = "Start Docker, or name another builder in CDK_DOCKER: podman, finch, nerdctl or buildx."
 	case errors.Is(err, child.ErrSilent):
-		d.Next = "See whether the builder answers and what the build waits for, then deploy again."
+		d.Next = "Check that the builder responds and what the build is waiting for, then deploy again."
 	case len(a.Executable) > 0:
 		d.Next = "Run its command by hand, or synthesize the app again."
 	default:

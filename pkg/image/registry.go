@@ -140,7 +140,7 @@ func refusal(ctx context.Context, at Place, err error) error {
 	case has(transport.NameUnknownErrorCode) || refused.StatusCode == http.StatusNotFound:
 		d.Next = "Create the repository " + at.Repository + ". `slipway onboard --assets-only` and `cdk bootstrap` create the one that CDK apps use by default."
 	case refused.StatusCode == http.StatusUnauthorized || refused.StatusCode == http.StatusForbidden:
-		d.Next = "Whoever publishes needs ecr:GetAuthorizationToken, and on the repository ecr:BatchGetImage, BatchCheckLayerAvailability, InitiateLayerUpload, UploadLayerPart, CompleteLayerUpload and PutImage."
+		d.Next = "The publishing role needs ecr:GetAuthorizationToken, and on the repository ecr:BatchGetImage, BatchCheckLayerAvailability, InitiateLayerUpload, UploadLayerPart, CompleteLayerUpload and PutImage."
 	default:
 		d.Next = "Deploy again: the layers that are there are not sent again."
 	}

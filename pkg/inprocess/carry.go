@@ -42,7 +42,7 @@ func (p *Plane) start(ctx context.Context, h runlog.Header) error {
 // that comes late finds it closed.
 func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 	if p.Carrier == nil {
-		return diag.Errorf("the run can't be detached", "nothing here can carry it on")
+		return diag.Errorf("the run can't be detached", "no background process is available")
 	}
 	ended, err := p.Carrier(ctx, h.RunID)
 	if err != nil {
@@ -63,7 +63,7 @@ func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 		select {
 		case <-ended:
 			return errors.Join(
-				diag.Errorf("the run was not started", "the process that was to carry run "+h.RunID+" has ended; its log tells why"),
+				diag.Errorf("the run was not started", "the background process for run "+h.RunID+" has ended; see its log"),
 				p.settle(ctx, h.RunID))
 		default:
 		}

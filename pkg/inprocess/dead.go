@@ -117,19 +117,19 @@ func (p *Plane) recoverable(ctx context.Context, runID string) error {
 func (p *Plane) lookedAt() time.Time { return time.Unix(0, p.looked.Load()) }
 
 // errSettled: the runs that were looked for have been settled in part, and others may be left.
-var errSettled = errors.New("runs were settled meanwhile")
+var errSettled = errors.New("runs were recovered meanwhile")
 
 // settle runs the settle machine on a run and waits for its end.
 func (p *Plane) settle(ctx context.Context, runID string) error {
 	x, err := p.executor.Start(ctx, settleMachine, "", []byte(`{"runId":"`+runID+`"}`))
 	if err != nil {
-		return fmt.Errorf("settling run %s: %w", runID, p.reason(err))
+		return fmt.Errorf("recovering run %s: %w", runID, p.reason(err))
 	}
 	if x, err = p.executor.Wait(ctx, x.ARN); err != nil {
-		return fmt.Errorf("settling run %s: %w", runID, p.reason(err))
+		return fmt.Errorf("recovering run %s: %w", runID, p.reason(err))
 	}
 	if x.Status != asl.StatusSucceeded {
-		return fmt.Errorf("settling run %s: %s: %s", runID, x.Error, x.Cause)
+		return fmt.Errorf("recovering run %s: %s: %s", runID, x.Error, x.Cause)
 	}
 	return nil
 }

@@ -166,7 +166,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		}
 		if err := p.settleDead(ctx); err != nil {
 			// What is left of them is met again where it matters: at the stack's lock.
-			p.logger().WarnContext(ctx, "runs of a process that is gone could not be settled", "error", err)
+			p.logger().WarnContext(ctx, "the runs of an ended process could not be recovered", "error", err)
 		}
 		return nil
 	})

@@ -35,7 +35,7 @@ func (p *Plane) rollouts() rollouts {
 // maxFailures is how many turns may fail in a row. The state machine would try for half an hour, with somebody waiting at a terminal.
 const maxFailures = 5
 
-var errHeldUp = errors.New("this process was held up or cut off for too long, and another one may have taken over")
+var errHeldUp = errors.New("this process was suspended or offline for too long, and another one may have taken over")
 
 // handle is the function of rollouts. A process that can't get on leaves its rollout to the next one, and says why.
 func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
@@ -54,7 +54,7 @@ func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 }
 
 func rests(why error) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout rests", Detail: why.Error(), Next: "Go on with `slipway rollout watch`."}}
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is paused", Detail: why.Error(), Next: "Resume it with `slipway rollout watch`."}}
 }
 
 // Begin implements plane.Rollouts.
@@ -96,12 +96,12 @@ func (r rollouts) here(ctx context.Context, id string) error {
 		return err
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "rollout " + id + " rests, and can't go on here", Detail: "its files are on the machine that has begun it",
+		Severity: diag.Error, Summary: "rollout " + id + " is paused, and can't be resumed here", Detail: "its files are on the machine that started it",
 		Next: "Run `slipway rollout watch " + id + "` there, or end it with `slipway rollout cancel " + id + "`.",
 	}}
 }
 
-var errRests = errors.New("nobody carries the rollout")
+var errRests = errors.New("no process is running the rollout")
 
 // Detach implements plane.Rollouts. It returns when another process carries the rollout, or that has ended.
 func (r rollouts) Detach(ctx context.Context, id string) error {
@@ -127,7 +127,7 @@ func (r rollouts) Detach(ctx context.Context, id string) error {
 		}
 	}
 	if err == nil {
-		err = errors.New("it has ended; `slipway rollout watch " + id + "` tells why")
+		err = errors.New("it has ended; `slipway rollout watch " + id + "` shows why")
 	}
 	return fmt.Errorf("starting a process for rollout %s: %w", id, err)
 }

@@ -16,7 +16,7 @@ func (sleeper) Name() string  { return "sleeper" }
 func (s sleeper) Fresh() bool { return s.fresh }
 
 func TestAProcessThatCannotGetOnLeavesItsRollout(t *testing.T) {
-	for why, turns := range map[string]int{"held up": 1, "no action on a rollout": maxFailures} {
+	for why, turns := range map[string]int{"suspended": 1, "no action on a rollout": maxFailures} {
 		p := &Plane{Engine: &run.Engine{}, Holder: sleeper{fresh: turns > 1}}
 		if err := p.Start(); err != nil {
 			t.Fatal(err)

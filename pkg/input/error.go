@@ -48,16 +48,16 @@ func Explain(text []byte, err error) error {
 		offset := max(int(syntax.Offset)-1, 0)
 		switch {
 		case strings.Contains(syntax.Error(), "escape"):
-			return at(text, offset, `a backslash in a text begins an escape such as \n: write \\ for the backslash itself`)
+			return at(text, offset, `a backslash in a string begins an escape such as \n: write \\ for the backslash itself`)
 		case strings.Contains(syntax.Error(), "in string literal"):
-			return at(text, offset, `there is a line break, a tab or another control character in a text, or its closing quote is missing`)
+			return at(text, offset, `a string has a line break, a tab or another control character, or its closing quote is missing`)
 		}
 		return at(text, offset, found(text[min(offset, len(text)):]))
 	case errors.As(err, &kind):
 		value, _, _ := strings.Cut(kind.Value, " ")
 		why := "a JSON " + value + " is not expected there"
 		if kind.Field != "" {
-			why = fmt.Sprintf("member %q is a JSON %s, which is not expected there", kind.Field, value)
+			why = fmt.Sprintf("field %q is a JSON %s, which is not expected there", kind.Field, value)
 		}
 		if errors.Unwrap(err) != nil {
 			// It comes out of a type's own UnmarshalJSON, and its offset counts from there.
@@ -86,7 +86,7 @@ func found(rest []byte) string {
 	case r == '#':
 		return "a comment begins with //, where a file can have one"
 	case r == '/':
-		return "there is a comment or a slash, which can't stand there"
+		return "a comment or a slash is not allowed there"
 	case r == '}', r == ']':
 		return fmt.Sprintf("%q is not expected there: a value is missing, or there is a comma too many before it", r)
 	case strings.ContainsRune("{[:,", r):

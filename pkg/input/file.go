@@ -63,7 +63,7 @@ func Size(size, most int64) error {
 	if size <= most {
 		return nil
 	}
-	return &Error{Reason: fmt.Sprintf("it has %s bytes, and %s is the most", humanize.Comma(size), humanize.Comma(most))}
+	return &Error{Reason: fmt.Sprintf("it has %s bytes, and the limit is %s", humanize.Comma(size), humanize.Comma(most))}
 }
 
 func read(path string, size, most int64) ([]byte, error) {

@@ -68,7 +68,7 @@ func TestWhatIsNotReadIsNamedWithItsPlace(t *testing.T) {
 		{"only a mark", "\ufeff \n", "it is empty"},
 		{"a code page", "{\n \"ü\": \"secret \xfc\"}", "line 2, column 15: this character is not UTF-8"},
 		{"UTF-32", "\xff\xfe\x00\x00{\x00\x00\x00", "UTF-32"},
-		{"half a surrogate pair", string(utf16Text("{\"a", true, false)) + "\x00\xd8\"\x00", "line 1, column 4: half of a character"},
+		{"half a surrogate pair", string(utf16Text("{\"a", true, false)) + "\x00\xd8\"\x00", "line 1, column 4: the UTF-16 text has an unpaired surrogate"},
 		{"half a unit", "\xff\xfe{", "half of its last character is missing"},
 		{"a comment only", "// nothing\n", "line 2, column 1: the file ends before it is complete"},
 		{"a comment without an end", "{ /* \"a\": 1 }", "line 1, column 3: this comment has no end"},
@@ -76,7 +76,7 @@ func TestWhatIsNotReadIsNamedWithItsPlace(t *testing.T) {
 		{"curly quotes", "{\n\"a\": “secret”}", "line 2, column 6: JSON has straight double quotes"},
 		{"a word without quotes", "{\"a\": secret}", "line 1, column 7: JSON has text in double quotes, numbers, true, false and null"},
 		{"a missing comma", "{\"a\": \"secret\"\n\"b\": 1}", "line 2, column 1: a comma or a colon is missing"},
-		{"a Windows path", `{"a": "C:\Users"}`, `line 1, column 11: a backslash in a text begins an escape`},
+		{"a Windows path", `{"a": "C:\Users"}`, `line 1, column 11: a backslash in a string begins an escape`},
 		{"a missing quote", "{\"a\": \"secret,\n\"b\": 1}", "line 1, column 7: the text that begins here has no closing quote"},
 		{"a missing last quote", "{\n\"a\": \"secret\n}", "line 2, column 6: the text that begins here has no closing quote"},
 		{"a comment of a shell", "{\n# a\n}", "line 2, column 1: a comment begins with //"},
@@ -108,7 +108,7 @@ func TestWhatIsNotReadIsNamedWithItsPlace(t *testing.T) {
 
 func TestPlainJSONHasNoComments(t *testing.T) {
 	for body, want := range map[string]string{
-		"{\n// a\n}":     "line 2, column 1: there is a comment",
+		"{\n// a\n}":     "line 2, column 1: a comment or a slash",
 		"{\"a\": 1,\n}":  "line 2, column 1: '}' is not expected there",
 		"{\"a\": 1}\n x": "line 2, column 2: something follows after the end",
 		"{\"a\": 1":      "the file ends before it is complete",
@@ -149,7 +149,7 @@ func TestFilesOverTheLimitAreNotRead(t *testing.T) {
 	if b, err := input.File(path, 2049); err != nil || len(b) != 2049 {
 		t.Fatalf("%d bytes, %v", len(b), err)
 	}
-	if _, err := input.File(path, 2048); err == nil || err.Error() != "it has 2,049 bytes, and 2,048 is the most" {
+	if _, err := input.File(path, 2048); err == nil || err.Error() != "it has 2,049 bytes, and the limit is 2,048" {
 		t.Fatal(err)
 	}
 	if _, err := input.File(filepath.Dir(path), 2048); err == nil || !strings.Contains(err.Error(), "a directory and not a regular file") {

@@ -38,7 +38,7 @@ func fromUTF16(b []byte, order binary.ByteOrder) ([]byte, error) {
 				r = utf16.DecodeRune(r, rune(order.Uint16(b[i:])))
 			}
 			if i >= len(b) || r == utf8.RuneError {
-				return nil, at(out, len(out), "half of a character stands alone in this UTF-16: save the file as UTF-8")
+				return nil, at(out, len(out), "the UTF-16 text has an unpaired surrogate: save the file as UTF-8")
 			}
 		}
 		out = utf8.AppendRune(out, r)

@@ -54,7 +54,7 @@ func (c *conditions) named(name, path string) any {
 	for i, outer := range c.stack {
 		if outer == name {
 			cycle := append(append([]string{}, c.stack[i:]...), name)
-			return c.e.fail(path, "conditions refer to each other in a circle", strings.Join(cycle, " → "))
+			return c.e.fail(path, "conditions have a circular reference", strings.Join(cycle, " → "))
 		}
 	}
 	c.stack = append(c.stack, name)

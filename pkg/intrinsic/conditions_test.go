@@ -51,7 +51,7 @@ func TestConditionsEvaluateAsDocumented(t *testing.T) {
 		{"Not takes one", `{"C": {"Fn::Not": [{"Fn::Equals": [1, 1]}, {"Fn::Equals": [1, 1]}]}}`, nil, "it takes a list of one condition"},
 		{"Not takes a list", `{"C": {"Fn::Not": {"Fn::Equals": [1, 1]}}}`, nil, "it takes a list of one condition"},
 		{"Equals takes two", `{"C": {"Fn::Equals": [1]}}`, nil, "it takes two values"},
-		{"a circle fails and is shown", `{"A": {"Condition": "B"}, "B": {"Fn::Not": [{"Condition": "A"}]}}`, nil, "conditions refer to each other in a circle: A → B → A"},
+		{"a circle fails and is shown", `{"A": {"Condition": "B"}, "B": {"Fn::Not": [{"Condition": "A"}]}}`, nil, "conditions have a circular reference: A → B → A"},
 		{"a condition that refers to itself fails", `{"A": {"Condition": "A"}}`, nil, "A → A"},
 		{"an unknown condition fails", `{"A": {"Condition": "Bee"}, "Bees": {"Fn::Equals": [1, 1]}}`, nil, "unknown condition Bee: did you mean Bees?"},
 		{"a problem in an operand that would not matter fails", `{"C": {"Fn::Or": [{"Fn::Equals": [1, 1]}, {"Condition": "Nope"}]}}`, nil, "unknown condition Nope"},

@@ -261,7 +261,7 @@ func (x *expansion) evaluate(v any, path string) (any, bool) {
 		return nil, false
 	}
 	if hidden := x.noEcho(v); hidden != "" {
-		x.fail(path, "a name can't be made of the NoEcho parameter "+hidden, "names are shown and recorded", "Use a parameter that may be seen.")
+		x.fail(path, "a name can't be built from the NoEcho parameter "+hidden, "names are shown and recorded", "Use a parameter without NoEcho.")
 		return nil, false
 	}
 	e := x.resolver.evaluation(inExpansion)

@@ -171,7 +171,7 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 		case "RoleArn":
 			into = &o.RoleARN
 		default:
-			return e.fail(child(path, k), "unknown member of Fn::GetStackOutput", e.suggest(k, []string{"StackName", "OutputName", "Region", "RoleArn"}))
+			return e.fail(child(path, k), "unknown key in Fn::GetStackOutput", e.suggest(k, []string{"StackName", "OutputName", "Region", "RoleArn"}))
 		}
 		v := e.value(m[k], child(path, k))
 		if _, stop := blocked(v); stop {

@@ -35,7 +35,7 @@ func lookupCases() []languageCase {
 		{name: "GetStackOutput of the own stack fails", doc: docReferenceOutput, value: `{"Fn::GetStackOutput": {"StackName": "Shop", "OutputName": "Vpc"}}`, fails: "a stack can't read its own output"},
 		{name: "GetStackOutput without an output fails", doc: docReferenceOutput, value: `{"Fn::GetStackOutput": {"StackName": "Net"}}`, fails: "Fn::GetStackOutput needs a StackName and an OutputName"},
 		{name: "GetStackOutput checks the region", doc: docReferenceOutput, value: `{"Fn::GetStackOutput": {"StackName": "Net", "OutputName": "Vpc", "Region": "evil.example/"}}`, fails: "the region is not the name of a region"},
-		{name: "GetStackOutput with a misspelt member fails", doc: docReferenceOutput, value: `{"Fn::GetStackOutput": {"Stack": "Net", "OutputName": "Vpc"}}`, fails: "unknown member of Fn::GetStackOutput"},
+		{name: "GetStackOutput with a misspelt member fails", doc: docReferenceOutput, value: `{"Fn::GetStackOutput": {"Stack": "Net", "OutputName": "Vpc"}}`, fails: "unknown key in Fn::GetStackOutput"},
 
 		{name: "an unknown function fails and suggests", doc: docReference + ".html", value: `{"Fn::Joni": [",", []]}`, fails: "unknown function Fn::Joni: did you mean Fn::Join?"},
 		{name: "a macro fails", doc: docReference + ".html", value: `{"Fn::Transform": {"Name": "AWS::Include"}}`, fails: "unknown function Fn::Transform"},

@@ -41,12 +41,12 @@ func (x *expansion) members(m map[string]any, order []string, path string, b bin
 }
 
 func (x *expansion) collision(path, key string) error {
-	return x.stop(path, "a loop produces "+key+" twice", "or it stands in the template as well",
+	return x.stop(path, "a loop produces "+key+" twice", "or the template already has it",
 		"Make the keys different: each holds the loop's identifier, and collections hold each item once.")
 }
 
 func (x *expansion) misplaced(path string) error {
-	return x.stop(path, "Fn::ForEach can't be used here", "loops stand in Resources, Outputs, Conditions and in properties", "")
+	return x.stop(path, "Fn::ForEach can't be used here", "loops are allowed in Resources, Outputs, Conditions and in properties", "")
 }
 
 // loop expands one loop into an object, and the loops inside of its body with it.
@@ -112,7 +112,7 @@ func (x *expansion) named(key, path string, b bindings) error {
 	case x.source.Parameters[name] != nil || isResource:
 		return x.stop(path, "the loop's name is also that of a parameter or a resource", "", "Rename the loop.")
 	case where != "" && where != path:
-		return x.stop(path, "the loop's name is not unique in the template", "another loop of that name stands at "+where, "Rename one of the two.")
+		return x.stop(path, "the loop's name is not unique in the template", "another loop of that name is at "+where, "Rename one of the two.")
 	case len(b.values) >= MaxLoopDepth:
 		return x.stop(path, fmt.Sprintf("loops nest deeper than %d levels", MaxLoopDepth), "", "")
 	}

@@ -96,7 +96,7 @@ func TestDynamicReferencesAreResolvedForTheCallAlone(t *testing.T) {
 		"{{resolve:secretsmanager:absent}}":                                "does not exist",
 		"{{resolve:ssm:/absent}}":                                          "does not exist",
 		"{{resolve:secretsmanager:prod/db:SecretString:nothing}}":          "has no key nothing",
-		"{{resolve:secretsmanager:fixed:SecretString:password}}":           "no JSON object",
+		"{{resolve:secretsmanager:fixed:SecretString:password}}":           "not a JSON object",
 		"{{resolve:secretsmanager:fixed:SecretString::AWSPREVIOUS}}":       "no such version",
 		"{{resolve:secretsmanager:prod/db:SecretString:password::absent}}": "no such version",
 	} {

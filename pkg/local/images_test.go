@@ -63,11 +63,11 @@ func TestAnImageThatNothingCanBuildIsLeftOutUnlessItIsAskedFor(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir(), ImageBuilder: "no-such-builder"})
 	asm := withImage(t, assembly.Asset{Path: context, Manifest: manifest})
 	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{BuildImages: true}})
-	if h.Result != runlog.ResultFailed || !strings.Contains(story(t, p, h), "no builder answers") || len(liveKeys(t, p)) > 0 {
+	if h.Result != runlog.ResultFailed || !strings.Contains(story(t, p, h), "no image builder is available") || len(liveKeys(t, p)) > 0 {
 		t.Fatalf("with --build: %s", story(t, p, h))
 	}
 	h = submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
-	if h.Result != runlog.ResultSucceeded || !strings.Contains(story(t, p, h), "no builder answers") {
+	if h.Result != runlog.ResultSucceeded || !strings.Contains(story(t, p, h), "no image builder is available") {
 		t.Fatalf("without: %s", story(t, p, h))
 	}
 }

@@ -95,7 +95,7 @@ func (v victim) follow(t *testing.T, c nextCommand) {
 	cmd := exec.Command(v.binary, append(c.args, "--local", "--local-dir", v.dir, "--region", "us-east-1")...)
 	cmd.Env = append(os.Environ(), "HOME="+filepath.Dir(v.binary))
 	out, _ := cmd.CombinedOutput()
-	unbegun := c.name == "rollback" && strings.Contains(string(out), "no record of stack") // it was killed before it had made anything
+	unbegun := c.name == "rollback" && strings.Contains(string(out), "has no state") // it was killed before it had made anything
 	if !slices.Contains(c.codes, cmd.ProcessState.ExitCode()) && !unbegun {
 		t.Errorf("%s ends with %d:\n%s", c.name, cmd.ProcessState.ExitCode(), out)
 	}

@@ -86,7 +86,7 @@ func TestARunThatCannotBeReadIsNotCarriedOn(t *testing.T) {
 		{"a request without its command", "/request.json", replaced(`"command":`, `"kommand":`), "it has no member command"},
 		{"a newer plan", "/plan.json", replaced(`"version":1`, `"version":2`), "newer format version 2"},
 		{"a plan that is cut off", "/plan.json", func(b []byte) []byte { return b[:len(b)/2] }, "before it is complete"},
-		{"a plan with a wrong member", "/plan.json", replaced(`"operations":[`, `"operations":"x","was":[`), "member plan.operations is of the kind string"},
+		{"a plan with a wrong member", "/plan.json", replaced(`"operations":[`, `"operations":"x","was":[`), "field plan.operations is of the kind string"},
 		{"a newer handle", "/ops/Database~", replaced(`"handle":{"version":1`, `"handle":{"version":2`), "has the newer format version 2"},
 		{"a newer operation", "/ops/Database~", replaced(`{`, `{"v":2,`), "newer format version 2"},
 	} {

@@ -43,7 +43,7 @@ func (p *Plane) StartOver(ctx context.Context) error {
 		}
 		return diag.Diagnostics{{
 			Severity: diag.Error,
-			Summary:  what + " is at work in the simulated AWS",
+			Summary:  what + " is running in the simulated AWS",
 			Detail:   "nothing was removed",
 			Next:     "Wait for its end, or end it with `slipway " + cancel + where + "`, then repeat this command.",
 		}}

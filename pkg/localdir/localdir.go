@@ -46,7 +46,7 @@ type Folder struct{ lock *flock.Flock }
 // returns the folder in use until Close.
 func Open(ctx context.Context, dir string) (*Folder, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("making the local folder: %w", err)
+		return nil, fmt.Errorf("creating the local folder: %w", err)
 	}
 	if err := keepOutOfGit(dir); err != nil {
 		return nil, fmt.Errorf("keeping the local folder out of Git: %w", err)

@@ -43,10 +43,10 @@ func Explain(dir string, err error) error {
 	switch {
 	case full(err):
 		d.Summary = "no space is left for the local folder " + dir
-		d.Next = "Free some space on its disk and repeat the command: it goes on from what is recorded. Or " + another
+		d.Next = "Free some space on its disk and repeat the command: it continues from the saved state. Or " + another
 	case damaged(err):
 		d.Summary = "the disk of the local folder " + dir + " can't be written to"
-		d.Next = "See whether it is full, has a quota or is damaged, then repeat the command: it goes on from what is recorded. Or " + another
+		d.Next = "See whether it is full, has a quota or is damaged, then repeat the command: it continues from the saved state. Or " + another
 	case forbidden(err, file != ""):
 		d.Summary = "the local folder " + dir + " is read-only"
 		d.Next = "Make it writable for you and repeat the command. Or " + another

@@ -35,7 +35,7 @@ func publicParameter(_ context.Context, q Query) (any, error) {
 	name, _ := q.Props["parameterName"].(string)
 	value, ok := published.Parameter(q.Region, name)
 	if !ok {
-		return nil, fmt.Errorf("%s is no public parameter of AWS: %w", name, &UnavailableError{Kind: q.Kind, Local: true})
+		return nil, fmt.Errorf("%s is not a public AWS parameter: %w", name, &UnavailableError{Kind: q.Kind, Local: true})
 	}
 	return ForThisRun{value}, nil
 }

@@ -22,7 +22,7 @@ import (
 // changed.
 func (e *Expander) Poll(ctx context.Context, req Request, h Handle) (Progress, error) {
 	if h.Version > handleVersion {
-		return Progress{}, problem(req, "a newer Slipway has begun to run the macros",
+		return Progress{}, problem(req, "a newer Slipway has started the macros",
 			fmt.Sprintf("the format version of its handle is %d, and this Slipway reads up to %d", h.Version, handleVersion), "Upgrade Slipway, then run the command again.")
 	}
 	if h.Version != handleVersion {

@@ -65,3 +65,12 @@ func AtRest(typeName string) float64 {
 	}
 	return 0
 }
+
+// IdleSweeps returns what the sweeps of a control plane use in a month of 30 days, by what is charged. The janitor and the function of
+// rollouts each sweep every five minutes. An invocation is assumed to take 0.5 s with 1,769 MB, and to log 2 KB.
+func IdleSweeps() map[string]float64 {
+	const invocations = 2 * 30 * 24 * 12
+	return map[string]float64{
+		Invocation: invocations, GBSecond: invocations * 1769.0 / 1024 * 0.5, Read: invocations, Put: 2 * invocations, Logged: invocations * 2e3 / 1e9,
+	}
+}

@@ -33,7 +33,7 @@ func TestAControlPlaneThatDoesNotBeginIsNotWaitedForForEver(t *testing.T) {
 	p.Console = func(name string) string { return "https://console/" + name }
 	asm := w.synthesized(webApp())
 	id, err := p.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy})
-	if err == nil || !strings.Contains(err.Error(), "has not begun the run") || !run.ValidRunID(id) {
+	if err == nil || !strings.Contains(err.Error(), "has not started the run") || !run.ValidRunID(id) {
 		t.Errorf("%s: %v", id, err)
 	}
 }

@@ -94,7 +94,7 @@ func (b *bringing) image(ctx context.Context, a assembly.Asset) (string, error) 
 		return digest, err
 	}
 	if b.plane.Images == nil {
-		return "", diag.Errorf("the container image "+cmp.Or(a.DisplayName, a.ID)+" can't be made", "nothing here builds images")
+		return "", diag.Errorf("the container image "+cmp.Or(a.DisplayName, a.ID)+" can't be built", "nothing here builds images")
 	}
 	i, err := b.plane.Images.Image(ctx, a)
 	if err != nil {

@@ -125,7 +125,7 @@ func TestBadArchivesInAnInboxFailWithAReason(t *testing.T) {
 		{"an option that nobody knows", "unknown field", "web", with(func(f map[string]string) {
 			f["slipway.json"] = `{"version": 1, "options": {"admin": true}}`
 		})},
-		{"a secret", "for everybody to read", "web", with(func(f map[string]string) {
+		{"a secret", "in plaintext", "web", with(func(f map[string]string) {
 			f["slipway.json"] = `{"version": 1, "options": {}, "parameters": {"web": {"Secret": "x"}}}`
 		})},
 		{"an inbox without rules", "no rule of this control plane's policy is for inbox/api", "api", with(func(map[string]string) {})},
@@ -143,5 +143,5 @@ func TestBadArchivesInAnInboxFailWithAReason(t *testing.T) {
 	// Directly below inbox/ nobody stands for it.
 	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: "inbox/app.zip"}}
 	w.startUpload(x)
-	w.failed(x.RunID, "in nobody's place")
+	w.failed(x.RunID, "has no known owner")
 }

@@ -99,9 +99,9 @@ var _ objectstore.Store = unreachable{}
 // ErrUnreachable is what every use of the state bucket is refused with.
 func ErrUnreachable() diag.Diagnostics {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "this needs the records of the stacks, and callers of a control plane can't read them",
-		Detail: "they are in the control plane's state bucket",
-		Next:   "Whoever has permissions for the state bucket can add --direct.",
+		Severity: diag.Error, Summary: "this needs the state of the stacks, which callers of a control plane can't read",
+		Detail: "it is in the control plane's state bucket",
+		Next:   "If you have permissions for the state bucket, add --direct.",
 	}}
 }
 

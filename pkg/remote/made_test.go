@@ -33,7 +33,7 @@ func TestAFileThatACommandMakesIsMadeByTheCallerAlone(t *testing.T) {
 		w.startUpload(x)
 		return w.header(x.RunID)
 	}
-	if h := dropped("without.zip"); h.Result != runlog.ResultFailed || !strings.Contains(fmt.Sprint(h.Diagnostics), "a control plane runs none") {
+	if h := dropped("without.zip"); h.Result != runlog.ResultFailed || !strings.Contains(fmt.Sprint(h.Diagnostics), "does not run commands") {
 		t.Errorf("without the file: %s %v", h.Result, h.Diagnostics)
 	}
 	app[filepath.Base(asm.Stacks[0].Assets[0].Path)] = "made before"

@@ -178,7 +178,7 @@ func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks 
 		}
 		for name := range lies {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Stack: stack.Name, Path: "Parameters", Summary: "the assembly holds the value of parameter " + name + " for everybody to read",
+				Severity: diag.Error, Stack: stack.Name, Path: "Parameters", Summary: "the assembly holds the value of parameter " + name + " in plaintext",
 				Detail: "it is a NoEcho parameter, or one that the template does not declare, and the app gives it a value: that would be uploaded as it is",
 				Next:   "Leave the value out of the app and give it with --parameters or --parameters-file, which are sealed.",
 			}}
@@ -203,7 +203,7 @@ func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks 
 	if p.Sealer == nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Path: "Parameters", Summary: "a NoEcho parameter needs the control plane's vault key, and it has none",
-			Next: "Take a dynamic reference in place of the parameter, or add --direct.",
+			Next: "Use a dynamic reference instead of the parameter, or add --direct.",
 		}}
 	}
 	body, err := json.Marshal(secrets)
@@ -274,7 +274,7 @@ func (p *Plane) begin(ctx context.Context, s admission.Submission) error {
 		}
 		if p.Clock.Now().Sub(began) > beginWithin {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: "the control plane has not begun the run", Detail: fmt.Sprintf("run %s was submitted %s ago", s.RunID, beginWithin),
+				Severity: diag.Error, Summary: "the control plane has not started the run", Detail: fmt.Sprintf("run %s was submitted %s ago", s.RunID, beginWithin),
 				Next: "Look at its execution " + p.Link(s.RunID, s.Command) + " and run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
 			}}
 		}
@@ -319,7 +319,7 @@ func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	if h.Diagnostics.HasErrors() {
 		return h.Diagnostics
 	}
-	return diag.Errorf("run "+runID+" could not be cancelled", "the control plane has failed to; it may be tried again")
+	return diag.Errorf("run "+runID+" could not be cancelled", "the control plane reported an error; try again")
 }
 
 // PlanViews returns the redacted plans that a plan run has computed, in stack order.
@@ -330,7 +330,7 @@ func (p *Plane) PlanViews(ctx context.Context, runID string) ([]plan.StackView, 
 	}
 	if r == nil {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "there is no plan of run " + runID + " for you", Detail: "plans are reported to whoever has asked for them",
+			Severity: diag.Error, Summary: "there is no plan of run " + runID + " for you", Detail: "only the caller who requested a plan can read it",
 			Next: "Run `slipway diff`.",
 		}}
 	}

@@ -367,10 +367,10 @@ func TestBadUploadsFailWithAReason(t *testing.T) {
 		{"the upload is gone", func(s *admission.Submission) { s.Assembly = strings.Repeat("d", 64) }},
 		{"has no assembly", func(s *admission.Submission) { s.Assembly = "../" + strings.Repeat("d", 61) }},
 		{"it lacks api", func(s *admission.Submission) { s.Stacks = append(s.Stacks, admission.Stack{ID: "api"}) }},
-		{"about no stack", func(s *admission.Submission) { s.Stacks = nil }},
+		{"names no stack", func(s *admission.Submission) { s.Stacks = nil }},
 		{"version is 7", func(s *admission.Submission) { s.Version = 7 }},
 		{"for another run", func(s *admission.Submission) { s.Command = runlog.CommandDestroy }},
-		{"for everybody to read", func(s *admission.Submission) {
+		{"in plaintext", func(s *admission.Submission) {
 			s.Parameters = map[string]map[string]string{"web": {"Secret": "x"}}
 		}},
 		{"sealed with another key", func(s *admission.Submission) { s.Sealed = make([]byte, 60) }},
@@ -396,7 +396,7 @@ func TestStacksThatCannotBeAreRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.failed(id, "names a stack that can't be")
+		w.failed(id, "names an invalid stack")
 	}
 }
 

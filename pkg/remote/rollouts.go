@@ -86,7 +86,7 @@ func (r rollouts) send(ctx context.Context, m order.Message, secrets order.Secre
 		}
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the control plane has not answered", Detail: fmt.Sprintf("its execution message-%s was started %s ago", id, beginWithin),
+		Severity: diag.Error, Summary: "the control plane has not responded", Detail: fmt.Sprintf("its execution message-%s was started %s ago", id, beginWithin),
 		Next: "Run `slipway doctor`. It may still be done: `slipway rollout show " + m.Rollout + "` tells.",
 	}}
 }

@@ -174,7 +174,7 @@ func TestWhatThePolicyForbidsEndsARolloutBeforeItsFirstStep(t *testing.T) {
 func TestAnOrderGetsNothingByWhatItClaims(t *testing.T) {
 	s := newStaging(t, `{"type":"own"}`)
 	for f, why := range map[order.Function]string{
-		{Program: "true"}: "runs no program",
+		{Program: "true"}: "does not run its callers' programs",
 		{ARN: "arn:aws:lambda:eu-west-1:111111111111:function:f"}: "among its functions",
 		{ARN: "arn:aws:lambda:eu-west-1:333333333333:function:f"}: "a role of its account",
 	} {

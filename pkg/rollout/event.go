@@ -43,7 +43,7 @@ type Data struct {
 	// Reason is the code of a failure, whose message is Error; of a request for approval it says what that is for.
 	Reason string `json:"reason,omitempty"`
 	Error  string `json:"error,omitempty"`
-	// Resource is the canonical name of what is to be approved, Reply the channel for the answer, and DecisionID the decision of
+	// Resource is the canonical name of what is to be approved, Reply the channel for the decision, and DecisionID the decision of
 	// the policy that asks for it.
 	Resource   string `json:"resource,omitempty"`
 	Reply      string `json:"reply,omitempty"`

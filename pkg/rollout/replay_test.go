@@ -117,7 +117,7 @@ func TestARolloutCanBeLeft(t *testing.T) {
 func TestWhatJSONCanNotHoldDoesNotLeaveAProgram(t *testing.T) {
 	for body, want := range map[string]string{
 		"l = []\nl.append(l)\ngl_run(\"f\", {\"l\": l})": "it holds itself",
-		`gl_run("f", {"n": float("nan")})`:               "no number of JSON",
+		`gl_run("f", {"n": float("nan")})`:               "not a valid JSON number",
 	} {
 		if err := newWorld(t, handler(body)).run(flow(rolls)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s ends with %v", body, err)

@@ -76,7 +76,7 @@ func fromValue(v starlark.Value, depth int) (any, error) {
 		return json.Number(v.String()), nil
 	case starlark.Float:
 		if math.IsNaN(float64(v)) || math.IsInf(float64(v), 0) {
-			return nil, fmt.Errorf("%s is no number of JSON", v)
+			return nil, fmt.Errorf("%s is not a valid JSON number", v)
 		}
 		return json.Number(strconv.FormatFloat(float64(v), 'g', -1, 64)), nil
 	case Channel:

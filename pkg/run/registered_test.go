@@ -84,7 +84,7 @@ func TestWhatARegisteredTypeDoesNotAllowIsRefused(t *testing.T) {
 		{resource: monitor(object{"Site": "a", "Threshold": 101}), says: "100"},
 		{resource: object{"Type": "Acme::Watch::Other"}, says: "unknown resource type Acme::Watch::Other"},
 		{resource: object{"Type": "AWS::SQS::Queu"}, refusal: errors.New("denied"), says: "denied; did you mean AWS::SQS::Queue"},
-		{resource: sound, schema: `{`, says: "no resource type schema"},
+		{resource: sound, schema: `{`, says: "not a valid resource type schema"},
 		{resource: sound, schema: `{"properties": {"Site": {}}, "primaryIdentifier": ["/properties/Site"]}`, says: "lacks one of the handlers"},
 	} {
 		w, r := registryWorld(t)

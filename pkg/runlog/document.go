@@ -37,7 +37,7 @@ func Decode(file string, body []byte, entry any) error {
 		}
 	}
 	if missing != "" {
-		return &format.DamagedError{File: file, Reason: "it has no member " + missing}
+		return &format.DamagedError{File: file, Reason: "it has no field " + missing}
 	}
 	return nil
 }

@@ -28,10 +28,10 @@ func TestEntriesThatCannotBeRead(t *testing.T) {
 		{"a header of a newer release", `{"v":2,"runId":"r"}`, &runlog.Header{}, "the entry has the newer format version 2", true},
 		{"an event of a newer release", `{"v":9,"id":"1"}`, &runlog.Event{}, "newer format version 9", true},
 		{"an operation with a newer handle", `{"opId":"A","handle":{"version":3,"provider":"cloudcontrol","data":{}}}`, &runlog.Op{}, "the handle in the entry has the newer format version 3", true},
-		{"a header of nothing", `{}`, &runlog.Header{}, "no member runId", false},
-		{"an operation of nothing", `{"v":1}`, &runlog.Op{}, "no member opId", false},
-		{"an event of nothing", `{"v":1}`, &runlog.Event{}, "no member id", false},
-		{"a wrong member", `{"runId":"r","epoch":"one"}`, &runlog.Header{}, "member epoch is of the kind string", false},
+		{"a header of nothing", `{}`, &runlog.Header{}, "no field runId", false},
+		{"an operation of nothing", `{"v":1}`, &runlog.Op{}, "no field opId", false},
+		{"an event of nothing", `{"v":1}`, &runlog.Event{}, "no field id", false},
+		{"a wrong member", `{"runId":"r","epoch":"one"}`, &runlog.Header{}, "field epoch is of the kind string", false},
 	} {
 		err := runlog.Decode("the entry", []byte(c.body), c.into)
 		var newer *format.NewerError

@@ -26,7 +26,7 @@ var (
 	ErrConflict = errors.New("run log entry changed meanwhile")
 	// ErrFenced: the run is no longer OPEN, or its epoch is past the caller's: the caller is a late
 	// process of a run that somebody else is settling, and must stop without touching anything.
-	ErrFenced = errors.New("run is fenced: another process is settling it")
+	ErrFenced = errors.New("run is fenced: another process is recovering it")
 )
 
 // Status is where a run stands.

@@ -39,7 +39,7 @@ var _ Source = (*AWS)(nil)
 func (a *AWS) Parameter(ctx context.Context, in Where, name, version string) (Parameter, error) {
 	client, err := a.SSM(ctx, in)
 	if err != nil {
-		return Parameter{}, fmt.Errorf("making the SSM client: %w", err)
+		return Parameter{}, fmt.Errorf("creating the SSM client: %w", err)
 	}
 	if version != "" {
 		name += ":" + version
@@ -60,7 +60,7 @@ func (a *AWS) Parameter(ctx context.Context, in Where, name, version string) (Pa
 func (a *AWS) SecretString(ctx context.Context, in Where, id, stage, version string) (string, error) {
 	client, err := a.SecretsManager(ctx, in)
 	if err != nil {
-		return "", fmt.Errorf("making the Secrets Manager client: %w", err)
+		return "", fmt.Errorf("creating the Secrets Manager client: %w", err)
 	}
 	input := &secretsmanager.GetSecretValueInput{SecretId: aws.String(id)}
 	if stage != "" {

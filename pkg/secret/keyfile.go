@@ -64,12 +64,12 @@ func (k *KeyFile) read() ([]byte, error) {
 	}
 	fresh := make([]byte, 2*keySize)
 	if _, err := rand.Read(fresh); err != nil {
-		return nil, fmt.Errorf("making the key file: %w", err)
+		return nil, fmt.Errorf("creating the key file: %w", err)
 	}
 	// CreateTemp makes the file with mode 0600.
 	file, err := os.CreateTemp(filepath.Dir(k.Path), filepath.Base(k.Path)+".*")
 	if err != nil {
-		return nil, fmt.Errorf("making the key file: %w", err)
+		return nil, fmt.Errorf("creating the key file: %w", err)
 	}
 	defer os.Remove(file.Name())
 	_, err = file.Write(fresh)
@@ -77,7 +77,7 @@ func (k *KeyFile) read() ([]byte, error) {
 		return nil, fmt.Errorf("writing the key file: %w", err)
 	}
 	if err := os.Link(file.Name(), k.Path); err != nil && !errors.Is(err, fs.ErrExist) {
-		return nil, fmt.Errorf("making the key file: %w", err)
+		return nil, fmt.Errorf("creating the key file: %w", err)
 	}
 	return readKeys(k.Path)
 }

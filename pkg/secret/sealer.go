@@ -60,7 +60,7 @@ func open(key, sealed []byte, context string) ([]byte, error) {
 func newGCM(key []byte) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		return nil, fmt.Errorf("making the cipher: %w", err)
+		return nil, fmt.Errorf("creating the cipher: %w", err)
 	}
 	return cipher.NewGCM(block)
 }

@@ -21,7 +21,7 @@ var (
 	// ErrDenied: the stack's role may not read it.
 	ErrDenied = errors.New("access is denied")
 	// ErrUnavailable: the service did not answer, or asked to slow down. The same call may succeed later.
-	ErrUnavailable = errors.New("the service did not answer")
+	ErrUnavailable = errors.New("the service did not respond")
 	// ErrUnsuitable: it exists and is not what the reference needs: a secret without text, without the JSON key.
 	ErrUnsuitable = errors.New("it does not have what the reference names")
 )
@@ -187,7 +187,7 @@ func (r *Resolver) once(key string, read func() (Parameter, error)) (Parameter, 
 func member(secret, key string) (string, error) {
 	var object map[string]json.RawMessage
 	if json.Unmarshal([]byte(secret), &object) != nil {
-		return "", fmt.Errorf("the secret is no JSON object: %w", ErrUnsuitable)
+		return "", fmt.Errorf("the secret is not a JSON object: %w", ErrUnsuitable)
 	}
 	raw, ok := object[key]
 	if !ok {

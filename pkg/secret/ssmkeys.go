@@ -93,7 +93,7 @@ func (k *SSMKeys) read(ctx context.Context) ([]byte, error) {
 		return nil, fmt.Errorf("reading them: %w", err)
 	}
 	if out.Parameter == nil || out.Parameter.Type != types.ParameterTypeSecureString {
-		return nil, errors.New("the parameter is no SecureString")
+		return nil, errors.New("the parameter is not a SecureString")
 	}
 	keys, err := base64.StdEncoding.DecodeString(aws.ToString(out.Parameter.Value))
 	if err != nil || len(keys) != 2*keySize {

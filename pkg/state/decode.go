@@ -50,7 +50,7 @@ func DecodeResource(data []byte) (*Resource, error) {
 	d := decoder{severity: diag.Error}
 	var v any
 	if err := unmarshal(data, &v); err != nil {
-		return nil, notJSON("a resource record", err)
+		return nil, notJSON("a resource entry", err)
 	}
 	res := d.resource(v, true, "", "")
 	if d.found.HasErrors() {
@@ -88,8 +88,8 @@ type decoder struct {
 
 // Next steps that the diagnostics give.
 const (
-	nextRestore = "Nothing was changed. Restore the last good version of the stack's state.json from the bucket's version history, or correct this member by hand, then run the command again."
-	nextUnread  = "This is a preview only: deploy and destroy refuse this record until it is repaired."
+	nextRestore = "Nothing was changed. Restore the last good version of the stack's state.json from the bucket's version history, or correct this field by hand, then run the command again."
+	nextUnread  = "This is a preview only: deploy and destroy refuse this state until it is repaired."
 )
 
 func (d *decoder) damage(logicalID, path, want string, got any, there bool) {
@@ -107,7 +107,7 @@ func (d *decoder) report(logicalID, path, detail string) {
 	}
 	d.found = append(d.found, diag.Diagnostic{
 		Severity: d.severity, Stack: d.stack, LogicalID: Printable(logicalID), Path: Printable(path),
-		Summary: "the state record is damaged", Detail: detail, Next: next,
+		Summary: "the state is damaged", Detail: detail, Next: next,
 	})
 }
 
@@ -121,12 +121,12 @@ func (d *decoder) record(data []byte) (*Record, error) {
 	// The text is read once, into plain values: records reach megabytes.
 	var v any
 	if err := unmarshal(data, &v); err != nil {
-		return nil, notJSON("the state record", err)
+		return nil, notJSON("the state", err)
 	}
 	m, ok := v.(map[string]any)
 	if !ok {
 		return nil, &DamagedError{Diagnostics: diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the state record is damaged",
+			Severity: diag.Error, Summary: "the state is damaged",
 			Detail: "it must be an object, and is " + shapeOf(v), Next: nextRestore,
 		}}}
 	}
@@ -238,7 +238,7 @@ func (d *decoder) resources(m map[string]any) map[string]*Resource {
 	v, there := m["resources"]
 	all, ok := v.(map[string]any)
 	if !ok {
-		d.damage("", "resources", "a map of logical ids to resource records", v, there)
+		d.damage("", "resources", "a map of logical IDs to resource entries", v, there)
 		return out
 	}
 	for _, id := range slices.Sorted(maps.Keys(all)) {
@@ -253,7 +253,7 @@ func (d *decoder) resources(m map[string]any) map[string]*Resource {
 func (d *decoder) resource(v any, there bool, logicalID, path string) *Resource {
 	m, ok := v.(map[string]any)
 	if !ok {
-		d.damage(logicalID, path, "a resource record", v, there)
+		d.damage(logicalID, path, "a resource entry", v, there)
 		return nil
 	}
 	at := func(member string) string {
@@ -356,7 +356,7 @@ func (d *decoder) orphans(m map[string]any) []Orphan {
 	}
 	items, ok := v.([]any)
 	if !ok {
-		d.damage("", "orphans", "a list of orphan records", v, true)
+		d.damage("", "orphans", "a list of orphan entries", v, true)
 		return nil
 	}
 	var out []Orphan
@@ -365,7 +365,7 @@ func (d *decoder) orphans(m map[string]any) []Orphan {
 		path := fmt.Sprintf("orphans.%d", i)
 		m, ok := item.(map[string]any)
 		if !ok {
-			d.damage("", path, "an orphan record", item, true)
+			d.damage("", path, "an orphan entry", item, true)
 			continue
 		}
 		id, there := m["logicalId"]
@@ -381,7 +381,7 @@ func (d *decoder) orphans(m map[string]any) []Orphan {
 		o.Extra = d.extra(m, orphanJSON{}, o.LogicalID, path)
 		if j, twice := first[o.LogicalID]; twice {
 			d.report(o.LogicalID, path, fmt.Sprintf(
-				"%s and %s have the same logicalId, and only one of the two could be adopted: delete the record of the other one",
+				"%s and %s have the same logicalId, and only one of the two could be adopted: delete the entry of the other one",
 				Printable(j.Resource.PhysicalID), Printable(o.Resource.PhysicalID)))
 			continue
 		}

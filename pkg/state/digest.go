@@ -60,7 +60,7 @@ func (r *Record) inOrder() ([]byte, error) {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {
 		if res == nil {
-			return nil, fmt.Errorf("resource %s has no record", id)
+			return nil, fmt.Errorf("resource %s has no entry", id)
 		}
 		var err error
 		if resources[id], err = res.members(); err != nil {

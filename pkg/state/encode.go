@@ -75,7 +75,7 @@ func (r *Record) Encode() ([]byte, error) {
 func (r *Record) MarshalJSON() ([]byte, error) {
 	for id, res := range r.Resources {
 		if res == nil {
-			return nil, fmt.Errorf("resource %s has no record", id)
+			return nil, fmt.Errorf("resource %s has no entry", id)
 		}
 	}
 	return withExtra(r.plain(), r.Extra)
@@ -123,7 +123,7 @@ func (r *Resource) plain() resourceJSON {
 // MarshalJSON implements json.Marshaler.
 func (o Orphan) MarshalJSON() ([]byte, error) {
 	if o.Resource == nil {
-		return nil, fmt.Errorf("orphan %s has no record", o.LogicalID)
+		return nil, fmt.Errorf("orphan %s has no entry", o.LogicalID)
 	}
 	return withExtra(orphanJSON{LogicalID: o.LogicalID, OrphanedAt: o.OrphanedAt, State: o.Resource}, o.Extra)
 }

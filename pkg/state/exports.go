@@ -231,7 +231,7 @@ func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, na
 		return e, nil
 	}
 	if unread != nil {
-		return Export{}, fmt.Errorf("export %s was not found, and not every record could be read: %w", Printable(name), unread)
+		return Export{}, fmt.Errorf("export %s was not found, and the state of some stacks could not be read: %w", Printable(name), unread)
 	}
 	return Export{}, fmt.Errorf("export %s: %w", Printable(name), ErrNotFound)
 }

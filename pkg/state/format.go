@@ -55,7 +55,7 @@ func CheckNewVersion(version int) error {
 func noNewVersion(value string) error {
 	return diag.Diagnostic{
 		Severity: diag.Error, Summary: "a new stack can't get the state format " + strconv.Quote(Printable(value)),
-		Detail: FormatVariable + " says which version of cdkd's format the record of a new stack gets",
+		Detail: FormatVariable + " sets the version of cdkd's state format for new stacks",
 		Next:   fmt.Sprintf("Set it to a number from %d to %d, the highest that every cdkd of your team reads, or leave it out.", OldestNewVersion, DefaultVersion),
 	}
 }
@@ -182,7 +182,7 @@ type supersededJSON struct {
 // MarshalJSON implements json.Marshaler.
 func (s Superseded) MarshalJSON() ([]byte, error) {
 	if s.Resource == nil {
-		return nil, fmt.Errorf("the superseded resource %s has no record", s.LogicalID)
+		return nil, fmt.Errorf("the superseded resource %s has no entry", s.LogicalID)
 	}
 	return withExtra(supersededJSON{LogicalID: s.LogicalID, State: s.Resource}, s.Extra)
 }

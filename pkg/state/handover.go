@@ -52,9 +52,9 @@ func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostic
 		way, again = "from", "slipway import "+OutermostStack(stack)+" --migrate-from-cloudformation"
 	}
 	return diag.Diagnostics{{
-		Severity: severity, Stack: stack, Summary: "stack " + stack + " is on its way " + way + " CloudFormation",
-		Detail: "run " + cmp.Or(h.RunID, "(unknown)") + " has begun that and not finished it",
-		Next:   "`" + again + "` finishes it, or takes it back with --abort.",
+		Severity: severity, Stack: stack, Summary: "stack " + stack + " is being migrated " + way + " CloudFormation",
+		Detail: "run " + cmp.Or(h.RunID, "(unknown)") + " started the migration and did not finish it",
+		Next:   "`" + again + "` finishes it, or rolls it back with --abort.",
 	}}
 }
 

@@ -34,7 +34,7 @@ func (e *LockedError) Error() string {
 	stack, region := Printable(e.Stack), Printable(e.Region)
 	unlock := fmt.Sprintf("`slipway force-unlock %s`", stack)
 	if e.Standing.Unreadable {
-		return fmt.Sprintf("stack %s in %s is locked by an unreadable lock file: make sure that nobody is working on the stack, then run %s",
+		return fmt.Sprintf("stack %s in %s is locked by an unreadable lock file: make sure that no deploy of the stack is running, then run %s",
 			stack, region, unlock)
 	}
 	until := time.UnixMilli(e.Holder.ExpiresAt)
@@ -59,7 +59,7 @@ func holder(l StandingLock) string {
 		owner = clip(Printable(l.Owner[:len(l.Owner)-len(ownerMark)-len(runID)])) + " (run " + Printable(runID) + ")"
 	}
 	if owner == "" {
-		owner = "somebody who left no name"
+		owner = "an unknown owner"
 	}
 	if op := clip(Printable(l.Operation)); op != "" {
 		owner += " for " + op

@@ -171,7 +171,7 @@ func (s *Store) Save(ctx context.Context, rec *Record, etag string) (string, err
 func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag string, stood bool, err error) {
 	rec.Version, rec.LastModified, rec.Region = rec.written(), s.now().UnixMilli(), Region(rec.Region)
 	if rec.StackName == "" || rec.Region == "" {
-		return "", false, errors.New("saving a state record: it names no stack or no region")
+		return "", false, errors.New("saving the state: it names no stack or no region")
 	}
 	body, err := rec.Encode()
 	if err != nil {
@@ -272,7 +272,7 @@ func (s *Store) Delete(ctx context.Context, stack, region, etag string) error {
 func (s *Store) List(ctx context.Context) ([]Ref, error) {
 	infos, err := s.Objects.List(ctx, s.prefix()+"/")
 	if err != nil {
-		return nil, fmt.Errorf("listing the state records: %w", err)
+		return nil, fmt.Errorf("listing the state files: %w", err)
 	}
 	var refs []Ref
 	known := map[Ref]bool{}
@@ -297,7 +297,7 @@ func (s *Store) List(ctx context.Context) ([]Ref, error) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("listing the state records: reading the version 1 record of stack %s: %w", stack, err)
+			return nil, fmt.Errorf("listing the state files: reading the version 1 state of stack %s: %w", stack, err)
 		}
 		if ref := (Ref{Stack: stack, Region: legacyRegion(obj.Body)}); !known[ref] {
 			refs = append(refs, ref)

@@ -86,7 +86,7 @@ func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choi
 		case at.stands == missing:
 			return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
 				Severity: diag.Error, Summary: "there is no state bucket " + c.Bucket, Detail: "it is named by " + c.From,
-				Next: "Correct the name, or make it with `slipway bootstrap --state-bucket " + c.Bucket + "`.",
+				Next: "Correct the name, or create the bucket with `slipway bootstrap --bucket-only --state-bucket " + c.Bucket + "`.",
 			}})
 		case at.stands == denied:
 			return Found{}, refused(c.Bucket, account, at.err)
@@ -115,15 +115,15 @@ func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 	}
 	found := Found{Name: name, Region: now.region, Owner: r.account}
 	old := Found{Name: legacy, Region: before.region, Owner: r.account, Legacy: true, Warnings: diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the state bucket has a name of earlier times: " + legacy,
+		Severity: diag.Warning, Summary: "the state bucket has a legacy name: " + legacy,
 		Detail: "the default is one bucket for all regions, " + name,
-		Next:   "Move its objects there, or name it with --state-bucket to go on with it.",
+		Next:   "Move its objects there, or name it with --state-bucket to keep using it.",
 	}}}
 	switch {
 	case now.stands == missing && before.stands == missing:
 		return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "account " + r.account + " has no state bucket", Detail: "there is no bucket " + name + ", and nothing names another",
-			Next: "Make it with `slipway bootstrap`, or name one with --state-bucket.",
+			Severity: diag.Error, Summary: "account " + r.account + " has no state bucket", Detail: "there is no bucket " + name + ", and no other bucket is configured",
+			Next: "For --direct, create it with `slipway bootstrap --bucket-only --assets`. To use another bucket, pass --state-bucket.",
 		}})
 	case now.stands == missing && before.stands == denied:
 		return Found{}, refused(legacy, r.account, before.err)
@@ -181,7 +181,7 @@ func (r resolver) filled(ctx context.Context, f Found) (bool, error) {
 		Bucket: &f.Name, ExpectedBucketOwner: &f.Owner, Prefix: aws.String(strings.TrimSuffix(r.prefix, "/") + "/"), MaxKeys: aws.Int32(1),
 	})
 	if err != nil {
-		return false, fmt.Errorf("looking for records in bucket %s: %w", f.Name, err)
+		return false, fmt.Errorf("looking for state in bucket %s: %w", f.Name, err)
 	}
 	return len(out.Contents) > 0, nil
 }

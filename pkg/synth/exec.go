@@ -57,7 +57,7 @@ func (s *session) exec(ctx context.Context, what, line string) error {
 		return nil
 	default:
 		if s.opts.Shown {
-			return failed(what, line, err, "what it has printed stands above")
+			return failed(what, line, err, "its output is above")
 		}
 		return failed(what, line, err, out.Tail())
 	}

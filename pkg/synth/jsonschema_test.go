@@ -13,7 +13,7 @@ func TestJSONSchemas(t *testing.T) {
 		reflect.TypeFor[words](): shapes.OneOrList(), reflect.TypeFor[patterns](): shapes.OneOrList(),
 	}})
 	s.Properties["context"].Properties = map[string]*shapes.Schema{"slipway": {Properties: map[string]*shapes.Schema{
-		"stateBucket": {Type: "string", Description: "The bucket of the stacks' records."},
+		"stateBucket": {Type: "string", Description: "The state bucket."},
 		"accounts":    shapes.Of(t, section{}, shapes.Options{Written: true}).Properties["accounts"],
 	}}}
 	shapes.Keep(t, "cdk-file", "What Slipway reads of cdk.json and ~/.cdk.json", s)

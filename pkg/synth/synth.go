@@ -200,7 +200,7 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  "the app wrote no cloud assembly",
-			Detail:   "it ended well, but there is no new " + assembly.ManifestFile + " in " + s.outDir,
+			Detail:   "it exited successfully, but there is no new " + assembly.ManifestFile + " in " + s.outDir,
 			Next:     "Check that the app calls synth() at its end and that it does not set its own outdir.",
 		}}
 	}
@@ -305,7 +305,7 @@ func noProgress(missing map[string]bool, failures []failure) error {
 		return diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  summary,
-			Detail:   "it still asks for " + strings.Join(sorted(missing), ", ") + ", which was answered already",
+			Detail:   "it still asks for " + strings.Join(sorted(missing), ", ") + ", which was already looked up",
 			Next:     "Check that the app does not override this context or ask for something new in each run.",
 		}}
 	}

@@ -39,7 +39,7 @@ type decoder struct {
 // decode reads one JSON object.
 func decode(data []byte) (*document, error) {
 	if len(data) > limits.Template {
-		return nil, diag.Errorf("the template is too large", fmt.Sprintf("it has %d bytes, and %d is the most", len(data), limits.Template))
+		return nil, diag.Errorf("the template is too large", fmt.Sprintf("it has %d bytes, and the limit is %d", len(data), limits.Template))
 	}
 	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))
 	if !utf8.Valid(data) {
@@ -47,7 +47,7 @@ func decode(data []byte) (*document, error) {
 	}
 	if at := loneSurrogate(data); at >= 0 {
 		line, column := position(data, at)
-		return nil, diag.Errorf("the template is not Unicode", fmt.Sprintf("line %d, column %d: half of a surrogate pair stands alone (RFC 8259 §8.2)", line, column))
+		return nil, diag.Errorf("the template is not Unicode", fmt.Sprintf("line %d, column %d: unpaired surrogate (RFC 8259 §8.2)", line, column))
 	}
 	d := &decoder{data: data, json: json.NewDecoder(bytes.NewReader(data)), order: map[string][]string{}}
 	d.json.UseNumber()
@@ -63,7 +63,7 @@ func decode(data []byte) (*document, error) {
 		return nil, diag.Errorf("the template is not a JSON object", "found "+kindOf(v))
 	}
 	if n := len(d.order["Resources"]); n > limits.Resources {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the template has too many resources", Detail: fmt.Sprintf("it declares %d, and %d is the most", n, limits.Resources),
+		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the template has too many resources", Detail: fmt.Sprintf("it declares %d, and the limit is %d", n, limits.Resources),
 			Next: "Split the stack."}}
 	}
 	return &document{root: root, order: d.order}, nil
@@ -113,7 +113,7 @@ func (d *decoder) object(path []string) (any, error) {
 		}
 		here := append(path, key)
 		if _, dup := m[key]; dup {
-			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the key stands twice in the same object", Path: joinPath(here),
+			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the key occurs twice in the same object", Path: joinPath(here),
 				Next: "Remove one of the two: JSON does not say which would count."}}
 		}
 		if key == orderMember {

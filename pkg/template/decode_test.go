@@ -77,7 +77,7 @@ func TestTemplatesOverTheLimitsAreRefused(t *testing.T) {
 	if tmpl, err := template.Parse(resources(limits.Resources)); err != nil || len(tmpl.Resources) != limits.Resources {
 		t.Fatal(err)
 	}
-	if _, err := template.Parse(resources(limits.Resources + 1)); err == nil || !strings.Contains(err.Error(), "it declares 12001, and 12000 is the most") {
+	if _, err := template.Parse(resources(limits.Resources + 1)); err == nil || !strings.Contains(err.Error(), "it declares 12001, and the limit is 12000") {
 		t.Fatal(err)
 	}
 	if _, err := template.Parse(make([]byte, limits.Template+1)); err == nil || !strings.Contains(err.Error(), "the template is too large") {

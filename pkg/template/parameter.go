@@ -116,7 +116,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 			param.NoEcho = text == "true"
 		default:
 			if !slices.Contains(parameterMembers, key) {
-				p.fail(path, "unknown member of a parameter", didYouMean(key, parameterMembers))
+				p.fail(path, "unknown field in a parameter", didYouMean(key, parameterMembers))
 			}
 		}
 	}

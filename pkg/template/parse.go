@@ -387,7 +387,7 @@ func (p *parser) misplacedLoop(section, key string) bool {
 	if !strings.HasPrefix(key, LoopPrefix) {
 		return false
 	}
-	p.fail(section+"."+key, "Fn::ForEach can't be used here", "loops stand in Resources, Outputs, Conditions and in properties")
+	p.fail(section+"."+key, "Fn::ForEach can't be used here", "loops are allowed in Resources, Outputs, Conditions and in properties")
 	return true
 }
 
@@ -453,7 +453,7 @@ func (p *parser) output(name string, v any) *Output {
 			}
 			o.ExportName = export["Name"]
 		default:
-			p.fail(path+"."+key, "unknown member of an output", didYouMean(key, []string{"Value", "Description", "Condition", "Export"}))
+			p.fail(path+"."+key, "unknown field in an output", didYouMean(key, []string{"Value", "Description", "Condition", "Export"}))
 		}
 	}
 	return o

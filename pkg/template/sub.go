@@ -50,7 +50,7 @@ func ParseSub(body string) ([]SubPart, error) {
 			continue
 		}
 		if !placeholder().MatchString(name) {
-			return nil, fmt.Errorf("placeholder %d is not a name: letters, digits, '_', '.' and ':' are allowed; ${!…} stands for a literal ${…}", n)
+			return nil, fmt.Errorf("placeholder %d is not a name: letters, digits, '_', '.' and ':' are allowed; ${!…} means a literal ${…}", n)
 		}
 		flush()
 		target, attribute, _ := strings.Cut(name, ".")

@@ -155,7 +155,7 @@ func (v *validator) conditions() {
 			return
 		case visiting:
 			circle := append(slices.Clone(path[slices.Index(path, name):]), name)
-			v.add("", "Conditions."+name, "conditions refer to each other in a circle", strings.Join(circle, " → "), "")
+			v.add("", "Conditions."+name, "conditions have a circular reference", strings.Join(circle, " → "), "")
 			return
 		}
 		state[name] = visiting

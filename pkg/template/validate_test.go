@@ -47,7 +47,7 @@ func TestValidateFindsWhatCanNotWork(t *testing.T) {
 		{"a name that is both", `"Parameters": {"Queue": {"Type": "String"}}, ` + property(`1`), "Queue: a parameter and a resource share one name"},
 		{"a resource in a condition", property(`1`) + `, "Conditions": {"C": {"Fn::Equals": [{"Ref": "Queue"}, 1]}}`, "Conditions.C.Fn::Equals.0.Ref: Queue is a resource: Conditions and Rules are evaluated before any resource exists"},
 		{"an unknown condition in a condition", property(`1`) + `, "Conditions": {"C": {"Fn::Not": [{"Condition": "D"}]}}`, "Conditions.C.Fn::Not.0.Condition: unknown condition D"},
-		{"a circle of conditions", property(`1`) + `, "Conditions": {"A": {"Condition": "B"}, "B": {"Fn::Not": [{"Condition": "C"}]}, "C": {"Condition": "A"}}`, "conditions refer to each other in a circle: A → B → C → A"},
+		{"a circle of conditions", property(`1`) + `, "Conditions": {"A": {"Condition": "B"}, "B": {"Fn::Not": [{"Condition": "C"}]}, "C": {"Condition": "A"}}`, "conditions have a circular reference: A → B → C → A"},
 		{"GetAtt in a condition", property(`1`) + `, "Conditions": {"C": {"Fn::Equals": [{"Fn::GetAtt": ["Queue", "Arn"]}, 1]}}`, "Fn::GetAtt can't be used here"},
 		{"a rule function in a condition", property(`1`) + `, "Conditions": {"C": {"Fn::Contains": [["a"], "a"]}}`, "Fn::Contains can't be used here"},
 		{"a reference to nothing in a rule", property(`1`) + `, "Rules": {"R": {"Assertions": [{"Assert": {"Fn::Equals": [{"Ref": "Nope"}, 1]}}]}}`, "nothing in the template is called Nope"},

@@ -154,7 +154,7 @@ func (w *yamlWriter) plain(n *yaml.Node, depth int) error {
 			return err
 		}
 		if seen[key] {
-			return refuseNode(n.Content[i], fmt.Sprintf("the key %q stands twice in the same object", key), "Remove one of the two.")
+			return refuseNode(n.Content[i], fmt.Sprintf("the key %q occurs twice in the same object", key), "Remove one of the two.")
 		}
 		seen[key] = true
 		if i > 0 {
@@ -179,7 +179,7 @@ func yamlKey(n *yaml.Node) (string, error) {
 	case n.Kind != yaml.ScalarNode:
 		return "", refuseNode(n, "a key is not text", "")
 	case n.ShortTag() == "!!merge":
-		return "", refuseNode(n, "CloudFormation has no merge keys (<<)", "Write the members out.")
+		return "", refuseNode(n, "CloudFormation has no merge keys (<<)", "Write out the keys.")
 	}
 	return n.Value, checkNumber(n)
 }

@@ -43,7 +43,7 @@ func TestYAMLThatIsRefusedIsNamedWithItsPlace(t *testing.T) {
 		{"ports", "a: 22:22", "line 1, column 4: YAML 1.1 may read"},
 		{"hexadecimal", "a: 0x1F", "line 1, column 4: YAML 1.1 may read"},
 		{"infinity", "a: .inf", "line 1, column 4: YAML 1.1 may read"},
-		{"a key that stands twice", "a: 1\nb: 2\na: 3", `line 3, column 1: the key "a" stands twice`},
+		{"a key that stands twice", "a: 1\nb: 2\na: 3", `line 3, column 1: the key "a" occurs twice`},
 		{"a merge", "a: &x {b: 1}\nc:\n  <<: *x", "line 3, column 3: CloudFormation has no merge keys"},
 		{"an unknown function", "a: !GetAttr x.y", "line 1, column 4: there is no function !GetAttr; did you mean !GetAtt?"},
 		{"a tag that CloudFormation lacks", "a: !!binary aGk=", "line 1, column 4: CloudFormation does not know the tag !!binary"},

@@ -74,7 +74,7 @@ func (c *Client) Upload(ctx context.Context, key string, p *Package, sent func(d
 	}
 	file, err := os.CreateTemp(c.TempDir, "slipway-upload-*.zip")
 	if err != nil {
-		return Outcome{}, fmt.Errorf("making room for the upload: %w", err)
+		return Outcome{}, fmt.Errorf("creating temporary storage for the upload: %w", err)
 	}
 	defer os.Remove(file.Name())
 	defer file.Close()

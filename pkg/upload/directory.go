@@ -39,9 +39,9 @@ func checkStructure(r io.ReaderAt, size int64, limits Limits) (records int, err 
 	}
 	switch {
 	case count > uint64(limits.Entries):
-		return 0, refuse("", "it has %d entries, and %d is the most", count, limits.Entries)
+		return 0, refuse("", "it has %d entries, and the limit is %d", count, limits.Entries)
 	case length > uint64(limits.Directory):
-		return 0, refuse("", "its list of entries has %d bytes, and %d is the most", length, limits.Directory)
+		return 0, refuse("", "its list of entries has %d bytes, and the limit is %d", length, limits.Directory)
 	}
 	in := bufio.NewReaderSize(io.NewSectionReader(r, int64(offset), int64(length)), 1<<16)
 	spans := make([]span, 0, count)

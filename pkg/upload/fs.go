@@ -25,7 +25,7 @@ func (d documents) ReadFile(name string) ([]byte, error) {
 		return nil, err
 	}
 	if e.Size > d.r.limits.Document {
-		return nil, refuse(name, "has %d bytes, and of a document %d is the most", e.Size, d.r.limits.Document)
+		return nil, refuse(name, "has %d bytes, and the limit for a document is %d", e.Size, d.r.limits.Document)
 	}
 	if d.r.documents.Add(e.Size) > d.r.limits.Documents {
 		return nil, refuse(name, "is one too many: the documents have more than %d bytes", d.r.limits.Documents)

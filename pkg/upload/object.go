@@ -166,7 +166,7 @@ func (o *Object) fetch(first, last int64) (body []byte, err error) {
 		}
 	}
 	// Not io.ErrUnexpectedEOF, which would be said of the archive.
-	return nil, fmt.Errorf("the answer has %d bytes of %d: %v", len(body), last-first+1, err) //nolint:errorlint // see above
+	return nil, fmt.Errorf("the response has %d bytes of %d: %v", len(body), last-first+1, err) //nolint:errorlint // see above
 }
 
 func statusOf(err error) int {

@@ -166,13 +166,13 @@ func (g *gathering) digest(ctx context.Context) (*Package, error) {
 			return nil, fmt.Errorf("packing %s: %w", name, err)
 		}
 		if e.Size > limits.File {
-			return nil, notPackable(name, fmt.Sprintf("has %d bytes, and %d is the most", e.Size, limits.File))
+			return nil, notPackable(name, fmt.Sprintf("has %d bytes, and the limit is %d", e.Size, limits.File))
 		}
 		p.Size += e.Size
 		p.entries = append(p.entries, e)
 	}
 	if p.Size > limits.Total || p.Files > limits.Entries-1 {
-		return nil, notPackable(g.asm.Dir, fmt.Sprintf("has %d files with %d bytes, and %d with %d is the most", p.Files, p.Size, limits.Entries-1, limits.Total))
+		return nil, notPackable(g.asm.Dir, fmt.Sprintf("has %d files with %d bytes, and the limit is %d files with %d bytes", p.Files, p.Size, limits.Entries-1, limits.Total))
 	}
 	var err error
 	if p.index, err = (Index{Version: indexVersion, Files: p.entries}).encode(); err != nil {

@@ -113,7 +113,7 @@ func (r *Reader) checkEntry(f *zip.File) string {
 	case !isDir && !mode.IsRegular():
 		return "is neither a file nor a directory"
 	case f.UncompressedSize64 > uint64(r.limits.File):
-		return fmt.Sprintf("has %d bytes, and %d is the most", f.UncompressedSize64, r.limits.File)
+		return fmt.Sprintf("has %d bytes, and the limit is %d", f.UncompressedSize64, r.limits.File)
 	case f.UncompressedSize64 > bombFrom && f.UncompressedSize64/uint64(r.limits.Ratio) > f.CompressedSize64:
 		return fmt.Sprintf("has %d bytes that unpack to %d: it is a compression bomb", f.CompressedSize64, f.UncompressedSize64)
 	case f.Method == zip.Store && f.CompressedSize64 != f.UncompressedSize64:
@@ -261,7 +261,7 @@ func (r *Reader) find(op, path string) (*zip.File, Entry, error) {
 // unpacked reads an entry of at most limit bytes into memory.
 func unpacked(f *zip.File, limit int64) ([]byte, error) {
 	if f.UncompressedSize64 > uint64(limit) {
-		return nil, refuse(f.Name, "has %d bytes, and of a document %d is the most", f.UncompressedSize64, limit)
+		return nil, refuse(f.Name, "has %d bytes, and the limit for a document is %d", f.UncompressedSize64, limit)
 	}
 	var b bytes.Buffer
 	_, err := unpack(&b, f)

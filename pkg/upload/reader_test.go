@@ -135,7 +135,7 @@ func TestOpenRefuses(t *testing.T) {
 		{"overlapping entries", patched(func(b []byte) { b[directory+headerSize+len("manifest.json")+42] = 0 }), "overlaps"},
 		{"an encrypted entry", patched(func(b []byte) { b[directory+8] |= 1 }), "is encrypted"},
 		{"an unknown method", patched(func(b []byte) { b[directory+10] = 99 }), "method 99"},
-		{"a larger file than is allowed", patched(func(b []byte) { binary.LittleEndian.PutUint32(b[directory+24:], 3<<30) }), "is the most"},
+		{"a larger file than is allowed", patched(func(b []byte) { binary.LittleEndian.PutUint32(b[directory+24:], 3<<30) }), "the limit is"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := open(tt.body)

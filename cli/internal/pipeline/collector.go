@@ -28,7 +28,7 @@ type Collector struct {
 func NewCollector(address, headers string) (*Collector, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return nil, errors.New("it is no URL with http:// or https://")
+		return nil, errors.New("it is not an http:// or https:// URL")
 	}
 	u.Path = cmp.Or(strings.TrimSuffix(u.Path, "/"), "/v1/traces")
 	c := &Collector{url: u, headers: http.Header{"Content-Type": {"application/json"}}}
@@ -60,7 +60,7 @@ func (c *Collector) Send(ctx context.Context, trace []byte) error {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s has answered with status %d", c.url.Host, resp.StatusCode)
+		return fmt.Errorf("%s responded with status %d", c.url.Host, resp.StatusCode)
 	}
 	var answer struct {
 		PartialSuccess struct{ RejectedSpans json.Number }

@@ -85,7 +85,7 @@ func TestInTheSummaryTextStaysText(t *testing.T) {
 	if !slices.Equal(got, want) || !strings.Contains(text, "Denied: "+views.Clean(awkward)) {
 		t.Errorf("elements %v of:\n%s", got, text)
 	}
-	if !regexp.MustCompile(`(?s)FAILED.*Problems \(2\).*holds data.*stays in AWS.*IAM and security group changes.*Queue`).MatchString(text) || strings.Contains(text, "a value") {
+	if !regexp.MustCompile(`(?s)FAILED.*Problems \(2\).*stateful.*stays in AWS.*IAM and security group changes.*Queue`).MatchString(text) || strings.Contains(text, "a value") {
 		t.Errorf("the order is wrong, or a value is shown:\n%s", text)
 	}
 }
@@ -147,7 +147,7 @@ func TestJUnit(t *testing.T) {
 	if s.Name != views.Clean(awkward) || s.Tests != 5 || s.Failures != 2 || s.Skipped != 1 || s.Errors != 1 {
 		t.Fatalf("%+v", s)
 	}
-	if c := s.Cases; c[0].Time != "3.000" || c[1].Time != "1.000" || c[1].File != "lib/shop.ts" || c[1].Failure.Text != "Denied: "+views.Clean(awkward) || c[3].Name != "delete Queue (undo)" {
+	if c := s.Cases; c[0].Time != "3.000" || c[1].Time != "1.000" || c[1].File != "lib/shop.ts" || c[1].Failure.Text != "Denied: "+views.Clean(awkward) || c[3].Name != "delete Queue (rollback)" {
 		t.Errorf("%+v", c)
 	}
 	for errs, r := range []*Report{{}, {Problems: diag.Errorf("refused", "")}} {

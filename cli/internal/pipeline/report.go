@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -63,7 +63,7 @@ func (r *Report) Events(list []runlog.Event) {
 				return strings.Contains(e.Message, d.Summary) && (d.Account == "" || e.Account == "" || d.Account == e.Account)
 			}
 			if !slices.ContainsFunc(r.told[[2]string{e.Stack, e.LogicalID}], told) { // a run repeats the warnings of its plan
-				account := r.stacks().Account(stacknames.OfEvent(e))
+				account := r.stacks().Account(addrs.OfEvent(e))
 				r.Problem(diag.Diagnostic{Severity: diag.Warning, Summary: e.Message, Stack: e.Stack, Account: account, LogicalID: e.LogicalID, Origin: e.Origin})
 			}
 		}
@@ -86,8 +86,8 @@ func (r *Report) Problem(d diag.Diagnostic) {
 }
 
 // stacks returns the stacks that were planned or have run.
-func (r *Report) stacks() *stacknames.Set {
-	stacks := stacknames.OfPlans(r.Plans)
+func (r *Report) stacks() *addrs.Set {
+	stacks := addrs.OfPlans(r.Plans)
 	for _, o := range r.Stacks {
 		stacks.Add(o.Header.Stack)
 	}
@@ -120,7 +120,7 @@ func (s *step) name() string {
 		name += " (replaced)"
 	}
 	if role.Undo {
-		name += " (undo)"
+		name += " (rollback)"
 	}
 	return views.Clean(name)
 }
@@ -178,7 +178,7 @@ func (r *Report) findings() (list diag.Diagnostics) {
 	for _, s := range failed {
 		list = append(list, diag.Diagnostic{
 			Severity: diag.Error, Summary: s.name() + " failed", Detail: said(s.Event),
-			Stack: s.Stack, Account: stacks.Account(stacknames.OfEvent(s.Event)), LogicalID: s.LogicalID, Origin: s.Origin,
+			Stack: s.Stack, Account: stacks.Account(addrs.OfEvent(s.Event)), LogicalID: s.LogicalID, Origin: s.Origin,
 		})
 	}
 	if r.Run.Cancelled() {

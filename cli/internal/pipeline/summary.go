@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacknames"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -49,14 +49,14 @@ func (r *Report) Summary(room int) string {
 	}
 	for _, o := range r.Stacks {
 		h := o.Header
-		stacks = append(stacks, row(code(names.Label(h.Stack)), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.CountsLine(h.Counts)))
+		stacks = append(stacks, row(code(names.Label(h.Stack)), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.OutcomeLine(h)))
 		for _, name := range slices.Sorted(maps.Keys(o.Outputs)) {
 			outputs = append(outputs, row(code(names.Label(h.Stack)), code(name), code(fmt.Sprint(o.Outputs[name]))))
 		}
 	}
 	for _, v := range r.Plans {
 		for _, b := range v.Broadened {
-			allowed = append(allowed, row(code(names.Label(stacknames.Planned(v))+"/"+b.LogicalID), code(b.Allows), code(b.To), code(b.On), code(b.If), code(b.Holder)))
+			allowed = append(allowed, row(code(names.Label(addrs.Planned(v))+"/"+b.LogicalID), code(b.Allows), code(b.To), code(b.On), code(b.If), code(b.Holder)))
 		}
 	}
 	for _, n := range views.RisksOf(r.Plans).NotCompared {
@@ -94,9 +94,9 @@ func (r *Report) changeRows() (losses, others []string) {
 			case c.Retain:
 				action += ", stays in AWS"
 			case c.Stateful:
-				action += ", <strong>holds data</strong>"
+				action += ", <strong>stateful</strong>"
 			}
-			*into = append(*into, row(action, code(names.Label(stacknames.Planned(v))), code(c.Label(""), c.LogicalID), code(c.Type), code(strings.Join(paths, ", "))))
+			*into = append(*into, row(action, code(names.Label(addrs.Planned(v))), code(c.Label(""), c.LogicalID), code(c.Type), code(strings.Join(paths, ", "))))
 		}
 	}
 	return losses, others

@@ -52,7 +52,7 @@ func Origin(address string) (string, error) {
 	}
 	if err != nil {
 		return "", diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the callback can't be used", Detail: err.Error(), Next: "Give what comes before /api/v4, as https://gitlab.example.com.",
+			Severity: diag.Error, Summary: "the callback can't be used", Detail: err.Error(), Next: "Give the part of the URL before /api/v4, such as https://gitlab.example.com.",
 		}}
 	}
 	return origin, nil

@@ -121,11 +121,11 @@ func (t *turn) probe(ctx context.Context, in builtin.Inputs) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		return order.Failf("probe_failed", "%s does not answer: %v", origin, err)
+		return order.Failf("probe_failed", "%s does not respond: %v", origin, err)
 	case status != want:
-		return order.Failf("probe_failed", "%s answers with status %d, and %d is expected", origin, status, want)
+		return order.Failf("probe_failed", "%s responds with status %d, and %d is expected", origin, status, want)
 	case !bytes.Contains(body, []byte(in.Contains)):
-		return order.Failf("probe_failed", "the answer of %s does not contain %q", origin, in.Contains)
+		return order.Failf("probe_failed", "the response of %s does not contain %q", origin, in.Contains)
 	}
 	return nil
 }

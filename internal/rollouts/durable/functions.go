@@ -57,7 +57,7 @@ func (t *turn) calling(ctx context.Context) bool {
 // call calls a function, never twice unless it is repeatable. read makes the answer of what it returns.
 func (t *turn) call(ctx context.Context, f order.Function, inputs any, read func([]byte, error) (any, error)) (any, error) {
 	if t.j.Pending.Lease != nil && !f.Repeatable {
-		return nil, order.Failf("outcome_unknown", "the rollout was interrupted while it called %s, which is not repeatable: look what that has done", f)
+		return nil, order.Failf("outcome_unknown", "the rollout was interrupted while it called %s, which is not repeatable: check what that call did", f)
 	}
 	do, err := t.Site.Function(ctx, t.order, f)
 	if err != nil {
@@ -80,7 +80,7 @@ func (t *turn) call(ctx context.Context, f order.Function, inputs any, read func
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case calling.Err() != nil:
-		return nil, order.Failf("function_failed", "%s has not answered within %s", f, callTime)
+		return nil, order.Failf("function_failed", "%s did not respond within %s", f, callTime)
 	}
 	return nil, order.Failf("function_failed", "%s has failed: %v", f, err)
 }
@@ -91,12 +91,12 @@ func output(body []byte, err error) (answer any, _ error) {
 	case err != nil:
 		return nil, err
 	case len(body) > invoke.MaxOutput:
-		return nil, fmt.Errorf("its answer has more than %d KiB", invoke.MaxOutput>>10)
+		return nil, fmt.Errorf("its response is larger than %d KiB", invoke.MaxOutput>>10)
 	case len(bytes.TrimSpace(body)) == 0:
 		return map[string]any{}, nil
 	}
 	if body, err = input.JSON(body); err != nil || format.Unmarshal(body, &answer) != nil {
-		return nil, errors.New("its answer is no JSON")
+		return nil, errors.New("its response is not valid JSON")
 	}
 	return answer, nil
 }

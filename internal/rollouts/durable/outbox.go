@@ -82,7 +82,7 @@ func (t *turn) deliver(ctx context.Context) error {
 func (t *turn) postpone(why error) {
 	if t.j.Away.IsZero() {
 		t.j.Away = t.now()
-		t.warn("the receiver is away, and events are kept for it for a day: %v", why)
+		t.warn("the receiver is unavailable, and its events are kept for a day: %v", why)
 	}
 	away := t.now().Sub(t.j.Away)
 	t.j.Retry = t.now().Add(min(max(away, time.Second), longestRetry))

@@ -81,7 +81,7 @@ func TestTheTokenIsNowhereInClear(t *testing.T) {
 func TestAProbeTriesUntilItIsAnswered(t *testing.T) {
 	for members, want := range map[string][2]string{
 		`"contains":"well"`: {"SUCCEEDED"},
-		`"attempts":2`:      {"probe_failed", "https://app.test answers with status 503, and 200"},
+		`"attempts":2`:      {"probe_failed", "https://app.test responds with status 503, and 200"},
 		`"contains":"ill"`:  {"probe_failed", `does not contain "ill"`},
 		`"attempts":"2"`:    {"step_invalid", "has a string as attempts"},
 	} {

@@ -94,7 +94,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d order.Decision) error 
 	if err != nil {
 		return err
 	}
-	next := "`slipway rollout show " + id + "` tells where it stands."
+	next := "`slipway rollout show " + id + "` shows its status."
 	var stands *order.Decision
 	switch {
 	case d.Result != order.Approve && d.Result != order.Reject:
@@ -126,7 +126,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	case err != nil:
 		return err
 	case j.Walked && (now.Failure == nil || now.Failure.Reason != stop.Reason):
-		return refusal("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway rollout show "+id+"` tells how it has ended.")
+		return refusal("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway rollout show "+id+"` shows its result.")
 	case j.Pending != nil && j.Pending.Run != "":
 		return e.cancelRun(ctx, j.Pending.Run, by)
 	}

@@ -39,10 +39,10 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 	case h.Result != runlog.ResultSucceeded && stop != nil:
 		return nil, stop
 	case h.Result == runlog.ResultFailed:
-		return nil, order.Failf("run_failed", "%s; `slipway runs show %s` tells more", cause(h), h.RunID)
+		return nil, order.Failf("run_failed", "%s; `slipway runs show %s` shows the details", cause(h), h.RunID)
 	case h.Result == runlog.ResultPartial:
 		t.j.Partial = true
-		t.warn("run %s has left something undone: %s", h.RunID, cause(h))
+		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
 	case c.Function == builtin.Verify:
 		err = t.unchanged(ctx, h.RunID)
 	}

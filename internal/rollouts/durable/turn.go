@@ -76,7 +76,7 @@ func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
 // walk runs the program. It returns what that waits for, nil when it has ended, whichever way.
 func (t *turn) walk(ctx context.Context) (*step, error) {
 	job := isolated.Job{Drivers: t.order.Program(), Arguments: t.order.Arguments(), Recorded: t.j.Replay()}
-	var err error = order.Failf("program_changed", "the rollout has begun with another program than this release of Slipway has")
+	var err error = order.Failf("program_changed", "the rollout was started with a program that differs from this release's")
 	if rollout.Hash(job.Drivers) == t.order.Hash {
 		err = t.Program(ctx, job, rollout.HostFunc(t.answer), t.print)
 	}

@@ -54,7 +54,7 @@ func (s Site) MayReach(ctx context.Context, o *order.Order, origin string) error
 func (s Site) Function(ctx context.Context, o *order.Order, f order.Function) (invoke.Function, error) {
 	if f.Program != "" {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "a control plane runs no program of its callers", Next: "Name the ARN of a function of Lambda, or add --direct.",
+			Severity: diag.Error, Summary: "a control plane does not run its callers' programs", Next: "Name the ARN of a Lambda function, or add --direct.",
 		}}
 	}
 	function, err := invoke.ParseARN(f.ARN)

@@ -39,7 +39,7 @@ func Program(path string) Function {
 		child.Group(cmd)
 		if err := cmd.Run(); err != nil {
 			child.Kill(cmd)
-			return nil, fmt.Errorf("%w: %s", err, cmp.Or(said.Tail(), "it has said nothing"))
+			return nil, fmt.Errorf("%w: %s", err, cmp.Or(said.Tail(), "it printed nothing"))
 		}
 		return out, nil
 	}
@@ -59,7 +59,7 @@ func (h *head) Write(p []byte) (int, error) {
 func ParseARN(text string) (arn.ARN, error) {
 	a, err := arn.Parse(text)
 	if err != nil || a.Service != "lambda" || a.Region == "" || a.AccountID == "" || !strings.HasPrefix(a.Resource, "function:") {
-		return a, diag.Errorf(text+" is no function", "the ARN of one is arn:aws:lambda:REGION:ACCOUNT:function:NAME")
+		return a, diag.Errorf(text+" is not a valid function", "a function's ARN is arn:aws:lambda:REGION:ACCOUNT:function:NAME")
 	}
 	return a, nil
 }

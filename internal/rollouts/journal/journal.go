@@ -33,7 +33,7 @@ const (
 )
 
 // ErrOvertaken: somebody else has written the journal since it was read.
-var ErrOvertaken = errors.New("somebody else has gone on with the rollout")
+var ErrOvertaken = errors.New("another process has continued the rollout")
 
 // Entry is a call that was answered.
 type Entry struct {

@@ -85,13 +85,13 @@ func (o *Order) Target(environment, service string) (Target, error) {
 func (o *Order) where(environment string) (map[string]string, error) {
 	given := Members(o.Environments, environment)
 	if given == nil {
-		return nil, Failf("environment_invalid", "the environment %s is no object with account, region and role", environment)
+		return nil, Failf("environment_invalid", "the environment %s is not an object with account, region and role", environment)
 	}
 	where := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(forms)) {
 		if v, ok := given[name]; ok {
 			if where[name] = fmt.Sprint(v); !forms[name].MatchString(where[name]) {
-				return nil, Failf("environment_invalid", "the environment %s has %q as its %s, which is none", environment, where[name], name)
+				return nil, Failf("environment_invalid", "the environment %s has %q as its %s, which is not valid", environment, where[name], name)
 			}
 		} else if meant := misspelt(name, given); meant != "" && (name != "role" || where["account"] == "") {
 			return nil, Failf("environment_invalid", "the environment %s has %s and no %s: did you mean that?", environment, meant, name)

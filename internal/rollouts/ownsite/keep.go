@@ -25,7 +25,7 @@ func (s Site) Keep(id string, asm *assembly.Assembly) error {
 	for _, stack := range asm.Stacks {
 		for _, a := range stack.Assets {
 			if asset.Made(a) {
-				return unkept("the asset "+a.ID+" is made by a command", "Make it a file of the app, or roll out through a control plane.")
+				return unkept("the asset "+a.ID+" is built by a command", "Make it a file of the app, or roll out through a control plane.")
 			}
 			paths = append(paths, a.Path)
 		}

@@ -57,7 +57,7 @@ func Verdict(answer any) (verdict, reason string) {
 	case RequireApproval:
 		return RequireApproval, reason
 	}
-	return Unknown, "its answer is none of allow, deny and require_approval"
+	return Unknown, "its result is not allow, deny or require_approval"
 }
 
 // Check says why a file can't be asked, as diag.Diagnostics.

@@ -43,7 +43,7 @@ func opa(ctx context.Context, dir string, input []byte, into any, args ...string
 	out, err := cmd.Output()
 	switch out = bytes.TrimSpace(out); {
 	case errors.Is(err, exec.ErrNotFound):
-		return errors.New("Rego needs the program opa (https://www.openpolicyagent.org) where the rollout runs, and there is none; CEL needs nothing")
+		return errors.New("Rego policies need the program opa (https://www.openpolicyagent.org) where the rollout runs, and it is not installed; CEL policies need no program")
 	case err != nil:
 		return fmt.Errorf("opa: %w: %s%s", err, out, bytes.TrimSpace(said.Bytes()))
 	case string(out) == "undefined":

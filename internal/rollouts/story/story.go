@@ -53,7 +53,7 @@ type Summary struct {
 	Status     string    `json:"status"`
 	StartedAt  time.Time `json:"startedAt"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
-	// Stage, Step and Service have begun and not ended. Approval is the request that has no answer.
+	// Stage, Step and Service have started and not ended. Approval is the open request.
 	Stage    *rollout.Data `json:"stage,omitempty"`
 	Step     *rollout.Data `json:"step,omitempty"`
 	Service  *rollout.Data `json:"service,omitempty"`

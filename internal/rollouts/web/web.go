@@ -21,7 +21,7 @@ func Origin(address string) (string, error) {
 	u, err := url.Parse(address)
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
-		return "", errors.New("it is no URL of http or https")
+		return "", errors.New("it is not an http or https URL")
 	case u.User != nil:
 		return "", errors.New("it has a user or a password in it, which would be stored")
 	}
@@ -38,7 +38,7 @@ func (c Client) Do(ctx context.Context, method, address string, header http.Head
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
-		return 0, nil, errors.New("it is no URL")
+		return 0, nil, errors.New("it is not a valid URL")
 	}
 	req.Header = header
 	transport := c.Transport

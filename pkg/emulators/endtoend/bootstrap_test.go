@@ -142,7 +142,7 @@ func (w *world) examined(plane string) {
 			continue
 		}
 		w.Logf("doctor: %s: %s: %s", c.Name, c.Verdict, c.Detail)
-		if _, list, _ := strings.Cut(c.Detail, "shape: "); c.Name == resourceChecks && c.Verdict == "unknown" &&
+		if _, list, _ := strings.Cut(c.Detail, "format: "); c.Name == resourceChecks && c.Verdict == "unknown" &&
 			!slices.ContainsFunc(strings.Split(list, ", "), func(property string) bool { return !strings.HasSuffix(property, "Machine.TracingConfiguration") }) {
 			seen[c.Name] = "ok" // the emulator forgets the tracing of state machines, AWS does not
 		}

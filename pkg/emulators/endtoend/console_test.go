@@ -54,7 +54,7 @@ func TestAFailureIsDiagnosedAndShownInBothPlanesOfAnAccount(t *testing.T) {
 	second := `{"Resources": {"A": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 77}}, "B": {"Type": "AWS::SQS::Queue",
 		"DependsOn": "A", "Metadata": {"aws:cdk:path": "Shop/Jobs/Resource"}, "Properties": {"QueueName": "` + w.somebodysQueue() + `"}}}}`
 	for _, c := range []struct{ direct, run, state string }{
-		{"0", `"link":"https://`, "--direct reads records"},
+		{"0", `"link":"https://`, "--direct to read the state"},
 		{"1", `"over":true`, "AWS::SQS::Queue"},
 	} {
 		u, stack := userOf(t, w.prefix).with("SLIPWAY_DIRECT="+c.direct, "SLIPWAY_STATE_BUCKET="+w.descriptor.StateBucket), "Shop"+randomHex(3)

@@ -48,7 +48,7 @@ func TestAPlanIsRehearsedJudgedDeployedAndAnnounced(t *testing.T) {
 	u.must(t, "plan", "--app", app, "-o", "plan.json", "--tags", "team=shop")
 
 	take := w.notices(`{"source":["slipway"],"detail-type":["Run Finished"],"detail":{"stack":["` + stack + `"]}}`)
-	if _, told, code := u.run(t, "deploy", "--plan", "plan.json"); code != 0 || !bytes.Contains(told, []byte("The rehearsal said")) {
+	if _, told, code := u.run(t, "deploy", "--plan", "plan.json"); code != 0 || !bytes.Contains(told, []byte("The rehearsal estimated")) {
 		t.Fatalf("%d: %s", code, told)
 	}
 	if notice := take(); !bytes.Contains(notice, []byte(runlog.ResultSucceeded)) {
@@ -57,8 +57,8 @@ func TestAPlanIsRehearsedJudgedDeployedAndAnnounced(t *testing.T) {
 	if got := fmt.Sprint(w.record(stack).Resources["Q"].Properties); got != "map[DelaySeconds:7 QueueName:"+stack+" Tags:[map[Key:team Value:shop]] VisibilityTimeout:7]" {
 		t.Error(got)
 	}
-	refused("no longer holds", "deploy", "--plan", "plan.json")
-	refused("no longer holds", "deploy", "--plan", "plan.json", "--direct", "--state-bucket", w.descriptor.StateBucket)
+	refused("the plan is stale", "deploy", "--plan", "plan.json")
+	refused("the plan is stale", "deploy", "--plan", "plan.json", "--direct", "--state-bucket", w.descriptor.StateBucket)
 	refused("the name "+stack+" is taken", "rehearse", "--app", written(t, "Rival"+stack, template).Dir)
 
 	strict := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"rules"`), []byte(`"plans":[{"name":"keep","cel":"changes.filter(c, c.action == 'delete')"}],"rules"`), 1)

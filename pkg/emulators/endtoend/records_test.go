@@ -62,8 +62,8 @@ func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
 		does("state push STACK record.json --yes --force", 0, "Files")
 		does("deploy APP --yes --on-drift fail", 0, "2 unchanged")
 		does("destroy APP --yes", 0, "2 deleted")
-		does("events prune STACK --keep 1 --yes", 0, "those of 1 stay")
-		does("events prune STACK --all --dry-run", 0, "of 1 run go")
+		does("events prune STACK --keep 1 --yes", 0, "those of 1 are kept")
+		does("events prune STACK --all --dry-run", 0, "of 1 run are deleted")
 		w.unlocked(stack)
 	}
 }

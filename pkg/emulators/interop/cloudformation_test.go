@@ -201,7 +201,7 @@ func TestWhatCannotBeHandedOverStaysWhereItIs(t *testing.T) {
 
 	w.interrupted(migrate, at("ExecuteChangeSet"))
 	for _, line := range []string{export, "deploy App --yes", "orphan App Knob --yes", "drift App --revert --yes"} {
-		w.refuses(line, "on its way from CloudFormation")
+		w.refuses(line, "being migrated from CloudFormation")
 	}
 	w.does(migrate+" --abort", migrate+" --dry-run")
 	w.expect(slices.Sorted(maps.Keys(w.record("App").Resources)))

@@ -167,7 +167,7 @@ func (a *access) open(ctx context.Context, q lookup.Query) (*place, error) {
 	case in.account != who.account || isExpired(err):
 		return nil, &RoleError{Role: role, Account: in.account, Own: who.account, Err: err}
 	}
-	a.said.say(a.tell, fmt.Sprintf("The lookup role %s can't be assumed (%s); your own credentials are of its account and look instead.", role, reason(err)))
+	a.said.say(a.tell, fmt.Sprintf("The lookup role %s can't be assumed (%s). Using your own credentials, which are for the same account.", role, reason(err)))
 	return in, nil
 }
 
@@ -215,7 +215,7 @@ func fetch(ctx context.Context, client *sts.Client, input *sts.AssumeRoleInput) 
 		return aws.Credentials{}, err
 	}
 	if out.Credentials == nil {
-		return aws.Credentials{}, errors.New("the answer has no credentials")
+		return aws.Credentials{}, errors.New("the response has no credentials")
 	}
 	return aws.Credentials{
 		AccessKeyID: aws.ToString(out.Credentials.AccessKeyId), SecretAccessKey: aws.ToString(out.Credentials.SecretAccessKey),

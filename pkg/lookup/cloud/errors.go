@@ -16,7 +16,7 @@ func (e *NotFoundError) Error() string { return "there is no " + e.What }
 
 // Next says what to do.
 func (e *NotFoundError) Next() string {
-	return "Check what the app asks for, and the account and region of its stack; or make what is missing."
+	return "Check the lookup in the app, and the account and region of its stack, or create the missing resource."
 }
 
 // AmbiguousError: more than one thing is what was asked for.
@@ -37,7 +37,7 @@ func (e *AmbiguousError) Error() string {
 }
 
 // Next says what to do.
-func (e *AmbiguousError) Next() string { return "Ask for something that only one of them has." }
+func (e *AmbiguousError) Next() string { return "Narrow the lookup so that only one matches." }
 
 // DeniedError: AWS refuses the call.
 type DeniedError struct {
@@ -52,7 +52,7 @@ func (e *DeniedError) Error() string { return fmt.Sprintf("%s is not allowed (%s
 
 // Next says what to do.
 func (e *DeniedError) Next() string {
-	return "Allow " + e.Action + " to who looks, look with other credentials (--profile), or take over a cdk.context.json that has the value."
+	return "Allow " + e.Action + " for the lookup, use other credentials (--profile), or copy a cdk.context.json that has the value."
 }
 
 // Unwrap returns what the SDK said.
@@ -73,12 +73,12 @@ func (e *CredentialsError) Error() string {
 	case e.Err == nil:
 		return "no AWS credentials are configured here"
 	}
-	return "no AWS credentials that work can be had here: " + e.Err.Error()
+	return "no valid AWS credentials could be loaded: " + e.Err.Error()
 }
 
 // Next says what to do.
 func (e *CredentialsError) Next() string {
-	return "Configure AWS credentials (`aws sts get-caller-identity` must work; --profile names others), or take over a cdk.context.json that has the value."
+	return "Configure AWS credentials (`aws sts get-caller-identity` must work; --profile names others), or copy a cdk.context.json that has the value."
 }
 
 // Unwrap returns the cause.
@@ -94,7 +94,7 @@ func (e *AccountError) Error() string {
 
 // Next says what to do.
 func (e *AccountError) Next() string {
-	return "Use credentials of account " + e.Account + " (--profile), give the stack's synthesizer a lookupRoleArn, or take over a cdk.context.json that has the value."
+	return "Use credentials of account " + e.Account + " (--profile), give the stack's synthesizer a lookupRoleArn, or copy a cdk.context.json that has the value."
 }
 
 // RoleError: the lookup role can't be assumed, and the credentials are no substitute for it.
@@ -115,8 +115,8 @@ func (e *RoleError) Next() string {
 	if isExpired(e.Err) {
 		return "Renew the AWS credentials."
 	}
-	return "Check that the role exists and trusts account " + e.Own + " (`cdk bootstrap --trust-for-lookup " + e.Own + "` makes CDK's), use credentials of account " +
-		e.Account + " (--profile), or take over a cdk.context.json that has the value."
+	return "Check that the role exists and trusts account " + e.Own + " (`cdk bootstrap --trust-for-lookup " + e.Own + "` creates the CDK's), use credentials of account " +
+		e.Account + " (--profile), or copy a cdk.context.json that has the value."
 }
 
 // Unwrap returns what STS said.

@@ -19,7 +19,7 @@ type SecureStringError struct{ Name string }
 
 // Error implements error.
 func (e *SecureStringError) Error() string {
-	return "SSM parameter " + e.Name + " is a SecureString, and a lookup's answer is written into cdk.context.json and the template"
+	return "SSM parameter " + e.Name + " is a SecureString, and a lookup's result is written into cdk.context.json and the template"
 }
 
 // Next says what to do.

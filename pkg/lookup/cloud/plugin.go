@@ -16,7 +16,7 @@ func (e *PluginError) Error() string {
 
 // Next says what to do.
 func (e *PluginError) Next() string {
-	return "Run `cdk synth --plugin` once, which writes the answer into cdk.context.json, and commit that file."
+	return "Run `cdk synth --plugin` once, which writes the result into cdk.context.json, and commit that file."
 }
 
 func plugin(_ context.Context, q lookup.Query) (any, error) {

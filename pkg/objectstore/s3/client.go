@@ -43,7 +43,7 @@ func BucketRegion(ctx context.Context, client API, bucket, owner string) (string
 		if region := aws.ToString(out.BucketRegion); region != "" {
 			return region, nil
 		}
-		return "", fmt.Errorf("finding the region of bucket %s: the answer does not name it", bucket)
+		return "", fmt.Errorf("finding the region of bucket %s: the response does not name it", bucket)
 	}
 	var response *smithyhttp.ResponseError
 	if errors.As(err, &response) && response.HTTPStatusCode() == http.StatusMovedPermanently {

@@ -40,7 +40,7 @@ type listed struct {
 func readEntry(prefix, key string) (listed, error) {
 	parts := strings.Split(strings.TrimPrefix(key, prefix), "~")
 	if len(parts) != 6 {
-		return listed{}, fmt.Errorf("object %q is no entry of a list of runs", key)
+		return listed{}, fmt.Errorf("object %q is not a valid entry of a run list", key)
 	}
 	for i := range parts {
 		var err error

@@ -156,7 +156,7 @@ func (s *Store) read(ctx context.Context, runID string) (runDocument, string, er
 		return runDocument{}, "", err
 	}
 	if doc.Header.RunID == "" {
-		return runDocument{}, "", &format.DamagedError{File: obj.Key, Version: doc.Version, Reason: "it has no member header.runId"}
+		return runDocument{}, "", &format.DamagedError{File: obj.Key, Version: doc.Version, Reason: "it has no field header.runId"}
 	}
 	doc.Header.Version = doc.HeaderVersion
 	return doc, obj.ETag, nil
@@ -284,11 +284,11 @@ func unescape(part string) (string, error) {
 			continue
 		}
 		if i+2 >= len(part) {
-			return "", fmt.Errorf("%q is no part of a key", part)
+			return "", fmt.Errorf("%q is not a valid part of a key", part)
 		}
 		c, err := hex.DecodeString(part[i+1 : i+3])
 		if err != nil {
-			return "", fmt.Errorf("%q is no part of a key", part)
+			return "", fmt.Errorf("%q is not a valid part of a key", part)
 		}
 		b.Write(c)
 		i += 2

@@ -18,7 +18,7 @@ const afterFailure = 1000;
 export async function ask(path, body) {
   const headers = { Authorization: `Bearer ${localStorage.getItem("key")}` };
   const response = await fetch(`api/${path}`, { method: body ? "POST" : "GET", headers, body: JSON.stringify(body) }).catch(() => {
-    throw new Error("`slipway console` does not answer. Has it been ended?");
+    throw new Error("`slipway console` does not respond. Has it been stopped?");
   });
   const answer = await response.json().catch(() => ({ problem: response.statusText }));
   if (!response.ok) throw new Error(answer.problem);
@@ -53,7 +53,7 @@ export function useWatch(look, slower, inputs) {
       if (latest.current.value !== value || latest.current.problem !== problem) setKnown(latest.current);
     }
     async function once() {
-      const late = setTimeout(() => learn({ problem: "The plane is slow to answer." }), overdue);
+      const late = setTimeout(() => learn({ problem: "The backend is slow to respond." }), overdue);
       try {
         const { value, over, problem } = await look(latest.current.value);
         learn({ value, problem, heard: problem ? latest.current.heard : Date.now() });

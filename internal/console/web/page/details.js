@@ -33,7 +33,7 @@ export function Failures({ report }) {
   if (!root) return null;
   return html`<section class="notice failures ${root.retrying ? "warn" : "bad"}" aria-label="Failures" tabindex="0">
     ${cause(root)}${facts({ Outcome: report?.aftermath?.join(" ") })}
-    ${others.length > 0 && html`<details><summary>More that has gone wrong</summary>${others.map(cause)}</details>`}
+    ${others.length > 0 && html`<details><summary>Other failures</summary>${others.map(cause)}</details>`}
   </section>`;
 }
 

@@ -40,7 +40,7 @@ export function layOut(tasks, room) {
   for (const band of grouped(tasks, (task) => task.op.run).values()) {
     layout.captions.push({ text: band[0].stack || "Stacks and assets", x: margin, y: layout.height + 24, kind: "stack" });
     let [x, y] = [margin, layout.height + 52];
-    for (const [text, wave] of grouped(band, (task) => `${task.op.phase === "rollback" ? "undo" : "wave"} ${task.wave}`)) {
+    for (const [text, wave] of grouped(band, (task) => `${task.op.phase === "rollback" ? "rollback" : "wave"} ${task.wave}`)) {
       const rows = Math.max(Math.min(wave.length, size.rows), Math.ceil(wave.length / mostColumns));
       const width = Math.max(captionWidth, Math.ceil(wave.length / rows) * across - size.gap);
       if (size === tile && x > margin && x + width > room - margin) [x, y] = [margin, layout.height + 28];

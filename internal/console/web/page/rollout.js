@@ -104,7 +104,7 @@ export function RolloutPage({ id }) {
   return html`${freshness(known)}
     <div class="title">
       <${Title} text="rollout ${r.flow}" /><span role="status">${badge(r.status)}</span><small>${joined(" · ", r.caller, moment(r.startedAt), r.id)}</small>
-      ${!r.finishedAt && html`<${Action} label="Cancel rollout" path="rollouts/${r.id}/cancel" question="Cancel this rollout? Nothing is undone." />`}
+      ${!r.finishedAt && html`<${Action} label="Cancel rollout" path="rollouts/${r.id}/cancel" question="Cancel this rollout? Nothing is rolled back." />`}
     </div>
     ${r.failure && html`<section class="notice bad" aria-label="Failures"><h2>${r.failure.error}</h2><code>${r.failure.reason}</code></section>`}
     ${r.approval && html`<${Approval} key=${r.approval.reply} id=${r.id} request=${r.approval} />`}

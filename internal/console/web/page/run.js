@@ -92,9 +92,9 @@ function Summary({ run, all }) {
   return html`<div class="title">
       <${Title} text=${runTitle(top.command, stacks)} /><span role="status">${badge(top.standing)}</span>
       <small>${joined(" · ", span((top.end ?? run.now) - top.start), callerOf(top), moment(top.start), top.id)}</small>
-      ${top.parent && html`<a href=${href({ run: top.parent })}>The run around it</a>`}
+      ${top.parent && html`<a href=${href({ run: top.parent })}>Parent run</a>`}
       ${run.link && html`<a href=${run.link} target="_blank" rel="noreferrer">Step Functions ↗</a>`}
-      ${!top.end && html`<${Action} label="Cancel run" path="runs/${top.id}/cancel" question="Cancel this run? What is in flight is finished, and nothing is undone." />`}
+      ${!top.end && html`<${Action} label="Cancel run" path="runs/${top.id}/cancel" question="Cancel this run? Operations in progress finish, and nothing is rolled back." />`}
     </div>
     <div class="title" role="group" aria-label="Filters">
       <div class="progress">${counts.map(({ status, n }) => html`<i class=${tone(status)} style=${{ flexGrow: n }} />`)}</div>

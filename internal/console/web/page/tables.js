@@ -86,7 +86,7 @@ export function Diff({ run, tasks }) {
   });
   const withheld = planned.some((task) => task.op.properties && known.value && !known.value[task.key]);
   return html`${known.problem && freshness(known)}${textGrid({ label: "Diff", heads: ["Change", "Resource", "Before", "After"], rows, cells: diffCells })}
-    ${withheld && html`<p class="legend">A control plane shows values only to who has asked for the plan.</p>`}`;
+    ${withheld && html`<p class="legend">A control plane shows values only to the caller who requested the plan.</p>`}`;
 }
 
 /** @param {Tab} props */
@@ -97,5 +97,5 @@ export function State({ run }) {
   const rows = known.value?.filter((r) => matches(r.stack, r.name, r.type, r.value));
   const cells = (/** @type {Recorded} */ r) => [r.stack, r.name, shortType(r.type), r.type ? html`<code>${r.value}</code>` : r.value];
   return html`${freshness(known)}${rows && textGrid({ label: "State", heads: ["Stack", "Name", "Type", "Physical ID or value"], rows, cells })}
-    <p class="legend">What is recorded now, which later runs may have changed.</p>`;
+    <p class="legend">This is the current state, which later runs may have changed.</p>`;
 }

@@ -15,7 +15,7 @@ function ticks(length) {
 }
 
 /** @param {Task} task */
-export const actionOf = ({ op }) => (op.phase === "rollback" ? `undo: ${op.action}` : op.action);
+export const actionOf = ({ op }) => (op.phase === "rollback" ? `rollback: ${op.action}` : op.action);
 
 /** @param {Tab} props */
 export function Timeline({ run, tasks }) {
@@ -28,7 +28,7 @@ export function Timeline({ run, tasks }) {
   function cells(task) {
     const { op } = task;
     const t = timesOf(task, run.now);
-    const work = t && (op.end ? `call ${span(t.call)}, settling ${span(t.settling)}` : `at work for ${span(t.took)}`);
+    const work = t && (op.end ? `call ${span(t.call)}, settling ${span(t.settling)}` : `running for ${span(t.took)}`);
     const told = t && `waiting ${span(t.waiting)}, ${work}${task.critical ? ", on the critical path" : ""}`;
     const bar =
       t &&
@@ -44,5 +44,5 @@ export function Timeline({ run, tasks }) {
   }
   const axis = html`<div class="axis" role="img" aria-label="Time">${marks.map((ms) => html`<span style=${{ left: share(ms) }}>${ms ? span(ms) : "0"}</span>`)}</div>`;
   return html`${taskGrid({ label: "Timeline", heads: ["Resource", "Action", axis, "Took"], rows: tasks, cells })}
-    <p class="legend good"><i class="waiting" />waiting for its turn<i class="call" />call<i class="settling" />settling in AWS<span class="critical">critical path</span></p>`;
+    <p class="legend good"><i class="waiting" />waiting for its turn<i class="call" />call<i class="settling" />stabilizing in AWS<span class="critical">critical path</span></p>`;
 }

@@ -81,7 +81,7 @@ test("keys alone lead from the list to a resource, a screen reader is told of it
     const active = await page.locator(":focus").getAttribute("aria-activedescendant");
     assert.match(
       await page.locator(`#${active}`).ariaSnapshot(),
-      /row "running ?Key490 SQS::Queue create waiting .*, at work for .*\[selected\]/,
+      /row "running ?Key490 SQS::Queue create waiting .*, running for .*\[selected\]/,
     );
     await press("Shift+Tab Shift+Tab ArrowRight Shift+Tab Shift+Tab Space");
     await page.reload();
@@ -118,7 +118,7 @@ test("while the plane or the console is away the page says so and stays usable; 
     await (await openTab(page, "Events")).getByText("Part3").first().click();
     await accessible(page);
     await page.context().setOffline(true);
-    await page.getByText("does not answer").waitFor();
+    await page.getByText("does not respond").waitFor();
     await (await openTab(page, "Resources")).press("End");
     await selected(page, "Part9");
     await page.context().setOffline(false);
@@ -134,5 +134,5 @@ test("a link lets one browser in, and an unknown run is said to be", async () =>
     await page.getByText("There is no run none").waitFor();
     assert.doesNotMatch(page.url(), /token/);
   });
-  await visit(browser, link, (page) => page.getByText("has not been let in").waitFor());
+  await visit(browser, link, (page) => page.getByText("is not signed in").waitFor());
 });

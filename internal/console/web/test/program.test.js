@@ -59,9 +59,9 @@ test("a deploy, and one that fails and is rolled back", async () => {
     await runs.first().click();
     assert.match(
       await page.getByLabel("Failures").innerText(),
-      /Mail\/Outbox: its name is taken.*\slib\/shop.ts:52.*slipway deploy ShopApi/s,
+      /Mail\/Outbox: its name is already in use.*\slib\/shop.ts:52.*slipway deploy ShopApi/s,
     );
-    const expected = ["undo: update", "wave 2", "Mail/Alerts", "rollback started", "512", "IAM::Role"];
+    const expected = ["rollback: update", "wave 2", "Mail/Alerts", "rollback started", "512", "IAM::Role"];
     for (const [i, name] of tabs.entries()) {
       await page.getByRole("searchbox").fill(name === "Events" ? "rollback" : "");
       const content = await openTab(page, name);

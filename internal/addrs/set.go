@@ -1,6 +1,4 @@
-// Package stacknames names stacks for people. A stack is identified by its account, region and name, but most teams have one account
-// in view at a time. Output therefore shows the account only if the stacks that it lists are in several.
-package stacknames
+package addrs
 
 import (
 	"regexp"
@@ -10,7 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Set is the stacks that are shown together. The zero value is empty and ready to use.
+// Set is the stacks that are shown together. Their addresses have the account only if the set has several accounts.
+// The zero value is empty and ready to use.
 type Set struct {
 	accounts map[string]bool
 	byName   map[string][]runlog.StackRef

@@ -1,4 +1,4 @@
-package stacknames
+package addrs
 
 import (
 	"testing"

@@ -1,0 +1,181 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/addrs"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// This file turns resource addresses into the logical IDs that runs take. An address that matches nothing is passed on unchanged, and the
+// run reports it.
+
+// declaredResources lists the resources in the templates of stacks and their nested stacks. It skips a template that it can't read.
+func (env *environment) declaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
+	for _, s := range stacks {
+		var walk func(ref runlog.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string)
+		walk = func(ref runlog.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string) {
+			var t struct {
+				Resources map[string]struct{ Metadata map[string]any }
+			}
+			_ = json.Unmarshal(body, &t) // the run reports a malformed template
+			for _, id := range slices.Sorted(maps.Keys(t.Resources)) {
+				path, _ := t.Resources[id].Metadata["aws:cdk:path"].(string)
+				list = append(list, addrs.Resource{Stack: ref, StackPath: s.DisplayName, LogicalID: id, Path: cmp.Or(path, tree.Of(id).ConstructPath)})
+				file := nested[id]
+				if file == "" || slices.Contains(outer, file) || len(list) > limits.Resources*len(stacks) {
+					continue
+				}
+				if inner, err := os.ReadFile(file); err == nil {
+					deeper, _ := asm.Nested(s, file, inner)
+					walk(nestedRef(ref, id), inner, tree.In(id), deeper, append(slices.Clip(outer), file))
+				}
+			}
+		}
+		walk(targetOf(s, env.home), s.Template, s.Constructs, s.NestedTemplates, nil)
+	}
+	return list
+}
+
+func nestedRef(parent runlog.StackRef, logicalID string) runlog.StackRef {
+	parent.Name = state.NestedStackName(parent.Name, logicalID)
+	return parent
+}
+
+// deployedResources are the resources in the state of some stacks.
+type deployedResources struct {
+	list []addrs.Resource
+	// unused has the logical and physical IDs of orphans and of old resources that await deletion. Runs take these as they are, even
+	// if a construct has the same name.
+	unused map[string]bool
+	// complete is false for a control plane, whose callers can't read the sidecar. A word that may be such an ID is then not a path.
+	complete bool
+}
+
+// mayBeID reports whether an address has the form of a logical ID or a resource's name.
+func mayBeID(address string) bool { return !strings.ContainsAny(address, "/.") }
+
+// readResources reads the state of stacks and their nested stacks, if it is needed to resolve the addresses. It skips state that it can't
+// read: the run reports damaged state, and logical IDs work without it.
+func (env *environment) readResources(ctx context.Context, plane Plane, stacks []*assembly.Stack, addresses []string) deployedResources {
+	d := deployedResources{unused: map[string]bool{}, complete: plane.Capabilities().Reports == nil}
+	if !slices.ContainsFunc(addresses, func(address string) bool { return d.complete || !mayBeID(address) }) {
+		return d
+	}
+	var read func(ref runlog.StackRef, stackPath string)
+	read = func(ref runlog.StackRef, stackPath string) {
+		within := scope{account: ref.Account, region: ref.Region, stateAccount: env.scope.stateAccount}
+		body, err := env.pull(ctx, plane, within, ref.Name)
+		if err != nil {
+			return
+		}
+		rec, _, err := state.DecodeLenient(body)
+		if err != nil {
+			return
+		}
+		for _, o := range rec.Orphans {
+			d.keep(o.LogicalID, o.Resource)
+		}
+		if d.complete {
+			d.keepCleanup(ctx, plane, within, ref.Name)
+		}
+		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+			r := rec.Resources[id]
+			d.list = append(d.list, addrs.Resource{Stack: ref, StackPath: stackPath, LogicalID: id, Path: r.ConstructPath()})
+			if r != nil && r.ResourceType == "AWS::CloudFormation::Stack" {
+				read(nestedRef(ref, id), stackPath)
+			}
+		}
+	}
+	for _, s := range stacks {
+		read(targetOf(s, env.home), env.pathOf(s))
+	}
+	return d
+}
+
+// pathOf returns the construct path of a stack, as far as the app has been read.
+func (env *environment) pathOf(s *assembly.Stack) string {
+	if env.addressed != nil {
+		for _, inApp := range env.addressed.stacks {
+			if isStack(inApp, targetOf(s, env.home)) {
+				return inApp.DisplayName
+			}
+		}
+	}
+	return s.DisplayName
+}
+
+func (d *deployedResources) keep(logicalID string, r *state.Resource) {
+	if d.unused[logicalID] = true; r != nil {
+		d.unused[r.PhysicalID] = true
+	}
+}
+
+func (d *deployedResources) keepCleanup(ctx context.Context, plane Plane, within scope, name string) {
+	files, err := within.find(ctx, statesOf(plane), name)
+	var sidecar *state.Sidecar
+	if err == nil {
+		sidecar, _, err = files.LoadSidecar(ctx)
+	}
+	if err != nil {
+		d.complete = state.IsNotFound(err)
+		return
+	}
+	for _, old := range sidecar.Cleanup {
+		d.keep(old.LogicalID, old.Resource)
+	}
+}
+
+// isLiteral reports whether an address has to reach the run as it is.
+func (d *deployedResources) isLiteral(address string) bool {
+	return d.unused[address] || !d.complete && mayBeID(address)
+}
+
+// logicalIDs resolves addresses for a command that takes logical IDs of one stack, which may be a nested one.
+func (env *environment) logicalIDs(ctx context.Context, plane Plane, outermost *assembly.Stack, name string, addresses []string) ([]string, error) {
+	d := env.readResources(ctx, plane, []*assembly.Stack{outermost}, addresses)
+	own := slices.DeleteFunc(d.list, func(r addrs.Resource) bool { return r.Stack.Name != name })
+	ids := slices.Clone(addresses)
+	for i, address := range addresses {
+		if d.isLiteral(address) {
+			continue
+		}
+		r, ok, err := addrs.Find(own, address)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			ids[i] = r.LogicalID
+		}
+	}
+	return ids, nil
+}
+
+// sharedLogicalID resolves an address for a flag whose logical ID applies to all selected stacks. It refuses an address that means one
+// stack's resource if another stack has the same logical ID.
+func sharedLogicalID(list []addrs.Resource, flag, address string) (string, error) {
+	if slices.ContainsFunc(list, func(r addrs.Resource) bool { return r.LogicalID == address }) {
+		return address, nil
+	}
+	r, ok, err := addrs.Find(list, address)
+	if !ok {
+		return address, err
+	}
+	for _, other := range list {
+		if other.LogicalID == r.LogicalID && other.Stack != r.Stack {
+			return "", usage(flag+" "+address+" would also apply to "+other.String()+", which has the same logical ID",
+				"Select only the stack that you mean. If the flag should apply to both, give the logical ID "+r.LogicalID+".")
+		}
+	}
+	return r.LogicalID, nil
+}

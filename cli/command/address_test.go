@@ -1,0 +1,41 @@
+package command
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// asControlPlane is the simulated AWS with the limits of a control plane's caller, who can't read state.
+type asControlPlane struct{ Plane }
+
+func (p asControlPlane) States() *state.Store { return &state.Store{Objects: outOfReach{}} }
+
+func (p asControlPlane) Capabilities() plane.Capabilities {
+	can := p.Plane.Capabilities()
+	can.Reports = reportingFake{}
+	return can
+}
+
+func TestAddressesWorkThroughAControlPlane(t *testing.T) {
+	k := newKept(t, `{"Resources": {"Jobs5": {"Type": "AWS::SQS::Queue", "Metadata": {"aws:cdk:path": "Dev/App/Jobs/Resource"}}},
+		"Outputs": {"Size": {"Value": "large"}}}`)
+	k.write("manifest.json", `{"version": "48.0.0", "artifacts": {"App": {"type": "aws:cloudformation:stack", "displayName": "Dev/App",
+		"properties": {"templateFile": "App.json"}}}}`)
+	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+		p, err := openPlane(ctx, g)
+		return asControlPlane{p}, err
+	}
+	k.does("state rm App Jobs5 --dry-run", exitDone, "App/Jobs5")
+	k.does("orphan Dev/App Dev/App/Jobs --app @ --dry-run", exitDone, "App/Jobs5")
+	if runs := k.does("runs list --all", exitDone); strings.Contains(runs, "state-pull") {
+		t.Errorf("a logical ID or a whole path has needed the state:\n%s", runs)
+	}
+	k.does("state rm App App/Jobs --dry-run", exitDone, "App/Jobs5")
+	k.does("orphan Dev/App App/Jobs --app @ --dry-run", exitDone, "App/Jobs5")
+	k.does("drift Dev/App --app @", exitDone, "1 in sync")
+	k.does("outputs App Size", exitDone, "large")
+}

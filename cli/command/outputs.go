@@ -1,0 +1,91 @@
+package command
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+func newOutputs(env *environment, global *globalFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "outputs STACK [NAME]",
+		Short: "Print the outputs of a deployed stack",
+		Long: `Outputs prints the outputs in a stack's state. With a NAME it prints only that value, for use in scripts. To write the
+outputs during a deploy, use "slipway deploy --outputs-file". To see the resources too, use "slipway state show".
+
+The outputs that the CDK generates for references between stacks are listed only with --verbose or --json.
+The admission policy of a control plane must allow the command "state-pull".`,
+		Example: `  slipway outputs guestbook-web --local
+
+  # Use one value in a script
+  curl "$(slipway outputs Prod/Web ApiUrl)"`,
+		Args:              argumentsBetween(1, 2),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return env.withStack(cmd.Context(), global, args[0], func(plane Plane, stack string) error {
+				body, err := env.pull(cmd.Context(), plane, env.scope, stack)
+				if err != nil {
+					return err
+				}
+				rec, err := state.Decode(body)
+				if err != nil {
+					return diag.From(err).InStack(stack)
+				}
+				return env.printOutputs(stack, storedOutputs(rec), args[1:])
+			})
+		},
+	}
+	jsonFlag(cmd, new(bool), "print the outputs as one JSON document, in the format of --outputs-file")
+	return cmd
+}
+
+var outputName = regexp.MustCompile(`^[A-Za-z0-9]+$`)
+
+// storedOutputs returns the outputs in a stack's state. The state also has each exported value under its export name
+// (docs/state-format.md#outputs-and-exports). Such a key is left out unless it could be the name of an output too.
+func storedOutputs(rec *state.Record) map[string]any {
+	outputs := map[string]any{}
+	for name, v := range rec.Outputs {
+		if outputName.MatchString(name) {
+			outputs[name] = diff.OutputText(v)
+		}
+	}
+	return outputs
+}
+
+// printOutputs prints all outputs of a stack, or the one that names has.
+func (env *environment) printOutputs(stack string, outputs map[string]any, names []string) error {
+	for _, name := range names {
+		v, ok := outputs[name]
+		if !ok {
+			return usage(fmt.Sprintf("stack %s has no output %q", stack, name), "Its outputs are: "+orNone(slices.Sorted(maps.Keys(outputs)))+".")
+		}
+		if outputs = map[string]any{name: v}; !env.json {
+			return env.streams.OutputValue(v)
+		}
+	}
+	if env.json {
+		return views.WriteJSON(env.streams.Out, map[string]map[string]any{stack: outputs})
+	}
+	if len(outputs) == 0 {
+		env.streams.Notice("Stack %s has no outputs.", stack)
+	}
+	env.streams.Outputs(outputs, "")
+	return nil
+}
+
+func orNone(names []string) string {
+	if len(names) == 0 {
+		return "none"
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,42 @@
+package command
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/planfile"
+)
+
+func newShow(env *environment) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "show FILE",
+		Short: "Print a saved plan",
+		Long: `Show prints a plan that "slipway plan -o FILE" has saved, so that you can review it before "slipway deploy --plan".
+It reads only the file, and needs neither the app nor credentials. It does not check whether the plan is stale.
+
+To show a stack, use "slipway state show". To show a run, use "slipway runs show".`,
+		Example: `  slipway show plan.json
+  slipway show plan.json --json`,
+		Args: oneArgument("the FILE of a saved plan"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			file, err := planfile.Read(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			if env.json {
+				return views.WriteJSON(env.streams.Out, file)
+			}
+			env.streams.Plan(env.streams.Out, file.Plan, views.Detail)
+			target := "AWS"
+			if file.Simulated {
+				target = "the simulated AWS"
+			}
+			env.streams.Notice("The plan was created at %s for %s, from the assembly in %s.", file.CreatedAt.UTC().Format(time.DateTime+" UTC"), target, file.Assembly)
+			return nil
+		},
+	}
+	jsonFlag(cmd, new(bool), "print the plan as one JSON document")
+	return cmd
+}

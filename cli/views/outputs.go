@@ -1,0 +1,47 @@
+package views
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+)
+
+// generatedOutput matches the outputs that the CDK adds for references between stacks.
+var generatedOutput = regexp.MustCompile(`^(Exports|Publish)Output(Ref|Fn)\w*[0-9A-F]{8}$`)
+
+// Outputs prints a stack's outputs, one a line. It only counts those that the CDK has generated, unless Verbose is set.
+func (s *Streams) Outputs(outputs map[string]any, indent string) {
+	hidden := 0
+	for _, name := range slices.Sorted(maps.Keys(outputs)) {
+		if !s.Verbose && generatedOutput.MatchString(name) {
+			hidden++
+			continue
+		}
+		text := value(outputs[name], 0)
+		if v, ok := outputs[name].(string); ok {
+			text = Clean(v)
+		}
+		_, _ = fmt.Fprintf(s.Out, "%s%s = %s\n", indent, Clean(name), text)
+	}
+	if hidden > 0 {
+		_, _ = fmt.Fprintln(s.Out, indent+s.Out.palette().dim("("+generatedOutputs(hidden)+")"))
+	}
+}
+
+func generatedOutputs(n int) string {
+	return plural(n, "generated output") + " for other stacks; --verbose shows all"
+}
+
+// OutputValue prints one value for a script. A string is printed without quotes, and is changed only for a terminal.
+func (s *Streams) OutputValue(v any) error {
+	text, ok := v.(string)
+	if !ok {
+		return WriteJSON(s.Out, v)
+	}
+	if s.Out.Terminal {
+		text = CleanLines(text)
+	}
+	_, err := fmt.Fprintln(s.Out, text)
+	return err
+}

@@ -1,0 +1,134 @@
+package addrs
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Resource is a resource with everything that it can be addressed by.
+type Resource struct {
+	// Stack is the stack that has the resource. The name of a nested stack is "Parent~Inner".
+	Stack runlog.StackRef
+	// StackPath is the construct path of the outermost stack, or "" if it is not known.
+	StackPath string
+	LogicalID string
+	// Path is the resource's construct path, such as "Dev/Data/Orders/Resource", or "" if it is not known.
+	Path string
+}
+
+// Relative returns the address within the outermost stack: the logical ID, after those of the nested stacks around it.
+func (r Resource) Relative() string {
+	return strings.Join(append(strings.Split(r.Stack.Name, "~")[1:], r.LogicalID), "/")
+}
+
+// String returns "Stack/LogicalID".
+func (r Resource) String() string { return r.Stack.Name + "/" + r.LogicalID }
+
+// Find returns the resource that an address means. A logical ID wins over a construct path with the same spelling. It is an error if the
+// address means several resources.
+func Find(list []Resource, address string) (r Resource, ok bool, err error) {
+	found := byID(list, address)
+	if len(found) == 0 {
+		found = matching(list, address, func(r Resource, text string) bool { return r.hasPath(text, r.Path) })
+	}
+	switch len(found) {
+	case 0:
+		return r, false, nil
+	case 1:
+		return found[0], true, nil
+	}
+	return r, false, ambiguous(address, found)
+}
+
+// FindAll returns the resource that a logical ID means, or all resources of the construct that a path means.
+func FindAll(list []Resource, address string) ([]Resource, error) {
+	if found := byID(list, address); len(found) > 1 {
+		return nil, ambiguous(address, found)
+	} else if len(found) == 1 {
+		return found, nil
+	}
+	var constructs []string
+	found := matching(list, address, func(r Resource, text string) bool {
+		// The stack itself is not a construct within the stack.
+		for path := r.Path; strings.Contains(path, "/") && path != r.StackPath; path = path[:strings.LastIndexByte(path, '/')] {
+			if r.hasPath(text, path) {
+				constructs = append(constructs, short(path))
+				return true
+			}
+		}
+		return false
+	})
+	if slices.Sort(constructs); len(slices.Compact(constructs)) > 1 {
+		return nil, ambiguous(address, found)
+	}
+	return found, nil
+}
+
+func byID(list []Resource, address string) []Resource {
+	if found := matching(list, address, func(r Resource, text string) bool { return text == r.Relative() }); len(found) > 0 {
+		return found
+	}
+	return matching(list, address, func(r Resource, text string) bool {
+		outer, _, _ := strings.Cut(r.Stack.Name, "~")
+		for _, stack := range []string{outer, r.StackPath} {
+			inner := stack + r.Stack.Name[len(outer):]
+			if stack != "" && (text == inner+"/"+r.LogicalID || text == inner+"."+r.LogicalID || text == stack+"/"+r.Relative()) {
+				return true
+			}
+		}
+		return text == r.LogicalID
+	})
+}
+
+// matching returns the resources that fit an address, or the rest of it after their account and region.
+func matching(list []Resource, address string, fits func(r Resource, text string) bool) (found []Resource) {
+	address = strings.TrimSuffix(strings.ReplaceAll(address, nestedTitle, "~"), "/")
+	for _, r := range list {
+		text := address
+		if rest, ok := strings.CutPrefix(address, r.Stack.Account+"/"); ok && r.Stack.Account != "" {
+			text = strings.TrimPrefix(rest, r.Stack.Region+"/")
+		}
+		if fits(r, text) || text != address && fits(r, address) {
+			found = append(found, r)
+		}
+	}
+	return found
+}
+
+// hasPath reports whether text is a spelling of path, which is the resource's own or that of a construct around it.
+func (r Resource) hasPath(text, path string) bool {
+	if path == "" {
+		return false
+	}
+	label := construct.Origin{ConstructPath: path}.Label("")
+	spellings := []string{path, short(path), label, r.Stack.Name + "/" + label}
+	if inStack, ok := strings.CutPrefix(short(path), r.StackPath+"/"); ok && r.StackPath != "" {
+		spellings = append(spellings, inStack)
+	}
+	return text != "" && slices.Contains(spellings, text)
+}
+
+// short returns a construct path without an ending such as "/Resource".
+func short(path string) string {
+	first, _, _ := strings.Cut(path, "/")
+	return strings.TrimSuffix(first+"/"+construct.Origin{ConstructPath: path}.Label(""), "/")
+}
+
+func ambiguous(address string, found []Resource) error {
+	stacks := &Set{}
+	for _, r := range found {
+		stacks.Add(r.Stack)
+	}
+	var names []string
+	for _, r := range found {
+		names = append(names, stacks.Label(r.Stack)+"/"+r.LogicalID)
+	}
+	slices.Sort(names)
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: address + " matches several resources", Detail: strings.Join(names, ", "), Next: "Use one of these addresses.",
+	}}
+}
