@@ -192,7 +192,7 @@ func (d *differ) policy(id, name string, v any) string {
 		})
 	} else if !template.IsPolicy(name, s) {
 		d.diags = append(d.diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: id, Path: name, Summary: fmt.Sprintf("%s is no %s", s, name),
+			Severity: diag.Error, LogicalID: id, Path: name, Summary: fmt.Sprintf("%s is not a valid %s", s, name),
 			Next: "Use Delete, Retain, RetainExceptOnCreate (for DeletionPolicy) or Snapshot.",
 		})
 	}

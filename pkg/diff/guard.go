@@ -65,13 +65,13 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	case d.in.DeleteFirst && !c.Retain:
 		c.DeleteFirst = true
 	default:
-		next := fmt.Sprintf("Change %s or remove it, so that the two can stand side by side, or allow the old one to be deleted first with --replace.", name)
+		next := fmt.Sprintf("Change %s or remove it, so that both resources can exist at once, or allow the old one to be deleted first with --replace.", name)
 		if c.Retain {
 			next = fmt.Sprintf("Change %s or remove it: UpdateReplacePolicy Retain keeps the old one and its name.", name)
 		}
 		d.diags = append(d.diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + name,
-			Summary: fmt.Sprintf("%s has to be replaced but keeps its fixed name", c.LogicalID),
+			Summary: fmt.Sprintf("%s has to be replaced but keeps its custom name", c.LogicalID),
 			Detail: fmt.Sprintf("%s can't be changed in place, and a new %s can't be created while the old one has the same %s",
 				strings.Join(forcing(c.Changes), ", "), c.Type, name),
 			Next: next,

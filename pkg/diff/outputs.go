@@ -149,7 +149,7 @@ func (o *outputs) export(out *template.Output) {
 		return
 	}
 	if kept := o.unnamable(marks); kept != "" {
-		o.warn(out.Name, "the export of "+out.Name+" is left out", "its name is made from "+kept)
+		o.warn(out.Name, "the export of "+out.Name+" is left out", "its name is derived from "+kept)
 		return
 	}
 	if len(intrinsic.HasUnknown(v)) > 0 {
@@ -358,7 +358,7 @@ func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 
 func keepAll(name, why string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Path: "Outputs." + name, Summary: "all outputs keep their recorded values",
+		Severity: diag.Warning, Path: "Outputs." + name, Summary: "all outputs keep their deployed values",
 		Detail: fmt.Sprintf("the output %s can't be resolved, and %s", name, why),
 	}
 }

@@ -208,9 +208,9 @@ func (r *replay) completed(segment int, op state.CompletedOperation) {
 	case op.ChangeType == state.ChangeDelete:
 		settle(EntryReverted, "it exists again")
 	case current == nil:
-		settle(EntryReverted, "the record has it no more")
+		settle(EntryReverted, "it is no longer in the state")
 	case op.ChangeType == state.ChangeCreate && op.PhysicalID != "" && current.PhysicalID != op.PhysicalID:
-		settle(EntryLost, "the record holds another resource under its name: "+current.PhysicalID)
+		settle(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
 	case op.ChangeType == state.ChangeCreate:
 		policy := current.DeletionPolicy
 		if orphan {
@@ -235,10 +235,10 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	old, reason := oldLives, ""
 	switch {
 	case replaced(op) && same(current, was):
-		settle(EntryReverted, "the record holds its old half")
+		settle(EntryReverted, "the state has the original resource")
 		return
 	case op.PhysicalID != "" && current.PhysicalID != op.PhysicalID:
-		settle(EntryLost, "the record holds another resource under its name: "+current.PhysicalID)
+		settle(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
 		return
 	case replaced(op):
 		undone.Action = ActionReplace
@@ -257,7 +257,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 		settle(EntryReverted, "its state is unchanged; if the deploy has changed the secret in "+Unrestorable(was)+", the resource keeps the new value")
 		return
 	case recordsEqual(current, was):
-		settle(EntryReverted, "the record is as it was")
+		settle(EntryReverted, "its state is unchanged")
 		return
 	case reflect.DeepEqual(current.Properties, was.Properties):
 		undone.Action = ActionRecord
@@ -291,19 +291,19 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 	case op.ChangeType == state.ChangeDelete:
 		settle(EntryReverted, "its deletion has failed")
 	case !r.in.RevertFailed:
-		settle(EntryLeft, "it has failed; --revert-failed undoes what it may have changed")
+		settle(EntryLeft, "it failed; --revert-failed reverts what it may have changed")
 	case slices.Contains(r.in.Orphans, id):
 		settle(EntryLeft, "--orphan")
 	case op.ChangeType == state.ChangeCreate:
 		r.failedCreation(segment, op, current)
 	case was == nil || current == nil:
-		settle(EntryReverted, "the record has it no more")
+		settle(EntryReverted, "it is no longer in the state")
 	case op.PhysicalID != "" && op.PhysicalID != current.PhysicalID:
-		settle(EntryLost, "the record holds another resource under its name: "+current.PhysicalID)
+		settle(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
 	case op.AttemptedProperties == nil:
 		settle(EntryReverted, "nothing was sent for it")
 	case op.ResourceType != was.ResourceType || r.replaces(op):
-		settle(EntryReverted, "it was to be replaced, and its old half has not been touched")
+		settle(EntryReverted, "it was to be replaced, and the old resource is unchanged")
 	case Unrestorable(was) != "" && r.in.Force:
 		settle(EntryLost, withheld(Unrestorable(was)))
 	default:

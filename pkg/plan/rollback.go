@@ -87,7 +87,7 @@ func irreversible(op Operation, done map[string]Outcome) string {
 	case op.Action == ActionDelete && op.Phase == PhaseCleanup && op.ID == op.LogicalID && done[op.ID].Succeeded:
 		return reasonDeleted
 	case op.Action == ActionForget && op.Phase == PhaseCleanup && done[op.ID].Succeeded:
-		return "it has left the record and still exists in AWS"
+		return "it has left the state and still exists in AWS"
 	}
 	return ""
 }
@@ -97,7 +97,7 @@ const reasonDeleted = "it has been deleted"
 func emptied(id, logicalID string) Irreversible {
 	return Irreversible{
 		ID: id, LogicalID: logicalID, Emptied: true,
-		Reason: "its replacement has deleted it with its data; it is made again, empty",
+		Reason: "its replacement has deleted it with its data; it is recreated empty",
 	}
 }
 

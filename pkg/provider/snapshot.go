@@ -48,7 +48,7 @@ func FinalSnapshotName(typeName, physicalID, runID string) string {
 func NoFinalSnapshot(req Request, who string) error {
 	return &Error{
 		Kind: KindUnsupported, Code: "FinalSnapshot",
-		Message: who + " can't take the final snapshot of " + req.Type + " that its policy asks for, so it was not deleted: " +
+		Message: who + " can't take the final snapshot of " + req.Type + " that its policy requires, so it was not deleted: " +
 			"take a snapshot by hand, then repeat the command with --skip-final-snapshot",
 	}
 }

@@ -48,7 +48,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	case e.Admission == nil:
 		return refuse("nothing is admitted here")
 	case !runIDPattern().MatchString(in.RunID):
-		return refuse("the run id is not one")
+		return refuse("the run ID is not valid")
 	case !slices.Contains(admitted, in.Command) && !kinds.Has(in.Command):
 		return refuse("run %s: there is no such command", in.RunID)
 	case in.Upload == nil:
@@ -72,7 +72,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	}
 	switch {
 	case stands.Owner != h.Owner || stands.Command != h.Command:
-		return refuse("run %s is another one", in.RunID)
+		return refuse("another run has the ID %s", in.RunID)
 	case stands.Result != "" && in.Command == runlog.CommandCancel && stands.Result == runlog.ResultSucceeded:
 		return step.Step{RunID: in.RunID, Kind: step.Ended}, nil
 	case stands.Result != "":
@@ -126,8 +126,8 @@ func (e admission) refuseUpload(ctx context.Context, h runlog.Header, why error)
 func (e admission) superseded(ctx context.Context, h runlog.Header, ref UploadRef, instead string) (step.Step, error) {
 	h.Diagnostics = diag.Diagnostics{{
 		Severity: diag.Warning, Summary: "the upload was skipped", Path: ref.Key,
-		Detail: "it was told of after a newer one of the same key, or once more; that one is deployed by run " + instead,
-		Next:   "`slipway runs show " + instead + "` tells what has become of it.",
+		Detail: "its event is a duplicate, or came after that of a newer upload with the same key, which is deployed by run " + instead,
+		Next:   "`slipway runs show " + instead + "` shows its result.",
 	}}
 	e.events().Write(ctx, events.OfRun(h, 0, runlog.RunStarted))
 	h, err := e.header().closeHeader(ctx, h, runlog.ResultPartial)
@@ -147,7 +147,7 @@ func (e admission) admitCancel(ctx context.Context, h runlog.Header, ref UploadR
 	if errors.Is(err, ErrEnded) || errors.Is(err, runlog.ErrNotFound) {
 		return e.refuseUpload(ctx, h, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "run " + target + " can't be cancelled", Detail: err.Error(), Path: target,
-			Next: "`slipway runs show " + target + "` tells how it has ended.",
+			Next: "`slipway runs show " + target + "` shows how it ended.",
 		}})
 	}
 	if err != nil {

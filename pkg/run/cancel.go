@@ -26,7 +26,7 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 	case h.Result != "" || h.Status == runlog.StatusClosed:
 		return fmt.Errorf("cancelling run %s: it has ended as %s: %w", runID, h.Result, ErrEnded)
 	case h.Status == runlog.StatusSettling:
-		return fmt.Errorf("cancelling run %s: its execution has died, and what it has left is being settled: %w", runID, ErrEnded)
+		return fmt.Errorf("cancelling run %s: its execution has died, and the run is being recovered: %w", runID, ErrEnded)
 	}
 	if done, err := turn.WorkDone(ctx, e.Objects, h); err != nil || done {
 		if err != nil {

@@ -185,7 +185,7 @@ func (e headers) empty(ctx context.Context, root string) error {
 // reportEnd writes the terminal event of a run. Unlike other events it must not be lost.
 func (e headers) reportEnd(ctx context.Context, h runlog.Header) error {
 	if err := e.Log.Append(ctx, events.End(h)); err != nil {
-		return fmt.Errorf("telling the end of run %s: %w", h.RunID, err)
+		return fmt.Errorf("reporting the end of run %s: %w", h.RunID, err)
 	}
 	return nil
 }

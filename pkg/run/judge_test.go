@@ -14,7 +14,7 @@ func TestAPolicyIsAskedAgainWhenValuesAreKnown(t *testing.T) {
 	w := newWorld(t)
 	a := chain()
 	a.options = run.Options{Policies: []plan.Policy{{Name: "p"}}}
-	w.failed(w.finish(w.submitApp(a)), says("policies can't be asked here"), calls())
+	w.failed(w.finish(w.submitApp(a)), says("policies can't be evaluated here"), calls())
 	w.engine.Judge = func(_ context.Context, _ []plan.Policy, _ plan.StackView, properties map[string]map[string]any) diag.Diagnostics {
 		if _, known := properties["B"]["KmsMasterKeyId"].(string); known {
 			return diag.Diagnostics{{Summary: "not this key"}}

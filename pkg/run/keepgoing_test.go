@@ -55,7 +55,7 @@ func TestTheStoryOfARunStandsBesideTheRecord(t *testing.T) {
 	}
 	// A run ends well without it.
 	w.faults.on, w.faults.dies = "put cdkd/App/"+region+"/deployments/", false
-	if h = w.destroy(); h.Result != runlog.ResultSucceeded || !w.faults.struck || !strings.Contains(logged.String(), "could not be written beside the record") {
+	if h = w.destroy(); h.Result != runlog.ResultSucceeded || !w.faults.struck || !strings.Contains(logged.String(), "could not be written next to the state") {
 		t.Errorf("struck %v, logged %q: %s", w.faults.struck, logged.String(), w.story(h.RunID))
 	}
 }

@@ -199,5 +199,5 @@ func TestNestedStacksKnowTheirTopics(t *testing.T) {
 	w.succeeded(w.deployAll(notifying("first", "other")))
 	equal(t, "other", second(), "the topic is %v")
 	w.failed(w.deployAll(notifying("first")), unbegun, warns("T"))
-	w.failed(w.deployAll(notifying("first", ref("Password"))), unbegun, warns("Kid", "can't be made from a secret"))
+	w.failed(w.deployAll(notifying("first", ref("Password"))), unbegun, warns("Kid", "can't be derived from a secret"))
 }

@@ -55,7 +55,7 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 		return e.Open(ctx, in) // Open has waited for something, and goes on
 	}
 	if in.Decision != h.Decision+1 {
-		return step.Step{}, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("run %s is at decision %d, %d was asked for", h.RunID, h.Decision, in.Decision)}
+		return step.Step{}, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("run %s is at decision %d, and %d was requested", h.RunID, h.Decision, in.Decision)}
 	}
 	t := e.turn(h, in.Decision)
 	if err := t.Load(ctx); err != nil {

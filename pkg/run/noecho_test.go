@@ -153,7 +153,7 @@ func TestAKeptValueIsNotNeededWhereNothingIsWritten(t *testing.T) {
 		}(), provider.RouteSDK, ""},
 		{"another property changes, and all are sent", hidden(object{"DisplayName": withPassword(), "SignatureVersion": "2"}, object{"DisplayName": "b"}), provider.RouteSDK, "sends all properties"},
 		{"another property changes, and it alone is sent", hidden(object{"DisplayName": withPassword(), "SignatureVersion": "2"}, object{"DisplayName": "b"}), provider.RouteCloudControl, ""},
-		{"the text around it changes", hidden(object{"DisplayName": object{"Fn::Sub": "was ${Password}"}}, object{"DisplayName": "b"}), provider.RouteCloudControl, "what is made from it has changed"},
+		{"the text around it changes", hidden(object{"DisplayName": object{"Fn::Sub": "was ${Password}"}}, object{"DisplayName": "b"}), provider.RouteCloudControl, "a value that is derived from it has changed"},
 		{"the resource is replaced", hidden(object{"DisplayName": withPassword(), "FifoTopic": true}, object{"DisplayName": "b"}), provider.RouteCloudControl, "is replaced"},
 		{"another resource gets it", hidden(object{"DisplayName": withPassword()}, object{"DisplayName": withPassword()}), provider.RouteSDK, "B"},
 		{"a new resource gets it", func() object {

@@ -80,7 +80,7 @@ func (e queue) settleDead(ctx context.Context, h runlog.Header) (ended bool, wai
 	}
 	settled, err := e.Settle(ctx, h.RunID)
 	if err != nil {
-		return false, 0, fmt.Errorf("settling run %s: %w", h.RunID, err)
+		return false, 0, fmt.Errorf("recovering run %s: %w", h.RunID, err)
 	}
 	if !settled.Settled {
 		return false, max(settled.Seconds, 1), nil
@@ -106,11 +106,11 @@ func (e queue) settledFirst(ctx context.Context, req request.Request, s request.
 		return nil, err
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "stack " + s.Name + " can't be rolled back while somebody works on it",
+		Severity: diag.Error, Summary: "stack " + s.Name + " can't be rolled back while another run has its lock",
 		Detail: "its lock is held by " + held.Who(), Next: "Wait for the end of that run, or cancel it, and roll back then.",
 	}
 	if wait > 0 {
-		d.Summary = "what an interrupted run has begun on stack " + s.Name + " is not settled yet"
+		d.Summary = "what an interrupted run has begun on stack " + s.Name + " is not recovered yet"
 		d.Next = fmt.Sprintf("Roll back again in %s.", time.Duration(wait)*time.Second)
 	}
 	return diag.Diagnostics{d}, nil

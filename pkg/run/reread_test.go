@@ -138,7 +138,7 @@ func TestNoUpdateIsAskedOfAResourceWithoutAName(t *testing.T) {
 				t.Errorf("point %d: an update was called without a physical id: %s", at, w.story(h.RunID))
 			}
 		}
-		if h.Failure != nil && strings.Contains(w.story(h.RunID), "its record is gone") {
+		if h.Failure != nil && strings.Contains(w.story(h.RunID), "removed it from the state") {
 			refused++
 		}
 	}

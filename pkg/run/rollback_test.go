@@ -99,7 +99,7 @@ func TestARollbackThatFailsKeepsItsJournal(t *testing.T) {
 	h := w.deploy(resources(object{
 		"A": topic(object{"DisplayName": "two"}), "B": topic(object{}), "Bad": with(topic(object{}), object{"DependsOn": []any{"A", "B"}}),
 	}))
-	w.failed(h, journaled(state.ReasonRollingBack, 2), recorded("A"), warns("A", "could not undo")) // what could be undone has been
+	w.failed(h, journaled(state.ReasonRollingBack, 2), recorded("A"), warns("A", "could not revert")) // what could be undone has been
 	w.cloud.script("create Bad", script{})
 	w.succeeded(w.deploy(one("A", topic(object{"DisplayName": "two"}))), noJournal)
 }

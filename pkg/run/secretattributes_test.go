@@ -80,7 +80,7 @@ func TestAnOutputOfASecretIsMasked(t *testing.T) {
 	same(w, "outputs", map[string]any{"Whole": "***", "Hidden": "***", "hidden": "***", "Plain": "small"}, w.record("App").Outputs)
 	// Without the value the name of the export is not known.
 	w.succeeded(w.deployWith(template, nil), silent("the export of Never", "the export of Hidden"),
-		says("the export of Plain is left out: its name is made from the NoEcho parameter Password"))
+		says("the export of Plain is left out: its name is derived from the NoEcho parameter Password"))
 	// What is published as a mask can't be read.
 	for refusal, value := range map[string]any{
 		"the export hidden is made from": importOf("hidden"),

@@ -62,7 +62,7 @@ func TestASecretOutputReachesItsReadersInTheSameDeployment(t *testing.T) {
 		w.succeeded(w.deployAll(giver(""), first), calls())
 		w.succeeded(w.deployAll(first), calls())
 
-		w.failed(w.deployAll(more), unbegun, warns("S", what+" is made from a NoEcho value", "the resource is created"))
+		w.failed(w.deployAll(more), unbegun, warns("S", what+" is derived from a NoEcho value", "the resource is created"))
 		w.failed(w.deployAll(taker(object{"R": around("that")})), unbegun, warns("R", what, "has changed"))
 		w.failed(w.deployAll(giver(""), more), unbegun, says("parameter Password is needed", "S of stack App has to be written"))
 		w.succeeded(w.deployAll(giver(firstPassword), more), calls("create S"))
@@ -102,7 +102,7 @@ func TestAnImportedSecretIsMaskedAndPassedOn(t *testing.T) {
 		return &provider.Error{Kind: provider.KindInvalid, Message: "not " + firstPassword}
 	}})
 	h := w.failed(w.deployAll(giver(firstPassword), middle, reader), because("R", "not ***"))
-	w.holds(w.children(h.RunID)["Middle"], says("its name is made from a secret of another stack"))
+	w.holds(w.children(h.RunID)["Middle"], says("its name is derived from a secret of another stack"))
 	w.failed(w.deployAll(middle, reader), unbegun, says("the export out is made from"))
 	w.cloud.script("create R", script{})
 	w.succeeded(w.deployAll(giver(firstPassword), middle, reader), calls("create R"))
@@ -115,7 +115,7 @@ func TestAMaskWithoutADigestIsNotImported(t *testing.T) {
 	old.name = "App"
 	w.succeeded(w.deployAll(old))
 	w.editSidecar(func(c *state.Sidecar) { c.Next.Masked = nil }) // as an earlier release has left it
-	w.failed(w.deployAll(reader), unbegun, says("nothing tells whether it has changed"))
+	w.failed(w.deployAll(reader), unbegun, says("it is not known whether it has changed"))
 	w.succeeded(w.deployAll(old, reader), calls("create R"))
 }
 

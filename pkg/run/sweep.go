@@ -43,7 +43,7 @@ type Swept struct {
 func (e *Engine) Dead(ctx context.Context) ([]runlog.Header, error) {
 	listed, err := e.Log.ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
-		return nil, fmt.Errorf("looking for runs that nobody carries on: %w", err)
+		return nil, fmt.Errorf("looking for interrupted runs: %w", err)
 	}
 	var dead []runlog.Header
 	var errs []error
@@ -132,7 +132,7 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 		settled, err := e.Settle(ctx, h.RunID)
 		switch {
 		case err != nil:
-			failed(fmt.Errorf("settling run %s: %w", h.RunID, err))
+			failed(fmt.Errorf("recovering run %s: %w", h.RunID, err))
 		case settled.Settled:
 			out.Ended = append(out.Ended, h.RunID)
 		default:

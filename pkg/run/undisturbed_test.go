@@ -10,7 +10,7 @@ func TestARollbackNeverPassesByWhatIsGoingOn(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
 	m.until(m.atItem("Same"))
-	w.failed(w.finishOnly(w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "App"}}})), says("while somebody works on it"))
+	w.failed(w.finishOnly(w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "App"}}})), says("while another run has its lock"))
 	m.step()
 	m.stop() // nobody goes on with it, or has settled it
 	w.succeeded(w.finish(w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "App"}}})))

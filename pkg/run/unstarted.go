@@ -16,7 +16,7 @@ import (
 func (e *Engine) Unstarted(ctx context.Context, in PlannerInput) (OperationStatus, error) {
 	var none OperationStatus
 	if in.Op == "" || in.Refusal == nil {
-		return none, &HandlerError{Name: ErrorBadRequest, Err: errors.New("it is not told what could not be started, or why")}
+		return none, &HandlerError{Name: ErrorBadRequest, Err: errors.New("the input does not say what could not be started, or why")}
 	}
 	h, err := e.runs().Header(ctx, in.RunID)
 	if err != nil {

@@ -117,7 +117,7 @@ func (c *Client) call(ctx context.Context, operation string, in directInput, out
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
-		return fmt.Errorf("reading the sandbox's answer to %s: %w", operation, err)
+		return fmt.Errorf("reading the sandbox's response to %s: %w", operation, err)
 	}
 	if response.StatusCode != http.StatusOK {
 		var e struct {
@@ -125,12 +125,12 @@ func (c *Client) call(ctx context.Context, operation string, in directInput, out
 			Message string `json:"message"`
 		}
 		if err := json.Unmarshal(body, &e); err != nil || e.Type == "" {
-			return fmt.Errorf("the sandbox answered %s with status %d", operation, response.StatusCode)
+			return fmt.Errorf("the sandbox responded to %s with status %d", operation, response.StatusCode)
 		}
 		return &Refusal{Code: afterLast(e.Type, "#"), Message: e.Message}
 	}
 	if err := format.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("reading the sandbox's answer to %s: %w", operation, err)
+		return fmt.Errorf("reading the sandbox's response to %s: %w", operation, err)
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 	}
 	// Secrets that were deployed are in it.
 	if err := localdb.Private(filepath.Join(dir, DatabaseName)); err != nil {
-		return nil, fmt.Errorf("making the sandbox database: %w", err)
+		return nil, fmt.Errorf("creating the sandbox database: %w", err)
 	}
 	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=temp_store(MEMORY)"
 	name := "file:" + filepath.Join(dir, DatabaseName) + pragmas

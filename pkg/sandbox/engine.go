@@ -125,7 +125,7 @@ var (
 // lookup finds a type and checks that the route serves it.
 func (s *Sandbox) lookup(r route, typeName string) (*schema.Type, error) {
 	if strings.HasPrefix(typeName, customPrefix) || typeName == customType {
-		return nil, refuse(codeUnsupported, "%s is answered by its own handler: invoke that", typeName)
+		return nil, refuse(codeUnsupported, "%s has its own handler: invoke that", typeName)
 	}
 	if !typePattern.MatchString(typeName) {
 		return nil, refuse(codeValidation, "the type name does not match %s", typePattern)

@@ -50,7 +50,7 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.draw(func(m *maker) { requestID, _ = m.builtin("uuid") })
 	w.Header().Set("x-amzn-RequestId", requestID)
 	if r.Method != http.MethodPost {
-		writeError(w, refuse(codeUnknownOperation, "the sandbox answers POST requests only"))
+		writeError(w, refuse(codeUnknownOperation, "the sandbox accepts only POST requests"))
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))

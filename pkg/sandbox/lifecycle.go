@@ -128,7 +128,7 @@ func (o *operation) make(desired, previous map[string]any, filled []string) (*re
 		err = errors.Join(err, m.err)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("making up a %s: %w", o.typeName, err)
+		return nil, fmt.Errorf("generating the attributes of a %s: %w", o.typeName, err)
 	}
 	row.filled = append(kept, row.filled...)
 	return row, nil

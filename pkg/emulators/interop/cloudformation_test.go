@@ -186,7 +186,7 @@ func TestWhatCannotBeHandedOverStaysWhereItIs(t *testing.T) {
 	at := func(action string) func(string) bool { return func(request string) bool { return request == action } }
 	w.write("plain", 1, 1, nil)
 	w.refuses(migrate, "CloudFormation has no stack App")
-	w.refuses(export, "no record of stack")
+	w.refuses(export, "no state of stack")
 	w.refuses(migrate+" --abort", "no unfinished import")
 	w.create("App", must(os.ReadFile(w.file("App.json"))))
 	w.refuses("import App --yes", "CloudFormation has it in stack App")
@@ -214,7 +214,7 @@ func TestWhatCannotBeHandedOverStaysWhereItIs(t *testing.T) {
 	w.write("plain", 1, 1, nil)
 	w.create("Taken", []byte(`{"Resources": {"Other": {"Type": "AWS::SNS::Topic"}}}`))
 	w.refuses(export+" --cfn-stack-name Taken", "has a stack Taken already")
-	w.refuses(migrate+" --cfn-stack-name Taken", "has a record already")
+	w.refuses(migrate+" --cfn-stack-name Taken", "already has state")
 	w.interrupted(export, at("ExecuteChangeSet"))
 	w.does(export+" --abort", export+" --dry-run")
 	must(ssm.NewFromConfig(w.cfg).DeleteParameter(t.Context(), &ssm.DeleteParameterInput{Name: new("/knob")}))
@@ -264,7 +264,7 @@ func TestTheAnswerOfACustomResourceIsAskedForAgainAndStaysSecret(t *testing.T) {
 	w.expect(w.slipwayDiff(), "App Subject update", "App Token update")
 	w.does("deploy App --yes", "diff --fail")
 	w.refuses(export, "--recreate-custom-resources")
-	w.refuses(export+" --recreate-custom-resources", "what it makes of Token is secret")
+	w.refuses(export+" --recreate-custom-resources", "it derives from Token is secret")
 	w.does("orphan App Subject --yes", "import App --yes")
 	w.keepsSecrets()
 

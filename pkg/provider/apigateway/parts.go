@@ -24,7 +24,7 @@ func deployment() mapped.Kind {
 		Create: "CreateDeployment", Get: "GetDeployment", Delete: "DeleteDeployment", List: "GetDeployments", Items: "item",
 		ID: "{.id}", Key: mapped.Templates{"restApiId": "{RestApiId}", "deploymentId": "{0}", "limit": page},
 		Attributes: mapped.Templates{"DeploymentId": "{.id}"},
-		Unhandled:  mapped.Unhandled("DeploymentCanarySettings StageDescription StageName", "the deployment makes or changes a stage"),
+		Unhandled:  mapped.Unhandled("DeploymentCanarySettings StageDescription StageName", "the deployment creates or changes a stage"),
 	}
 	update := patched(r, "UpdateDeployment", "Description", plain("Description"))
 	k := r.Kind(update, r.Whole(update))

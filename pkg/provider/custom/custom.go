@@ -123,7 +123,7 @@ func (p *Provider) Delete(ctx context.Context, req provider.Request) (provider.P
 		return provider.Progress{}, provider.NoFinalSnapshot(req, "The handler of a custom resource")
 	}
 	if _, ok := req.Previous[serviceToken].(string); !ok {
-		return provider.Progress{Skipped: "its record names no handler that could be asked to delete it", Done: true}, nil
+		return provider.Progress{Skipped: "its state names no handler that could delete it", Done: true}, nil
 	}
 	progress, err := p.begin(ctx, req, requestDelete)
 	return unlessDeleted(req, progress, err)
@@ -186,7 +186,7 @@ func responseKey(req provider.Request) string {
 // begin makes the first move of a request: it may have been made before, by a process that has died.
 func (p *Provider) begin(ctx context.Context, req provider.Request, requestType string) (provider.Progress, error) {
 	if !provider.IsCustom(req.Type) {
-		return provider.Progress{}, &provider.Error{Kind: provider.KindUnsupported, Code: "NotCustom", Message: req.Type + " is no custom resource"}
+		return provider.Progress{}, &provider.Error{Kind: provider.KindUnsupported, Code: "NotCustom", Message: req.Type + " is not a custom resource"}
 	}
 	if done, found, err := p.answered(ctx, req, requestType); found || err != nil {
 		return done, err
@@ -223,7 +223,7 @@ func (p *Provider) wait(req provider.Request, at handle) (provider.Progress, err
 		return provider.Progress{}, &provider.Error{
 			Kind: provider.KindTimeout, Code: "ResponseURLEnded",
 			Message: fmt.Sprintf("the handler had not responded to the %s request when the URL for its response ended, after %s, with the credentials that had signed it. "+
-				"What it answers later is lost; its log tells what it has done. Deploy with credentials that last longer", at.Request, at.Until.Sub(at.Since).Round(time.Second)),
+				"A later response is lost; its log shows what it has done. Deploy with credentials that last longer", at.Request, at.Until.Sub(at.Since).Round(time.Second)),
 		}
 	}
 	if now.Sub(at.Since) >= limit {

@@ -131,7 +131,7 @@ func (p *Provider) request(ctx context.Context, req provider.Request, requestTyp
 		url, err = p.Responses.URL(ctx, responseKey(req))
 	}
 	if err != nil {
-		return nil, until, &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Code: "NoResponseURL", Message: "the URL for the handler's response could not be made", Err: err}
+		return nil, until, &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Code: "NoResponseURL", Message: "the URL for the handler's response could not be created", Err: err}
 	}
 	message, err = payload(req, requestType, url)
 	return message, until, err

@@ -43,7 +43,7 @@ func parseResponse(body []byte) (response, error) {
 	}
 	var r response
 	if err := format.Unmarshal(body, &r); err != nil {
-		return response{}, unusable("it is no JSON object of the documented form")
+		return response{}, unusable("it is not a JSON object of the documented form")
 	}
 	return r, nil
 }

@@ -58,7 +58,7 @@ func (m *machine[C]) Update(ctx context.Context, req provider.Request) (provider
 // Delete implements provider.Provider.
 func (m *machine[C]) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	if req.FinalSnapshot != "" && !m.kind.Snapshots {
-		return provider.Progress{}, provider.NoFinalSnapshot(req, "Its direct provider")
+		return provider.Progress{}, provider.NoFinalSnapshot(req, "Its SDK provider")
 	}
 	pos := position{Operation: opDelete, Phase: phaseDelete, ID: req.PhysicalID}
 	if m.kind.Prepare != nil {

@@ -33,7 +33,7 @@ func (m *machine[C]) untaggable(c *Call[C], pos *position, failure *provider.Err
 		return nil
 	}
 	refused := *failure
-	refused.Message = fmt.Sprintf("%s: whoever makes a %s needs %s, because %s", strings.TrimRight(failure.Message, ". "), c.Type, taggingAction(failure), why)
+	refused.Message = fmt.Sprintf("%s: the role that creates a %s needs %s, because %s", strings.TrimRight(failure.Message, ". "), c.Type, taggingAction(failure), why)
 	return &refused
 }
 

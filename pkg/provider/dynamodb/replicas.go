@@ -113,7 +113,7 @@ func putReplica(ctx context.Context, c *call, region string) error {
 	case err != nil:
 		return err
 	case states[region] == "" && c.Noted("create "+region) != "" && c.Since("missing "+region) > 2*time.Minute:
-		return direct.Broken("the replica in " + region + " was not made")
+		return direct.Broken("the replica in " + region + " was not created")
 	case states[region] == "":
 		return changeReplica(ctx, c, "create "+region, types.ReplicationGroupUpdate{Create: &action})
 	case states[region] != types.ReplicaStatusActive:

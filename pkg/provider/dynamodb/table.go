@@ -45,7 +45,7 @@ func table() direct.Kind[*dynamodb.Client] {
 			direct.TagsBy((*dynamodb.Client).TagResource, (*dynamodb.Client).UntagResource, "ResourceArn", func(c *call) *string { return aws.String(tableARN(c)) }),
 		},
 		Unhandled: map[string]string{
-			"ImportSourceSpecification": "a table that is made from data is made by another call",
+			"ImportSourceSpecification": "a table that is imported from data is created by another call",
 			"VectorIndexes":             "rare",
 		},
 		Delete: direct.CallByID((*dynamodb.Client).DeleteTable, "TableName"),

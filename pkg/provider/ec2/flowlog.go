@@ -32,7 +32,7 @@ func flowLog() direct.Kind[*ec2.Client] {
 				return "", err
 			}
 			if len(out.FlowLogIds) == 0 {
-				return "", cmp.Or(flowLogRefusal(out.Unsuccessful), direct.Broken("no flow log was made"))
+				return "", cmp.Or(flowLogRefusal(out.Unsuccessful), direct.Broken("no flow log was created"))
 			}
 			return out.FlowLogIds[0], nil
 		},

@@ -44,7 +44,7 @@ func cluster() mapped.Kind {
 		case "ACTIVE":
 			return direct.Settled, nil
 		case "FAILED":
-			return direct.NotYet, direct.Broken("what the cluster's capacity providers need could not be made")
+			return direct.NotYet, direct.Broken("the resources that the cluster's capacity providers need could not be created")
 		}
 		return direct.NotYet, cmp.Or(err, alive(ctx, c, described))
 	}

@@ -76,7 +76,7 @@ func suspectKeys(ctx context.Context, c *call) (direct.Found, error) {
 	for _, k := range out.AccessKeyMetadata {
 		keys = append(keys, aws.ToString(k.AccessKeyId)+" of "+aws.ToTime(k.CreateDate).UTC().Format(time.RFC3339))
 	}
-	return direct.Found{}, secretLost("a call that got no answer may have made a key whose secret nobody has; the user has " + strings.Join(keys, " and ") +
+	return direct.Found{}, secretLost("a request without a response may have created a key whose secret is lost; the user has " + strings.Join(keys, " and ") +
 		": if one is of this deploy's time, remove it with `aws iam delete-access-key`, then repeat the command")
 }
 

@@ -145,7 +145,7 @@ func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	case err != nil:
 		return direct.NotYet, err
 	case out.State == types.StateFailed:
-		return direct.NotYet, failed(string(out.StateReasonCode), out.StateReason, "the function could not be made")
+		return direct.NotYet, failed(string(out.StateReasonCode), out.StateReason, "the function could not be created")
 	case !created && out.LastUpdateStatus == types.LastUpdateStatusFailed:
 		return direct.NotYet, failed(string(out.LastUpdateStatusReasonCode), out.LastUpdateStatusReason, "the function could not be updated")
 	case out.State == types.StatePending || out.LastUpdateStatus == types.LastUpdateStatusInProgress:

@@ -66,10 +66,10 @@ func layerVersion() direct.Kind[*client] {
 func layerOf(arn string) (layer string, number int64, err error) {
 	i := strings.LastIndexByte(arn, ':')
 	if i < 0 || strings.Count(arn, ":") != 7 {
-		return "", 0, direct.Invalid("the physical id is not the ARN of a layer version")
+		return "", 0, direct.Invalid("the physical ID is not the ARN of a layer version")
 	}
 	if number, err = strconv.ParseInt(arn[i+1:], 10, 64); err != nil {
-		return "", 0, direct.Invalid("the physical id is not the ARN of a layer version")
+		return "", 0, direct.Invalid("the physical ID is not the ARN of a layer version")
 	}
 	layer = arn[:i]
 	return layer[strings.LastIndexByte(layer, ':')+1:], number, nil

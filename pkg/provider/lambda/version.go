@@ -41,7 +41,7 @@ func version() direct.Kind[*client] {
 		Delete: func(ctx context.Context, c *call) error {
 			function, number := versionOf(c)
 			if _, err := strconv.Atoi(number); err != nil {
-				return direct.Invalid("the physical id is not that of a published version") // without a number the call deletes the function
+				return direct.Invalid("the physical ID is not that of a published version") // without a number the call deletes the function
 			}
 			_, err := c.Client.DeleteFunction(ctx, &lambda.DeleteFunctionInput{FunctionName: &function, Qualifier: &number})
 			return err
@@ -109,7 +109,7 @@ func versionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	case err != nil:
 		return direct.NotYet, err
 	case out.State == types.StateFailed:
-		return direct.NotYet, failed(string(out.StateReasonCode), out.StateReason, "the version could not be made")
+		return direct.NotYet, failed(string(out.StateReasonCode), out.StateReason, "the version could not be created")
 	case out.State == types.StatePending:
 		return direct.NotYet, nil
 	}

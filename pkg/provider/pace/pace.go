@@ -102,7 +102,7 @@ func (b *Buckets) wait(ctx context.Context, l lane) error {
 	case delay > MaxWait:
 		return &provider.Error{
 			Kind: provider.KindThrottled, Code: CodeHeldBack, RetryAfter: delay, Undecided: true,
-			Message: fmt.Sprintf("%s has asked to slow down, and other calls to it come first", l.service),
+			Message: fmt.Sprintf("%s is throttling requests, and other calls to it come first", l.service),
 		}
 	}
 	return b.Clock.Sleep(ctx, delay)

@@ -41,7 +41,7 @@ func upgraded(c *call, live string) (direct.Level, error) {
 	case c.Since(idle) < upgradePatience:
 		return direct.Usable, nil
 	}
-	return direct.NotYet, direct.Broken("the database still has version " + live + ": its events in RDS tell why it was not upgraded")
+	return direct.NotYet, direct.Broken("the database still has version " + live + ": its events in RDS show why it was not upgraded")
 }
 
 // major is the major version of a cluster's engine: "16" of PostgreSQL, "8.0" of MySQL.

@@ -26,7 +26,7 @@ func bucket() direct.Kind[*s3.Client] {
 		Unhandled: map[string]string{
 			"AbacStatus":                       "rare, and no default to go back to while policies rely on it",
 			"AnalyticsConfigurations":          "rare",
-			"BucketNamePrefix":                 "the service makes the name up",
+			"BucketNamePrefix":                 "the service generates the name",
 			"BucketNamespace":                  "names with a suffix of the account's own",
 			"IntelligentTieringConfigurations": "rare",
 			"MetadataConfiguration":            "tables in another service",

@@ -53,7 +53,7 @@ func value(ctx context.Context, c *call) (*string, error) {
 func complete(template, key, password string) (string, error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(template), &fields); err != nil || fields == nil {
-		return "", direct.Invalid("SecretStringTemplate is no JSON object")
+		return "", direct.Invalid("SecretStringTemplate is not a JSON object")
 	}
 	if _, given := fields[key]; given {
 		fields[key] = encoded(password)

@@ -94,7 +94,7 @@ const (
 // eventOf is what the handler is invoked with.
 func eventOf(req provider.Request, requestType string) (sandbox.CustomResourceEvent, error) {
 	if !provider.IsCustom(req.Type) {
-		return sandbox.CustomResourceEvent{}, &provider.Error{Kind: provider.KindUnsupported, Code: "NotCustom", Message: req.Type + " is no custom resource"}
+		return sandbox.CustomResourceEvent{}, &provider.Error{Kind: provider.KindUnsupported, Code: "NotCustom", Message: req.Type + " is not a custom resource"}
 	}
 	props := req.Properties
 	if requestType == requestDelete {

@@ -75,7 +75,7 @@ func createCondition(ctx context.Context, c *call) (string, error) {
 		if c.Since("idle") < time.Minute {
 			return "", direct.ErrWait
 		}
-		return "", direct.Broken("CloudFormation has not made the wait condition", s.StackStatusReason)
+		return "", direct.Broken("CloudFormation has not created the wait condition", s.StackStatusReason)
 	}
 	return "", amend(ctx, c, s, func(resources, outputs object) {
 		resources[name] = object{"Type": c.Type, "Properties": direct.Filled(c.Given("Count", "Timeout"), object{"Handle": object{"Ref": handleID}})}

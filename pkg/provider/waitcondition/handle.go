@@ -69,7 +69,7 @@ func createHandle(ctx context.Context, c *call) (string, error) {
 		return "", cmp.Or(err, direct.ErrWait)
 	case output(s, handleID) == nil:
 		_, err = c.Client.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: s.StackId})
-		return "", cmp.Or(err, direct.Broken("CloudFormation has not made the handle", s.StackStatusReason))
+		return "", cmp.Or(err, direct.Broken("CloudFormation has not created the handle", s.StackStatusReason))
 	default:
 		return *output(s, handleID), nil
 	}

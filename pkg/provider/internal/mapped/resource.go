@@ -102,7 +102,7 @@ func (r *Resource) create(ctx context.Context, c *Call, properties []string) (st
 	if id := fill(r.ID, c, out); id != "" {
 		return id, nil
 	}
-	return "", errors.New("the answer to " + r.Create + " does not say what was made")
+	return "", errors.New("the response to " + r.Create + " does not say what was created")
 }
 
 // named is the call of a create: without an id, and with a name. Lower-case letters and digits are what all services take.

@@ -35,7 +35,7 @@ func Orphan(ctx context.Context, s *task.Session) error {
 	var refused diag.Diagnostics
 	for _, name := range names.Sorted(o.met) {
 		if !o.met[name] {
-			refused = append(refused, root.Refusal(name, "the record has no resource "+name, "`slipway state show "+root.Name+"` lists the logical IDs.")...)
+			refused = append(refused, root.Refusal(name, "the state has no resource "+name, "`slipway state show "+root.Name+"` lists the logical IDs.")...)
 		}
 	}
 	if len(refused) > 0 {
@@ -44,7 +44,7 @@ func Orphan(ctx context.Context, s *task.Session) error {
 	if len(o.declared) > 0 {
 		s.Note(diag.Diagnostic{
 			Severity: diag.Warning, Stack: root.Name, Summary: "the app still has " + strings.Join(o.declared[:min(len(o.declared), 10)], ", "),
-			Next: "Remove what was orphaned from the app, or the next deploy creates it anew.",
+			Next: "Remove the orphaned resources from the app, or the next deploy creates them again.",
 		})
 	}
 	s.Report = o.report

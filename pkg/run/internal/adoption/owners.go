@@ -126,7 +126,7 @@ func (a *Adopter) notCloudFormations(ctx context.Context, d *drafting.Draft, r *
 	stack, err := service.Owner(ctx, r.ResourceType, physical.Text(ref))
 	refused, err := stored.Refusal(err)
 	if len(refused) > 0 {
-		a.session.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it can't be told whether a stack of CloudFormation has these resources too", Detail: refused[0].Summary})
+		a.session.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it could not be checked whether a CloudFormation stack has these resources too", Detail: refused[0].Summary})
 	}
 	if stack == "" {
 		return err

@@ -24,7 +24,7 @@ func (q *search) record(f *found) (*state.Resource, error) {
 	r.SetResolved(q.plain)
 	if provider.IsCustom(r.ResourceType) && len(q.want.Read) > 0 {
 		r.UnsettledProperties = []string{"ServiceToken"}
-		q.warn("", "what "+q.want.LogicalID+" has answered can't be read", "the next deploy sends its handler an Update, and updates what reads the answer")
+		q.warn("", "what "+q.want.LogicalID+" has returned can't be read", "the next deploy sends its handler an Update, and updates the resources that read its response")
 	}
 	for _, name := range q.want.Unknown {
 		if !q.fixed(name) {
@@ -37,7 +37,7 @@ func (q *search) record(f *found) (*state.Resource, error) {
 			}
 		}
 		if len(awaited) > 0 {
-			refused := q.refusal("the next deploy would replace it: "+name+" is made from "+strings.Join(awaited, ", ")+", which is not known", "Import that too, or write the value into the app.")
+			refused := q.refusal("the next deploy would replace it: "+name+" is derived from "+strings.Join(awaited, ", ")+", which is not known", "Import that too, or write the value into the app.")
 			refused[0].Path = "Properties." + name
 			return nil, refused
 		}

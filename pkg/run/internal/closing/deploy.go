@@ -106,7 +106,7 @@ func (c Closer) reportOutputs(ctx context.Context, h *runlog.Header, req request
 	}
 	if err := c.Reports.Deployed(ctx, req, h.RunID, outputs); err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the outputs could not be reported to whoever has asked for the run", Detail: err.Error(),
+			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the outputs could not be reported to the caller", Detail: err.Error(),
 		})
 	}
 }

@@ -57,7 +57,7 @@ func (c Closer) undone(ctx context.Context, h *runlog.Header, ops map[string]run
 			clean = false
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 				Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: planned.LogicalID,
-				Summary: "the rollback could not undo what was done to " + planned.LogicalID,
+				Summary: "the rollback could not revert the change of " + planned.LogicalID,
 			})
 		}
 	}

@@ -152,7 +152,7 @@ func (c Closer) reportGone(ctx context.Context, h *runlog.Header, l *ledger.Ledg
 	for _, err := range problems {
 		if err != nil {
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-				Severity: diag.Warning, Stack: h.Stack.Name, Summary: "cdkd was not told that the stack is gone", Detail: err.Error(),
+				Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the stack could not be removed from cdkd's files", Detail: err.Error(),
 			})
 		}
 	}

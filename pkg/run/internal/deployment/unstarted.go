@@ -18,13 +18,13 @@ const NotStarted = "NotStarted"
 func Because(h runlog.Header, why *runlog.OpError) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Stack: h.Stack.Name, Summary: "the run of stack " + h.Stack.Name + " could not be started; nothing of it was touched",
-		Detail: "its execution " + names.Execution(h) + " was asked for several times, and has never been seen",
+		Detail: "its execution " + names.Execution(h) + " was requested several times, and never started",
 		Next:   "Look at the execution of the deployment, run `slipway doctor`, then deploy again.",
 	}
 	if why == nil || why.Code != NotStarted {
 		return d
 	}
-	d.Detail = "Step Functions refuses it: " + why.Message
+	d.Detail = "Step Functions returned an error: " + why.Message
 	if known := refusalOf(why); known != nil {
 		d.Next = known.next
 	}
@@ -47,11 +47,11 @@ var knownRefusals = []knownRefusal{
 	{"AccessDenied", 3, denied},
 	{"States.Permissions", 3, denied},
 	{"States.TaskFailed", turn.MaxStrikes, "The role of the state machine has to trust states.amazonaws.com: `slipway bootstrap` restores it. Then deploy again."},
-	{"ExecutionLimitExceeded", 3 * turn.MaxStrikes, "The account has as many executions at once as it may: deploy again when others have ended, or ask AWS for a higher quota of open executions."},
+	{"ExecutionLimitExceeded", 3 * turn.MaxStrikes, "The account has reached its quota of open executions. Deploy again when others have ended, or request a higher quota."},
 	{"Throttling", 3 * turn.MaxStrikes, "The account starts more executions than its quota allows: deploy again a little later."},
 	{"ExecutionAlreadyExists", 1, "It has ended before it did anything: look at that execution in Step Functions, then deploy again."},
-	{"StateMachineDeleting", 1, "Somebody is removing the control plane: install it again with `slipway bootstrap`."},
-	{"StateMachineDoesNotExist", 1, "Somebody has removed the control plane: install it again with `slipway bootstrap`."},
+	{"StateMachineDeleting", 1, "The control plane is being removed. Install it again with `slipway bootstrap`."},
+	{"StateMachineDoesNotExist", 1, "The control plane has been removed. Install it again with `slipway bootstrap`."},
 }
 
 // refusalOf returns what is known of the reason that Unstarted has noted, or nil.

@@ -34,7 +34,7 @@ func (a *attachments) to(ctx context.Context, s *task.Session, account, physical
 			}
 		})
 		if found.err = err; err == nil && !whole {
-			found.err = errors.New("what it has may belong to a stack whose record can't be read")
+			found.err = errors.New("its attachments may belong to a stack whose state can't be read")
 		}
 		if a.byAccount == nil {
 			a.byAccount = map[string]attached{}

@@ -153,7 +153,7 @@ func (c *check) stack(ctx context.Context, st *task.Stack) (done bool, err error
 		}
 		for _, look := range seen {
 			if busy {
-				look = look.unchecked("somebody works on the stack")
+				look = look.unchecked("the stack is locked by another run")
 			}
 			c.note(st, at.Index, look)
 		}
@@ -176,7 +176,7 @@ func (c *check) busy(ctx context.Context, st *task.Stack, etag string) (bool, er
 			return false, err
 		}
 	}
-	c.Partial(c.about(st, "", "somebody works on stack "+st.Name+": its drift can't be told", "", "Run the command again when that has ended."))
+	c.Partial(c.about(st, "", "another run has locked stack "+st.Name+", so its drift can't be checked", "", "Run the command again when that has ended."))
 	return true, err
 }
 

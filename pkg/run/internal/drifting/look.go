@@ -77,7 +77,7 @@ func (c *check) look(ctx context.Context, st *task.Stack, id string, subject dri
 	case provider.IsUnsupported(err):
 		return l.unchecked("its type can't be read")
 	case subject.BaselineRefused():
-		return l.unchecked("its import could not tell where it has secrets")
+		return l.unchecked("its import could not determine which properties are secret")
 	case err != nil:
 		l.failed = true
 		return l.unchecked(err.Error())

@@ -41,11 +41,11 @@ func Move(ctx context.Context, s *task.Session) error {
 	case r == nil:
 		return recorded(st, in.From)
 	case !logicalID().MatchString(in.To):
-		return st.Refusal(in.From, fmt.Sprintf("%q is no logical ID", in.To), "A logical ID has up to 255 letters and digits.")
+		return st.Refusal(in.From, fmt.Sprintf("%q is not a valid logical ID", in.To), "A logical ID has up to 255 letters and digits.")
 	case rec.Resources[in.To] != nil || slices.ContainsFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == in.To }):
-		return st.Refusal(in.To, "the record has "+in.To+" already", "Choose another logical ID, or move that resource away first.")
+		return st.Refusal(in.To, "the state has "+in.To+" already", "Choose another logical ID, or move that resource away first.")
 	case task.IsNested(r):
-		return st.Refusal(in.From, "a nested stack can't be renamed: its name is made of its logical ID", "Keep the logical ID in the app, with overrideLogicalId.")
+		return st.Refusal(in.From, "a nested stack can't be renamed, because its name contains its logical ID", "Keep the logical ID in the app, with overrideLogicalId.")
 	}
 	if len(unused) == 1 {
 		rec.Resources[in.To], st.Ledger.Changed = r, true
@@ -61,7 +61,7 @@ func recorded(st *task.Stack, ids ...string) error {
 	var unknown diag.Diagnostics
 	for _, id := range ids {
 		if st.Ledger.Record.Resources[id] == nil {
-			unknown = append(unknown, st.Refusal(id, fmt.Sprintf("the record has no resource %q", id), "`slipway state browse "+st.Name+" resources` lists them.")...)
+			unknown = append(unknown, st.Refusal(id, fmt.Sprintf("the state has no resource %q", id), "`slipway state browse "+st.Name+" resources` lists them.")...)
 		}
 	}
 	return unknown.Err()

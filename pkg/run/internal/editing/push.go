@@ -63,10 +63,10 @@ func wrongMember(id, member, summary, next string) diag.Diagnostic {
 func misfits(rec *state.Record, ref runlog.StackRef) (wrong diag.Diagnostics) {
 	const next = "Correct the file."
 	if rec.StackName != ref.Name {
-		wrong = append(wrong, wrongMember("", "stackName", fmt.Sprintf("the record is of stack %q", rec.StackName), "Push it to that stack."))
+		wrong = append(wrong, wrongMember("", "stackName", fmt.Sprintf("the state is that of stack %q", rec.StackName), "Push it to that stack."))
 	}
 	if rec.Region != "" && state.Region(rec.Region) != state.Region(ref.Region) {
-		wrong = append(wrong, wrongMember("", "region", fmt.Sprintf("the record is of region %q, not of %s", rec.Region, ref.Region), "Leave out --region."))
+		wrong = append(wrong, wrongMember("", "region", fmt.Sprintf("the state is that of region %q, not of %s", rec.Region, ref.Region), "Leave out --region."))
 	}
 	for _, id := range names.Sorted(rec.Resources) {
 		r := rec.Resources[id]
@@ -74,9 +74,9 @@ func misfits(rec *state.Record, ref runlog.StackRef) (wrong diag.Diagnostics) {
 			holds           bool
 			member, summary string
 		}{
-			{logicalID().MatchString(id), "", "that is no logical ID"},
+			{logicalID().MatchString(id), "", "that is not a valid logical ID"},
 			{r.PhysicalID != "", "physicalId", "the resource has no physical ID"},
-			{strings.Contains(r.ResourceType, "::"), "resourceType", "that is no type of a resource"},
+			{strings.Contains(r.ResourceType, "::"), "resourceType", "that is not a valid resource type"},
 			{slices.Contains([]string{"", "sdk", "cc-api"}, r.ProvisionedBy), "provisionedBy", "it must be sdk or cc-api"},
 			{slices.Contains([]string{"", "Delete", "Retain", "RetainExceptOnCreate", "Snapshot"}, r.DeletionPolicy), "deletionPolicy", "there is no such policy"},
 			{slices.Contains([]string{"", "Delete", "Retain", "Snapshot"}, r.UpdateReplacePolicy), "updateReplacePolicy", "there is no such policy"},
@@ -91,16 +91,16 @@ func misfits(rec *state.Record, ref runlog.StackRef) (wrong diag.Diagnostics) {
 
 // departures say why a record is not an edit of the one that stands.
 func departures(stands, rec *state.Record) (wrong diag.Diagnostics) {
-	const again = "Pull the record again and repeat the edit, or pass --force."
+	const again = "Pull the state again and repeat the edit, or pass --force."
 	if rec.StackInstanceID != stands.StackInstanceID {
-		wrong = append(wrong, wrongMember("", "stackInstanceId", "the record is of another life of the stack", again))
+		wrong = append(wrong, wrongMember("", "stackInstanceId", "the state is that of another instance of the stack", again))
 	} else if rec.LastModified != stands.LastModified && len(changedMembers(stands, rec)) > 0 {
-		wrong = append(wrong, wrongMember("", "lastModified", "the record has been written since this one was pulled", again))
+		wrong = append(wrong, wrongMember("", "lastModified", "the state has changed since this file was pulled", again))
 	}
 	unknown := func(id string, members, known map[string]json.RawMessage) {
 		for _, name := range names.Sorted(members) {
 			if known[name] == nil {
-				wrong = append(wrong, wrongMember(id, name, "this member is not known", "Correct its name, or pass --force to keep it."))
+				wrong = append(wrong, wrongMember(id, name, "this field is not known", "Correct its name, or pass --force to keep it."))
 			}
 		}
 	}

@@ -46,10 +46,10 @@ func (r *removal) stack(ctx context.Context, st *task.Stack) error {
 			return st.Refusal("", "stack "+st.Name+" is a resource of another one", "Run `slipway state rm "+st.Name[:i]+" "+st.Name[i+1:]+"`, or pass --force.")
 		}
 		if st.Damage != nil {
-			return st.Refusal("", "the record is damaged: what it holds can't be shown", "Mend it with `slipway state pull` and `slipway state push`, or pass --force.")
+			return st.Refusal("", "the state is damaged, so its resources can't be shown", "Repair it with `slipway state pull` and `slipway state push`, or pass --force.")
 		}
 		if st.Ledger.Protected(false) {
-			return st.Refusal("", "stack "+st.Name+" is protected against termination", "Pass --force if its record is to go all the same.")
+			return st.Refusal("", "stack "+st.Name+" is protected against termination", "Pass --force to remove its state anyway.")
 		}
 		if err := st.Settled(ctx); err != nil {
 			return err

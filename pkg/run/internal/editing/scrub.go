@@ -63,7 +63,7 @@ func Scrub(ctx context.Context, s *task.Session) error {
 	}
 	if s.Report = report; len(report.Edits) > 0 {
 		s.Note(diag.Diagnostic{
-			Severity: diag.Warning, Summary: "earlier versions of the records in the bucket, and old runs, keep these secrets",
+			Severity: diag.Warning, Summary: "earlier versions of the state in the bucket, and old runs, still contain these secrets",
 			Next: "Change the secrets. `slipway gc --runs` deletes old runs.",
 		})
 	}
@@ -97,7 +97,7 @@ func (c *scrubbing) guide(id string) map[string]any {
 func (c *scrubbing) learn(ctx context.Context) error {
 	st, rec := c.stack, c.stack.Ledger.Record
 	if c.wanted.Places == nil {
-		c.Partial(st.Refusal("", "the app does not tell where this stack has secrets", "Scrub it with the app that it was deployed from.")[0])
+		c.Partial(st.Refusal("", "the app does not show where this stack has secrets", "Scrub it with the app that it was deployed from.")[0])
 	}
 	note := func(value, standsFor string) {
 		if len(value) >= distinctive && c.known[value] == "" {
@@ -120,7 +120,7 @@ func (c *scrubbing) learn(ctx context.Context) error {
 			if standsFor != secret.Mask && (err != nil || now.Value != clear) {
 				c.Note(diag.Diagnostic{
 					Severity: diag.Warning, Stack: st.Name, LogicalID: id, Summary: "what was deployed is not what " + standsFor + " comes to now",
-					Next: "If the reference is new in the app, deploy instead: after a scrub it is no change.",
+					Next: "If the reference is new in the app, deploy instead. After a scrub, a deploy sees no change.",
 				})
 			}
 		})
@@ -221,7 +221,7 @@ func (c *scrubbing) resource(ctx context.Context, id string, r *state.Resource) 
 		r.MarkNoEcho(true, len(r.NoEchoAttributeNames) > 0)
 	}
 	if c.redactor.Text(r.PhysicalID) != r.PhysicalID {
-		c.Partial(c.stack.Refusal(id, "its physical ID holds a secret, and has to stay", "Give the resource a name that is no secret.")[0])
+		c.Partial(c.stack.Refusal(id, "its physical ID holds a secret, and has to stay", "Give the resource a name that is not secret.")[0])
 	}
 	return changedMembers(&was, r)
 }

@@ -42,7 +42,7 @@ func (w Writer) export(ctx context.Context, h runlog.Header, events []runlog.Eve
 		})
 	}
 	if err != nil {
-		w.Logger.WarnContext(ctx, "the run's events could not be written beside the record", "run", h.RunID, "error", err)
+		w.Logger.WarnContext(ctx, "the run's events could not be written next to the state", "run", h.RunID, "error", err)
 	}
 }
 

@@ -54,7 +54,7 @@ func (r references) beyond(ctx context.Context, o intrinsic.StackOutput, missing
 	}
 	if a.err != nil && o.RoleARN != "" {
 		missing.Summary = "the output " + name + " of stack " + o.Stack + " in " + o.Region + " can't be read"
-		missing.Next = "See that the stack is there, that its RoleArn trusts who deploys this one, and that it may read the state bucket or describe stacks."
+		missing.Next = "Check that the stack exists, that its RoleArn trusts the role that deploys this one, and that it may read the state bucket or describe stacks."
 	}
 	return nil, diag.Diagnostics{missing}
 }
@@ -121,7 +121,7 @@ func isSecret(v any) bool { return relay.Masked(v) || secret.HasReference(v) }
 
 func staysHome(o intrinsic.StackOutput) error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " is made from a secret, and can't be read with a RoleArn",
+		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " is derived from a secret, and can't be read with a RoleArn",
 		Next: "Share the secret with this account, and refer to it by its ARN.",
 	}}
 }

@@ -36,7 +36,7 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 			o = found[from.output]
 		}
 		if o.Digest == "" {
-			diags = append(diags, NotRelayed(name, "nothing tells whether it has changed"))
+			diags = append(diags, NotRelayed(name, "it is not known whether it has changed"))
 		}
 		if f.hold(name, o); o.Value == nil {
 			f.NoEcho.Kept = append(f.NoEcho.Kept, name)
@@ -48,7 +48,7 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 // NotRelayed is the refusal of what needs a secret of another stack that this deployment does not have.
 func NotRelayed(name, why string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Error, Summary: "the " + strings.Replace(name, ":", " ", 1) + " is made from a NoEcho value, so it was not kept",
+		Severity: diag.Error, Summary: "the " + strings.Replace(name, ":", " ", 1) + " is derived from a NoEcho value, so it was not kept",
 		Detail: why,
 		Next:   "Deploy its stack together with this one, with that value; or take a dynamic reference to a secret.",
 	}

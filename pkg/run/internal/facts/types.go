@@ -51,8 +51,8 @@ func describe(ctx context.Context, source Registry, in runlog.StackRef, name str
 	document, err := source.TypeSchema(ctx, in.Account, in.Region, name)
 	if err != nil {
 		d := &diag.Diagnostic{
-			Summary: "unknown resource type " + name + ", and the account can't be asked for it", Detail: err.Error(),
-			Next: "Correct the type, or allow cloudformation:DescribeType to whoever the stack is deployed as.",
+			Summary: "unknown resource type " + name + ", and it can't be looked up in the account's registry", Detail: err.Error(),
+			Next: "Correct the type, or allow cloudformation:DescribeType for the role that deploys the stack.",
 		}
 		if near := schema.Suggest(name); len(near) > 0 {
 			d.Detail += "; did you mean " + strings.Join(near, " or ") + "?"

@@ -66,7 +66,7 @@ func (g Gatherer) ruleAttributes(ctx context.Context, s request.Stack, t *templa
 				return nil, diag.Diagnostics{{
 					Severity: diag.Error, Stack: s.Name, Path: "Parameters." + a.Parameter,
 					Summary: fmt.Sprintf("%s of what the parameter %s names can't be read", a.Name, a.Parameter), Detail: err.Error(),
-					Next: "A rule of the template asks for it: supply the ID of something that is there and may be read.",
+					Next: "A rule of the template needs it. Pass the ID of a resource that exists and that the role may read.",
 				}}
 			}
 			if values[i] = text; !known {

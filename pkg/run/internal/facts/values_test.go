@@ -20,7 +20,7 @@ func TestWhatIsPublishedAsAMaskIsNotRead(t *testing.T) {
 		got = append(got, d.Summary)
 	}
 	want := []string{
-		"the export b is made from a NoEcho value, so it was not kept", "the output c is made from a NoEcho value, so it was not kept",
+		"the export b is derived from a NoEcho value, so it was not kept", "the output c is derived from a NoEcho value, so it was not kept",
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("refused (-want +got):\n%s", d)

@@ -127,7 +127,7 @@ func formerly(old *cfn.Stack, body []byte) (f state.Former) {
 func (from deployed) check(ctx context.Context, d *drafting.Draft, old *cfn.Stack) error {
 	switch {
 	case d.Ledger.Stands != nil:
-		return d.Refusal("", "stack "+d.Name+" has a record already, beside the stack in CloudFormation", "Destroy it, or drop the record with `slipway state rm`.")
+		return d.Refusal("", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation", "Destroy it, or remove its state with `slipway state rm`.")
 	case old == nil:
 		return d.Refusal("", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")
 	case !old.Steady():

@@ -158,8 +158,8 @@ func (h *handover) step(ctx context.Context, name string, n int, c cfn.Change) (
 }
 
 func (h *handover) foreign(s *cfn.Stack) error {
-	return h.root.Refusal("", "somebody else has deployed CloudFormation's stack "+s.Name+" meanwhile",
-		"If it has the resources, drop Slipway's record with `slipway state rm "+h.root.Name+" --force`.")
+	return h.root.Refusal("", "someone else has deployed CloudFormation's stack "+s.Name+" meanwhile",
+		"If it has the resources, remove Slipway's state with `slipway state rm "+h.root.Name+" --force`.")
 }
 
 // finish gives the stack the app's own template.
@@ -169,7 +169,7 @@ func (h *handover) finish(ctx context.Context, name string, c cfn.Change, family
 	case err != nil, s.Busy():
 		return false, err
 	case s == nil:
-		return false, h.root.Refusal("", "somebody has deleted CloudFormation's stack "+c.Stack, "Keep the stack with --abort.")
+		return false, h.root.Refusal("", "someone has deleted CloudFormation's stack "+c.Stack, "Keep the stack with --abort.")
 	case reached == 0 && s.Steady():
 		return true, nil
 	case !h.memo.Done["policies"] && s.Steady():
@@ -194,7 +194,7 @@ func dropPolicies(ctx context.Context, family []*task.Stack) (done bool, err err
 				progress, err = p.Delete(ctx, req)
 			}
 			if err != nil {
-				return false, st.Refusal(id, "the policy can't make way for CloudFormation's: "+err.Error(), "")
+				return false, st.Refusal(id, "the policy can't be removed so that CloudFormation can create its own: "+err.Error(), "")
 			}
 			if !progress.Done {
 				return false, nil
@@ -208,7 +208,7 @@ func dropPolicies(ctx context.Context, family []*task.Stack) (done bool, err err
 func (h *handover) takeBack(ctx context.Context, family []*task.Stack) error {
 	if h.mark.Decided {
 		if s, err := h.cfn.Stack(ctx, h.in.Name); err != nil || s != nil {
-			return cmp.Or(err, h.root.Refusal("", "CloudFormation has all resources already", "Finish the export, without --abort. `slipway import --migrate-from-cloudformation` then takes it back.").Err())
+			return cmp.Or(err, h.root.Refusal("", "CloudFormation has all resources already", "Finish the export, without --abort. `slipway import --migrate-from-cloudformation` then returns the stack to Slipway.").Err())
 		}
 	}
 	if h.report(family, false, always(tasks.Aborted)); h.DryRun {
@@ -235,7 +235,7 @@ func (h *handover) takeBack(ctx context.Context, family []*task.Stack) error {
 		setMark(st, nil)
 	}
 	if !h.in.Abort {
-		h.Note(h.root.Refusal("", "the export was taken back", "Run the command again to begin anew.")...)
+		h.Note(h.root.Refusal("", "the export was aborted", "Run the command again to start over.")...)
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func open(ctx context.Context, s *task.Session, command string) (context.Context
 	case h.mark == nil:
 		err = h.root.Settled(ctx)
 	case h.mark.Version != state.HandoverVersion || len(h.mark.Stacks) == 0:
-		err = h.root.Refusal("", "the record's slipwayHandover can't be read by this release", "Finish it with the release that has begun it.")
+		err = h.root.Refusal("", "this release can't read the state's slipwayHandover", "Finish it with the release that has begun it.")
 	case h.mark.Command != command:
 		err = h.mark.Refusal(h.root.Name, diag.Error)
 	}

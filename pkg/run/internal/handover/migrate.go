@@ -42,7 +42,7 @@ func Migrate(ctx context.Context, s *task.Session) error {
 		h.report(family, true, always(tasks.Imported))
 		return nil
 	case h.mark.Decided:
-		refused, err := h.explained(err, "The resources are recorded. Run the command again to retire the old stack, or with --abort.")
+		refused, err := h.explained(err, "The resources are in the state. Run the command again to retire the old stack, or with --abort.")
 		return cmp.Or(err, refused.Err())
 	}
 	refused, err := h.explained(err, "The stack stays with CloudFormation.")
@@ -96,7 +96,7 @@ func (h *handover) retire(ctx context.Context, family []*task.Stack) (bool, erro
 func (h *handover) retain(ctx context.Context, step string, st *task.Stack) (bool, error) {
 	mark := st.Ledger.Record.Handover()
 	if mark == nil || len(mark.Stacks) == 0 {
-		return false, st.Refusal("", "another tool has written the record of stack "+st.Name, "")
+		return false, st.Refusal("", "another tool has written the state of stack "+st.Name, "")
 	}
 	if done, err := h.cfn.Retain(ctx, step, mark.Stacks[0]); !done {
 		return false, err
@@ -107,7 +107,7 @@ func (h *handover) retain(ctx context.Context, step string, st *task.Stack) (boo
 	}
 	ids, err := h.cfn.Resources(ctx, old.ID)
 	if err == nil && digest(ids) != mark.Resources {
-		err = st.Refusal("", "CloudFormation has changed the resources of its stack "+old.Name+" since they were recorded", "")
+		err = st.Refusal("", "CloudFormation has changed the resources of its stack "+old.Name+" since they were imported", "")
 	}
 	return err == nil, err
 }

@@ -164,7 +164,7 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *drafting.Dra
 		case fate(r) == tasks.Exported:
 			var missing string
 			if adopted.Identifier, missing = physical.Identifier(d.Wanted[id].Schema, r); missing != "" {
-				return c, d.Refusal(id, "the record does not tell the "+missing+" that CloudFormation knows it by", "Orphan it and import it again, which reads its attributes.")
+				return c, d.Refusal(id, "the state does not have the "+missing+" that CloudFormation knows it by", "Orphan it and import it again, which reads its attributes.")
 			}
 			own = append(own, adopted)
 		}
@@ -188,7 +188,7 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *drafting.Dra
 	if read := formerly(&cfn.Stack{ID: name, Name: name}, c.Template); read.StackID != "" || cmp.Or(read.StackName, d.Facts.Pseudo.StackName) != d.Facts.Pseudo.StackName {
 		h.Note(diag.Diagnostic{
 			Severity: diag.Warning, Stack: d.Name, Summary: "the template reads AWS::StackId or AWS::StackName, which CloudFormation gives another value",
-			Next: "Write the names that are made of them into the app first.",
+			Next: "Write the names that are derived from them into the app first.",
 		})
 	}
 	return c, err
@@ -202,7 +202,7 @@ func (h *handover) planNested(ctx context.Context, p *exportPlan, parent templat
 	}
 	bucket, folder := bucketOf(physical.Text(parent.Wanted[id].Record.Properties["TemplateURL"]))
 	if bucket == "" {
-		return nil, parent.Refusal(id, "its TemplateURL names no bucket", "Make the nested stack with NestedStack of the CDK.")
+		return nil, parent.Refusal(id, "its TemplateURL names no bucket", "Create the nested stack with NestedStack of the CDK.")
 	}
 	publish := func(body []byte) string {
 		key := fmt.Sprintf("%x.json", sha256.Sum256(body))

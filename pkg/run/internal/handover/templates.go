@@ -147,8 +147,8 @@ func (t templates) valueOf(id string, function any, present map[string]bool) (an
 	}
 	value, marks, err := t.Resolver.ResolveMarked(function, "Properties")
 	if err != nil || len(marks)+len(intrinsic.HasUnknown(value)) > 0 {
-		return nil, t.Refusal(id, "what it makes of "+absent+" is secret or not known, and would have to stand in the template of the import",
-			"Take a dynamic reference for the secret, and deploy that first.")
+		return nil, t.Refusal(id, "the value that it derives from "+absent+" is secret or not known, and the template of the import would have to contain it",
+			"Use a dynamic reference for the secret, and deploy that first.")
 	}
 	if _, none := value.(intrinsic.NoValue); none {
 		return map[string]any{"Ref": "AWS::NoValue"}, nil

@@ -54,7 +54,7 @@ func unknownOrphans(j *state.Journal, orphans []string) diag.Diagnostics {
 		if !known {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, Summary: "the rollback journal says nothing of " + id,
-				Detail: "--orphan names what the rollback is to leave as it is", Next: "Name the resource by its logical id, or leave --orphan out.",
+				Detail: "--orphan names what the rollback is to leave as it is", Next: "Name the resource by its logical ID, or leave --orphan out.",
 			})
 		}
 	}

@@ -228,7 +228,7 @@ func Decode(raw json.RawMessage) (*state.Resource, error) {
 	}
 	r := new(state.Resource)
 	if err := stored.Unmarshal(raw, r); err != nil {
-		return nil, fmt.Errorf("reading the recorded resource: %w", err)
+		return nil, fmt.Errorf("reading a resource's state: %w", err)
 	}
 	return r, nil
 }

@@ -47,7 +47,7 @@ func SetRecords(op *runlog.Op, before, after *state.Resource) error {
 		}
 		raw, err := format.Marshal(r.from)
 		if err != nil {
-			return fmt.Errorf("encoding the record of %s: %w", op.LogicalID, err)
+			return fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 		}
 		*r.to = raw
 	}

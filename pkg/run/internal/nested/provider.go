@@ -192,7 +192,7 @@ func (p Provider) Read(ctx context.Context, req provider.Request) (provider.Snap
 	ref := runlog.StackRef{Account: req.Account, Region: req.Region, Name: name}
 	rec, _, err := p.States.Of(runlog.StateAddress{StackRef: ref, AccountPrefix: acting.Of(ctx).AccountPrefix}).Load(ctx)
 	if state.IsNotFound(err) {
-		return provider.Snapshot{}, &provider.Error{Kind: provider.KindNotFound, Message: "nested stack " + name + " has no record"}
+		return provider.Snapshot{}, &provider.Error{Kind: provider.KindNotFound, Message: "nested stack " + name + " has no state"}
 	}
 	if err != nil {
 		return provider.Snapshot{}, passing(err)

@@ -135,7 +135,7 @@ func (p Provider) template(ctx context.Context, root string, s *request.Stack, o
 		}
 		text, ok := Text(value)
 		if !ok {
-			return &provider.Error{Kind: provider.KindInvalid, Code: Failed, Message: "the parameter " + name + " of nested stack " + s.Name + " is no text"}
+			return &provider.Error{Kind: provider.KindInvalid, Code: Failed, Message: "the parameter " + name + " of nested stack " + s.Name + " is not a string"}
 		}
 		values[name] = text
 	}

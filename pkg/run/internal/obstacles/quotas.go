@@ -49,7 +49,7 @@ func (s *Survey) beyondQuotas(ctx context.Context, v plan.StackView) diag.Diagno
 		switch {
 		case there+len(more) > quotas[typeName]:
 			d.Summary = fmt.Sprintf("the default quota of %d %s would be passed", quotas[typeName], typeName)
-			d.Detail = fmt.Sprintf("there are %d before the stack, which makes %d more", there, len(more))
+			d.Detail = fmt.Sprintf("the account has %d, and the stack creates %d more", there, len(more))
 			d.Next = "See in Service Quotas whether that of account " + v.Account + " is higher."
 		case err != nil:
 			d.Summary, d.Detail = "it is not known how much is left of the quota of "+typeName, err.Error()

@@ -178,7 +178,7 @@ func requestOf(in wave.Operation, op runlog.Op) (provider.Request, *state.Resour
 	}
 	before := new(state.Resource)
 	if err := stored.Unmarshal(in.Before, before); err != nil {
-		return req, nil, fmt.Errorf("reading the record of %s: %w", op.LogicalID, err)
+		return req, nil, fmt.Errorf("reading the state of %s: %w", op.LogicalID, err)
 	}
 	req.Previous, req.Attributes = before.Properties, before.Attributes
 	if in.Attempted != nil {

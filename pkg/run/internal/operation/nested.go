@@ -28,7 +28,7 @@ func unfinished(op runlog.Op, input wave.Operation) (runlog.Op, error) {
 	if len(input.Before) > 0 {
 		before := new(state.Resource)
 		if err := stored.Unmarshal(input.Before, before); err != nil {
-			return op, fmt.Errorf("reading the record of %s: %w", op.LogicalID, err)
+			return op, fmt.Errorf("reading the state of %s: %w", op.LogicalID, err)
 		}
 		if input.Operation.Action == plan.ActionDelete {
 			after = before
@@ -40,7 +40,7 @@ func unfinished(op runlog.Op, input wave.Operation) (runlog.Op, error) {
 	after.UnsettledProperties = []string{"TemplateURL"}
 	raw, err := format.Marshal(after)
 	if err != nil {
-		return op, fmt.Errorf("encoding the record of %s: %w", op.LogicalID, err)
+		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
 	op.Action, op.PhysicalID, op.After = string(plan.ActionUpdate), after.PhysicalID, raw
 	return op, nil

@@ -150,7 +150,7 @@ func (w Worker) clean(ctx context.Context, input wave.Operation, op runlog.Op) {
 			Stack: input.Stack, Region: input.Region, Account: input.Account, LogicalID: op.LogicalID, Type: op.Type, Token: token,
 		})
 		if err != nil {
-			w.Logger.WarnContext(ctx, "what a step has kept for its repetition could not be removed", "operation", op.OpID, "error", err)
+			w.Logger.WarnContext(ctx, "the temporary data of an operation could not be removed", "operation", op.OpID, "error", err)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func (w Worker) succeeded(ctx context.Context, op runlog.Op, input wave.Operatio
 		op.PhysicalID = ""
 		return Failed(op, &provider.Error{
 			Kind: provider.KindFailed, Code: "SameResource",
-			Message: "the service has answered the creation of the replacement with the resource that stands: give it another name",
+			Message: "the service returned the existing resource instead of creating a replacement: give it another name",
 		}), nil
 	}
 	op.Status, op.Reason = runlog.OpSucceeded, p.Warning
@@ -98,7 +98,7 @@ func (w Worker) succeeded(ctx context.Context, op runlog.Op, input wave.Operatio
 	recordBaseline(after, before, input, op, p)
 	raw, err := format.Marshal(after)
 	if err != nil {
-		return op, fmt.Errorf("encoding the record of %s: %w", op.LogicalID, err)
+		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
 	op.PhysicalID, op.After = after.PhysicalID, raw
 	if input.Secrets != nil {
@@ -111,6 +111,6 @@ func (w Worker) succeeded(ctx context.Context, op runlog.Op, input wave.Operatio
 func unsupportedSnapshot(op runlog.Op) *provider.Error {
 	return &provider.Error{
 		Kind: provider.KindUnsupported, Code: "FinalSnapshot",
-		Message: op.Type + " has no snapshots, and its policy asks for one, so it was not deleted: repeat the command with --skip-final-snapshot to delete it without",
+		Message: op.Type + " has no snapshots, and its policy requires one, so it was not deleted: repeat the command with --skip-final-snapshot to delete it without",
 	}
 }

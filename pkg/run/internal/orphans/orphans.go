@@ -94,7 +94,7 @@ func (a *Adoption) Release(changes []diff.Change, orphans []state.Orphan) bool {
 			if o.LogicalID == c.LogicalID {
 				a.Fates = slices.DeleteFunc(a.Fates, func(f Fate) bool { return f.means(o) })
 				a.tried[o.Resource] = true
-				a.keep(o, "what the template wants in its place can't be made of it")
+				a.keep(o, "it can't be updated to match the template")
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func (f Finder) Adoptable(ctx context.Context, s request.Stack, t *template.Temp
 		a.Diags = append(a.Diags, diag.Diagnostic{
 			Severity: diag.Warning, LogicalID: o.LogicalID,
 			Summary: "an orphan of " + o.LogicalID + " is gone",
-			Detail:  fmt.Sprintf("a rollback had left %s %s in AWS; it does not exist any more and is created anew", o.Resource.ResourceType, o.Resource.PhysicalID),
+			Detail:  fmt.Sprintf("a rollback had left %s %s in AWS; it does not exist any more and is recreated", o.Resource.ResourceType, o.Resource.PhysicalID),
 		})
 	}
 	return a, nil
@@ -166,7 +166,7 @@ func stays(stack string, o state.Orphan, why string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
-		Detail:  why, Next: "If nobody needs it, delete it by hand and release it with `slipway state rm " + stack + " " + o.Resource.PhysicalID + "`.",
+		Detail:  why, Next: "If you don't need it, delete it by hand and release it with `slipway state rm " + stack + " " + o.Resource.PhysicalID + "`.",
 	}
 }
 
@@ -203,7 +203,7 @@ func OfDestroy(l *ledger.Ledger, deleteRetained bool) (fates []Fate, deleted []s
 	}
 	for _, o := range l.Stands.Orphans {
 		if !deleteRetained {
-			diags = append(diags, stays(l.Stands.StackName, o, "its policy is Retain; the record of the stack stays too, to name it"))
+			diags = append(diags, stays(l.Stands.StackName, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
 			continue
 		}
 		fates, deleted = append(fates, fateOf(o, Cleaned)), append(deleted, state.OldHalf{LogicalID: o.LogicalID, Resource: o.Resource})

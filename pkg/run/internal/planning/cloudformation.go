@@ -79,7 +79,7 @@ func exportedRefusal(s request.Stack, name string, severity diag.Severity, unrea
 	d := diag.Diagnostic{
 		Severity: severity, Summary: "stack " + s.Name + " was exported to CloudFormation",
 		Detail: "CloudFormation manages its resources in stack " + name + ", and this deploy would create a second copy of them",
-		Next:   "Deploy it with `cdk deploy`, or take it back with `" + migration(s, name) + "`.",
+		Next:   "Deploy it with `cdk deploy`, or return it to Slipway with `" + migration(s, name) + "`.",
 	}
 	if _, err := stored.Refusal(unread); err != nil {
 		return nil, err

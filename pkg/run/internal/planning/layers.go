@@ -35,11 +35,11 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 		_, route, err := planner.Providers.For(res.Type, via[id], provider.Given(res.Type, res.Properties))
 		switch {
 		case provider.IsCustom(res.Type):
-			refuse(id+" can't be made again by another layer", "only its handler can make a custom resource")
+			refuse(id+" can't be recreated with another provider", "only its handler can create a custom resource")
 		case provider.Route(before.ProvisionedBy) == via[id]:
-			refuse(id+" is provisioned by that layer already", "its record says "+before.ProvisionedBy)
+			refuse(id+" already has that provider", "its state says "+before.ProvisionedBy)
 		case err != nil || route != via[id]:
-			refuse(id+" can't be made again by that layer", "there is no "+layers[via[id]]+" for "+res.Type)
+			refuse(id+" can't be recreated with that provider", "there is no "+layers[via[id]]+" for "+res.Type)
 		default:
 			out[id] = string(via[id])
 		}
@@ -61,9 +61,9 @@ func unmatched(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
 		})
 		if !found {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, LogicalID: id, Summary: "there is no " + id + " to make again",
-				Detail: "no selected stack has a resource with this logical id in its template and in its record",
-				Next:   "Look for its logical id: slipway state show STACK.",
+				Severity: diag.Error, LogicalID: id, Summary: "there is no " + id + " to recreate",
+				Detail: "no selected stack has a resource with this logical ID in its template and in its state",
+				Next:   "`slipway state show STACK` lists the logical IDs.",
 			})
 		}
 	}

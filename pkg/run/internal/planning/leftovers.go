@@ -51,7 +51,7 @@ func guardDisplaced(displaced []diff.Change, severity diag.Severity) diag.Diagno
 			diags = append(diags, diag.Diagnostic{
 				Severity: severity, LogicalID: c.LogicalID,
 				Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
-				Detail:  "the template fits an earlier resource, which is taken back; " + c.Leftover + " would be deleted",
+				Detail:  "the template fits an earlier resource, which is used again; " + c.Leftover + " would be deleted",
 				Next:    "Pass --force-stateful-recreation if that is meant, or set UpdateReplacePolicy: Retain to keep both.",
 			})
 		}

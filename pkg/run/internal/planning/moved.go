@@ -83,10 +83,10 @@ func moved(family []*Stack, o request.Options) diag.Diagnostics {
 				}
 				switch {
 				case sharesName(from.gone[i], came):
-					d.Detail = "it would be made anew before the one that is deployed goes, and both have one name"
+					d.Detail = "it would be created before the deployed one is deleted, and both have the same name"
 					d.Next = "Move it with `slipway refactor` first, or give it another name."
 				case from.gone[i].stateful && !o.ForceStatefulRecreation:
-					d.Detail = "it would be made anew, without the data that the one which is deployed holds"
+					d.Detail = "it would be recreated without the data of the deployed one"
 					d.Next = "Move it with `slipway refactor` first, or pass --force-stateful-recreation if that is meant."
 				default:
 					continue

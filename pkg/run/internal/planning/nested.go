@@ -140,7 +140,7 @@ func (n *nestedStack) notifies(properties map[string]any, secrets []secret.Path,
 	if slices.ContainsFunc(secrets, func(p secret.Path) bool { return p[0] == "NotificationARNs" }) {
 		return diag.Diagnostics{{
 			Severity: diag.Error, LogicalID: n.logicalID, Path: "Properties.NotificationARNs",
-			Summary: "the topics of a nested stack can't be made from a secret", Next: "Pass the value as one of its Parameters.",
+			Summary: "the topics of a nested stack can't be derived from a secret", Next: "Pass the value as one of its Parameters.",
 		}}
 	}
 	var known bool
@@ -286,7 +286,7 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 	if child.TemplateKey == "" && !n.urlPending && !req.Options.Lenient {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Stack: strings.TrimSuffix(child.Name, "~"+n.logicalID), LogicalID: n.logicalID, Path: "Properties.TemplateURL",
-			Summary: "the template of the nested stack is not in the cloud assembly", Detail: "its TemplateURL is missing, or is made from a secret",
+			Summary: "the template of the nested stack is not in the cloud assembly", Detail: "its TemplateURL is missing, or is derived from a secret",
 			Next: "Give it the URL of a template in S3, or use NestedStack of the CDK.",
 		}}, nil
 	}

@@ -38,12 +38,12 @@ func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddr
 		return nil
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Summary: "a cdkd run that had lost its lock has overwritten the record",
+		Severity: diag.Warning, Summary: "a cdkd run that had lost its lock has overwritten the state",
 		Detail: fmt.Sprintf("run %s of cdkd began before run %s of Slipway, and saved after it", list.Runs[late].RunID, ours.RunID),
-		Next:   "Look at the plan: it is made from what cdkd has recorded. Let only one of the two work on a stack at a time.",
+		Next:   "Review the plan, which is based on the state that cdkd wrote. Let only one of the two tools work on a stack at a time.",
 	}
 	if lost := planner.unrecorded(ctx, ours.RunID, l.Stands); len(lost) > 0 {
-		d.Detail += "; in no record are now: " + strings.Join(lost, ", ")
+		d.Detail += "; these resources are now in no state: " + strings.Join(lost, ", ")
 		d.Next = "Delete these resources by hand, or import them with cdkd, before you deploy. " + d.Next
 	}
 	return diag.Diagnostics{d}

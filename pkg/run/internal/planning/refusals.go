@@ -24,7 +24,7 @@ func guardStateful(changes []diff.Change, severity diag.Severity) diag.Diagnosti
 			Severity: severity, LogicalID: c.LogicalID,
 			Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
 			Detail:  "a property that can't be changed in place has changed: " + strings.Join(replacingPaths(c), ", "),
-			Next:    "Pass --force-stateful-recreation if that is meant, set UpdateReplacePolicy: Retain, or undo the change.",
+			Next:    "Pass --force-stateful-recreation if that is meant, set UpdateReplacePolicy: Retain, or revert the change.",
 		})
 	}
 	for _, c := range changes {
@@ -70,7 +70,7 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *ledg
 		return diag.Diagnostics{{
 			Severity: severity, Summary: "resources of stack " + s.Name + " are being moved to or from another stack",
 			Detail: "cdkd refactor has begun the move and not finished it",
-			Next:   "Run cdkd refactor again: it finishes the move, or takes it back with --revert.",
+			Next:   "Run cdkd refactor again to finish the move, or with --revert to revert it.",
 		}}, nil
 	}
 	if l.Stands != nil {
@@ -82,7 +82,7 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *ledg
 	}
 	return diag.Diagnostics{{
 		Severity: severity, Summary: fmt.Sprintf("stack %s is deployed under the prefix %s of this bucket", s.Name, prefix),
-		Detail: "two records of one stack would each hold half of its resources",
+		Detail: "the stack would have two states, each with some of its resources",
 		Next:   "Destroy it there, give this stack another name, or use the other prefix.",
 	}}, nil
 }

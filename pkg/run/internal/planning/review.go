@@ -42,7 +42,7 @@ func (planner Planner) judge(ctx context.Context, req request.Request, p *Stack)
 		return nil
 	}
 	if planner.Judge == nil {
-		return diag.Diagnostics{{Severity: diag.Error, Stack: p.View.Stack, Summary: "policies can't be asked here"}}
+		return diag.Diagnostics{{Severity: diag.Error, Stack: p.View.Stack, Summary: "policies can't be evaluated here"}}
 	}
 	diags := planner.Judge(ctx, req.Options.Policies, p.View, p.wanted)
 	for i := range diags {

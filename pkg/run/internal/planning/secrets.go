@@ -68,7 +68,7 @@ func supply(plans []*Stack, earlier *facts.Earlier) diag.Diagnostics {
 	}
 	for _, p := range all {
 		for _, n := range p.needs {
-			s.follow(p, n.Secret, fmt.Sprintf("%s of stack %s has to be written with what is made from it", n.LogicalID, p.View.Stack))
+			s.follow(p, n.Secret, fmt.Sprintf("%s of stack %s has to be written with a value that is derived from it", n.LogicalID, p.View.Stack))
 		}
 		if p.hasWork() {
 			s.run(p, "nested stack "+p.View.Stack+" has changes")

@@ -71,20 +71,20 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	refusal := func(logicalID, summary, detail string) diag.Diagnostics {
 		next := "Run the command again and look at the new plan."
 		if req.Options.WaitForLock > 0 {
-			next += " With --yes a run that has waited for the lock plans anew, whatever the run before it has done."
+			next += " With --yes, a run that has waited for the lock plans again, whatever the run before it has done."
 		}
 		return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, LogicalID: logicalID, Summary: summary, Detail: detail, Next: next}}
 	}
 	var views shown.Views
 	if err := stored.Get(ctx, planner.Objects, stored.ViewsKey(planRun), &views); stored.IsAbsent(err) {
-		return refusal("", "run "+planRun+" has no plan", "it has not come to one, or it is no plan run"), nil
+		return refusal("", "run "+planRun+" has no plan", "it ended without a plan, or it is not a plan run"), nil
 	} else if err != nil {
 		return nil, err
 	}
 	key := names.Stack(s.StackRef)
 	if was, ok := views.Bindings[key]; ok && req.PlanRun != "" && was != p.Binding {
 		return refusal("", "stack "+s.Name+" has changed since its plan was shown",
-			"another run has written its record, or the template or its parameters are others"), nil
+			"another run has written its state, or the template or its parameters have changed"), nil
 	}
 	approved, listed := views.Deletions[key]
 	known := make(map[shown.Deletion]bool, len(approved))

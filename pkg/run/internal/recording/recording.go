@@ -101,7 +101,7 @@ func (r Recorder) checkFirst(ctx context.Context, l *ledger.Ledger, h runlog.Hea
 	}
 	if len(l.Record.Resources) != len(l.Stands.Resources) {
 		if l.StateETag, err = r.States.Of(h.State()).Save(ctx, l.Record, l.StateETag); err != nil {
-			return fmt.Errorf("taking back a part of the record of stack %s: %w", h.Stack.Name, err)
+			return fmt.Errorf("reverting a part of the state of stack %s: %w", h.Stack.Name, err)
 		}
 		l.Stands = l.Record
 		l.Record = ledger.Copy(l.Stands, runlog.StackRef{})
@@ -111,7 +111,7 @@ func (r Recorder) checkFirst(ctx context.Context, l *ledger.Ledger, h runlog.Hea
 	}
 	if l.Empty() {
 		if err := r.States.Of(h.State()).Delete(ctx, l.StateETag); err != nil {
-			return fmt.Errorf("taking back the record of stack %s: %w", h.Stack.Name, err)
+			return fmt.Errorf("reverting the state of stack %s: %w", h.Stack.Name, err)
 		}
 	}
 	return fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
@@ -151,7 +151,7 @@ func (r Recorder) Fold(ctx context.Context, h *runlog.Header, file planning.File
 func Conflict(stack, id string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Stack: stack, LogicalID: id,
-		Summary: "the record of " + id + " was changed by another tool during the run",
-		Next:    "Compare the resource with its record: slipway state show " + stack + ".",
+		Summary: "the state of " + id + " was changed by another tool during the run",
+		Next:    "Compare the resource with its state: slipway state show " + stack + ".",
 	}
 }

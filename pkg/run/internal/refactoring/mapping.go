@@ -23,7 +23,7 @@ func (r *refactoring) mapping(moves []tasks.Move) (map[place]place, error) {
 			continue
 		}
 		if from.recorded() == nil && to.recorded() != nil {
-			r.warn(from, "the record has no "+from.id+", and "+m.To+" is recorded: it is taken to have moved before", "")
+			r.warn(from, "the state has no "+from.id+", and "+m.To+" is in the state, so it is assumed to have moved already", "")
 			continue
 		}
 		if _, twice := mapped[to]; twice || taken[from] {
@@ -66,7 +66,7 @@ func (r *refactoring) check(from, to place) diag.Diagnostics {
 	was, d := from.recorded(), r.drafts[to.stack]
 	switch {
 	case was == nil:
-		return from.stack.Refusal(from.id, "the record has no resource "+from.id, "`slipway state show "+from.stack.Name+"` lists the logical IDs.")
+		return from.stack.Refusal(from.id, "the state has no resource "+from.id, "`slipway state show "+from.stack.Name+"` lists the logical IDs.")
 	case task.IsNested(was):
 		return from.stack.Refusal(from.id, from.id+" is a nested stack", "Move its resources: "+state.NestedStackName(from.stack.Name, from.id)+".ID.")
 	case d == nil || d.Wanted[to.id] == nil:
@@ -78,7 +78,7 @@ func (r *refactoring) check(from, to place) diag.Diagnostics {
 	case was.ResourceType != d.Wanted[to.id].Type:
 		return to.stack.Refusal(to.id, "its Type is "+d.Wanted[to.id].Type+", and "+from.String()+" is "+was.ResourceType, "Correct the mapping.")
 	case from.stack.Account != to.stack.Account || from.stack.Region != to.stack.Region:
-		return to.stack.Refusal(to.id, from.String()+" is in another account or region", "Deploy it anew here.")
+		return to.stack.Refusal(to.id, from.String()+" is in another account or region", "Create it again here.")
 	}
 	return nil
 }

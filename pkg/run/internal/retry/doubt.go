@@ -42,6 +42,6 @@ func Unresolved(perr *provider.Error, doubts int) *provider.Error {
 	if message == "" && perr.Err != nil {
 		message = perr.Err.Error()
 	}
-	failure.Message = fmt.Sprintf("the service has not said %d times in a row what became of the call, so it may have had its effect; the last answer: %s", doubts+1, message)
+	failure.Message = fmt.Sprintf("the outcome of the request was unknown %d times in a row, so it may have had its effect; the last response: %s", doubts+1, message)
 	return &failure
 }

@@ -58,7 +58,7 @@ func (l Log) Journal(ctx context.Context, runID string) (map[string]runlog.Op, e
 func (l Log) Running(ctx context.Context, h runlog.Header) (bool, error) {
 	running, err := l.Executions.Running(ctx, names.Execution(h))
 	if err != nil {
-		return false, fmt.Errorf("asking for the execution of run %s: %w", h.RunID, err)
+		return false, fmt.Errorf("describing the execution of run %s: %w", h.RunID, err)
 	}
 	if !running || l.Locks == nil || h.Status != runlog.StatusClosed || h.Kind != runlog.KindStack {
 		return running, nil

@@ -26,7 +26,7 @@ type Vault struct {
 // ErrNoVault: a NoEcho value can't be kept from being stored.
 var ErrNoVault = diag.Diagnostics{{
 	Severity: diag.Error, Path: "Parameters", Summary: "there is no run vault here, and a NoEcho parameter needs one",
-	Next: "Configure the plane's vault, or take a dynamic reference in place of the parameter.",
+	Next: "Configure the run vault, or use a dynamic reference instead of the parameter.",
 }}
 
 // Digest makes a keyed digest of a value of one stack.

@@ -62,7 +62,7 @@ func (v *Places) fromStacks(m intrinsic.Mark) bool {
 func outdated(id string, m intrinsic.Mark) []Need {
 	needs := make([]Need, len(m.Secrets))
 	for i, name := range m.Secrets {
-		needs[i] = Need{Secret: name, LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."), Why: "what is made from it has changed"}
+		needs[i] = Need{Secret: name, LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."), Why: "a value that is derived from it has changed"}
 	}
 	return needs
 }
@@ -136,21 +136,21 @@ func (v *Places) needed(name, why string) diag.Diagnostic {
 	if v.isNestedOutput(name) {
 		return diag.Diagnostic{
 			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
-			Detail: "it is made from a secret that the nested stack does not have in this deployment, and " + why,
-			Next:   "Change what the secret comes from too, so that it is asked again.",
+			Detail: "it is derived from a secret that the nested stack does not have in this deployment, and " + why,
+			Next:   "Change the source of the secret too, so that it is read again.",
 		}
 	}
 	if v.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
 		d := diag.Diagnostic{
 			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
-			Detail: "the handler of " + id + " calls what it answers secret, so it was not kept, and " + why,
-			Next:   "Change a property of " + id + " too, so that its handler is asked again.",
+			Detail: "the handler of " + id + " returned it with NoEcho, so it was not kept, and " + why,
+			Next:   "Change a property of " + id + " too, so that its handler is invoked again.",
 		}
 		if r := v.Template.Resources[id]; r != nil && !provider.IsCustom(r.Type) {
 			d.Detail, d.Next = "it is a credential, so it was not kept, and "+why, "Change a property of "+id+" too, so that it is read again."
 			if _, once := provider.SecretAttribute(r.Type); once {
-				d.Next = "Raise the Serial of " + id + ": AWS tells the secret of a new key only."
+				d.Next = "Raise the Serial of " + id + ": AWS returns the secret only for a new key."
 			}
 		}
 		return d
@@ -175,7 +175,7 @@ func (v *Places) keeps(name string) bool {
 func SecretWaits(waits []string) error {
 	for _, wait := range waits {
 		if name, ok := strings.CutPrefix(wait, secretPrefix); ok {
-			return diag.Errorf("it reads "+name+", which is secret and is not kept", "refer to the NoEcho parameter that it holds instead; what a custom resource answers is known in the runs in which its handler is asked")
+			return diag.Errorf("it reads "+name+", which is secret and is not kept", "refer to the NoEcho parameter that it contains instead; the response of a custom resource is known only in the runs that invoke its handler")
 		}
 		if name, ok := strings.CutPrefix(wait, facts.KeptPrefix); ok {
 			return diag.Errorf("parameter "+name+" is needed and was not given", "it is a NoEcho parameter, so its value was not kept")

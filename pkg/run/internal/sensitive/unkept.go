@@ -75,7 +75,7 @@ func (v *Places) Echoed(result diff.Result, references map[string][]template.Ref
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, LogicalID: id, Path: ref.Path,
 				Summary: "Fn::GetAtt can't read " + ref.Target + "." + attribute,
-				Detail:  "the value is made from the secret " + source + ", so Slipway does not store it",
+				Detail:  "the value is derived from the secret " + source + ", so Slipway does not store it",
 				Next:    "Refer to " + source + " directly.",
 			})
 		}

@@ -37,7 +37,7 @@ func (s *Turn) endInline(ctx context.Context, planned plan.Operation) (bool, err
 	}
 	if current == nil && planned.Action == plan.ActionUpdate {
 		return true, s.refuse(ctx, planned, diag.Diagnostics{{
-			Severity: diag.Error, LogicalID: planned.LogicalID, Summary: "its record is gone: another tool has removed it during the run",
+			Severity: diag.Error, LogicalID: planned.LogicalID, Summary: "another tool has removed it from the state during the run",
 			Next: "See what still exists in AWS, then deploy again.",
 		}})
 	}

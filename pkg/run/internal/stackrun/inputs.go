@@ -90,7 +90,7 @@ func (s *Turn) resolve(ctx context.Context, planned plan.Operation) (wave.Operat
 	if before != nil {
 		raw, err := format.Marshal(before)
 		if err != nil {
-			return in, fmt.Errorf("encoding the record of %s: %w", planned.LogicalID, err)
+			return in, fmt.Errorf("encoding the state of %s: %w", planned.LogicalID, err)
 		}
 		in.Before = raw
 		in.Route = provider.Route(before.ProvisionedBy)

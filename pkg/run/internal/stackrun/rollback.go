@@ -76,7 +76,7 @@ func (s *Turn) undoInput(ctx context.Context, planned plan.Operation, in *wave.O
 		return err
 	}
 	if was == nil {
-		return fmt.Errorf("the journal has no record of %s from before the run", planned.LogicalID)
+		return fmt.Errorf("the journal does not have the state of %s from before the run", planned.LogicalID)
 	}
 	in.Restore(was)
 	in.Former = undone.Former

@@ -32,7 +32,7 @@ func (s *Turn) restoreSecrets(ctx context.Context, undone runlog.Op, in *wave.Op
 // sent are still known.
 func (s *Turn) takeBack(ctx context.Context, entry plan.Undone, in *wave.Operation) error {
 	if entry.Before == nil {
-		return fmt.Errorf("run %s has no record of %s from before it", s.File.Of, entry.LogicalID)
+		return fmt.Errorf("run %s does not have the earlier state of %s", s.File.Of, entry.LogicalID)
 	}
 	in.Restore(entry.Before)
 	in.Attempted = entry.Attempted

@@ -45,7 +45,7 @@ func Decode(key string, body []byte, v any) error {
 	}
 	if c, ok := v.(Complete); ok {
 		if missing := c.Missing(); missing != "" {
-			return &format.DamagedError{File: key, Reason: "it has no member " + missing}
+			return &format.DamagedError{File: key, Reason: "it has no field " + missing}
 		}
 	}
 	return nil

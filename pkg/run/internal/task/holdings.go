@@ -46,7 +46,7 @@ func (s *Session) Holdings(ctx context.Context, account string, visit func(Holdi
 			}) {
 				continue // the task knows
 			}
-			s.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it can't be told whether stack " + ref.Stack + " has these resources too", Detail: "its record can't be read"})
+			s.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it could not be checked whether stack " + ref.Stack + " has these resources too", Detail: "its state can't be read"})
 			whole = false
 			continue
 		}

@@ -99,7 +99,7 @@ func (r Runner) Settle(ctx context.Context, h runlog.Header) error {
 	}
 	if s.file.Result == "" {
 		err := s.fail(ctx, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the run was interrupted", Detail: "its execution ended before its work did; no record is half changed",
+			Severity: diag.Error, Summary: "the run was interrupted", Detail: "its execution ended before its work did; no state is partly changed",
 			Next: "Run the command again.",
 		}})
 		if err != nil {

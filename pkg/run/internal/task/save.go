@@ -146,8 +146,8 @@ func (s *Session) unchanged(ctx context.Context) ([]*ledger.Ledger, error) {
 		}
 		etag := st.Ledger.StateETag
 		if done := c.Record == nil && etag == "" || c.Record != nil && st.Generation.RunID == s.header.RunID; etag != c.From && !done {
-			return nil, st.Refusal("", "somebody has written the record of stack "+st.Name+" in spite of its lock",
-				"Look at the records of the run's stacks with `slipway state show`, then run the command again.")
+			return nil, st.Refusal("", "another tool has written the state of stack "+st.Name+" in spite of its lock",
+				"Check the state of the run's stacks with `slipway state show`, then run the command again.")
 		}
 		ledgers = append(ledgers, st.Ledger)
 	}

@@ -135,7 +135,7 @@ func (s *Session) Salvage(ctx context.Context, ref runlog.StackRef) (*Stack, err
 			state.Region(cmp.Or(ref.Region, asked.Region)) == state.Region(asked.Region)
 	})
 	if at < 0 {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("the run was not asked to work on stack %q", name), Next: "Name that stack too."}}
+		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("stack %q is not part of the run", name), Next: "Name that stack too."}}
 	}
 	asked := s.Request.Stacks[at]
 	if asked.Name != name {

@@ -100,7 +100,7 @@ func (st *Stack) check(ctx context.Context) error {
 		return nil
 	}
 	if was, shown := s.asked().Seen[key]; shown && was != etag {
-		return st.Refusal("", "the record of stack "+st.Name+" has changed since it was shown", "Run the command again.")
+		return st.Refusal("", "the state of stack "+st.Name+" has changed since it was shown", "Run the command again.")
 	}
 	if s.Planner.Roles != nil {
 		problem, err := s.Planner.Roles.Check(st.Context(ctx), st.Account)
@@ -146,7 +146,7 @@ func (st *Stack) Deployed() error {
 	if st.Ledger.Stands != nil || st.Damage != nil {
 		return nil
 	}
-	return st.Refusal("", fmt.Sprintf("no record of stack %q in %s of account %s", st.Name, st.Region, st.Account), "`slipway state list` shows the stacks that have been deployed.")
+	return st.Refusal("", fmt.Sprintf("no state of stack %q in %s of account %s", st.Name, st.Region, st.Account), "`slipway state list` shows the stacks that have been deployed.")
 }
 
 // Settled refuses a stack in the midst of something that relies on its record as it is.
@@ -168,7 +168,7 @@ func (st *Stack) Settled(ctx context.Context) error {
 	if err != nil || !slices.ContainsFunc(j.Segments, func(seg state.Segment) bool { return len(seg.Operations) > 0 }) {
 		return err
 	}
-	return st.Refusal("", "a deploy of stack "+st.Name+" has failed and was not undone", "Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
+	return st.Refusal("", "a deploy of stack "+st.Name+" has failed and was not rolled back", "Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
 }
 
 // Call returns the provider of a recorded resource, and a request about it. What the provider answers is not masked.

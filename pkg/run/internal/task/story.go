@@ -120,7 +120,7 @@ func (s *Session) closeStories(ctx context.Context) error {
 			h.Result = runlog.ResultSucceeded // what was left is in another stack
 		}
 		if err := s.Planner.Runs.Append(ctx, events.End(h)); err != nil {
-			return fmt.Errorf("telling the end of run %s: %w", h.RunID, err)
+			return fmt.Errorf("reporting the end of run %s: %w", h.RunID, err)
 		}
 		s.runner.Events.Write(ctx, s.ofStack(h, runlog.StackFinished))
 		if of.Changed || of.Counts.Updated > 0 {

@@ -29,7 +29,7 @@ func (c Cancellation) Summary() string {
 func (c Cancellation) Failure() *runlog.Failure {
 	return &runlog.Failure{
 		Summary: c.Summary(),
-		Detail:  "what was in flight was brought to its end and saved; nothing new was begun, and nothing was undone",
+		Detail:  "the operations in flight were finished and saved; no new one was started, and nothing was rolled back",
 	}
 }
 

@@ -52,7 +52,7 @@ func (t *Turn) giveUp(ctx context.Context, op runlog.Op, times int, begun bool) 
 	if begun {
 		op.Error.Code = "Abandoned"
 		op.Error.Message = "the function for this operation died " + strconv.Itoa(times) +
-			" times in the middle of it; see its log, and look in AWS for what it has made"
+			" times in the middle of it; see its log, and look in AWS for what it has created"
 	}
 	if err := t.Put(ctx, op); err != nil {
 		return err

@@ -128,7 +128,7 @@ func (in Operation) Creates() bool {
 // RestoreUndone fills in what an operation sends that takes back an entry of the rollback journal.
 func (in *Operation) RestoreUndone(u plan.Undone) error {
 	if u.Before == nil {
-		return fmt.Errorf("the journal has no record of %s from before the run", u.LogicalID)
+		return fmt.Errorf("the journal does not have the state of %s from before the run", u.LogicalID)
 	}
 	if path := plan.Unrestorable(u.Before); path != "" {
 		return diag.Diagnostics{{
