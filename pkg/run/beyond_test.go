@@ -66,7 +66,7 @@ func TestValuesOfOtherAccountsAndOfCloudFormation(t *testing.T) {
 		"a role for CloudFormation": {value: outputOf("Old", "RoleArn", readerRole), denied: true, want: "read as " + readerRole},
 		"a role for nothing":        {value: outputOf("Shared", "RoleArn", readerRole), denied: true, refusal: "the bucket is denied"},
 		"no role":                   {value: outputOf("Shared", "RoleArn", "reader"), refusal: "not the ARN of a role"},
-		"their secret":              {value: outputOf("Vault", "RoleArn", readerRole), refusal: "made from a secret"},
+		"their secret":              {value: outputOf("Vault", "RoleArn", readerRole), refusal: "derived from a secret"},
 	} {
 		w := newWorld(t, name)
 		w.engine.Facts = abroad{Facts: w, bucket: theirs.objects}

@@ -160,7 +160,7 @@ func TestWhatHasEndedCanNotBeCancelled(t *testing.T) {
 	if _, err := w.settleOnce(w.engine, dead.runID); err == nil {
 		t.Fatal("the janitor has not died")
 	}
-	tooLate(dead, "settled")
+	tooLate(dead, "recovered")
 }
 
 // TestACancellationAtAnyMoment cancels at every store call of every stage: before, in and after waves, while it rolls

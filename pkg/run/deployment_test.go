@@ -211,7 +211,7 @@ func TestAStackThatCannotBeStartedFailsAndSaysWhy(t *testing.T) {
 		detail, next string
 		twice        bool
 	}{
-		"nobody knows why": {run.Refusal{}, "has never been seen", "slipway doctor", false},
+		"nobody knows why": {run.Refusal{}, "never started", "slipway doctor", false},
 		"its role may not": {
 			refusal("AWSStepFunctions", "AccessDeniedException", "User: the role is not authorized to perform: states:StartExecution on resource: "+strings.Repeat("r", 400)+" because no policy allows it"),
 			"StepFunctions.AccessDeniedException: User: the role is not authorized to perform: states:StartExecution", "allow states:StartExecution", true,
@@ -222,7 +222,7 @@ func TestAStackThatCannotBeStartedFailsAndSaysWhy(t *testing.T) {
 		},
 		"there are too many":    {refusal("ExecutionLimitExceeded", "ExecutionLimitExceeded", "Too many"), "ExecutionLimitExceededException: Too many", "quota", false},
 		"it is asked too often": {refusal("AWSStepFunctions", "ThrottlingException", "Rate exceeded"), "ThrottlingException: Rate exceeded", "a little later", false},
-		"the machine is gone":   {refusal("StateMachineDoesNotExist", "StateMachineDoesNotExist", "State Machine Does Not Exist: 'm'"), "Does Not Exist: 'm'", "removed the control plane", false},
+		"the machine is gone":   {refusal("StateMachineDoesNotExist", "StateMachineDoesNotExist", "State Machine Does Not Exist: 'm'"), "Does Not Exist: 'm'", "has been removed", false},
 		"it came to nothing": {
 			run.Refusal{Error: "StepFunctions.ExecutionAlreadyExistsException", Cause: "Execution Already Exists"}, "Execution Already Exists", "that execution", false,
 		},

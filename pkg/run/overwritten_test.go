@@ -9,7 +9,7 @@ import (
 )
 
 func TestARunThatHasLostItsLockIsNoticedByWhatItOverwrites(t *testing.T) {
-	const said = "has overwritten the record"
+	const said = "has overwritten the state"
 	for _, late := range []bool{true, false} {
 		w := newWorld(t)
 		w.deploy(one("Old", topic(object{})))

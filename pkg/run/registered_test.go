@@ -95,7 +95,7 @@ func TestWhatARegisteredTypeDoesNotAllowIsRefused(t *testing.T) {
 	}
 	w, r := registryWorld(t)
 	r.refusal = errors.New("denied")
-	w.failed(w.deploy(one("M", sound)), warns("M", "can't be asked", "denied"), silent("did you mean"))
+	w.failed(w.deploy(one("M", sound)), warns("M", "can't be looked up", "denied"), silent("did you mean"))
 }
 
 func TestAWriteOnlySecretOfARegisteredTypeIsNeededForEveryUpdate(t *testing.T) {

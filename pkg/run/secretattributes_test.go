@@ -83,8 +83,8 @@ func TestAnOutputOfASecretIsMasked(t *testing.T) {
 		says("the export of Plain is left out: its name is derived from the NoEcho parameter Password"))
 	// What is published as a mask can't be read.
 	for refusal, value := range map[string]any{
-		"the export hidden is made from": importOf("hidden"),
-		"the output ":                    object{"Fn::GetStackOutput": object{"StackName": "App", "Region": region, "OutputName": "Whole"}},
+		"the export hidden is derived from": importOf("hidden"),
+		"the output ":                       object{"Fn::GetStackOutput": object{"StackName": "App", "Region": region, "OutputName": "Whole"}},
 	} {
 		w.failed(w.deployStack("Reader", one("R", topic(object{"DisplayName": value}))), says(refusal, "NoEcho"))
 	}

@@ -222,12 +222,12 @@ func TestWhatIsNeverDecidedQuotesTheLastAnswer(t *testing.T) {
 		err  provider.Error
 		want string
 	}{
-		{provider.Error{Message: "slow down", Err: errors.New("429")}, "answer: slow down"},
-		{provider.Error{Err: errors.New("the connection broke")}, "answer: the connection broke"},
-		{provider.Error{}, "answer: "},
+		{provider.Error{Message: "slow down", Err: errors.New("429")}, "response: slow down"},
+		{provider.Error{Err: errors.New("the connection broke")}, "response: the connection broke"},
+		{provider.Error{}, "response: "},
 	} {
 		got := Unresolved(&c.err, MaxDoubts)
-		if got.Kind != provider.KindTimeout || !strings.Contains(got.Message, "not said 21 times") || !strings.HasSuffix(got.Message, c.want) {
+		if got.Kind != provider.KindTimeout || !strings.Contains(got.Message, "unknown 21 times") || !strings.HasSuffix(got.Message, c.want) {
 			t.Errorf("%+v", got)
 		}
 	}

@@ -284,11 +284,11 @@ func TestATaskDoesOnlyWhatWasAdmittedAndShown(t *testing.T) {
 		command runlog.Command
 		asked   request.Task
 	}{
-		`not asked to work on stack "Webs"`:  {tasks.StatePull, request.Task{Input: []byte(`{"stack":"Webs"}`)}},
-		`not asked to work on stack "Web~a/`: {tasks.StatePull, request.Task{Input: []byte(`{"stack":"Web~a/b"}`)}},
-		"can't be read":                      {tasks.DriftAccept, request.Task{Input: []byte(`{"only":["Queue"]}`)}},
-		"Web~Kid has changed since":          {tasks.DriftAccept, request.Task{Seen: map[string]string{"1/us-east-1/Web~Kid": "other"}}},
-		"it has changed since it was shown":  {tasks.DriftAccept, request.Task{Input: []byte(`{"approved":["other"]}`)}},
+		`stack "Webs" is not part of`:       {tasks.StatePull, request.Task{Input: []byte(`{"stack":"Webs"}`)}},
+		`stack "Web~a/b" is not part of`:    {tasks.StatePull, request.Task{Input: []byte(`{"stack":"Web~a/b"}`)}},
+		"can't be read":                     {tasks.DriftAccept, request.Task{Input: []byte(`{"only":["Queue"]}`)}},
+		"Web~Kid has changed since":         {tasks.DriftAccept, request.Task{Seen: map[string]string{"1/us-east-1/Web~Kid": "other"}}},
+		"it has changed since it was shown": {tasks.DriftAccept, request.Task{Input: []byte(`{"approved":["other"]}`)}},
 	} {
 		w := newWorld(t)
 		id := w.submit(c.command, c.asked, 0)
