@@ -50,16 +50,10 @@ type changeFlags struct {
 func (f *changeFlags) register(cmd *cobra.Command, verb string) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
-<<<<<<< HEAD
-		fs.BoolVar(&f.DryRun, "dry-run", false, "stop after the plan is shown")
-		fs.BoolVar(&f.SkipFinalSnapshot, "skip-final-snapshot", false, "delete without the final snapshots that policies ask for")
-		fs.StringSliceVar(&f.CloudControl, "cloud-control", nil, "use Cloud Control instead of SDK providers for these resource `TYPES`: all, or names such as AWS::RDS::*")
-		fs.IntVar(&f.Concurrency, "concurrency", defaultConcurrency, "at most `N` operations of a stack at once")
-=======
 		fs.BoolVar(&f.DryRun, "dry-run", false, "show the plan and stop")
 		fs.BoolVar(&f.SkipFinalSnapshot, "skip-final-snapshot", false, "skip the final snapshots that deletion policies require")
 		fs.IntVar(&f.Concurrency, "concurrency", defaultConcurrency, "run at most `N` operations of a stack at once")
->>>>>>> words
+		fs.StringSliceVar(&f.CloudControl, "cloud-control", nil, "use Cloud Control instead of SDK providers for these resource `TYPES`: all, or names such as AWS::RDS::*")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		durationFlag(fs, &f.WaitForLock, "wait-for-lock", 0, "wait up to `TIME` (such as 10m) for a locked stack; waiting runs go in order of arrival")
