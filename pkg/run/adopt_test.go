@@ -100,8 +100,8 @@ func TestAnAdoptionThatFailsLosesNothing(t *testing.T) {
 	w := orphaned(t)
 	id := w.record("App").Orphans[0].Resource.PhysicalID
 	next := resources(object{"Data": data(object{"DisplayName": "two"}), "Bad": with(topic(object{}), object{"DependsOn": "Data"})})
-	w.failed(w.deploy(next), recorded("Data"))
-	is := w.record("App").Resources["Data"]
+	w.failed(w.deploy(next), recorded(), orphans("Data"))
+	is := w.record("App").Orphans[0].Resource
 	equal(t, id, is.PhysicalID, "Data is %s")
 	equal(t, "one", is.Properties["DisplayName"], "Data has %v")
 }
@@ -126,5 +126,22 @@ func TestADeadAdoptionIsGoneOnWith(t *testing.T) {
 		m.buried()
 		w.succeeded(w.deploy(template), orphans(), recorded("Data", "Reader"))
 		empty(w, w.cloud.steps("create Data"), "Data was made anew: %+v")
+	}
+}
+
+func TestARollbackMakesAnAdoptedOrphanAnOrphanAgain(t *testing.T) {
+	failing := object{"Kept": with(topic(object{}), object{"DeletionPolicy": "Retain"})}
+	bad := with(topic(object{}), object{"DependsOn": "Kept"})
+	w := newWorld(t)
+	for range 2 {
+		w.failed(w.deploy(resources(with(object{"Bad": bad}, failing))), recorded(), orphans("Kept"), lives(1))
+	}
+
+	w = newWorld(t, "in a nested stack")
+	kid, inner := w.nesting(resources(failing), nil, nil)
+	for range 2 {
+		w.failed(w.deployAll(appStack{name: "App", template: resources(object{"Kept": kid, "Bad": bad}), nested: map[string]run.NestedTemplate{"Kept": inner["Kid"]}}), lives(1))
+		rec := w.record("App~Kept")
+		same(w, "its resources and orphans", [2]int{0, 1}, [2]int{len(rec.Resources), len(rec.Orphans)})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/orphans"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -18,6 +19,9 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planni
 	if rolledBack {
 		clean, err := c.undone(ctx, h, ops)
 		if err != nil || !clean {
+			return err
+		}
+		if err := c.revertOrphans(ctx, h, file, file.Orphans, l); err != nil {
 			return err
 		}
 		reason = state.ReasonRollbackClean
@@ -43,6 +47,18 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planni
 		}
 	}
 	return c.States.Of(h.State()).AppendSegment(ctx, seg)
+}
+
+// revertOrphans completes a rollback. No operation adopts an orphan, so no operation of the rollback reverts that.
+func (c Closer) revertOrphans(ctx context.Context, h *runlog.Header, file planning.File, fates []orphans.Fate, l *ledger.Ledger) error {
+	if !orphans.Revert(l, fates, c.Clock.Now()) {
+		return nil
+	}
+	if err := c.Recorder.Save(ctx, l, *h, file.Interim(l)); err != nil {
+		return err
+	}
+	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
+	return nil
 }
 
 // undone reports whether a rollback has undone everything, and warns of what it has not.

@@ -38,6 +38,9 @@ func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.
 		result = runlog.ResultPartial
 	}
 	if result == runlog.ResultSucceeded {
+		if err := c.revertOrphans(ctx, h, file, file.Reverted, l); err != nil {
+			return result, err
+		}
 		if err := c.restorePublished(ctx, h, req, file, l); err != nil {
 			return result, err
 		}

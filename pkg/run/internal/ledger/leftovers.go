@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -37,6 +38,14 @@ func (l *Ledger) Release(r *state.Resource) {
 	if left := slices.DeleteFunc(slices.Clone(l.Record.Orphans), func(o state.Orphan) bool { return Same(o.Resource, r) }); len(left) < len(l.Record.Orphans) {
 		l.Record.Orphans, l.Changed = left, true
 	}
+}
+
+// Orphan turns a resource of the state into an orphan.
+func (l *Ledger) Orphan(id string, now time.Time) {
+	r := l.Record.Resources[id]
+	delete(l.Record.Resources, id)
+	l.addOrphan(id, r, now.UnixMilli())
+	l.Changed = true
 }
 
 // Empty reports whether nothing of a stack is left, in AWS or as something to be remembered.

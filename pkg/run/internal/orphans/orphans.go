@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/template"
 
@@ -194,6 +195,19 @@ func Settle(l *ledger.Ledger, fates []Fate) {
 		l.Record.Orphans = slices.Delete(slices.Clone(l.Record.Orphans), at, at+1)
 		l.Changed = true
 	}
+}
+
+// Revert makes the resources that a deploy has adopted orphans again, once the rest of that deploy is rolled back. It is idempotent,
+// and reports whether it has changed the state.
+func Revert(l *ledger.Ledger, fates []Fate, now time.Time) (changed bool) {
+	for _, f := range fates {
+		r := l.Record.Resources[f.LogicalID]
+		if f.Fate == Adopted && r != nil && f.means(state.Orphan{LogicalID: f.LogicalID, Resource: r}) {
+			l.Orphan(f.LogicalID, now)
+			changed = true
+		}
+	}
+	return changed
 }
 
 // OfDestroy says what a destroy does with orphans: they stay, unless what is retained is to be deleted as well.

@@ -44,6 +44,8 @@ type File struct {
 	StackTags map[string]string `json:"stackTags,omitempty"`
 	// Orphans is what becomes of resources that a rollback has left standing.
 	Orphans []orphans.Fate `json:"orphans,omitempty"`
+	// Reverted are the Orphans of the run Of.
+	Reverted []orphans.Fate `json:"reverted,omitempty"`
 	// Slots are the edits of the state with which resources take over slots, or leave them to other holders.
 	Slots []slots.Edit `json:"slots,omitempty"`
 	// SlotsHeld are the logical IDs that a rollback removes from the state without a call, because their slots have other holders.

@@ -104,7 +104,7 @@ func (planner Planner) restores(ctx context.Context, f *File, s request.Stack, r
 		if err := stored.Get(ctx, planner.Objects, stored.PlanKey(of), &undone); err != nil && !stored.IsAbsent(err) {
 			return err
 		}
-		f.Masked, f.Before = undone.Masked, undone.Before
+		f.Masked, f.Before, f.Reverted = undone.Masked, undone.Before, undone.Orphans
 		return nil
 	}
 	if s.Passed == nil || len(replay.Segments) == 0 {
