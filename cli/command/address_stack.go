@@ -150,7 +150,7 @@ func (env *environment) appForAddresses(ctx context.Context, plane Plane, withRe
 	if opts.Output, err = os.MkdirTemp("", "slipway-synth-"); err != nil {
 		return app, err
 	}
-	defer os.RemoveAll(opts.Output) //nolint:errcheck // it is a temporary directory
+	defer os.RemoveAll(opts.Output)
 	if !withResources {
 		opts.Context = merged(opts.Context, map[string]any{"aws:cdk:bundling-stacks": []any{}})
 	}

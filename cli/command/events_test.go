@@ -12,11 +12,11 @@ func TestEventsOfAStackThatWasNeverDeployedTellWhyItsPlanWasRefused(t *testing.T
 		code int
 		says string
 	}{
-		{[]string{"events", "App"}, exitFailed, `no run of stack "App"`},
+		{[]string{"events", "App"}, exitFailed, `stack "App" has no runs`},
 		{[]string{"deploy", "--yes", "--app", in.app}, exitFailed, "from 60 to 1209600"},
 		{[]string{"events", "App", "--json"}, exitDone, `"type": "RUN_FINISHED"`},
 		{[]string{"events", "App"}, exitDone, "App/Q Properties.MessageRetentionPeriod"},
-		{[]string{"events", "Other"}, exitFailed, `no run of stack "Other"`},
+		{[]string{"events", "Other"}, exitFailed, `stack "Other" has no runs`},
 	} {
 		if text, code := in.execute(c.args...); code != c.code || !strings.Contains(text, c.says) {
 			t.Errorf("%v: exit code %d without %q:\n%s", c.args, code, c.says, text)

@@ -306,7 +306,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		{2, false, "state push App PULLED --yes --force", exitDone, "KeyFunction", 0},
 		{2, false, "state mv App Moved GivenFunction --yes", exitDone, "to GivenFunction", 0},
 		{2, false, "state browse App resources --json", exitDone, "***", 0},
-		{2, false, "events prune App --keep 3 --yes", exitDone, "3 stay", 0},
+		{2, false, "events prune App --keep 3 --yes", exitDone, "3 are kept", 0},
 		{2, false, "gc --runs", exitDone, "0 runs", 0},
 		{3, true, "deploy App --yes VALUES EVENTS", exitFailed, "Refused", 2},
 		{3, false, "deploy App --yes --parameters Round=3", exitFailed, "parameter Given is needed", 2},

@@ -52,7 +52,7 @@ func TestARecordIsEditedLostAndBroughtBack(t *testing.T) {
 
 	k.attended(0, "n\n", "state rm App", "not approved")
 	k.attended(0, "y\n", "state rm App", "App/Jobs", "Done in run")
-	k.does("state pull App", exitFailed, "no record")
+	k.does("state pull App", exitFailed, "has no state")
 	k.does("state push App @/kept.json --yes", exitDone)
 	k.does("deploy --app @ --yes --on-drift fail", exitDone, "4 unchanged")
 }

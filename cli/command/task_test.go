@@ -114,7 +114,7 @@ func TestBadInputChangesNoRecord(t *testing.T) {
 		"drift App --accept --wait-for-lock 3h":  "between 0 and 2h",
 		"deploy --app @ --json --on-drift keep":  "warn, fail or revert",
 		"state pull":                             "needs the name of a STACK",
-		"state pull Nope":                        "no record",
+		"state pull Nope":                        "has no state",
 		"state browse":                           "takes STACK",
 		"state browse App resources Nope":        `no key "resources Nope"`,
 		"state mv App Jobs":                      "takes STACK FROM TO",

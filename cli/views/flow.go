@@ -1,6 +1,8 @@
 package views
 
 import (
+	"strings"
+
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -35,12 +37,11 @@ func (s *Streams) Flow(file string, problems []rollout.Data, asJSON bool) error 
 
 func (s *Streams) flowFailure(what string, d rollout.Data) {
 	problem := diag.Diagnostic{Severity: diag.Error, Summary: what + ": " + d.Error, Path: d.Path()}
-	switch {
-	case d.Reason == "":
-	case s.Verbose:
-		problem.Detail = "reason code " + d.Reason
-	default: // the namespace, such as com.gitlab.cd.reason, means nothing to the reader
-		problem.Detail = "reason code " + lastWord(d.Reason)
+	if code := d.Reason; code != "" {
+		if !s.Verbose { // the namespace of a driver says who has failed, and that of the engine says nothing
+			code = strings.TrimPrefix(strings.TrimPrefix(code, "com.gitlab.cd.reason."), "com.slipway.reason.")
+		}
+		problem.Detail = "reason code " + code
 	}
 	s.Diagnostics(diag.Diagnostics{problem})
 }

@@ -32,13 +32,13 @@ func TestBadMappingsAreRefused(t *testing.T) {
 	}{
 		{resources, `[]`, "must be a JSON object"},
 		{resources, `{"A": "a"`, "line 1"},
-		{resources, `{"A": 1}`, "A must be a text"},
+		{resources, `{"A": 1}`, "A must be a string"},
 		{resources, `{"A": null}`, `"A" needs`},
 		{resources, `{"A": "a", "A": "b"}`, "A is named twice"},
 		{resources, `{"A": "tag:team"}`, "not KEY=VALUE"},
-		{resources, `{"A": "tag:aws:x=y"}`, "AWS's own"},
+		{resources, `{"A": "tag:aws:x=y"}`, "AWS-reserved"},
 		{moves, `null`, "must be a JSON object"},
-		{moves, `{"A.X": 1}`, "A.X must be a text"},
+		{moves, `{"A.X": 1}`, "A.X must be a string"},
 		{moves, `{"X": "Y"}`, "not STACK.ID"},
 		{moves, `{"environments": [{"resource": {}}]}`, `"resource"`},
 	} {

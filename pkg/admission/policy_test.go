@@ -138,7 +138,7 @@ func TestParsePolicyRefuses(t *testing.T) {
 		`[]`: "not a policy",
 		"":   "it is empty",
 		"{\"version\": 1,\n \"rules\": [{'stacks': []}]}": "line 2, column 13: JSON has straight double quotes",
-		"{\"version\": 1,\n \"rules\": 7}":                `line 2, column 11: member "rules" is a JSON number`,
+		"{\"version\": 1,\n \"rules\": 7}":                `line 2, column 11: field "rules" is a JSON number`,
 	} {
 		if _, err := ParsePolicy([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)

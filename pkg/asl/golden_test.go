@@ -89,23 +89,23 @@ func TestTheRunMachine(t *testing.T) {
 
 		{"a refusal", `{"runId":"r-1"}`, map[string][]string{
 			"planner open": {`{"kind":"REFUSED","runId":"r-1"}`},
-		}, "FAILED Slipway.RunFailed The run did not succeed. With the name of this execution, slipway diagnose NAME says why, and slipway console NAME shows it.", nil},
+		}, "FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.", nil},
 
 		{"a run that failed", `{"runId":"r-1","decision":7}`, map[string][]string{
 			"planner next": {done}, "planner close": {`{"result":"FAILED"}`},
-		}, "FAILED Slipway.RunFailed The run did not succeed. With the name of this execution, slipway diagnose NAME says why, and slipway console NAME shows it.", nil},
+		}, "FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.", nil},
 
 		{"failures are retried, caught and settled", `{"runId":"r-1"}`, map[string][]string{
 			"planner open":    {"!Slipway.Unavailable the store does not answer", "!Lambda.TooManyRequestsException", next},
 			"planner next":    {wave(1, bucket), "!Slipway.LockLost the lock is gone"},
 			"provisioner o-1": {"!errorString out of luck"},
 			"janitor settle":  {"!errorString once more", `{"runId":"r-1","settled":false,"seconds":30}`, `{"runId":"r-1","settled":true}`},
-		}, "FAILED Slipway.RunFailed The run did not succeed. With the name of this execution, slipway diagnose NAME says why, and slipway console NAME shows it.", []string{`settle:GENERATED SUCCEEDED {"runId":"r-1","settled":true}`}},
+		}, "FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.", []string{`settle:GENERATED SUCCEEDED {"runId":"r-1","settled":true}`}},
 
 		{"a decision that is not known", `{"runId":"r-1"}`, map[string][]string{
 			"planner open":   {`{"kind":"DANCE","runId":"r-1"}`},
 			"janitor settle": {`{"settled":true}`},
-		}, "FAILED Slipway.RunFailed The run did not succeed. With the name of this execution, slipway diagnose NAME says why, and slipway console NAME shows it.", []string{`settle:GENERATED SUCCEEDED {"settled":true}`}},
+		}, "FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.", []string{`settle:GENERATED SUCCEEDED {"settled":true}`}},
 
 		{"a deployment of assets and stacks", `{"runId":"r-1"}`, map[string][]string{
 			"planner open": {wave(1, `{"kind":"asset","op":"o-1","logicalId":"Code","type":"asset","action":"PUBLISH"}`),
@@ -114,7 +114,7 @@ func TestTheRunMachine(t *testing.T) {
 				wave(3, `{"kind":"cloud","op":"o-3"}`), done},
 			"publisher o-1": {`{}`},
 			"planner close": {`{"result":"SUCCEEDED"}`},
-		}, `SUCCEEDED {"result":"SUCCEEDED"}`, []string{`run:web-deploy-r-2 FAILED Slipway.RunFailed The run did not succeed. With the name of this execution, slipway diagnose NAME says why, and slipway console NAME shows it.`}},
+		}, `SUCCEEDED {"result":"SUCCEEDED"}`, []string{`run:web-deploy-r-2 FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.`}},
 
 		{"a run that cannot be started", `{"runId":"r-1"}`, map[string][]string{
 			"planner open":  {wave(1, `{"kind":"stack","op":"o-1","execution":"no name","childRun":"r-2"}`)},

@@ -121,7 +121,7 @@ func TestIAMIsAskedWhetherTheCallerMayDoWhatADeployNeeds(t *testing.T) {
 		says     []string
 		not      []string
 	}{
-		{"with the callers' policy", []iampolicy.Document{whole}, nil, OK, []string{user + " may do"}, nil},
+		{"with the callers' policy", []iampolicy.Document{whole}, nil, OK, []string{user + " has the permissions"}, nil},
 		{"with a policy that names the caller", []iampolicy.Document{named}, nil, OK, nil, nil},
 		{"with none", []iampolicy.Document{}, nil, Failed, []string{"ssm:GetParameter", "s3:PutObject", "states:StartExecution", "dynamodb:Query", "kms:GenerateDataKey"}, nil},
 		{"when it may not upload", without("Upload"), nil, Failed, []string{"s3:PutObject", "s3:AbortMultipartUpload"}, []string{"ssm:GetParameter", "states:StartExecution", "dynamodb:"}},

@@ -86,8 +86,8 @@ func TestWhatIsNotReadIsNamedWithItsPlace(t *testing.T) {
 		{"two values", "{}\n{}", "line 2, column 1: something follows after the end"},
 		{"Markdown around it", "```json\n{}\n```", "line 1, column 1: there is a Markdown fence"},
 		{"too many levels", strings.Repeat("[", limits.Depth+1), "it nests deeper than 512 levels"},
-		{"another kind of value", "{\"a\":\n \"secret\"}", `line 2, column 9: member "a" is a JSON string`},
-		{"a number where text belongs", "{\"b\": 7331}", `member "b" is a JSON number, which`},
+		{"another kind of value", "{\"a\":\n \"secret\"}", `line 2, column 9: field "a" is a JSON string`},
+		{"a number where text belongs", "{\"b\": 7331}", `field "b" is a JSON number, which`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			text, err := input.JSON([]byte(c.body))
