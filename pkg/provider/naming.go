@@ -84,6 +84,12 @@ var nameRules = map[string]NameRule{
 	},
 	"AWS::Scheduler::Schedule": {Property: "Name", MaxLen: 64},
 	"AWS::Pipes::Pipe":         {Property: "Name", MaxLen: 64},
+
+	"AWS::DAX::Cluster":             {Property: "ClusterName", MaxLen: 20, Lower: true, Letter: true},
+	"AWS::DMS::ReplicationInstance": {Property: "ReplicationInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
+	"AWS::DocDB::DBCluster":         {Property: "DBClusterIdentifier", MaxLen: 63, Lower: true, Letter: true},
+	"AWS::DocDB::DBInstance":        {Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
+	"AWS::Elasticsearch::Domain":    {Property: "DomainName", MaxLen: 28, Lower: true, Letter: true},
 }
 
 // NameRuleOf returns the rule of a type, if Slipway names it.

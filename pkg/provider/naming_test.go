@@ -86,6 +86,12 @@ var serviceRules = map[string]struct{ allowed, reserved string }{
 	"AWS::Cognito::UserPool":                    {`^[\w\s+=,.@-]{1,128}$`, ``},
 	"AWS::ElasticLoadBalancingV2::LoadBalancer": {`^[A-Za-z0-9]([A-Za-z0-9-]{0,30}[A-Za-z0-9])?$`, `(?i)^internal-`},
 	"AWS::ElasticLoadBalancingV2::TargetGroup":  {`^[A-Za-z0-9]([A-Za-z0-9-]{0,30}[A-Za-z0-9])?$`, ``},
+
+	"AWS::DAX::Cluster":             {`^[a-z](-?[a-z0-9])*$`, ``},
+	"AWS::DMS::ReplicationInstance": {`^[a-z](-?[a-z0-9])*$`, ``},
+	"AWS::DocDB::DBCluster":         {`^[a-z](-?[a-z0-9])*$`, ``},
+	"AWS::DocDB::DBInstance":        {`^[a-z](-?[a-z0-9])*$`, ``},
+	"AWS::Elasticsearch::Domain":    {`^[a-z][a-z0-9-]{2,27}$`, ``},
 }
 
 // valid checks a name against what is known of its service.

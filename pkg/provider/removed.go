@@ -7,6 +7,21 @@ import (
 
 // keptWhenRemoved lists, by type, the settings that keep their value when they are removed from a template, as they do in CloudFormation.
 var keptWhenRemoved = map[string]string{
+	// CloudFormation's handlers of these types are not public, and no other source says what they reset.
+	"AWS::DAX::Cluster": "AvailabilityZones Description ParameterGroupName PreferredMaintenanceWindow SecurityGroupIds",
+	"AWS::DMS::ReplicationInstance": `AllocatedStorage AutoMinorVersionUpgrade EngineVersion MultiAZ NetworkType PreferredMaintenanceWindow
+		ReplicationInstanceIdentifier VpcSecurityGroupIds`,
+	"AWS::DocDB::DBCluster": `BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName DeletionProtection ManageMasterUserPassword
+		MasterUserSecretKmsKeyId NetworkType Port PreferredBackupWindow PreferredMaintenanceWindow ServerlessV2ScalingConfiguration StorageType
+		VpcSecurityGroupIds`,
+	"AWS::DocDB::DBInstance": "AutoMinorVersionUpgrade CACertificateIdentifier EnablePerformanceInsights PreferredMaintenanceWindow",
+	"AWS::EC2::ClientVpnEndpoint": `ClientConnectOptions ClientLoginBannerOptions ClientRouteEnforcementOptions Description DevicePostureOptions
+		DisconnectOnSessionTimeout SecurityGroupIds SelfServicePortal SessionTimeoutHours SplitTunnel VpcId VpnPort`,
+	"AWS::Elasticsearch::Domain": `AdvancedOptions AdvancedSecurityOptions CognitoOptions DomainEndpointOptions EBSOptions ElasticsearchClusterConfig
+		EncryptionAtRestOptions NodeToNodeEncryptionOptions SnapshotOptions VPCOptions`,
+	"AWS::FSx::FileSystem":         "LustreConfiguration NetworkType StorageCapacity StorageType",
+	"AWS::LakeFormation::Resource": "HybridAccessEnabled RoleArn WithFederation",
+
 	// Translator.modifyDbInstanceRequest and modifyDbClusterRequest send nothing for them.
 	// https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds
 	"AWS::RDS::DBInstance": `AutoMinorVersionUpgrade BackupRetentionPeriod CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection

@@ -22,7 +22,7 @@ func Service() direct.Set {
 		Name:   "monitoring",
 		New:    NewClient,
 		Errors: errorKinds,
-		Kinds:  []direct.Kind[*cloudwatch.Client]{alarm(), dashboard()},
+		Kinds:  []direct.Kind[*cloudwatch.Client]{alarm(), dashboard(), anomalyDetector()},
 	}
 }
 

@@ -150,6 +150,7 @@ func census() map[string]counting {
 	maps.Copy(all, mappedTypes())
 	maps.Copy(all, computeTypes())
 	maps.Copy(all, others())
+	maps.Copy(all, withoutCloudControl())
 	return all
 }
 

@@ -26,7 +26,7 @@ var unheard = map[string][]string{
 	"put after a read": {
 		"ApiGateway::Stage AccessLogSetting", "ApiGateway::Stage MethodSettings", "AutoScaling::AutoScalingGroup MetricsCollection",
 		"CertificateManager::Certificate DomainValidationOptions.HostedZoneId", "CertificateManager::Certificate DomainValidationOptions.DomainName",
-		"Kinesis::Stream StreamEncryption",
+		"Kinesis::Stream StreamEncryption", "KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption CloudWatchLoggingOption",
 		"DynamoDB::Table StreamSpecification.ResourcePolicy", "DynamoDB::Table StreamSpecification.Tags",
 		"DynamoDB::GlobalTable Replicas.ReplicaStreamSpecification",
 	},

@@ -48,6 +48,7 @@ func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string
 	}
 	maps.Copy(made, plainNetwork(t, cfg))
 	maps.Copy(made, plainLambda(t, cfg))
+	maps.Copy(made, plainFlink(t, cfg))
 	return made
 }
 

@@ -21,6 +21,7 @@ func Service() direct.Set {
 		instance(), launchTemplate(), vpcEndpoint(), networkACL(), networkACLEntry(), volume(),
 		vpc(), subnet(), internetGateway(), gatewayAttachment(), routeTable(), routeTableAssociation(), route(), flowLog(),
 		elasticIP(), natGateway(), securityGroup(), securityGroupIngress(), securityGroupEgress(),
+		routePropagation(), clientVPNEndpoint(), clientVPNAssociation(), interfacePermission(),
 	)
 }
 

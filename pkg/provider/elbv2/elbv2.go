@@ -21,7 +21,7 @@ type (
 
 // Service returns the types.
 func Service() direct.Set {
-	return direct.NewService("elasticloadbalancing", elb.NewFromConfig, errorKinds, loadBalancer(), targetGroup(), listener(), listenerRule())
+	return direct.NewService("elasticloadbalancing", elb.NewFromConfig, errorKinds, loadBalancer(), targetGroup(), listener(), listenerRule(), listenerCertificate())
 }
 
 // errorKinds are the service's own codes.

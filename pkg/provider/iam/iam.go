@@ -15,7 +15,7 @@ type call = direct.Call[*iam.Client]
 
 // Service returns the types.
 func Service() direct.Set {
-	return direct.NewService("iam", iam.NewFromConfig, errorKinds, role(), policy(), managedPolicy(), instanceProfile(), user(), group(), accessKey())
+	return direct.NewService("iam", iam.NewFromConfig, errorKinds, role(), policy(), managedPolicy(), instanceProfile(), user(), group(), accessKey(), userToGroupAddition())
 }
 
 // errorKinds are the service's own codes.

@@ -20,7 +20,9 @@ type (
 
 // Service returns the types.
 func Service() direct.Set {
-	return direct.NewService("rds", rds.NewFromConfig, errorKinds, instance(), cluster(), subnetGroup(), parameterGroup(), clusterParameterGroup())
+	return direct.NewService("rds", rds.NewFromConfig, errorKinds,
+		instance(), cluster(), subnetGroup(), parameterGroup(), clusterParameterGroup(), docDBCluster(), docDBInstance(),
+	)
 }
 
 // errorKinds are the service's own codes.

@@ -17,7 +17,7 @@ import (
 
 // Service returns the types.
 func Service() direct.Set {
-	return direct.NewService("route53", route53.NewFromConfig, errorKinds, hostedZone(), recordSet())
+	return direct.NewService("route53", route53.NewFromConfig, errorKinds, hostedZone(), recordSet(), recordSetGroup())
 }
 
 type (

@@ -29,6 +29,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/firehose"
 	"github.com/slipway-cdk/slipway/pkg/provider/glue"
 	"github.com/slipway-cdk/slipway/pkg/provider/iam"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/dax"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/dms"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/elasticsearch"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/flink"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/fsx"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/lakeformation"
 	"github.com/slipway-cdk/slipway/pkg/provider/kinesis"
 	"github.com/slipway-cdk/slipway/pkg/provider/kms"
 	"github.com/slipway-cdk/slipway/pkg/provider/lambda"
@@ -60,19 +66,25 @@ func All() []direct.Set {
 		codebuild.Service(),
 		cognito.Service(),
 		cognitoidentity.Service(),
+		dax.Service(),
+		dms.Service(),
 		dynamodb.Service(),
 		ec2.Service(),
 		ecr.Service(),
 		ecs.Service(),
 		efs.Service(),
 		elasticache.Service(),
+		elasticsearch.Service(),
 		elbv2.Service(),
 		events.Service(),
 		firehose.Service(),
+		flink.Service(),
+		fsx.Service(),
 		glue.Service(),
 		iam.Service(),
 		kinesis.Service(),
 		kms.Service(),
+		lakeformation.Service(),
 		lambda.Service(),
 		logs.Service(),
 		rds.Service(),

@@ -8,7 +8,7 @@ import "maps"
 //
 // Actions are those of the service authorization reference:
 // https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html
-var direct = joined(basics, applications, compute())
+var direct = joined(basics, applications, compute(), withoutCloudControl())
 
 func joined(parts ...map[string]map[string]string) map[string]map[string]string {
 	all := map[string]map[string]string{}

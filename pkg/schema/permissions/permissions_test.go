@@ -24,6 +24,8 @@ var services = map[string]string{
 	"ssm": "ssm", "stepfunctions": "states",
 	"acm": "acm", "appscaling": "application-autoscaling", "autoscaling": "autoscaling", "cloudfront": "cloudfront", "ecs": "ecs", "efs": "elasticfilesystem",
 	"elasticache": "elasticache", "elbv2": "elasticloadbalancing", "rds": "rds", "route53": "route53", "waitcondition": "cloudformation",
+	"internal/dax": "dax", "internal/dms": "dms", "internal/elasticsearch": "es", "internal/flink": "kinesisanalytics", "internal/fsx": "fsx",
+	"internal/lakeformation": "lakeformation",
 }
 
 // renamed are the operations whose action has another name

@@ -1,0 +1,135 @@
+package cloudwatch
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+const (
+	singleMetric = "SingleMetricAnomalyDetector"
+	metricMath   = "MetricMathAnomalyDetector"
+	// rangeTime is how templates write the times of an excluded range, which are in UTC.
+	rangeTime = "2006-01-02T15:04:05"
+)
+
+// detectorMetric are the properties that name the metric. CloudWatch identifies a detector by them.
+var detectorMetric = []string{"Dimensions", "MetricName", "Namespace", "Stat", singleMetric, metricMath}
+
+func anomalyDetector() direct.Kind[*cloudwatch.Client] {
+	return direct.Kind[*cloudwatch.Client]{
+		Type: "AWS::CloudWatch::AnomalyDetector", Identity: direct.ByName, LookFirst: true, Unmarkable: true,
+		CreateOnly: append([]string{"MetricCharacteristics"}, detectorMetric...),
+		Create: func(ctx context.Context, c *call) (string, error) {
+			return detectorID(c.Properties), putDetector(ctx, c)
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			return direct.LikeAt(ctx, c, detectorID(c.Properties), readDetector)
+		},
+		// PutAnomalyDetector replaces the whole configuration, so one that is removed from the template is removed from the detector.
+		// cdkd has seen that on AWS (cloudwatch-anomaly-detector-provider.ts in https://github.com/go-to-k/cdkd).
+		Facets: []direct.Facet[*cloudwatch.Client]{{Properties: []string{"Configuration"}, Created: true, Put: putDetector}},
+		Read:   readDetector,
+		Delete: func(ctx context.Context, c *call) error {
+			return direct.Err(direct.Submit(ctx, c.Client.DeleteAnomalyDetector, &cloudwatch.DeleteAnomalyDetectorInput{}, knownMetric(c), nil))
+		},
+	}
+}
+
+func knownMetric(c *call) map[string]any {
+	metric := map[string]any{}
+	for _, name := range detectorMetric {
+		if v := c.Known(name); v != nil {
+			metric[name] = v
+		}
+	}
+	return metric
+}
+
+// detectorID is the physical ID that cdkd records: "[account:]namespace:metric:statistic[:dimensions]", or "math:" and a digest.
+func detectorID(properties map[string]any) string {
+	if properties[metricMath] != nil {
+		sum := sha256.Sum256([]byte(direct.Text(properties[metricMath])))
+		return "math:" + hex.EncodeToString(sum[:8])
+	}
+	metric := direct.Filled(properties[singleMetric], properties)
+	id := direct.Text(metric["Namespace"]) + ":" + direct.Text(metric["MetricName"]) + ":" + direct.Text(metric["Stat"])
+	if account := direct.Text(metric["AccountId"]); account != "" {
+		id = account + ":" + id
+	}
+	var dimensions []string
+	list, _ := metric["Dimensions"].([]any)
+	for _, d := range list {
+		dimensions = append(dimensions, direct.Text(direct.Dig(d, "Name"))+"="+direct.Text(direct.Dig(d, "Value")))
+	}
+	if slices.Sort(dimensions); len(dimensions) > 0 {
+		id += ":" + strings.Join(dimensions, ",")
+	}
+	return id
+}
+
+// rewriteRanges returns properties in which change has replaced each time of an excluded range.
+func rewriteRanges(properties map[string]any, change func(text string) string) map[string]any {
+	for _, field := range []string{"StartTime", "EndTime"} {
+		properties = direct.Rewrite(properties, "Configuration/ExcludedTimeRanges/*/"+field, func(v any) any { return change(direct.Text(v)) })
+	}
+	return properties
+}
+
+func putDetector(ctx context.Context, c *call) error {
+	values := rewriteRanges(c.Properties, func(text string) string {
+		if _, err := time.Parse(rangeTime, text); err == nil {
+			return text + "Z"
+		}
+		return text
+	})
+	return direct.Err(direct.Submit(ctx, c.Client.PutAnomalyDetector, &cloudwatch.PutAnomalyDetectorInput{}, values, nil))
+}
+
+func readDetector(ctx context.Context, c *call) (direct.Live, error) {
+	known := knownMetric(c)
+	if len(known) == 0 {
+		return direct.Live{}, direct.Invalid("an anomaly detector can't be read without its metric")
+	}
+	in := cloudwatch.DescribeAnomalyDetectorsInput{AnomalyDetectorTypes: []types.AnomalyDetectorType{types.AnomalyDetectorTypeMetricMath}}
+	if known[metricMath] == nil {
+		metric := direct.Filled(known[singleMetric], known)
+		in = cloudwatch.DescribeAnomalyDetectorsInput{Namespace: new(direct.Text(metric["Namespace"])), MetricName: new(direct.Text(metric["MetricName"]))}
+	}
+	for pages := cloudwatch.NewDescribeAnomalyDetectorsPaginator(c.Client, &in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return direct.Live{}, err
+		}
+		for _, detector := range page.AnomalyDetectors {
+			live := direct.From(c.Type, detector, nil)
+			if !watches(c, live, known) {
+				continue
+			}
+			// CloudWatch returns a single metric in both of its forms, and a template has one.
+			maps.DeleteFunc(live, func(name string, _ any) bool { return slices.Contains(detectorMetric, name) })
+			maps.Copy(live, known)
+			live = rewriteRanges(live, func(text string) string { return strings.TrimSuffix(text, "Z") })
+			return direct.Live{Properties: live, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
+		}
+	}
+	return direct.Live{}, direct.NotFound("anomaly detector", c.PhysicalID)
+}
+
+// watches reports whether a live detector is the one of a metric.
+func watches(c *call, live, metric map[string]any) bool {
+	if metric[metricMath] != nil {
+		return direct.Covers(c.Type, metricMath, live[metricMath], metric[metricMath])
+	}
+	own := c.Account + ":" // CloudWatch may name the account that a template leaves out.
+	return strings.TrimPrefix(detectorID(live), own) == strings.TrimPrefix(detectorID(metric), own)
+}

@@ -1,0 +1,385 @@
+package conformance
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	dms "github.com/aws/aws-sdk-go-v2/service/databasemigrationservice"
+	"github.com/aws/aws-sdk-go-v2/service/dax"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	es "github.com/aws/aws-sdk-go-v2/service/elasticsearchservice"
+	"github.com/aws/aws-sdk-go-v2/service/fsx"
+	"github.com/aws/aws-sdk-go-v2/service/lakeformation"
+	"github.com/aws/smithy-go"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type doc = map[string]any
+
+// standIn keeps resources in memory and describes them with the fields that the SDK documents. Each of its service methods takes the
+// input of a call, typed and as a document, and returns nothing for a call of another service.
+type standIn struct {
+	all []*stored
+	ids int
+}
+
+// stored is a resource of a standIn.
+type stored struct {
+	id     string
+	fields doc
+	tags   map[string]string
+	// steps are applied one at each describe, so that a resource takes a while. A nil step ends the resource.
+	steps []doc
+}
+
+func (s *standIn) id(prefix string) string {
+	s.ids++
+	return fmt.Sprintf("%s0abcdef%010x", prefix, s.ids)
+}
+
+func (s *standIn) add(id string, in, more doc, steps ...doc) *stored {
+	r := &stored{id: id, fields: doc{}, tags: direct.TagsOf(in["Tags"]), steps: steps}
+	r.merge(in, more)
+	s.all = append(s.all, r)
+	return r
+}
+
+// merge sets the fields that are given, at any depth.
+func (r *stored) merge(changes ...doc) {
+	var into func(fields, change doc) doc
+	into = func(fields, change doc) doc {
+		for name, v := range change {
+			if inner, ok := v.(doc); ok {
+				fields[name] = into(direct.Filled(fields[name], nil), inner)
+			} else if v != nil && v != "" {
+				fields[name] = v
+			}
+		}
+		return fields
+	}
+	for _, change := range changes {
+		into(r.fields, change)
+	}
+}
+
+// describe returns the resources whose IDs have a prefix, and that have all of the fields given. Each takes its next step.
+func (s *standIn) describe(prefix string, with doc) (found []any) {
+	for _, r := range slices.Clone(s.all) {
+		if !strings.HasPrefix(r.id, prefix) || !direct.Covers("", "", r.fields, with) {
+			continue
+		}
+		if len(r.steps) > 0 {
+			step := r.steps[0]
+			if r.steps = r.steps[1:]; step == nil {
+				s.remove(r)
+				continue
+			}
+			r.merge(step)
+		}
+		found = append(found, direct.Filled(doc{"Tags": direct.TagModel(r.tags)}, r.fields))
+	}
+	return found
+}
+
+func (s *standIn) remove(r *stored) {
+	s.all = slices.DeleteFunc(s.all, func(other *stored) bool { return other == r })
+}
+
+// respond returns the output of a call from a document.
+func respond[Out any](fields doc) (any, error) {
+	out := new(Out)
+	raw, err := json.Marshal(fields)
+	if err == nil {
+		err = json.Unmarshal(raw, out)
+	}
+	if err != nil {
+		panic(err)
+	}
+	return out, nil
+}
+
+func reject(code string) (any, error) { return nil, &smithy.GenericAPIError{Code: code} }
+
+// on changes the resource that has an ID, or fails with the code missing. change returns the fields of the output.
+func on[Out any](s *standIn, id any, missing string, change func(r *stored) doc) (any, error) {
+	i := slices.IndexFunc(s.all, func(r *stored) bool { return r.id == id })
+	if i < 0 {
+		return reject(missing)
+	}
+	return respond[Out](change(s.all[i]))
+}
+
+// listOr returns the output with a list in a field, or fails with the code missing if the list is empty.
+func listOr[Out any](field string, list []any, missing string) (any, error) {
+	if len(list) == 0 && missing != "" {
+		return reject(missing)
+	}
+	return respond[Out](doc{field: list})
+}
+
+// passing returns a change after which a resource goes through steps.
+func passing(change doc, steps ...doc) func(*stored) doc {
+	return func(r *stored) doc {
+		r.merge(change)
+		r.steps = steps
+		return nil
+	}
+}
+
+func tagging(tags any) func(*stored) doc {
+	return func(r *stored) doc { maps.Copy(r.tags, direct.TagsOf(tags)); return nil }
+}
+
+func untagging(keys []string) func(*stored) doc {
+	return func(r *stored) doc {
+		maps.DeleteFunc(r.tags, func(key, _ string) bool { return slices.Contains(keys, key) })
+		return nil
+	}
+}
+
+func tagsAs(field string) func(*stored) doc {
+	return func(r *stored) doc { return doc{field: direct.TagModel(r.tags)} }
+}
+
+// objects turns a list of IDs into a list of objects with the ID in a field.
+func objects(ids any, field string) any {
+	return direct.Rewrite(doc{"ids": ids}, "ids/*", func(id any) any { return doc{field: id} })["ids"]
+}
+
+func (s *standIn) clientVPN(input any, in doc) (any, error) {
+	const noEndpoint = "InvalidClientVpnEndpointId.NotFound"
+	status := func(code string) doc { return doc{"Status": doc{"Code": code}} }
+	portal := doc{}
+	if in["SelfServicePortal"] == "enabled" {
+		portal["SelfServicePortalUrl"] = "https://self-service.example"
+	}
+	switch typed := input.(type) {
+	case *ec2.CreateClientVpnEndpointInput:
+		id := s.id("cvpn-endpoint-")
+		in = direct.Rewrite(in, "AuthenticationOptions/*/MutualAuthentication", func(v any) any {
+			return doc{"ClientRootCertificateChain": direct.Dig(v, "ClientRootCertificateChainArn")}
+		})
+		in["Tags"], in["ClientVpnEndpointId"] = direct.Dig(in, "TagSpecifications/0/Tags"), id
+		s.add(id, in, portal, status("pending-associate"))
+		return respond[ec2.CreateClientVpnEndpointOutput](doc{"ClientVpnEndpointId": id})
+	case *ec2.DescribeClientVpnEndpointsInput:
+		if len(typed.ClientVpnEndpointIds) == 0 {
+			return listOr[ec2.DescribeClientVpnEndpointsOutput]("ClientVpnEndpoints", s.describe("cvpn-endpoint-", doc{}), "")
+		}
+		return listOr[ec2.DescribeClientVpnEndpointsOutput]("ClientVpnEndpoints", s.describe(typed.ClientVpnEndpointIds[0], doc{}), noEndpoint)
+	case *ec2.ModifyClientVpnEndpointInput:
+		return on[ec2.ModifyClientVpnEndpointOutput](s, in["ClientVpnEndpointId"], noEndpoint, func(r *stored) doc {
+			if r.merge(in, portal); typed.DnsServers != nil {
+				r.fields["DnsServers"] = direct.Dig(in, "DnsServers/CustomDnsServers")
+			}
+			return nil
+		})
+	case *ec2.DeleteClientVpnEndpointInput:
+		return on[ec2.DeleteClientVpnEndpointOutput](s, in["ClientVpnEndpointId"], noEndpoint, passing(status("deleting"), doc{}, nil))
+	case *ec2.AssociateClientVpnTargetNetworkInput:
+		if len(s.describe("cvpn-assoc-", doc{"TargetNetworkId": in["SubnetId"]})) > 0 {
+			return reject("InvalidClientVpnDuplicateAssociationException")
+		}
+		id := s.id("cvpn-assoc-")
+		s.add(id, in, doc{"AssociationId": id, "TargetNetworkId": in["SubnetId"]}, status("associating"), doc{}, doc{}, status("associated"))
+		return respond[ec2.AssociateClientVpnTargetNetworkOutput](doc{"AssociationId": id})
+	case *ec2.DescribeClientVpnTargetNetworksInput:
+		return listOr[ec2.DescribeClientVpnTargetNetworksOutput]("ClientVpnTargetNetworks", s.describe("cvpn-assoc-", doc{"ClientVpnEndpointId": in["ClientVpnEndpointId"]}), "")
+	case *ec2.DisassociateClientVpnTargetNetworkInput:
+		return on[ec2.DisassociateClientVpnTargetNetworkOutput](s, in["AssociationId"], "InvalidClientVpnAssociationIdNotFound", passing(status("disassociating"), doc{}, nil))
+	}
+	return nil, nil
+}
+
+func (s *standIn) interfacePermissions(input any, in doc) (any, error) {
+	const missing = "InvalidPermissionID.NotFound"
+	state := func(code string) doc { return doc{"PermissionState": doc{"State": code}} }
+	switch typed := input.(type) {
+	case *ec2.CreateNetworkInterfacePermissionInput:
+		id := s.id("eni-perm-")
+		r := s.add(id, in, doc{"NetworkInterfacePermissionId": id}, state("pending"), state("granted"))
+		return respond[ec2.CreateNetworkInterfacePermissionOutput](doc{"InterfacePermission": r.fields})
+	case *ec2.DescribeNetworkInterfacePermissionsInput:
+		if ids := typed.NetworkInterfacePermissionIds; len(ids) > 0 {
+			return listOr[ec2.DescribeNetworkInterfacePermissionsOutput]("NetworkInterfacePermissions", s.describe(ids[0], doc{}), missing)
+		}
+		with, fields := doc{}, map[string]string{"aws-account-id": "AwsAccountId", "network-interface-id": "NetworkInterfaceId", "permission": "Permission"}
+		for _, f := range typed.Filters {
+			with[fields[strings.TrimPrefix(*f.Name, "network-interface-permission.")]] = f.Values[0]
+		}
+		return listOr[ec2.DescribeNetworkInterfacePermissionsOutput]("NetworkInterfacePermissions", s.describe("eni-perm-", with), "")
+	case *ec2.DeleteNetworkInterfacePermissionInput:
+		return on[ec2.DeleteNetworkInterfacePermissionOutput](s, in["NetworkInterfacePermissionId"], missing, passing(state("revoking"), nil))
+	}
+	return nil, nil
+}
+
+func (s *standIn) anomalyDetectors(input any, in doc) (any, error) {
+	metric := doc{"Namespace": in["Namespace"], "MetricName": in["MetricName"], "Stat": in["Stat"]}
+	id := "detector " + direct.Text(metric)
+	switch input.(type) {
+	case *cloudwatch.PutAnomalyDetectorInput:
+		s.all = slices.DeleteFunc(s.all, func(r *stored) bool { return r.id == id })
+		s.add(id, in, doc{"SingleMetricAnomalyDetector": direct.Filled(metric, doc{"AccountId": "123456789012"})})
+		return respond[cloudwatch.PutAnomalyDetectorOutput](nil)
+	case *cloudwatch.DescribeAnomalyDetectorsInput:
+		return listOr[cloudwatch.DescribeAnomalyDetectorsOutput]("AnomalyDetectors", s.describe("detector ", metric), "")
+	case *cloudwatch.DeleteAnomalyDetectorInput:
+		return on[cloudwatch.DeleteAnomalyDetectorOutput](s, id, "ResourceNotFoundException", func(r *stored) doc { s.remove(r); return nil })
+	}
+	return nil, nil
+}
+
+func (s *standIn) dms(input any, in doc) (any, error) {
+	const missing, name, arn = "ResourceNotFoundFault", "ReplicationInstanceIdentifier", "ReplicationInstanceArn"
+	status := func(code string) doc { return doc{"ReplicationInstanceStatus": code} }
+	groups := doc{"VpcSecurityGroups": objects(in["VpcSecurityGroupIds"], "VpcSecurityGroupId")}
+	switch typed := input.(type) {
+	case *dms.CreateReplicationInstanceInput:
+		if len(s.describe("", doc{name: in[name]})) > 0 {
+			return reject("ResourceAlreadyExistsFault")
+		}
+		in[arn] = "arn:aws:dms:us-east-1:123456789012:rep:" + strings.ToUpper(s.id("instances"))
+		in["ReplicationInstancePrivateIpAddresses"], in["ReplicationInstancePublicIpAddresses"] = []any{"10.0.0.9"}, []any{"192.0.2.9"}
+		return respond[dms.CreateReplicationInstanceOutput](doc{"ReplicationInstance": s.add(direct.Text(in[arn]), in, groups, status("creating"), doc{}, status("available")).fields})
+	case *dms.DescribeReplicationInstancesInput:
+		field := map[string]string{"replication-instance-arn": arn, "replication-instance-id": name}[*typed.Filters[0].Name]
+		return listOr[dms.DescribeReplicationInstancesOutput]("ReplicationInstances", s.describe("", doc{field: typed.Filters[0].Values[0]}), missing)
+	case *dms.ModifyReplicationInstanceInput:
+		// The change is pending while the instance is still described as available.
+		return on[dms.ModifyReplicationInstanceOutput](s, in[arn], missing, passing(nil,
+			doc{"PendingModifiedValues": doc{"MultiAZ": true}}, status("modifying"),
+			direct.Filled(groups, direct.Filled(in, doc{"ReplicationInstanceStatus": "available", "PendingModifiedValues": (*int)(nil)}))))
+	case *dms.DeleteReplicationInstanceInput:
+		return on[dms.DeleteReplicationInstanceOutput](s, in[arn], missing, passing(status("deleting"), doc{}, nil))
+	case *dms.ListTagsForResourceInput:
+		return on[dms.ListTagsForResourceOutput](s, in["ResourceArn"], missing, tagsAs("TagList"))
+	case *dms.AddTagsToResourceInput:
+		return on[dms.AddTagsToResourceOutput](s, in["ResourceArn"], missing, tagging(in["Tags"]))
+	case *dms.RemoveTagsFromResourceInput:
+		return on[dms.RemoveTagsFromResourceOutput](s, in["ResourceArn"], missing, untagging(typed.TagKeys))
+	}
+	return nil, nil
+}
+
+func (s *standIn) dax(input any, in doc) (any, error) {
+	const missing = "ClusterNotFoundFault"
+	id := "arn:aws:dax:us-east-1:123456789012:cache/" + direct.Text(in["ClusterName"])
+	busy, available := doc{"Status": "modifying"}, doc{"Status": "available"}
+	settings := direct.Filled(in, doc{
+		"NotificationConfiguration": doc{"TopicArn": in["NotificationTopicArn"], "TopicStatus": in["NotificationTopicStatus"]},
+		"ParameterGroup":            doc{"ParameterGroupName": in["ParameterGroupName"]},
+		"SecurityGroups":            objects(in["SecurityGroupIds"], "SecurityGroupIdentifier"),
+	})
+	switch typed := input.(type) {
+	case *dax.CreateClusterInput:
+		if len(s.describe(id, doc{})) > 0 {
+			return reject("ClusterAlreadyExistsFault")
+		}
+		available["ClusterDiscoveryEndpoint"] = doc{"Address": "cache.example", "Port": 8111, "URL": "dax://cache.example"}
+		s.add(id, settings, doc{"ClusterArn": id, "TotalNodes": in["ReplicationFactor"], "Status": "creating"}, doc{}, doc{}, available)
+		return respond[dax.CreateClusterOutput](nil)
+	case *dax.DescribeClustersInput:
+		return listOr[dax.DescribeClustersOutput]("Clusters", s.describe("", doc{"ClusterName": typed.ClusterNames[0]}), missing)
+	case *dax.UpdateClusterInput:
+		return on[dax.UpdateClusterOutput](s, id, missing, passing(settings))
+	case *dax.IncreaseReplicationFactorInput:
+		return on[dax.IncreaseReplicationFactorOutput](s, id, missing, passing(busy, doc{"TotalNodes": in["NewReplicationFactor"]}, available))
+	case *dax.DecreaseReplicationFactorInput:
+		return on[dax.DecreaseReplicationFactorOutput](s, id, missing, passing(busy, doc{"TotalNodes": in["NewReplicationFactor"]}, available))
+	case *dax.DeleteClusterInput:
+		return on[dax.DeleteClusterOutput](s, id, missing, passing(doc{"Status": "deleting"}, doc{}, nil))
+	case *dax.ListTagsInput:
+		return on[dax.ListTagsOutput](s, in["ResourceName"], missing, tagsAs("Tags"))
+	case *dax.TagResourceInput:
+		return on[dax.TagResourceOutput](s, in["ResourceName"], missing, tagging(in["Tags"]))
+	case *dax.UntagResourceInput:
+		return on[dax.UntagResourceOutput](s, in["ResourceName"], missing, untagging(typed.TagKeys))
+	}
+	return nil, nil
+}
+
+func (s *standIn) elasticsearch(input any, in doc) (any, error) {
+	const missing = "ResourceNotFoundException"
+	id := "arn:aws:es:us-east-1:123456789012:domain/" + direct.Text(in["DomainName"])
+	switch typed := input.(type) {
+	case *es.CreateElasticsearchDomainInput:
+		in["Tags"] = in["TagList"]
+		s.add(id, in, doc{"ARN": id}, doc{"Processing": true}, doc{"Processing": false}, doc{"Endpoint": "search.example"})
+		return respond[es.CreateElasticsearchDomainOutput](nil)
+	case *es.DescribeElasticsearchDomainInput:
+		if found := s.describe("", doc{"ARN": id}); len(found) > 0 {
+			return respond[es.DescribeElasticsearchDomainOutput](doc{"DomainStatus": found[0]})
+		}
+		return reject(missing)
+	case *es.UpdateElasticsearchDomainConfigInput:
+		return on[es.UpdateElasticsearchDomainConfigOutput](s, id, missing, func(r *stored) doc {
+			if in["AccessPolicies"] == "" {
+				delete(r.fields, "AccessPolicies")
+			}
+			return passing(nil, doc{"Processing": true}, direct.Filled(in, doc{"Processing": false}))(r)
+		})
+	case *es.DeleteElasticsearchDomainInput:
+		return on[es.DeleteElasticsearchDomainOutput](s, id, missing, passing(doc{"Deleted": true}, doc{}, nil))
+	case *es.ListTagsInput:
+		return on[es.ListTagsOutput](s, in["ARN"], missing, tagsAs("TagList"))
+	case *es.AddTagsInput:
+		return on[es.AddTagsOutput](s, in["ARN"], missing, tagging(in["TagList"]))
+	case *es.RemoveTagsInput:
+		return on[es.RemoveTagsOutput](s, in["ARN"], missing, untagging(typed.TagKeys))
+	}
+	return nil, nil
+}
+
+func (s *standIn) fsx(input any, in doc) (any, error) {
+	const missing, prefix = "FileSystemNotFound", "arn:aws:fsx:us-east-1:123456789012:file-system/"
+	id := prefix + direct.Text(in["FileSystemId"])
+	action := func(status string) doc {
+		return doc{"AdministrativeActions": []any{doc{"AdministrativeActionType": "FILE_SYSTEM_UPDATE", "Status": status}}}
+	}
+	switch typed := input.(type) {
+	case *fsx.CreateFileSystemInput:
+		name := s.id("fs-")
+		more := doc{"FileSystemId": name, "ResourceARN": prefix + name, "DNSName": name + ".example", "Lifecycle": "CREATING"}
+		return respond[fsx.CreateFileSystemOutput](doc{"FileSystem": s.add(prefix+name, in, more, doc{}, doc{}, doc{"Lifecycle": "AVAILABLE"}).fields})
+	case *fsx.DescribeFileSystemsInput:
+		if len(typed.FileSystemIds) == 0 {
+			return listOr[fsx.DescribeFileSystemsOutput]("FileSystems", s.describe(prefix, doc{}), "")
+		}
+		return listOr[fsx.DescribeFileSystemsOutput]("FileSystems", s.describe(prefix+typed.FileSystemIds[0], doc{}), missing)
+	case *fsx.UpdateFileSystemInput:
+		return on[fsx.UpdateFileSystemOutput](s, id, missing, passing(nil, action("IN_PROGRESS"), direct.Filled(in, action("COMPLETED"))))
+	case *fsx.DeleteFileSystemInput:
+		return on[fsx.DeleteFileSystemOutput](s, id, missing, passing(doc{"Lifecycle": "DELETING"}, doc{}, nil))
+	case *fsx.TagResourceInput:
+		return on[fsx.TagResourceOutput](s, in["ResourceARN"], missing, tagging(in["Tags"]))
+	case *fsx.UntagResourceInput:
+		return on[fsx.UntagResourceOutput](s, in["ResourceARN"], missing, untagging(typed.TagKeys))
+	}
+	return nil, nil
+}
+
+func (s *standIn) lakeFormation(input any, in doc) (any, error) {
+	const missing = "EntityNotFoundException"
+	id := in["ResourceArn"]
+	switch input.(type) {
+	case *lakeformation.RegisterResourceInput:
+		if len(s.describe("", doc{"ResourceArn": id})) > 0 {
+			return reject("AlreadyExistsException")
+		}
+		s.add(direct.Text(id), in, nil)
+		return respond[lakeformation.RegisterResourceOutput](nil)
+	case *lakeformation.DescribeResourceInput:
+		return on[lakeformation.DescribeResourceOutput](s, id, missing, func(r *stored) doc { return doc{"ResourceInfo": r.fields} })
+	case *lakeformation.UpdateResourceInput:
+		return on[lakeformation.UpdateResourceOutput](s, id, missing, passing(in))
+	case *lakeformation.DeregisterResourceInput:
+		return on[lakeformation.DeregisterResourceOutput](s, id, missing, func(r *stored) doc { s.remove(r); return nil })
+	}
+	return nil, nil
+}

@@ -1,0 +1,101 @@
+package ec2
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// clientVPNAssociation associates a subnet, or an Availability Zone of a transit gateway, with a Client VPN endpoint. It takes minutes,
+// can fail until the end, and routes of the endpoint need it, so the default waits for it.
+func clientVPNAssociation() direct.Kind[*ec2.Client] {
+	fixed := []string{"AvailabilityZone", "AvailabilityZoneId", "ClientVpnEndpointId", "SubnetId"}
+	return direct.Kind[*ec2.Client]{
+		Type: "AWS::EC2::ClientVpnTargetNetworkAssociation", Identity: direct.ByName, Unmarkable: true, CreateOnly: fixed, Deadline: time.Hour,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			in := ec2.AssociateClientVpnTargetNetworkInput{ClientToken: c.AttemptToken()}
+			out, err := direct.Submit(ctx, c.Client.AssociateClientVpnTargetNetwork, &in, c.Given(fixed...), nil)
+			if err != nil {
+				return "", err
+			}
+			return aws.ToString(out.AssociationId), nil
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			network, err := targetNetwork(ctx, c, func(n types.TargetNetwork) bool {
+				return c.Has("SubnetId") && aws.ToString(n.TargetNetworkId) == c.Text("SubnetId") ||
+					slices.Contains(n.AvailabilityZones, c.Text("AvailabilityZone")) || slices.Contains(n.AvailabilityZoneIds, c.Text("AvailabilityZoneId"))
+			})
+			switch {
+			case err != nil:
+				return direct.Found{}, err
+			case network.Status.Code == types.AssociationStatusCodeDisassociating:
+				return direct.Found{}, direct.ErrWait
+			}
+			return direct.Found{ID: aws.ToString(network.AssociationId), Properties: c.Given(fixed...)}, nil
+		},
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			switch network, err := getTargetNetwork(ctx, c); {
+			case err != nil:
+				return direct.NotYet, err
+			case network.Status.Code == types.AssociationStatusCodeAssociated:
+				return direct.Settled, nil
+			case network.Status.Code == types.AssociationStatusCodeAssociating:
+				return direct.Usable, nil
+			default:
+				return direct.NotYet, direct.Broken("the association is "+string(network.Status.Code), network.Status.Message)
+			}
+		},
+		Read: func(ctx context.Context, c *call) (direct.Live, error) {
+			network, err := getTargetNetwork(ctx, c)
+			if err != nil {
+				return direct.Live{}, err
+			}
+			view := direct.View{Properties: map[string]string{"SubnetId": "TargetNetworkId"}, Attributes: map[string]string{"Id": "AssociationId"}}
+			if c.Known("SubnetId") == nil {
+				view.Properties = map[string]string{"AvailabilityZone": "AvailabilityZones/0", "AvailabilityZoneId": "AvailabilityZoneIds/0"}
+			}
+			return view.Of(c.Type, network), nil
+		},
+		Delete: func(ctx context.Context, c *call) error {
+			network, err := getTargetNetwork(ctx, c)
+			if err != nil || network.Status.Code == types.AssociationStatusCodeDisassociating {
+				return err
+			}
+			return direct.Err(c.Client.DisassociateClientVpnTargetNetwork(ctx, &ec2.DisassociateClientVpnTargetNetworkInput{
+				AssociationId: &c.PhysicalID, ClientVpnEndpointId: new(direct.Text(c.Known("ClientVpnEndpointId"))),
+			}))
+		},
+		Gone: direct.UntilNotFound(getTargetNetwork),
+	}
+}
+
+func getTargetNetwork(ctx context.Context, c *call) (*types.TargetNetwork, error) {
+	return targetNetwork(ctx, c, func(n types.TargetNetwork) bool { return aws.ToString(n.AssociationId) == c.PhysicalID })
+}
+
+// targetNetwork returns the first association of the endpoint that matches and has not ended. Its Status is not nil.
+func targetNetwork(ctx context.Context, c *call, matches func(types.TargetNetwork) bool) (*types.TargetNetwork, error) {
+	endpoint := direct.Text(c.Known("ClientVpnEndpointId"))
+	if endpoint == "" {
+		return nil, direct.Invalid("an association can't be read without its ClientVpnEndpointId")
+	}
+	in := ec2.DescribeClientVpnTargetNetworksInput{ClientVpnEndpointId: &endpoint}
+	for pages := ec2.NewDescribeClientVpnTargetNetworksPaginator(c.Client, &in); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, network := range page.ClientVpnTargetNetworks {
+			if network.Status != nil && network.Status.Code != types.AssociationStatusCodeDisassociated && matches(network) {
+				return &network, nil
+			}
+		}
+	}
+	return nil, direct.NotFound("association", c.PhysicalID)
+}

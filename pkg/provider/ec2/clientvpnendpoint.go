@@ -1,0 +1,154 @@
+package ec2
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+var clientVPNSettings = strings.Fields(`ClientConnectOptions ClientLoginBannerOptions ClientRouteEnforcementOptions ConnectionLogOptions Description
+	DevicePostureOptions DisconnectOnSessionTimeout DnsServers SecurityGroupIds SelfServicePortal ServerCertificateArn SessionTimeoutHours SplitTunnel
+	VpcId VpnPort`)
+
+func clientVPNEndpoint() direct.Kind[*ec2.Client] {
+	fixed := strings.Fields("AuthenticationOptions ClientCidrBlock EndpointIpAddressType TrafficIpAddressType TransitGatewayConfiguration TransportProtocol")
+	off := map[string]any{"Enabled": false}
+	return direct.Kind[*ec2.Client]{
+		Type: "AWS::EC2::ClientVpnEndpoint", Identity: direct.ByMark, CreateOnly: append([]string{"TagSpecifications"}, fixed...),
+		Unhandled: map[string]string{"AuthorizationPolicy": "a policy with calls of its own"},
+		Create: func(ctx context.Context, c *call) (string, error) {
+			values := c.Given(slices.Concat(fixed, clientVPNSettings)...)
+			values["TagSpecifications"] = clientVPNTags(c)
+			out, err := direct.Submit(ctx, c.Client.CreateClientVpnEndpoint, &ec2.CreateClientVpnEndpointInput{ClientToken: c.AttemptToken()}, values, nil)
+			if err != nil {
+				return "", err
+			}
+			return aws.ToString(out.ClientVpnEndpointId), nil
+		},
+		Find: findClientVPNEndpoint,
+		// An endpoint stays in "pending-associate" until a network is associated with it, so that state is final here.
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			endpoint, err := getClientVPNEndpoint(ctx, c)
+			if err != nil || clientVPNState(endpoint) == types.ClientVpnEndpointStatusCodePending {
+				return direct.NotYet, err
+			}
+			if handler := endpoint.ClientConnectOptions; handler != nil && handler.Status != nil && handler.Status.Code == types.ClientVpnEndpointAttributeStatusCodeApplying {
+				return direct.Usable, nil
+			}
+			return direct.Settled, nil
+		},
+		Facets: []direct.Facet[*ec2.Client]{{
+			Properties: clientVPNSettings, Created: true, Put: putClientVPNEndpoint,
+			// These keep their values when they are removed (provider.KeptWhenRemoved). Only a rollback to an endpoint without them sends this.
+			Defaults: map[string]any{
+				"ClientConnectOptions": off, "ClientLoginBannerOptions": off, "DevicePostureOptions": off,
+				"ClientRouteEnforcementOptions": map[string]any{"Enforced": false}, "Description": "",
+			},
+		}},
+		Read: readClientVPNEndpoint, Gone: direct.UntilNotFound(getClientVPNEndpoint),
+		Delete: func(ctx context.Context, c *call) error {
+			endpoint, err := getClientVPNEndpoint(ctx, c)
+			if err != nil || clientVPNState(endpoint) == types.ClientVpnEndpointStatusCodeDeleting {
+				return err
+			}
+			return direct.Err(c.Client.DeleteClientVpnEndpoint(ctx, &ec2.DeleteClientVpnEndpointInput{ClientVpnEndpointId: &c.PhysicalID}))
+		},
+	}
+}
+
+// clientVPNTags returns the template's tag specifications, with the mark among the tags of the endpoint.
+func clientVPNTags(c *call) []any {
+	tags, others := map[string]string{}, []any(nil)
+	given, _ := c.Properties["TagSpecifications"].([]any)
+	for _, specification := range given {
+		if direct.Text(direct.Dig(specification, "ResourceType")) == string(types.ResourceTypeClientVpnEndpoint) {
+			maps.Copy(tags, direct.TagsOf(direct.Dig(specification, "Tags")))
+		} else {
+			others = append(others, specification)
+		}
+	}
+	maps.Copy(tags, c.Tags())
+	return append(others, map[string]any{"ResourceType": string(types.ResourceTypeClientVpnEndpoint), "Tags": direct.TagModel(tags)})
+}
+
+func clientVPNState(endpoint *types.ClientVpnEndpoint) types.ClientVpnEndpointStatusCode {
+	if endpoint.Status == nil {
+		return ""
+	}
+	return endpoint.Status.Code
+}
+
+// findClientVPNEndpoint lists all endpoints, because the call has no filter for tags.
+func findClientVPNEndpoint(ctx context.Context, c *call) (direct.Found, error) {
+	for pages := ec2.NewDescribeClientVpnEndpointsPaginator(c.Client, &ec2.DescribeClientVpnEndpointsInput{}); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return direct.Found{}, err
+		}
+		for _, endpoint := range page.ClientVpnEndpoints {
+			state := clientVPNState(&endpoint)
+			going := state == types.ClientVpnEndpointStatusCodeDeleting || state == types.ClientVpnEndpointStatusCodeDeleted
+			if !going && direct.TagMap(endpoint.Tags, pair)[direct.MarkKey] == c.Mark() {
+				return direct.Found{ID: aws.ToString(endpoint.ClientVpnEndpointId)}, nil
+			}
+		}
+	}
+	return direct.Found{}, nil
+}
+
+func getClientVPNEndpoint(ctx context.Context, c *call) (*types.ClientVpnEndpoint, error) {
+	out, err := c.Client.DescribeClientVpnEndpoints(ctx, &ec2.DescribeClientVpnEndpointsInput{ClientVpnEndpointIds: []string{c.PhysicalID}})
+	if err != nil {
+		return nil, err
+	}
+	deleted := func(e types.ClientVpnEndpoint) bool {
+		return clientVPNState(&e) == types.ClientVpnEndpointStatusCodeDeleted
+	}
+	return direct.Sole(slices.DeleteFunc(out.ClientVpnEndpoints, deleted), "Client VPN endpoint", c.PhysicalID)
+}
+
+func putClientVPNEndpoint(ctx context.Context, c *call) error {
+	values := c.Changes(clientVPNSettings...)
+	if c.Changed("DnsServers") {
+		servers := direct.Texts(c.Properties["DnsServers"])
+		values["DnsServers"] = map[string]any{"Enabled": len(servers) > 0, "CustomDnsServers": direct.Models(servers)}
+	}
+	// Security groups are given with their VPC.
+	if values["SecurityGroupIds"] != nil || values["VpcId"] != nil {
+		maps.Copy(values, c.Given("SecurityGroupIds", "VpcId"))
+	}
+	if len(values) == 0 {
+		return nil
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyClientVpnEndpoint, &ec2.ModifyClientVpnEndpointInput{ClientVpnEndpointId: &c.PhysicalID}, values, nil))
+}
+
+func readClientVPNEndpoint(ctx context.Context, c *call) (direct.Live, error) {
+	endpoint, err := getClientVPNEndpoint(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	more := map[string]any{"SelfServicePortal": types.SelfServicePortalDisabled}
+	if aws.ToString(endpoint.SelfServicePortalUrl) != "" {
+		more["SelfServicePortal"] = types.SelfServicePortalEnabled
+	}
+	if posture := endpoint.DevicePostureOptions; posture != nil {
+		more["DevicePostureOptions"] = direct.Filled(direct.Tree(posture), map[string]any{"Enabled": len(posture.TrustProviders) > 0})
+	}
+	tags := direct.TagMap(endpoint.Tags, pair)
+	maps.DeleteFunc(tags, func(key, _ string) bool { return key == direct.MarkKey || strings.HasPrefix(key, "aws:") })
+	if len(tags) > 0 {
+		more["TagSpecifications"] = []any{map[string]any{"ResourceType": types.ResourceTypeClientVpnEndpoint, "Tags": direct.TagModel(tags)}}
+	}
+	return direct.View{
+		Attributes: map[string]string{"Id": "ClientVpnEndpointId"},
+		Renames:    direct.Renames{"AuthenticationOptions/*/MutualAuthentication/ClientRootCertificateChainArn": "ClientRootCertificateChain"},
+	}.Of(c.Type, endpoint, more), nil
+}

@@ -1,0 +1,216 @@
+// Package attachments provisions the types that only attach existing things to a parent: certificates to a listener, users to a group,
+// route tables to a gateway.
+//
+// An attachment has no tags, and its service accepts one that exists already. So every operation lists the attachments first, and
+// refuses to add one that exists: a later delete would remove what somebody else relies on. CloudFormation accepts the duplicate.
+package attachments
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// ErrStays is what Detach returns for an attachment that the service keeps for a reason of its own. It counts as detached.
+var ErrStays = errors.New("the service keeps the attachment")
+
+// checked is the note that an update has found none of its new attachments in place.
+const checked = "checked"
+
+// Set describes a type whose resources are sets of attachments. C is the client of its service.
+type Set[C any] struct {
+	Type string
+	// Parent is the property that names what the items are attached to.
+	Parent string
+	// FixedParent is true if another parent replaces the resource.
+	FixedParent bool
+	// Items is the property that lists the items. Field is the field that names an item, where items are objects.
+	Items, Field string
+	// IgnoreCase is true if names that differ only in case are the same name.
+	IgnoreCase bool
+	// Errors are the service's error codes.
+	Errors direct.Errors
+	// ID returns the physical ID of a new resource.
+	ID func(c *direct.Call[C]) string
+	// List returns the items that are attached to a parent. It may leave out those that are not among items.
+	List func(ctx context.Context, c *direct.Call[C], parent string, items []string) ([]string, error)
+	// Attach and Detach are idempotent.
+	Attach, Detach func(ctx context.Context, c *direct.Call[C], parent, item string) error
+}
+
+// link is one attachment.
+type link struct{ parent, item string }
+
+// GeneratedID is the physical ID of a resource that its service has no ID for. It is the same for all attempts of one create, and
+// different for a replacement.
+func GeneratedID[C any](c *direct.Call[C]) string { return c.Stack + "-" + c.LogicalID + "-" + c.Mark()[:12] }
+
+// Exists is the error of an operation that would add what exists already. The operation has changed nothing.
+func Exists(what string) error {
+	return &provider.Error{
+		Kind: provider.KindAlreadyExists, Code: "AlreadyExists", NoEffect: true,
+		Message: what + ", and this resource did not create it: remove it from the template, or from where it was created",
+	}
+}
+
+// Kind returns the provider of the type.
+func (s Set[C]) Kind() direct.Kind[C] {
+	k := direct.Kind[C]{
+		Type: s.Type, Identity: direct.ByName, LookFirst: true, Unmarkable: true, Deadline: 10 * time.Minute,
+		Create: s.create, Find: s.find, Read: s.read,
+		Delete: func(ctx context.Context, c *direct.Call[C]) error {
+			return s.converge(ctx, c, nil, s.links(c.Previous))
+		},
+	}
+	mutable := []string{s.Items, s.Parent}
+	if s.FixedParent {
+		mutable, k.CreateOnly = []string{s.Items}, []string{s.Parent}
+	}
+	k.Facets = []direct.Facet[C]{{Properties: mutable, AfterCreate: true, Put: s.put}}
+	return k
+}
+
+// create attaches the first item. The facet attaches the others, so that a failure among them is cleaned up by a delete.
+func (s Set[C]) create(ctx context.Context, c *direct.Call[C]) (string, error) {
+	if links := s.links(c.Properties); len(links) > 0 {
+		return s.ID(c), s.Attach(ctx, c, links[0].parent, links[0].item)
+	}
+	return s.ID(c), nil
+}
+
+func (s Set[C]) find(ctx context.Context, c *direct.Call[C]) (direct.Found, error) {
+	live, err := s.attached(ctx, c, s.links(c.Properties))
+	switch {
+	case err != nil || len(live) == 0:
+		return direct.Found{}, err
+	case !c.Doubt:
+		return direct.Found{}, exists(live[0])
+	}
+	// An interrupted create has attached some of the items, so there are no properties to compare.
+	return direct.Found{ID: s.ID(c), Properties: map[string]any{}}, nil
+}
+
+func exists(l link) error {
+	return Exists(fmt.Sprintf("%s is already attached to %s", l.item, l.parent))
+}
+
+func (s Set[C]) put(ctx context.Context, c *direct.Call[C]) error {
+	before, after := s.links(c.Previous), s.links(c.Properties)
+	add, drop := s.without(after, before), s.without(before, after)
+	if !c.Creating() && !c.Repeat && !c.Undoing && c.Noted(checked) == "" && len(add) > 0 {
+		live, err := s.attached(ctx, c, slices.Concat(add, drop))
+		if err != nil {
+			return err
+		}
+		// Detaching comes last, so an update whose old attachments are all gone and whose new ones all exist has been made before.
+		taken := s.without(live, drop)
+		if made := len(drop) > 0 && len(taken) == len(live) && len(taken) == len(add); len(taken) > 0 && !made {
+			return exists(taken[0])
+		}
+		c.Note(checked, "yes")
+	}
+	return s.converge(ctx, c, add, drop)
+}
+
+// converge attaches, then detaches, and waits until the service lists the result.
+func (s Set[C]) converge(ctx context.Context, c *direct.Call[C], add, drop []link) error {
+	for written := false; ; written = true {
+		live, err := s.attached(ctx, c, slices.Concat(add, drop))
+		if err != nil {
+			return err
+		}
+		missing, left := s.without(add, live), s.without(live, add)
+		switch {
+		case len(missing)+len(left) == 0:
+			return nil
+		case written:
+			return direct.ErrWait
+		}
+		for _, l := range missing {
+			if err := s.Attach(ctx, c, l.parent, l.item); err != nil {
+				return err
+			}
+		}
+		for _, l := range left {
+			err := s.Detach(ctx, c, l.parent, l.item)
+			if errors.Is(err, ErrStays) {
+				drop = s.without(drop, []link{l})
+			} else if s.Errors.Unless(err, provider.KindNotFound) != nil {
+				return err
+			}
+		}
+	}
+}
+
+// read returns those of the resource's items that are attached. The other items of the parent belong to somebody else.
+func (s Set[C]) read(ctx context.Context, c *direct.Call[C]) (direct.Live, error) {
+	known := map[string]any{s.Parent: c.Known(s.Parent), s.Items: c.Known(s.Items)}
+	if known[s.Parent] == nil {
+		return direct.Live{}, direct.Invalid(fmt.Sprintf("%s can't be read without %s and %s", s.Type, s.Parent, s.Items))
+	}
+	links := s.links(known)
+	live, err := s.attached(ctx, c, links)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	if len(live) == 0 && len(links) > 0 {
+		return direct.Live{}, direct.NotFound("attachment", c.PhysicalID)
+	}
+	items := make([]any, len(live))
+	for i, l := range live {
+		if items[i] = l.item; s.Field != "" {
+			items[i] = map[string]any{s.Field: l.item}
+		}
+	}
+	known[s.Items] = items
+	return direct.Live{Properties: known, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
+}
+
+// attached returns the links that exist. A parent that is gone has none.
+func (s Set[C]) attached(ctx context.Context, c *direct.Call[C], links []link) ([]link, error) {
+	var parents []string
+	items := map[string][]string{}
+	for _, l := range links {
+		if items[l.parent] == nil {
+			parents = append(parents, l.parent)
+		}
+		items[l.parent] = append(items[l.parent], l.item)
+	}
+	var live []link
+	for _, parent := range parents {
+		listed, err := s.List(ctx, c, parent, items[parent])
+		if s.Errors.Unless(err, provider.KindNotFound) != nil {
+			return nil, err
+		}
+		for _, item := range listed {
+			live = append(live, link{parent, item})
+		}
+	}
+	return s.without(links, s.without(links, live)), nil
+}
+
+// links returns the attachments that properties describe, in their order.
+func (s Set[C]) links(properties map[string]any) (links []link) {
+	items := properties[s.Items]
+	if s.Field != "" {
+		items = direct.Dig(items, "*/"+s.Field)
+	}
+	for _, item := range direct.Texts(items) {
+		links = append(links, link{direct.Text(properties[s.Parent]), item})
+	}
+	return links
+}
+
+func (s Set[C]) without(links, others []link) []link {
+	return slices.DeleteFunc(slices.Clone(links), func(l link) bool {
+		return slices.ContainsFunc(others, func(o link) bool {
+			return l == o || s.IgnoreCase && strings.EqualFold(l.parent, o.parent) && strings.EqualFold(l.item, o.item)
+		})
+	})
+}

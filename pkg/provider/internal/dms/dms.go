@@ -1,0 +1,165 @@
+// Package dms provisions replication instances of AWS Database Migration Service. Cloud Control has the service's other types.
+package dms
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	dms "github.com/aws/aws-sdk-go-v2/service/databasemigrationservice"
+	"github.com/aws/aws-sdk-go-v2/service/databasemigrationservice/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type call = direct.Call[*dms.Client]
+
+const (
+	identifier = "ReplicationInstanceIdentifier"
+	// modified is the note that this operation has requested a change.
+	modified = "modified"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("dms", dms.NewFromConfig, errorKinds, replicationInstance())
+}
+
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindNotFound:      "ResourceNotFoundFault",
+	provider.KindAlreadyExists: "ResourceAlreadyExistsFault",
+	provider.KindConflict:      "InvalidResourceStateFault",
+	provider.KindAccessDenied:  "AccessDeniedFault",
+})
+
+var settings = strings.Fields(`AllocatedStorage AutoMinorVersionUpgrade EngineVersion MultiAZ NetworkType PreferredMaintenanceWindow
+	ReplicationInstanceClass ReplicationInstanceIdentifier VpcSecurityGroupIds`)
+
+// replicationInstance has its ARN as its physical ID, because an update can rename it.
+func replicationInstance() direct.Kind[*dms.Client] {
+	fixed := strings.Fields("AvailabilityZone DnsNameServers KmsKeyId PubliclyAccessible ReplicationSubnetGroupIdentifier ResourceIdentifier")
+	return direct.Kind[*dms.Client]{
+		Type: "AWS::DMS::ReplicationInstance", Identity: direct.ByName, CreateOnly: fixed, Deadline: 4 * time.Hour,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			values := c.Given(slices.Concat(fixed, settings)...)
+			values["Tags"] = direct.TagModel(c.Tags())
+			out, err := direct.Submit(ctx, c.Client.CreateReplicationInstance, &dms.CreateReplicationInstanceInput{}, values, nil)
+			return direct.Text(direct.Dig(direct.Tree(out), "ReplicationInstance/ReplicationInstanceArn")), err
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			live, err := describe(ctx, c, "replication-instance-id", strings.ToLower(c.Text(identifier)))
+			if err != nil {
+				return direct.Found{}, err
+			}
+			return direct.FoundAt(ctx, c, aws.ToString(live.ReplicationInstanceArn), read)
+		},
+		Stable: stable, Read: read, Gone: direct.UntilNotFound(get),
+		Facets: []direct.Facet[*dms.Client]{
+			{Properties: append([]string{"AllowMajorVersionUpgrade"}, settings...), Created: true, Put: put},
+			direct.TagsBy((*dms.Client).AddTagsToResource, (*dms.Client).RemoveTagsFromResource, "ResourceArn", direct.ID),
+		},
+		Delete: func(ctx context.Context, c *call) error {
+			switch live, err := get(ctx, c); {
+			case err != nil || status(live) == "deleting":
+				return err
+			case busy(live):
+				return direct.ErrWait
+			}
+			return direct.Err(c.Client.DeleteReplicationInstance(ctx, &dms.DeleteReplicationInstanceInput{ReplicationInstanceArn: &c.PhysicalID}))
+		},
+	}
+}
+
+func get(ctx context.Context, c *call) (*types.ReplicationInstance, error) {
+	return describe(ctx, c, "replication-instance-arn", c.PhysicalID)
+}
+
+func describe(ctx context.Context, c *call, filter, value string) (*types.ReplicationInstance, error) {
+	out, err := c.Client.DescribeReplicationInstances(ctx, &dms.DescribeReplicationInstancesInput{Filters: []types.Filter{{Name: &filter, Values: []string{value}}}})
+	if err != nil {
+		return nil, err
+	}
+	deleted := func(live types.ReplicationInstance) bool { return status(&live) == "deleted" }
+	return direct.Sole(slices.DeleteFunc(out.ReplicationInstances, deleted), "replication instance", value)
+}
+
+func status(live *types.ReplicationInstance) string {
+	return aws.ToString(live.ReplicationInstanceStatus)
+}
+
+func failed(live *types.ReplicationInstance) bool {
+	return status(live) == "failed" || strings.HasPrefix(status(live), "incompatible-")
+}
+
+// busy reports whether the status passes by itself.
+func busy(live *types.ReplicationInstance) bool {
+	return !failed(live) && status(live) != "available" && status(live) != "storage-full"
+}
+
+func stable(ctx context.Context, c *call) (direct.Level, error) {
+	live, err := get(ctx, c)
+	switch {
+	case err != nil || busy(live):
+		return direct.Usable, err
+	case failed(live):
+		return direct.NotYet, direct.Broken("the replication instance is " + status(live))
+	case c.Noted(modified) != "" && len(direct.Filled(direct.Tree(live.PendingModifiedValues), nil)) > 0:
+		return direct.Usable, nil
+	}
+	return direct.Settled, nil
+}
+
+func put(ctx context.Context, c *call) error {
+	values := c.Changes(settings...)
+	if len(values) == 0 {
+		return nil
+	}
+	live, err := get(ctx, c)
+	if err != nil || busy(live) {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	// Storage never shrinks and an engine is never downgraded, so a rollback leaves both.
+	if size, _ := strconv.Atoi(c.Text("AllocatedStorage")); c.Undoing && size < int(live.AllocatedStorage) {
+		delete(values, "AllocatedStorage")
+	}
+	if c.Undoing {
+		delete(values, "EngineVersion")
+	}
+	if len(values) == 0 {
+		return nil
+	}
+	if values["EngineVersion"] != nil {
+		maps.Copy(values, c.Given("AllowMajorVersionUpgrade"))
+	}
+	c.Note(modified, "yes")
+	in := dms.ModifyReplicationInstanceInput{ReplicationInstanceArn: &c.PhysicalID, ApplyImmediately: true}
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyReplicationInstance, &in, values, nil))
+}
+
+func read(ctx context.Context, c *call) (direct.Live, error) {
+	live, err := get(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	model := direct.View{Properties: map[string]string{
+		"ReplicationSubnetGroupIdentifier": "ReplicationSubnetGroup/ReplicationSubnetGroupIdentifier", "VpcSecurityGroupIds": "VpcSecurityGroups/*/VpcSecurityGroupId",
+	}}.Of(c.Type, live)
+	if strings.EqualFold(direct.Text(c.Known(identifier)), aws.ToString(live.ReplicationInstanceIdentifier)) {
+		model.Properties[identifier] = c.Known(identifier)
+	}
+	// The schema has the two lists of addresses as strings.
+	model.Attributes = map[string]any{
+		"Id":                                    c.PhysicalID,
+		"ReplicationInstancePrivateIpAddresses": strings.Join(live.ReplicationInstancePrivateIpAddresses, ","),
+		"ReplicationInstancePublicIpAddresses":  strings.Join(live.ReplicationInstancePublicIpAddresses, ","),
+	}
+	out, err := c.Client.ListTagsForResource(ctx, &dms.ListTagsForResourceInput{ResourceArn: &c.PhysicalID})
+	model.Properties["Tags"] = direct.TagModel(direct.TagsOf(direct.Tree(out)["TagList"]))
+	return model, err
+}

@@ -1,0 +1,169 @@
+// Package flink provisions the logging options of applications of Amazon Managed Service for Apache Flink. The CDK's construct adds one
+// to every application. Cloud Control has the applications themselves.
+package flink
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	analytics "github.com/aws/aws-sdk-go-v2/service/kinesisanalyticsv2"
+	"github.com/aws/aws-sdk-go-v2/service/kinesisanalyticsv2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type call = direct.Call[*analytics.Client]
+
+const option = "CloudWatchLoggingOption"
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("kinesisanalytics", analytics.NewFromConfig, errorKinds, loggingOption())
+}
+
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindConflict: "ResourceInUseException",
+	provider.KindInvalid:  "InvalidArgumentException InvalidApplicationConfigurationException",
+})
+
+// loggingOption has the physical ID "application|option". Every write names the version of the application that it has read.
+func loggingOption() direct.Kind[*analytics.Client] {
+	return direct.Kind[*analytics.Client]{
+		Type: "AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", Identity: direct.ByName, LookFirst: true, Unmarkable: true,
+		CreateOnly: []string{"ApplicationName"}, Create: create, Read: read, Delete: remove,
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			app, err := application(ctx, c)
+			if err != nil {
+				return direct.Found{}, err
+			}
+			return direct.Found{ID: idOf(c, app.CloudWatchLoggingOptionDescriptions), Properties: c.Properties}, nil
+		},
+		Stable: func(ctx context.Context, c *call) (direct.Level, error) {
+			app, err := application(ctx, c)
+			if err != nil || busy(app) {
+				return direct.Usable, err
+			}
+			// The service rolls an update back if the application does not start with it.
+			if _, live, err := lookUp(c, app); err != nil || c.Noted(option) != "" && live != stream(c) {
+				return direct.NotYet, cmp.Or(err, direct.Broken("the application has rolled back the change of its log stream"))
+			}
+			return direct.Settled, nil
+		},
+		Facets: []direct.Facet[*analytics.Client]{{Properties: []string{option}, Created: true, Put: put}},
+		Gone: func(ctx context.Context, c *call) (bool, error) {
+			app, err := application(ctx, c)
+			if err == nil && !busy(app) {
+				_, _, err = lookUp(c, app)
+			}
+			return false, err
+		},
+	}
+}
+
+func stream(c *call) string { return direct.Text(direct.Dig(c.Properties, option+"/LogStreamARN")) }
+
+func applicationName(c *call) *string {
+	name, _, _ := strings.Cut(c.PhysicalID, "|")
+	return new(cmp.Or(direct.Text(c.Known("ApplicationName")), name))
+}
+
+func application(ctx context.Context, c *call) (*types.ApplicationDetail, error) {
+	out, err := c.Client.DescribeApplication(ctx, &analytics.DescribeApplicationInput{ApplicationName: applicationName(c)})
+	if err != nil || out.ApplicationDetail == nil {
+		return nil, cmp.Or(err, direct.NotFound("application", *applicationName(c)))
+	}
+	return out.ApplicationDetail, nil
+}
+
+func busy(app *types.ApplicationDetail) bool {
+	return !slices.Contains([]types.ApplicationStatus{types.ApplicationStatusReady, types.ApplicationStatusRunning, types.ApplicationStatusRolledBack}, app.ApplicationStatus)
+}
+
+// idOf returns the physical ID of the option that has the desired log stream, or "".
+func idOf(c *call, options []types.CloudWatchLoggingOptionDescription) string {
+	for _, o := range options {
+		if aws.ToString(o.LogStreamARN) == stream(c) {
+			return *applicationName(c) + "|" + aws.ToString(o.CloudWatchLoggingOptionId)
+		}
+	}
+	return ""
+}
+
+// lookUp returns the service's ID of the option and its log stream.
+func lookUp(c *call, app *types.ApplicationDetail) (id, logStream string, err error) {
+	_, id, _ = strings.Cut(c.PhysicalID, "|")
+	for _, o := range app.CloudWatchLoggingOptionDescriptions {
+		if aws.ToString(o.CloudWatchLoggingOptionId) == id {
+			return id, aws.ToString(o.LogStreamARN), nil
+		}
+	}
+	return "", "", direct.NotFound("logging option", c.PhysicalID)
+}
+
+func create(ctx context.Context, c *call) (string, error) {
+	app, err := application(ctx, c)
+	if err != nil || busy(app) {
+		return "", cmp.Or(err, direct.ErrWait)
+	}
+	// A request whose response was lost may have arrived since the last lookup.
+	if id := idOf(c, app.CloudWatchLoggingOptionDescriptions); id != "" && c.Doubt {
+		return id, nil
+	}
+	out, err := c.Client.AddApplicationCloudWatchLoggingOption(ctx, &analytics.AddApplicationCloudWatchLoggingOptionInput{
+		ApplicationName: applicationName(c), CurrentApplicationVersionId: app.ApplicationVersionId,
+		CloudWatchLoggingOption: &types.CloudWatchLoggingOption{LogStreamARN: new(stream(c))},
+	})
+	if err != nil {
+		return "", err
+	}
+	if id := idOf(c, out.CloudWatchLoggingOptionDescriptions); id != "" {
+		return id, nil
+	}
+	return "", &provider.Error{Kind: provider.KindUnavailable, Code: "NoAnswer", Message: "the response does not have the new logging option"}
+}
+
+func put(ctx context.Context, c *call) error {
+	app, err := application(ctx, c)
+	if err != nil || busy(app) {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	id, live, err := lookUp(c, app)
+	if err != nil || live == stream(c) {
+		return err
+	}
+	c.Note(option, "updated")
+	return direct.Err(c.Client.UpdateApplication(ctx, &analytics.UpdateApplicationInput{
+		ApplicationName: applicationName(c), CurrentApplicationVersionId: app.ApplicationVersionId,
+		CloudWatchLoggingOptionUpdates: []types.CloudWatchLoggingOptionUpdate{{CloudWatchLoggingOptionId: &id, LogStreamARNUpdate: new(stream(c))}},
+	}))
+}
+
+func remove(ctx context.Context, c *call) error {
+	app, err := application(ctx, c)
+	if err != nil || busy(app) {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	id, _, err := lookUp(c, app)
+	if err != nil {
+		return err
+	}
+	return direct.Err(c.Client.DeleteApplicationCloudWatchLoggingOption(ctx, &analytics.DeleteApplicationCloudWatchLoggingOptionInput{
+		ApplicationName: applicationName(c), CurrentApplicationVersionId: app.ApplicationVersionId, CloudWatchLoggingOptionId: &id,
+	}))
+}
+
+func read(ctx context.Context, c *call) (direct.Live, error) {
+	app, err := application(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	_, live, err := lookUp(c, app)
+	return direct.Live{
+		Properties: map[string]any{"ApplicationName": *applicationName(c), option: map[string]any{"LogStreamARN": live}},
+		Attributes: map[string]any{"Id": c.PhysicalID},
+	}, err
+}

@@ -1,0 +1,198 @@
+// Package fsx provisions file systems of Amazon FSx for Lustre, the kind that the CDK has a construct for.
+package fsx
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/fsx"
+	"github.com/aws/aws-sdk-go-v2/service/fsx/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type call = direct.Call[*fsx.Client]
+
+const (
+	lustre = "LustreConfiguration"
+	// requested is the note that this operation has requested an update.
+	requested = "requested"
+)
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("fsx", fsx.NewFromConfig, errorKinds, fileSystem())
+}
+
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindNotFound:      "FileSystemNotFound",
+	provider.KindTokenConflict: "IncompatibleParameterError",
+	provider.KindInvalid:       "BadRequest InvalidExportPath InvalidImportPath InvalidNetworkSettings InvalidPerUnitStorageThroughput MissingFileSystemConfiguration",
+})
+
+var (
+	fixed    = strings.Fields("BackupId FileSystemType FileSystemTypeVersion KmsKeyId SecurityGroupIds SubnetIds")
+	settings = []string{"StorageCapacity", "StorageType", "NetworkType", lustre}
+)
+
+func fileSystem() direct.Kind[*fsx.Client] {
+	k := direct.Kind[*fsx.Client]{
+		Type: "AWS::FSx::FileSystem", Identity: direct.ByMark, CreateOnly: fixed, Deadline: 8 * time.Hour,
+		Unhandled: direct.Because(map[string]string{"not FSx for Lustre": "OntapConfiguration OpenZFSConfiguration WindowsConfiguration"}),
+		Create:    create, Find: find, Stable: stable, Read: read, Gone: direct.UntilNotFound(get),
+		CheckUpdate: func(c *call) error {
+			return direct.Into(map[string]any{lustre: lustreChanges(c)}, &fsx.UpdateFileSystemInput{}, nil)
+		},
+		Delete: func(ctx context.Context, c *call) error {
+			system, err := get(ctx, c)
+			switch {
+			case err != nil || system.Lifecycle == types.FileSystemLifecycleDeleting:
+				return err
+			case system.Lifecycle == types.FileSystemLifecycleCreating:
+				return direct.ErrWait
+			}
+			return direct.Err(c.Client.DeleteFileSystem(ctx, &fsx.DeleteFileSystemInput{FileSystemId: &c.PhysicalID}))
+		},
+	}
+	// Each setting is an update of its own, which waits for the one before it.
+	for _, name := range settings {
+		k.Facets = append(k.Facets, direct.Facet[*fsx.Client]{
+			Properties: []string{name}, Created: true, Put: func(ctx context.Context, c *call) error { return put(ctx, c, name) },
+		})
+	}
+	k.Facets = append(k.Facets, direct.TagsBy((*fsx.Client).TagResource, (*fsx.Client).UntagResource, "ResourceARN", func(c *call) *string {
+		return new(strings.Join([]string{"arn", direct.Partition(c.Region), "fsx", c.Region, c.Account, "file-system/" + c.PhysicalID}, ":"))
+	}))
+	return k
+}
+
+func create(ctx context.Context, c *call) (string, error) {
+	values := c.Given(slices.Concat(fixed, settings)...)
+	values["Tags"], values["ClientRequestToken"] = direct.TagModel(c.Tags()), *c.AttemptToken()
+	var out any
+	var err error
+	if c.Text("BackupId") != "" {
+		delete(values, "FileSystemType") // The backup decides it.
+		out, err = direct.Submit(ctx, c.Client.CreateFileSystemFromBackup, &fsx.CreateFileSystemFromBackupInput{}, values, nil)
+	} else {
+		delete(values, "BackupId")
+		out, err = direct.Submit(ctx, c.Client.CreateFileSystem, &fsx.CreateFileSystemInput{}, values, nil)
+	}
+	return direct.Text(direct.Dig(direct.Tree(out), "FileSystem/FileSystemId")), err
+}
+
+func find(ctx context.Context, c *call) (direct.Found, error) {
+	for pages := fsx.NewDescribeFileSystemsPaginator(c.Client, &fsx.DescribeFileSystemsInput{}); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return direct.Found{}, err
+		}
+		for _, system := range page.FileSystems {
+			tags := direct.TagMap(system.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })
+			if tags[direct.MarkKey] == c.Mark() && system.Lifecycle != types.FileSystemLifecycleDeleting {
+				return direct.Found{ID: aws.ToString(system.FileSystemId)}, nil
+			}
+		}
+	}
+	return direct.Found{}, nil
+}
+
+func get(ctx context.Context, c *call) (*types.FileSystem, error) {
+	out, err := c.Client.DescribeFileSystems(ctx, &fsx.DescribeFileSystemsInput{FileSystemIds: []string{c.PhysicalID}})
+	if err != nil {
+		return nil, err
+	}
+	return direct.Sole(out.FileSystems, "file system", c.PhysicalID)
+}
+
+// lastUpdate returns the newest update of a file system. FSx accepts an update at once, and reports there how it ends.
+func lastUpdate(system *types.FileSystem) (last types.AdministrativeAction) {
+	for _, action := range system.AdministrativeActions {
+		if action.AdministrativeActionType == types.AdministrativeActionTypeFileSystemUpdate && !aws.ToTime(action.RequestTime).Before(aws.ToTime(last.RequestTime)) {
+			last = action
+		}
+	}
+	return last
+}
+
+func busy(system *types.FileSystem) bool {
+	update := lastUpdate(system).Status
+	return system.Lifecycle == types.FileSystemLifecycleCreating || system.Lifecycle == types.FileSystemLifecycleUpdating ||
+		update == types.StatusPending || update == types.StatusInProgress
+}
+
+// failure returns the error of a file system that has failed, or whose requested update has.
+func failure(c *call, system *types.FileSystem) error {
+	if update := lastUpdate(system); c.Noted(requested) != "" && update.Status == types.StatusFailed {
+		return direct.Broken("the update of the file system failed", cmp.Or(update.FailureDetails, &types.AdministrativeActionFailureDetails{}).Message)
+	}
+	misconfigured := strings.HasPrefix(string(system.Lifecycle), string(types.FileSystemLifecycleMisconfigured))
+	if system.Lifecycle == types.FileSystemLifecycleFailed || misconfigured && c.Creating() {
+		return direct.Broken("the file system is "+string(system.Lifecycle), cmp.Or(system.FailureDetails, &types.FileSystemFailureDetails{}).Message)
+	}
+	return nil
+}
+
+func stable(ctx context.Context, c *call) (direct.Level, error) {
+	system, err := get(ctx, c)
+	if err != nil || busy(system) {
+		return direct.Usable, err
+	}
+	return direct.Settled, failure(c, system)
+}
+
+// lustreChanges returns the fields of LustreConfiguration that differ. A field that is removed keeps its value.
+func lustreChanges(c *call) map[string]any {
+	before, changes := direct.Filled(c.Previous[lustre], nil), direct.Filled(c.Properties[lustre], nil)
+	maps.DeleteFunc(changes, func(name string, v any) bool { return direct.Same(c.Type, "", before[name], v) })
+	return changes
+}
+
+// put updates one setting, unless the file system has the value already: FSx rejects an update that changes nothing.
+func put(ctx context.Context, c *call, name string) error {
+	system, err := get(ctx, c)
+	if err != nil || busy(system) {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	if err := failure(c, system); err != nil {
+		return err
+	}
+	value, live := c.Properties[name], model(c, system).Properties[name]
+	if name == lustre {
+		value = lustreChanges(c)
+	}
+	// Storage never shrinks, so a rollback leaves it.
+	size, _ := strconv.Atoi(c.Text("StorageCapacity"))
+	grown := name == "StorageCapacity" && c.Undoing && size < int(aws.ToInt32(system.StorageCapacity))
+	if value == nil || direct.Text(value) == "{}" || grown || direct.Covers(c.Type, name, live, value) {
+		return nil
+	}
+	c.Note(requested, "yes")
+	return direct.Err(direct.Submit(ctx, c.Client.UpdateFileSystem, &fsx.UpdateFileSystemInput{FileSystemId: &c.PhysicalID}, map[string]any{name: value}, nil))
+}
+
+func model(c *call, system *types.FileSystem) direct.Live {
+	more := map[string]any{}
+	if configuration := system.LustreConfiguration; configuration != nil {
+		// A template has the fields of the data repository beside the others.
+		more[lustre] = direct.Filled(direct.Tree(configuration), direct.Tree(configuration.DataRepositoryConfiguration))
+	}
+	return direct.View{Attributes: map[string]string{
+		"DNSName": "DNSName", "Id": "FileSystemId", "LustreMountName": lustre + "/MountName", "ResourceARN": "ResourceARN",
+	}}.Of(c.Type, system, more)
+}
+
+func read(ctx context.Context, c *call) (direct.Live, error) {
+	system, err := get(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	return model(c, system), nil
+}

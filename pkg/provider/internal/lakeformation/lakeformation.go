@@ -1,0 +1,73 @@
+// Package lakeformation registers data locations with AWS Lake Formation.
+package lakeformation
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lakeformation"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+type call = direct.Call[*lakeformation.Client]
+
+// Service returns the types.
+func Service() direct.Set {
+	return direct.NewService("lakeformation", lakeformation.NewFromConfig, errorKinds, location())
+}
+
+var errorKinds = direct.Codes(map[provider.Kind]string{
+	provider.KindNotFound:    "EntityNotFoundException",
+	provider.KindInvalid:     "InvalidInputException",
+	provider.KindUnavailable: "OperationTimeoutException",
+})
+
+var settings = []string{"HybridAccessEnabled", "RoleArn", "WithFederation"}
+
+// location has the ARN of its S3 location as its physical ID.
+func location() direct.Kind[*lakeformation.Client] {
+	fixed := []string{"ResourceArn", "UseServiceLinkedRole"}
+	return direct.Kind[*lakeformation.Client]{
+		Type: "AWS::LakeFormation::Resource", Identity: direct.ByName, Unmarkable: true, CreateOnly: fixed,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			values := c.Given(append(fixed, settings...)...)
+			return c.Text("ResourceArn"), direct.Err(direct.Submit(ctx, c.Client.RegisterResource, &lakeformation.RegisterResourceInput{}, values, nil))
+		},
+		Find: func(ctx context.Context, c *call) (direct.Found, error) {
+			return direct.LikeAt(ctx, c, c.Text("ResourceArn"), read)
+		},
+		Facets: []direct.Facet[*lakeformation.Client]{{Properties: settings, Created: true, Put: put}},
+		Read:   read, Gone: direct.UntilNotFound(read),
+		Delete: direct.CallByID((*lakeformation.Client).DeregisterResource, "ResourceArn"),
+	}
+}
+
+// put repeats the live value of each setting that has not changed, because the call requires the role.
+func put(ctx context.Context, c *call) error {
+	live, err := read(ctx, c)
+	if err != nil {
+		return err
+	}
+	values := c.Changes(settings...)
+	for _, name := range settings {
+		if values[name] == nil {
+			values[name] = live.Properties[name]
+		}
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.UpdateResource, &lakeformation.UpdateResourceInput{ResourceArn: &c.PhysicalID}, values, nil))
+}
+
+func read(ctx context.Context, c *call) (direct.Live, error) {
+	out, err := c.Client.DescribeResource(ctx, &lakeformation.DescribeResourceInput{ResourceArn: &c.PhysicalID})
+	if err != nil || out.ResourceInfo == nil {
+		return direct.Live{}, cmp.Or(err, direct.NotFound("registered location", c.PhysicalID))
+	}
+	properties := direct.From(c.Type, out.ResourceInfo, nil)
+	properties["ResourceArn"] = c.PhysicalID
+	properties["UseServiceLinkedRole"] = strings.Contains(aws.ToString(out.ResourceInfo.RoleArn), ":role/aws-service-role/")
+	return direct.Live{Properties: properties, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
+}

@@ -1,0 +1,167 @@
+package rds
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+// Amazon DocumentDB is managed through the endpoint and the actions of RDS, with the engine "docdb", so it needs no client of its own.
+const docDBEngine = "docdb"
+
+var (
+	// docDBRestored are the settings that a restore takes, and docDBLater those that are set after it.
+	docDBRestored = strings.Fields("DeletionProtection EnableCloudwatchLogsExports NetworkType Port ServerlessV2ScalingConfiguration StorageType VpcSecurityGroupIds")
+	docDBLater    = strings.Fields(`BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName ManageMasterUserPassword MasterUserPassword
+		MasterUserSecretKmsKeyId PreferredBackupWindow PreferredMaintenanceWindow`)
+	docDBSettings = slices.Concat(docDBRestored, docDBLater)
+	docDBFixed    = strings.Fields("AvailabilityZones DBClusterIdentifier DBSubnetGroupName EngineVersion GlobalClusterIdentifier KmsKeyId MasterUsername StorageEncrypted")
+	docDBInTime   = strings.Fields("RestoreToTime RestoreType SourceDBClusterIdentifier UseLatestRestorableTime")
+
+	docDBInstanceSettings = strings.Fields("AutoMinorVersionUpgrade CACertificateIdentifier DBInstanceClass EnablePerformanceInsights PreferredMaintenanceWindow")
+)
+
+// docDBCluster waits, takes its final snapshot and is deleted as an Aurora cluster does.
+func docDBCluster() kind {
+	aurora := cluster()
+	return kind{
+		Type: "AWS::DocDB::DBCluster", Identity: direct.ByName, Deadline: deadline,
+		CreateOnly: slices.Concat(docDBFixed, docDBInTime, []string{"SnapshotIdentifier"}),
+		Create: func(ctx context.Context, c *call) (string, error) {
+			return nameOf(c, "DBClusterIdentifier"), createDocDBCluster(ctx, c)
+		},
+		Find: findBy("DBClusterIdentifier", readDocDBCluster), Stable: aurora.Stable, Read: readDocDBCluster,
+		Facets: []facet{
+			{Properties: append([]string{"RotateMasterUserPassword"}, docDBSettings...), Created: true, AfterCreate: true, Put: putDocDBCluster},
+			tags("cluster"),
+		},
+		Snapshots: true, Delete: aurora.Delete, Gone: aurora.Gone,
+	}
+}
+
+func createDocDBCluster(ctx context.Context, c *call) error {
+	restored := append([]string{"DBClusterIdentifier", "DBSubnetGroupName", "KmsKeyId"}, docDBRestored...)
+	switch {
+	case restoresDocDB(c) && c.Has("GlobalClusterIdentifier"):
+		return direct.Invalid("a restored cluster can't have a GlobalClusterIdentifier")
+	case c.Text("SnapshotIdentifier") != "":
+		values := tagged(c, append(restored, "AvailabilityZones", "EngineVersion", "SnapshotIdentifier")...)
+		return direct.Err(direct.Submit(ctx, c.Client.RestoreDBClusterFromSnapshot, &rds.RestoreDBClusterFromSnapshotInput{Engine: new(docDBEngine)}, values, nil))
+	case c.Text("SourceDBClusterIdentifier") != "":
+		values := tagged(c, slices.Concat(restored, docDBInTime)...)
+		return direct.Err(direct.Submit(ctx, c.Client.RestoreDBClusterToPointInTime, &rds.RestoreDBClusterToPointInTimeInput{}, values, nil))
+	}
+	values := tagged(c, slices.Concat(docDBFixed, docDBSettings)...)
+	return direct.Err(direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{Engine: new(docDBEngine)}, values, nil))
+}
+
+func restoresDocDB(c *call) bool {
+	return c.Text("SnapshotIdentifier")+c.Text("SourceDBClusterIdentifier") != ""
+}
+
+// putDocDBCluster sends the changed settings of an update, or the settings that a restore does not take.
+func putDocDBCluster(ctx context.Context, c *call) error {
+	values := c.Changes(docDBSettings...)
+	switch {
+	case c.Creating() && !restoresDocDB(c):
+		return nil
+	case c.Creating():
+		values = c.Given(docDBLater...)
+	}
+	if values["ManageMasterUserPassword"] != nil || values["MasterUserSecretKmsKeyId"] != nil {
+		maps.Copy(values, c.Given("ManageMasterUserPassword", "MasterUserSecretKmsKeyId"))
+	}
+	db, err := getCluster(ctx, c)
+	if err != nil || busy(db.Status) {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	// A secret that is new needs no rotation.
+	if c.Changed("RotateMasterUserPassword") && c.Text("RotateMasterUserPassword") == "true" && db.MasterUserSecret != nil && !c.Creating() && !c.Undoing {
+		values["RotateMasterUserPassword"] = true
+	}
+	// A password in place of the managed one ends the management.
+	if values["MasterUserPassword"] != nil && !c.Has("ManageMasterUserPassword") && db.MasterUserSecret != nil {
+		values["ManageMasterUserPassword"] = false
+	}
+	delete(values, "EnableCloudwatchLogsExports")
+	if add, drop := c.Members("EnableCloudwatchLogsExports", db.EnabledCloudwatchLogsExports); !c.Creating() && c.Changed("EnableCloudwatchLogsExports") && len(add)+len(drop) > 0 {
+		values["CloudwatchLogsExportConfiguration"] = map[string]any{"EnableLogTypes": direct.Models(add), "DisableLogTypes": direct.Models(drop)}
+	}
+	if len(values) == 0 {
+		return nil
+	}
+	c.Note(modified, "yes")
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBCluster, &rds.ModifyDBClusterInput{DBClusterIdentifier: &c.PhysicalID, ApplyImmediately: new(true)}, values, nil))
+}
+
+func readDocDBCluster(ctx context.Context, c *call) (direct.Live, error) {
+	db, err := getCluster(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	live := direct.View{
+		Properties: map[string]string{
+			"DBClusterParameterGroupName": "DBClusterParameterGroup", "DBSubnetGroupName": "DBSubnetGroup", "EnableCloudwatchLogsExports": "EnabledCloudwatchLogsExports",
+			"MasterUserSecretKmsKeyId": "MasterUserSecret/KmsKeyId", "VpcSecurityGroupIds": "VpcSecurityGroups/*/VpcSecurityGroupId",
+		},
+		Attributes: map[string]string{"ClusterResourceId": "DbClusterResourceId", "Endpoint": "Endpoint", "Id": "DBClusterIdentifier", "ReadEndpoint": "ReaderEndpoint"},
+	}.Of(c.Type, db, map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil})
+	live.Attributes["Port"] = direct.Text(aws.ToInt32(db.Port))
+	// DocumentDB's API does not have the tags in its descriptions.
+	return withTags(ctx, c, db.DBClusterArn, live)
+}
+
+// docDBInstance has no data of its own, so it has no final snapshot.
+func docDBInstance() kind {
+	fixed := []string{"AvailabilityZone", "DBClusterIdentifier", "DBInstanceIdentifier"}
+	return kind{
+		Type: "AWS::DocDB::DBInstance", Identity: direct.ByName, CreateOnly: fixed, Deadline: deadline,
+		Create: func(ctx context.Context, c *call) (string, error) {
+			values := tagged(c, slices.Concat(fixed, docDBInstanceSettings)...)
+			return nameOf(c, "DBInstanceIdentifier"), direct.Err(direct.Submit(ctx, c.Client.CreateDBInstance, &rds.CreateDBInstanceInput{Engine: new(docDBEngine)}, values, nil))
+		},
+		Find: findBy("DBInstanceIdentifier", readDocDBInstance), Stable: instance().Stable, Read: readDocDBInstance,
+		Facets: []facet{{Properties: docDBInstanceSettings, Created: true, Put: putDocDBInstance}, steering("CertificateRotationRestart"), tags("db")},
+		Delete: func(ctx context.Context, c *call) error {
+			db, err := getInstance(ctx, c)
+			if err != nil || aws.ToString(db.DBInstanceStatus) == "deleting" {
+				return err
+			}
+			return direct.Err(c.Client.DeleteDBInstance(ctx, &rds.DeleteDBInstanceInput{DBInstanceIdentifier: &c.PhysicalID}))
+		},
+		Gone: direct.UntilNotFound(getInstance),
+	}
+}
+
+func putDocDBInstance(ctx context.Context, c *call) error {
+	values := c.Changes(docDBInstanceSettings...)
+	if len(values) == 0 {
+		return nil
+	}
+	if db, err := getInstance(ctx, c); err != nil || busy(db.DBInstanceStatus) {
+		return cmp.Or(err, direct.ErrWait)
+	}
+	if values["CACertificateIdentifier"] != nil {
+		maps.Copy(values, c.Given("CertificateRotationRestart"))
+	}
+	c.Note(modified, "yes")
+	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBInstance, &rds.ModifyDBInstanceInput{DBInstanceIdentifier: &c.PhysicalID, ApplyImmediately: new(true)}, values, nil))
+}
+
+func readDocDBInstance(ctx context.Context, c *call) (direct.Live, error) {
+	db, err := getInstance(ctx, c)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	return withTags(ctx, c, db.DBInstanceArn, direct.View{
+		Properties: map[string]string{"EnablePerformanceInsights": "PerformanceInsightsEnabled"},
+		Attributes: map[string]string{"Endpoint": "Endpoint/Address", "Id": "DBInstanceIdentifier", "Port": "Endpoint/Port"},
+	}.Of(c.Type, db))
+}

@@ -1,0 +1,276 @@
+package route53
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/service/route53/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/attachments"
+)
+
+// recordSetGroup changes several records of one zone in one batch, which Route 53 applies completely or not at all.
+func recordSetGroup() kind {
+	return kind{
+		Type: "AWS::Route53::RecordSetGroup", Identity: direct.ByName, Unmarkable: true, CreateOnly: []string{"HostedZoneId", "HostedZoneName"},
+		Create: createGroup, Find: findGroup, Stable: inSync, Read: readGroup, Delete: deleteGroup,
+		Facets: []facet{{Properties: []string{"Comment", "RecordSets"}, Created: true, Put: putGroup}},
+	}
+}
+
+// member is a record of a group.
+type member struct {
+	key key
+	// given is the item of RecordSets.
+	given map[string]any
+	// call is the call that the record would have as an AWS::Route53::RecordSet.
+	call *call
+}
+
+// membersOf returns the records that a group's properties describe. A record may name the zone in place of the group.
+func membersOf(ctx context.Context, c *call, properties map[string]any) (members []member, err error) {
+	list, _ := properties["RecordSets"].([]any)
+	zones := map[[2]string]string{}
+	for _, item := range list {
+		given, one := direct.Filled(item, nil), *c
+		one.Type, one.PhysicalID, one.Previous, one.Properties = "AWS::Route53::RecordSet", "", nil, maps.Clone(given)
+		if !one.Has("HostedZoneId") && !one.Has("HostedZoneName") {
+			one.Properties["HostedZoneId"], one.Properties["HostedZoneName"] = properties["HostedZoneId"], properties["HostedZoneName"]
+		}
+		named := [2]string{one.Text("HostedZoneId"), one.Text("HostedZoneName")}
+		if zones[named] == "" {
+			k, err := keyOf(ctx, &one, one.Properties)
+			if err != nil {
+				return nil, err
+			}
+			zones[named] = k.zone
+		}
+		one.Properties["HostedZoneId"], one.Properties["HostedZoneName"] = zones[named], nil
+		k := key{zones[named], canonical(one.Text("Name")), one.Text("Type"), one.Text("SetIdentifier")}
+		if len(members) > 0 && members[0].key.zone != k.zone {
+			return nil, direct.Invalid("the RecordSets of a group must all be in one hosted zone")
+		}
+		members = append(members, member{k, given, &one})
+	}
+	return members, nil
+}
+
+// live returns the record as Route 53 has it, or nil.
+func (m member) live(ctx context.Context) (*types.ResourceRecordSet, error) {
+	_, set, err := getRecord(ctx, m.call, m.call.Properties)
+	return set, errorKinds.Unless(err, provider.KindNotFound)
+}
+
+// model returns a live record in the template's spelling and order, where these are all that differs.
+func (m member) model(set types.ResourceRecordSet) map[string]any {
+	if set.AliasTarget != nil {
+		alias := *set.AliasTarget
+		alias.DNSName = spelled(alias.DNSName, direct.Dig(m.given, "AliasTarget/DNSName"))
+		set.AliasTarget = &alias
+	}
+	model := direct.View{Properties: map[string]string{"ResourceRecords": "ResourceRecords/*/Value"}}.Of(m.call.Type, set).Properties
+	if set.TTL != nil {
+		model["TTL"] = direct.Text(*set.TTL)
+	}
+	sorted := func(v any) []string { return slices.Sorted(slices.Values(direct.Texts(v))) }
+	same := []string{"HostedZoneId", "HostedZoneName", "Name"}
+	if slices.Equal(sorted(model["ResourceRecords"]), sorted(m.given["ResourceRecords"])) {
+		same = append(same, "ResourceRecords")
+	}
+	for _, name := range same {
+		if m.given[name] != nil {
+			model[name] = m.given[name]
+		}
+	}
+	return model
+}
+
+// matches reports whether a live record has the values that the template gives.
+func (m member) matches(set *types.ResourceRecordSet) bool {
+	return set != nil && direct.Covers(m.call.Type, "", m.model(*set), m.given)
+}
+
+func (m member) exists() error {
+	return attachments.Exists("the " + m.key.kind + " record " + m.key.name + " already exists")
+}
+
+func createGroup(ctx context.Context, c *call) (string, error) {
+	members, err := membersOf(ctx, c, c.Properties)
+	if err != nil {
+		return "", err
+	}
+	var b batch
+	for _, m := range members {
+		if err := b.create(m); err != nil {
+			return "", err
+		}
+	}
+	return attachments.GeneratedID(c), b.send(ctx, c)
+}
+
+// findGroup takes the records for the group's own only if all of them exist as desired, because one batch creates them.
+func findGroup(ctx context.Context, c *call) (direct.Found, error) {
+	members, err := membersOf(ctx, c, c.Properties)
+	if err != nil {
+		return direct.Found{}, err
+	}
+	existing, complete, err := existingMembers(ctx, members)
+	if err == nil && c.Doubt && len(existing) > 0 && !complete {
+		// A batch whose response was lost may have been applied between two of the reads.
+		existing, complete, err = existingMembers(ctx, members)
+	}
+	switch {
+	case err != nil || len(existing) == 0:
+		return direct.Found{}, err
+	case !complete || !c.Doubt:
+		return direct.Found{}, existing[0].exists()
+	}
+	return direct.Found{ID: attachments.GeneratedID(c), Properties: c.Properties}, nil
+}
+
+// existingMembers returns the records that exist, and whether all of the members do, with their desired values.
+func existingMembers(ctx context.Context, members []member) (existing []member, complete bool, err error) {
+	complete = true
+	for _, m := range members {
+		set, err := m.live(ctx)
+		if err != nil {
+			return nil, false, err
+		}
+		if complete = complete && m.matches(set); set != nil {
+			existing = append(existing, m)
+		}
+	}
+	return existing, complete, nil
+}
+
+// putGroup sends the records that the template adds, changes or removes, and no others.
+func putGroup(ctx context.Context, c *call) error {
+	after, err := membersOf(ctx, c, c.Properties)
+	before, unread := membersOf(ctx, c, c.Previous)
+	if err = cmp.Or(err, unread); err != nil {
+		return err
+	}
+	if len(before) > 0 && len(after) > 0 && before[0].key.zone != after[0].key.zone {
+		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", NoEffect: true, Message: "the RecordSets of a group can't move to another hosted zone"}
+	}
+	var b batch
+	removed := slices.DeleteFunc(slices.Clone(before), func(m member) bool { return indexOf(after, m.key) >= 0 })
+	for _, m := range removed {
+		set, err := m.live(ctx)
+		if err != nil {
+			return err
+		}
+		// A rollback removes only what the failed update may have created.
+		if set != nil && (!c.Undoing || m.matches(set)) {
+			b.remove(m, set)
+		}
+	}
+	// The batch may have been applied if it was sent before, or if the records that it removes are gone.
+	applied := c.Repeat || c.Noted(batchSent) != "" || len(removed) > 0 && len(b.deletes) == 0
+	for _, m := range after {
+		i := indexOf(before, m.key)
+		if i >= 0 && direct.Same(m.call.Type, "", before[i].call.Properties, m.call.Properties) {
+			continue
+		}
+		set, err := m.live(ctx)
+		switch {
+		case err != nil:
+			return err
+		case set == nil:
+		case i >= 0 && m.matches(set) && !before[i].matches(set):
+			continue
+		case i >= 0:
+			b.remove(m, set) // An upsert can't change the routing policy.
+		case (applied || c.Undoing) && m.matches(set):
+			continue
+		default:
+			return m.exists()
+		}
+		if err := b.create(m); err != nil {
+			return err
+		}
+	}
+	c.Note(batchSent, "yes")
+	return b.send(ctx, c)
+}
+
+// batchSent is the note that an update has sent its batch.
+const batchSent = "batch sent"
+
+func indexOf(members []member, k key) int {
+	return slices.IndexFunc(members, func(m member) bool { return m.key == k })
+}
+
+func deleteGroup(ctx context.Context, c *call) error {
+	members, err := membersOf(ctx, c, c.Previous)
+	if err != nil {
+		return err
+	}
+	var b batch
+	for _, m := range members {
+		set, err := m.live(ctx)
+		if err != nil {
+			return err
+		}
+		if set != nil {
+			b.remove(m, set)
+		}
+	}
+	return b.send(ctx, c)
+}
+
+func readGroup(ctx context.Context, c *call) (direct.Live, error) {
+	known := c.Properties
+	if len(known) == 0 {
+		known = c.Previous
+	}
+	members, err := membersOf(ctx, c, known)
+	if err != nil {
+		return direct.Live{}, err
+	}
+	var records []any
+	for _, m := range members {
+		set, err := m.live(ctx)
+		if err != nil {
+			return direct.Live{}, err
+		}
+		if set != nil {
+			records = append(records, m.model(*set))
+		}
+	}
+	if len(records) == 0 && len(members) > 0 {
+		return direct.Live{}, direct.NotFound("record set group", c.PhysicalID)
+	}
+	properties := direct.Filled(map[string]any{"HostedZoneId": known["HostedZoneId"], "HostedZoneName": known["HostedZoneName"]}, nil)
+	if known["RecordSets"] != nil {
+		properties["RecordSets"] = append([]any{}, records...)
+	}
+	return direct.Live{Properties: properties, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
+}
+
+// batch collects the changes of one request.
+type batch struct {
+	zone             key
+	deletes, creates []types.Change
+}
+
+func (b *batch) create(m member) error {
+	set, err := desiredRecord(m.call)
+	b.zone, b.creates = m.key, append(b.creates, types.Change{Action: types.ChangeActionCreate, ResourceRecordSet: set})
+	return err
+}
+
+func (b *batch) remove(m member, live *types.ResourceRecordSet) {
+	b.zone, b.deletes = m.key, append(b.deletes, types.Change{Action: types.ChangeActionDelete, ResourceRecordSet: live})
+}
+
+func (b *batch) send(ctx context.Context, c *call) error {
+	if len(b.deletes)+len(b.creates) == 0 {
+		return nil
+	}
+	return changeRecords(ctx, c, b.zone, slices.Concat(b.deletes, b.creates)...)
+}

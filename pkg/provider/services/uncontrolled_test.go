@@ -1,0 +1,170 @@
+package services
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+// These tests are about the types that Cloud Control lacks, in states that the conformance cases don't reach.
+
+func groupUsers(names ...string) exchange {
+	var users strings.Builder
+	for _, name := range names {
+		users.WriteString("<member><UserName>" + name + "</UserName></member>")
+	}
+	return exchange{"GetGroup", "", "<Users>" + users.String() + "</Users>"}
+}
+
+func TestAMembershipThatExistedBeforeIsNotAdopted(t *testing.T) {
+	const membership = "AWS::IAM::UserToGroupAddition"
+	for name, req := range map[string]provider.Request{
+		"by a create":  {Type: membership, Properties: directtest.Object(`{"GroupName": "g", "Users": ["ann", "bob"]}`)},
+		"by an update": updating(membership, "M", `{"GroupName": "g", "Users": ["eve"]}`, `{"GroupName": "g", "Users": ["eve", "bob"]}`),
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := directtest.Operation{Types: setOf(membership), Request: req, Answer: func(call, _ string) (int, string) {
+				if call != "GetGroup" {
+					t.Errorf("%s is called", call)
+				}
+				return directtest.Result(call, groupUsers("eve", "Bob").answer)
+			}}.Follow(t)
+			// Without NoEffect, a rollback would remove the user from the group.
+			if failure, ok := errors.AsType[*provider.Error](err); !ok || !provider.IsAlreadyExists(err) || !failure.NoEffect || failure.PhysicalID != "" {
+				t.Errorf("it ends with %#v", err)
+			}
+		})
+	}
+}
+
+func TestAttachmentsAreAddedBeforeTheOldOnesAreRemoved(t *testing.T) {
+	before := groupUsers("ann", "other")
+	converse(t, updating("AWS::IAM::UserToGroupAddition", "M", `{"GroupName": "g", "Users": ["ann"]}`, `{"GroupName": "g", "Users": ["bob"]}`), "",
+		before, before, exchange{"AddUserToGroup", "bob", ""}, exchange{"RemoveUserFromGroup", "ann", ""},
+		before, // IAM is eventually consistent.
+		groupUsers("bob", "other"), groupUsers("bob", "other"))
+}
+
+func TestAUserWhoseNameChangesOnlyInCaseStaysInTheGroup(t *testing.T) {
+	converse(t, updating("AWS::IAM::UserToGroupAddition", "M", `{"GroupName": "g", "Users": ["ann"]}`, `{"GroupName": "G", "Users": ["Ann"]}`), "", groupUsers("ann"))
+}
+
+func TestACertificateThatBecameTheDefaultDoesNotBlockADelete(t *testing.T) {
+	req := provider.Request{
+		Type: "AWS::ElasticLoadBalancingV2::ListenerCertificate", PhysicalID: "C",
+		Previous: directtest.Object(`{"ListenerArn": "l", "Certificates": [{"CertificateArn": "c"}]}`),
+	}
+	converse(t, req, "",
+		exchange{"DescribeListenerCertificates", "", "<Certificates><member><CertificateArn>c</CertificateArn></member></Certificates>"},
+		exchange{"RemoveListenerCertificates", "", "<ErrorResponse><Error><Code>OperationNotPermitted</Code><Message>Default certificate cannot be removed</Message></Error></ErrorResponse>"})
+}
+
+func TestARecordSetGroupDoesNotTakeOverARecord(t *testing.T) {
+	const group, record = "AWS::Route53::RecordSetGroup", `{"Name": "%s.example.", "Type": "A", "TTL": "60", "ResourceRecords": ["192.0.2.1"]}`
+	req := updating(group, "G", fmt.Sprintf(`{"HostedZoneId": "Z", "RecordSets": [`+record+`]}`, "a"),
+		fmt.Sprintf(`{"HostedZoneId": "Z", "RecordSets": [`+record+`,`+record+`]}`, "a", "b"))
+	_, err := directtest.Operation{Types: setOf(group), Request: req, Answer: func(call, _ string) (int, string) {
+		if !strings.HasPrefix(call, http.MethodGet) {
+			t.Errorf("%s is called", call)
+		}
+		return http.StatusOK, `<ListResourceRecordSetsResponse><ResourceRecordSets><ResourceRecordSet><Name>b.example.</Name><Type>A</Type><TTL>60</TTL>
+			<ResourceRecords><ResourceRecord><Value>192.0.2.1</Value></ResourceRecord></ResourceRecords></ResourceRecordSet></ResourceRecordSets></ListResourceRecordSetsResponse>`
+	}}.Follow(t)
+	if failure, ok := errors.AsType[*provider.Error](err); !ok || !provider.IsAlreadyExists(err) || !failure.NoEffect {
+		t.Errorf("it ends with %#v", err)
+	}
+}
+
+func TestDocumentDBRequests(t *testing.T) {
+	const cluster = "AWS::DocDB::DBCluster"
+	described := func(more string) exchange {
+		return exchange{"DescribeDBClusters", "", "<DBClusters><DBCluster><Status>available</Status>" + more + "</DBCluster></DBClusters>"}
+	}
+	rejected := xmlRefusal("InvalidParameterValue")
+	t.Run("a delete takes the final snapshot", func(t *testing.T) {
+		converse(t, provider.Request{Type: cluster, PhysicalID: "d", FinalSnapshot: "d-final"}, "", described(""),
+			exchange{"DeleteDBCluster", "FinalDBSnapshotIdentifier=d-final SkipFinalSnapshot=false", ""},
+			exchange{"DescribeDBClusters", "", xmlRefusal("DBClusterNotFoundFault")})
+	})
+	t.Run("a restore gets the other settings afterwards", func(t *testing.T) {
+		req := provider.Request{Type: cluster, Properties: directtest.Object(`{"DBClusterIdentifier": "d", "SnapshotIdentifier": "s", "BackupRetentionPeriod": 9, "Port": 1}`)}
+		converse(t, req, "InvalidParameterValue", exchange{"RestoreDBClusterFromSnapshot", "Engine=docdb SnapshotIdentifier=s Port=1 !BackupRetentionPeriod", ""},
+			described(""), described(""), exchange{"ModifyDBCluster", "BackupRetentionPeriod=9 !Port", rejected})
+	})
+	t.Run("an update sends only what changed, and resets nothing", func(t *testing.T) {
+		req := updating(cluster, "d",
+			`{"BackupRetentionPeriod": 35, "DeletionProtection": true, "MasterUserPassword": "p", "EnableCloudwatchLogsExports": ["audit"]}`,
+			`{"MasterUserPassword": "p", "EnableCloudwatchLogsExports": ["profiler"]}`)
+		converse(t, req, "InvalidParameterValue", described("<EnabledCloudwatchLogsExports><member>audit</member></EnabledCloudwatchLogsExports>"),
+			exchange{"ModifyDBCluster", "EnableLogTypes.member.1=profiler DisableLogTypes.member.1=audit !Backup !Deletion !Password", rejected})
+	})
+	t.Run("an instance is sent its certificate with the choice of a restart", func(t *testing.T) {
+		req := updating("AWS::DocDB::DBInstance", "d", `{"DBInstanceClass": "a"}`,
+			`{"DBInstanceClass": "a", "CACertificateIdentifier": "ca", "CertificateRotationRestart": false, "EnablePerformanceInsights": true}`)
+		converse(t, req, "InvalidParameterValue",
+			exchange{"DescribeDBInstances", "", "<DBInstances><DBInstance><DBInstanceStatus>available</DBInstanceStatus></DBInstance></DBInstances>"},
+			exchange{"ModifyDBInstance", "CACertificateIdentifier=ca CertificateRotationRestart=false EnablePerformanceInsights=true !DBInstanceClass", rejected})
+	})
+}
+
+func TestAChangeThatFailsAfterItWasAcceptedFailsTheUpdate(t *testing.T) {
+	const application = `DescribeApplication => {"ApplicationDetail":{"ApplicationStatus":"RUNNING","ApplicationVersionId":4,` +
+		`"CloudWatchLoggingOptionDescriptions":[{"CloudWatchLoggingOptionId":"2.1","LogStreamARN":"old"}]}}`
+	holdAll(t,
+		dialogue{
+			name: "of a file system", typeName: "FSx::FileSystem", id: "fs", previous: `{"StorageCapacity":1200}`, properties: `{"StorageCapacity":2400}`, fails: provider.KindTimeout,
+			calls: `DescribeFileSystems => {"FileSystems":[{"Lifecycle":"AVAILABLE","StorageCapacity":1200}]}
+			UpdateFileSystem "StorageCapacity":2400 => {}
+			DescribeFileSystems => {"FileSystems":[{"Lifecycle":"AVAILABLE","AdministrativeActions":[{"AdministrativeActionType":"FILE_SYSTEM_UPDATE","Status":"FAILED"}]}]}`,
+		},
+		dialogue{
+			name: "of a domain, which is not sent its unchanged password", typeName: "Elasticsearch::Domain", id: "d", fails: provider.KindTimeout,
+			previous:   `{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":true,"MasterUserOptions":{"MasterUserPassword":"p"}}}`,
+			properties: `{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":false,"MasterUserOptions":{"MasterUserPassword":"p"}}}`,
+			calls: `DescribeElasticsearchDomain => {"DomainStatus":{"Endpoint":"e"}}
+			UpdateElasticsearchDomainConfig {"AdvancedSecurityOptions":{"AnonymousAuthEnabled":false}} => {"DomainConfig":{"ChangeProgressDetails":{"ChangeId":"c"}}}
+			DescribeElasticsearchDomain => {"DomainStatus":{"Endpoint":"e","ChangeProgressDetails":{"ChangeId":"c","ConfigChangeStatus":"Validating"}}}
+			DescribeElasticsearchDomain => {"DomainStatus":{"Endpoint":"e","ChangeProgressDetails":{"ChangeId":"c","ConfigChangeStatus":"ValidationFailed"}}}`,
+		},
+		dialogue{
+			name: "of a logging option", typeName: "KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", id: "app|2.1", fails: provider.KindTimeout,
+			previous: `{"CloudWatchLoggingOption":{"LogStreamARN":"old"}}`, properties: `{"CloudWatchLoggingOption":{"LogStreamARN":"new"}}`,
+			calls: application + "\n" + `UpdateApplication "CurrentApplicationVersionId":4 => {}` + "\n" + application,
+		},
+	)
+}
+
+func TestAFieldOfLustreThatCannotBeUpdatedIsRejectedBeforeAnyRequest(t *testing.T) {
+	converse(t, updating("AWS::FSx::FileSystem", "fs", `{"StorageCapacity": 1200, "LustreConfiguration": {}}`,
+		`{"StorageCapacity": 2400, "LustreConfiguration": {"EfaEnabled": true}}`), "EfaEnabled")
+}
+
+func TestAnAnomalyDetectorIsFoundAmongOthers(t *testing.T) {
+	const (
+		math   = `"MetricMathAnomalyDetector":{"MetricDataQueries":[{"Expression":"%s","Id":"e"}]}`
+		single = `"SingleMetricAnomalyDetector":{"Namespace":"N","MetricName":"M","Stat":"Sum","Dimensions":[%s]}`
+		a, b   = `{"Name":"a","Value":"1"}`, `{"Name":"b","Value":"2"}`
+	)
+	for _, c := range []struct{ wanted, listed, other, id string }{
+		{fmt.Sprintf(single, b+","+a), fmt.Sprintf(single, a+","+b), fmt.Sprintf(single, a), "N:M:Sum:a=1,b=2"},
+		{fmt.Sprintf(math, "x"), fmt.Sprintf(math, "x"), fmt.Sprintf(math, "y"), "math:c5f742fc984aa27d"},
+	} {
+		const detector = "AWS::CloudWatch::AnomalyDetector"
+		listed := "{" + c.other + "}"
+		req := provider.Request{Type: detector, Properties: directtest.Object("{" + c.wanted + "}")}
+		p, err := directtest.Operation{Types: setOf(detector), Request: req, Answer: func(call, _ string) (int, string) {
+			if call == "PutAnomalyDetector" {
+				listed += ",{" + c.listed + "}"
+			}
+			return http.StatusOK, `{"AnomalyDetectors":[` + listed + `]}`
+		}}.Follow(t)
+		if err != nil || p.PhysicalID != c.id {
+			t.Errorf("%s has the ID %q, want cdkd's %q: %v", c.wanted, p.PhysicalID, c.id, err)
+		}
+	}
+}
