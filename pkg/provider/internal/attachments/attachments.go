@@ -49,7 +49,9 @@ type link struct{ parent, item string }
 
 // GeneratedID is the physical ID of a resource that its service has no ID for. It is the same for all attempts of one create, and
 // different for a replacement.
-func GeneratedID[C any](c *direct.Call[C]) string { return c.Stack + "-" + c.LogicalID + "-" + c.Mark()[:12] }
+func GeneratedID[C any](c *direct.Call[C]) string {
+	return c.Stack + "-" + c.LogicalID + "-" + c.Mark()[:12]
+}
 
 // Exists is the error of an operation that would add what exists already. The operation has changed nothing.
 func Exists(what string) error {
