@@ -190,6 +190,7 @@ func putGroup(ctx context.Context, c *call) error {
 		default:
 			return m.exists()
 		}
+		c.Note(m.key.id(), "written")
 		if err := b.create(m); err != nil {
 			return err
 		}
@@ -240,6 +241,8 @@ func readGroup(ctx context.Context, c *call) (direct.Live, error) {
 		}
 		if set != nil {
 			records = append(records, m.model(*set))
+		} else if c.Noted(m.key.id()) != "" {
+			return direct.Live{}, direct.Broken("Route 53 accepted the " + m.key.kind + " record " + m.key.name + " but does not list it")
 		}
 	}
 	if len(records) == 0 && len(members) > 0 {
