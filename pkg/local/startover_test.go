@@ -54,7 +54,7 @@ func TestNothingIsStartedOverUnderARun(t *testing.T) {
 		t.Fatal(runs, err)
 	}
 	err = openPlane(t, Options{Dir: dir}).StartOver(t.Context())
-	if err == nil || !strings.Contains(err.Error(), runs[len(runs)-1].Root) || !strings.Contains(err.Error(), "at work") {
+	if err == nil || !strings.Contains(err.Error(), runs[len(runs)-1].Root) || !strings.Contains(err.Error(), "is running") {
 		t.Errorf("StartOver = %v, want a refusal that names run %s", err, runs[0].Root)
 	}
 	close(release)
