@@ -127,7 +127,7 @@ func TestBadInputChangesNoRecord(t *testing.T) {
 		"state push App @/nope.json":             "can't be read",
 		"state push App @":                       "can't be read",
 		"scrub Nope --app @":                     "Nope",
-		"events prune Nope -y":                   "no run of stack",
+		"events prune Nope -y":                   "has no runs",
 		"events prune a:b -y":                    "is not a valid stack",
 		"events prune App --keep -1":             "negative",
 		"events prune App --all --keep 1":        "excludes",

@@ -66,7 +66,7 @@ func prunable(ctx context.Context, s *task.Session, st *task.Stack, in tasks.Pru
 		return nil, err
 	}
 	if len(ids)+len(headers) == 0 {
-		return nil, st.Refusal("", fmt.Sprintf("no run of stack %q in %s", st.Name, st.Region), "`slipway runs list` shows the runs; --region says where the stack was.")
+		return nil, st.Refusal("", fmt.Sprintf("stack %q has no runs in %s", st.Name, st.Region), "`slipway runs list` shows the runs; --region says where the stack was.")
 	}
 	for _, h := range headers {
 		told, err := s.Planner.Runs.Events(ctx, h.RunID, "")
