@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -142,7 +143,7 @@ func (d *differ) visit(r *template.Resource) {
 	}
 	if change.Action == ActionUpdate {
 		d.tableUpdate(&change, was.Properties, desired)
-		d.diags = append(d.diags, updateWarnings(change, was.Properties, desired)...)
+		d.diags = append(d.diags, updateWarnings(change, provider.Route(was.ProvisionedBy), was.Properties, desired)...)
 	}
 	if change.Action == ActionNone && !change.RecordOnly {
 		change.RecordOnly = recordDiffers(was, change, deps)

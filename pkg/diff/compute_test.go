@@ -25,7 +25,7 @@ func TestVerdicts(t *testing.T) {
 			`{"Q":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":2}}}`,
 			"update Q DelaySeconds"},
 		{"a property removed is a change",
-			`{"Q":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":1}}}`,
+			`{"Q":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":0}}}`,
 			`{"Q":{"Type":"AWS::SQS::Queue"}}`,
 			"update Q DelaySeconds"},
 		{"a property that is AWS::NoValue is absent",

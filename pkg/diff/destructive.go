@@ -7,10 +7,10 @@ import (
 )
 
 // Destructive reports whether the change deletes or replaces a deployed resource, or may do so. As in the CDK, a resource that is retained
-// counts too, because the stack loses it. So does an index that is rebuilt.
+// counts too, because the stack loses it. So does an update that rebuilds an index or has Losses.
 func (c Change) Destructive() bool {
 	if c.Action == ActionUpdate {
-		return c.MayReplace || len(c.RebuiltIndexes) > 0 ||
+		return c.MayReplace || len(c.RebuiltIndexes) > 0 || len(c.Losses()) > 0 ||
 			slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return pc.Replacement != schema.ReplaceNever })
 	}
 	return c.Action == ActionDelete || c.Action == ActionReplace

@@ -1,7 +1,8 @@
 package diff
 
 import (
-	"maps"
+	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,22 +11,33 @@ import (
 )
 
 // updateWarnings describes the effects of an update that its property changes don't show.
-func updateWarnings(c Change, old, desired map[string]any) diag.Diagnostics {
+func updateWarnings(c Change, route provider.Route, old, desired map[string]any) diag.Diagnostics {
 	var diags diag.Diagnostics
 	warn := func(property, summary, detail, next string) {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Warning, LogicalID: c.LogicalID, Path: "Properties." + property, Summary: summary, Detail: detail, Next: next,
 		})
 	}
-	if kept := keptSettings(c.Type, old, desired); len(kept) > 0 {
+	var kept, reset, values []string
+	for _, s := range removedSettings(c.Type, route, old, desired) {
+		if s.Value == nil {
+			kept = append(kept, s.Path)
+		} else if value := shownValue(s.Value); value != shownValue(s.Old) {
+			reset, values = append(reset, s.Path), append(values, s.Path+" to "+value)
+		}
+	}
+	if len(kept) > 0 {
 		warn(kept[0], c.LogicalID+" keeps its current "+strings.Join(kept, ", "),
 			"removing such a setting from the template doesn't reset it in AWS",
 			"To change a setting, state the value that you want.")
 	}
-	if days, _ := text(old["BackupRetentionPeriod"]); c.Type == "AWS::RDS::DBCluster" && days != "" && days != "1" && desired["BackupRetentionPeriod"] == nil {
-		warn("BackupRetentionPeriod", c.LogicalID+" will keep its backups for only 1 day",
-			"a cluster's BackupRetentionPeriod is reset when it is removed from the template, as in CloudFormation",
-			"To keep the older backups, leave BackupRetentionPeriod in the template.")
+	if len(reset) > 0 {
+		warn(reset[0], c.LogicalID+" resets "+strings.Join(values, ", "),
+			"such a setting is reset when it is removed from the template",
+			"To keep a setting, leave it in the template.")
+	}
+	for _, loss := range c.Losses() {
+		warn(loss.Property, "the update of "+c.LogicalID+" "+loss.Summary, "this counts as a destructive change", "")
 	}
 	parameterGroup := c.Type == "AWS::RDS::DBParameterGroup" || c.Type == "AWS::RDS::DBClusterParameterGroup"
 	if parameterGroup && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return strings.HasPrefix(pc.Path, "Parameters") }) {
@@ -36,12 +48,20 @@ func updateWarnings(c Change, old, desired map[string]any) diag.Diagnostics {
 	return diags
 }
 
-// keptSettings lists the removed properties that keep their values in AWS.
-func keptSettings(typeName string, old, desired map[string]any) []string {
+// removedSettings lists the removed settings that keep their values in AWS or are reset.
+func removedSettings(typeName string, route provider.Route, old, desired map[string]any) []provider.RemovedSetting {
 	if protocol, _ := text(desired["Protocol"]); typeName == "AWS::ElasticLoadBalancingV2::Listener" && protocol != "HTTPS" && protocol != "TLS" {
 		return nil // A listener loses its TLS settings with the protocol.
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(old)), func(name string) bool {
-		return desired[name] != nil || !provider.KeptWhenRemoved(typeName, name, old[name])
-	})
+	return provider.RemovedSettings(typeName, route, old, desired)
+}
+
+// shownValue is a scalar as text, and any other value as JSON.
+func shownValue(v any) string {
+	switch v.(type) {
+	case map[string]any, []any:
+		encoded, _ := json.Marshal(v) // A value that can't be encoded differs from every default.
+		return string(encoded)
+	}
+	return fmt.Sprint(v)
 }

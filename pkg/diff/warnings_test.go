@@ -13,12 +13,20 @@ func single(typeName, properties string) string {
 func TestThePlanWarnsOfWhatAnUpdateDoesNotShow(t *testing.T) {
 	for _, c := range []struct{ name, typeName, from, to, want string }{
 		{"removed settings of a database", "RDS::DBInstance", `"MultiAZ":true,"DeletionProtection":true`, ``, "R keeps its current DeletionProtection, MultiAZ"},
-		{"a setting that is turned off", "RDS::DBInstance", `"DeletionProtection":true`, `"DeletionProtection":false`, ""},
-		{"the backups of a cluster", "RDS::DBCluster", `"BackupRetentionPeriod":35`, ``, "R will keep its backups for only 1 day"},
+		{"a setting that is turned off", "RDS::DBInstance", `"DeletionProtection":true`, `"DeletionProtection":false`, "the update of R turns off DeletionProtection"},
+		{"the backups of a cluster", "RDS::DBCluster", `"BackupRetentionPeriod":35`, ``, "R resets BackupRetentionPeriod to 1; the update of R lowers BackupRetentionPeriod from 35 to 1"},
+		{"a removed setting that had its default", "SQS::Queue", `"VisibilityTimeout":"30"`, ``, ""},
+		{"removed settings of a queue", "SQS::Queue", `"VisibilityTimeout":60,"DelaySeconds":5`, ``, "R resets DelaySeconds to 0, VisibilityTimeout to 30"},
+		{"a removed object", "Lambda::Function", `"TracingConfig":{"Mode":"Active"}`, ``, `R resets TracingConfig to {"Mode":"PassThrough"}`},
+		{"a removed tag", "SQS::Queue", `"Tags":[{"Key":"k","Value":"v"}]`, ``, ""},
+		{
+			"a nested setting", "KinesisFirehose::DeliveryStream", `"ExtendedS3DestinationConfiguration":{"BucketARN":"b","Prefix":"p"}`,
+			`"ExtendedS3DestinationConfiguration":{"BucketARN":"b"}`, "R keeps its current ExtendedS3DestinationConfiguration.Prefix",
+		},
 		{"a parameter", "RDS::DBParameterGroup", `"Parameters":{"a":"1"}`, `"Parameters":{"a":"2"}`, "static parameters of R take effect only after a reboot"},
 		{"the tags of a parameter group", "RDS::DBParameterGroup", `"Parameters":{"a":"1"}`, `"Parameters":{"a":"1"},"Tags":[{"Key":"k","Value":"v"}]`, ""},
 		{"elastic throughput", "EFS::FileSystem", `"ThroughputMode":"elastic"`, ``, "R keeps its current ThroughputMode"},
-		{"provisioned throughput", "EFS::FileSystem", `"ThroughputMode":"provisioned"`, ``, ""},
+		{"provisioned throughput", "EFS::FileSystem", `"ThroughputMode":"provisioned"`, ``, "R resets ThroughputMode to bursting"},
 		{"a listener with TLS", "ElasticLoadBalancingV2::Listener", `"Protocol":"HTTPS","SslPolicy":"p"`, `"Protocol":"HTTPS"`, "R keeps its current SslPolicy"},
 		{"a listener that gives up TLS", "ElasticLoadBalancingV2::Listener", `"Protocol":"HTTPS","SslPolicy":"p"`, `"Protocol":"HTTP"`, ""},
 	} {

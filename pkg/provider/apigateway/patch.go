@@ -91,12 +91,13 @@ func escaped(key string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
 }
 
-// patch returns the operations that make the live resource the desired one. Only what the template gave before is taken away, the last first,
+// patch returns the operations that apply the template's changes to the live resource. Only what the template gave before is taken away, the last first,
 // and only while it is there: the service refuses to add or remove twice.
 func patch(before, desired, live fields) (operations []any) {
-	wanted, there := desired.index(), live.index()
+	had, wanted, there := before.index(), desired.index(), live.index()
 	for _, f := range desired {
-		switch at := there[f.place()]; {
+		switch at, was := there[f.place()], had[f.place()]; {
+		case was != nil && was.value == f.value: // The template has not changed it.
 		case at == nil && f.manner >= limit:
 			operations = append(operations, doc{"op": "add", "path": f.path, "value": f.value})
 		case at == nil || at.value != f.value:
@@ -128,7 +129,11 @@ func patched(r *mapped.Resource, operation, properties string, of func(doc) fiel
 			return err
 		}
 		// A name that the template no longer gives stays.
-		operations := patch(of(mapped.Object(c.Previous, "", r.Name)), of(c.Properties), of(live.Properties))
+		before := c.Previous
+		if !c.Has(r.Name) {
+			before = mapped.Object(before, "", r.Name)
+		}
+		operations := patch(of(before), of(c.Properties), of(live.Properties))
 		if len(operations) == 0 {
 			return nil
 		}

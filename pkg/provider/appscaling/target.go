@@ -36,7 +36,7 @@ func target() mapped.Kind {
 	}}
 	r.Reading = r.reading
 	k := r.Kind(
-		standing(r.Resource, r.Update(r.Create, "MaxCapacity MinCapacity RoleARN SuspendedState", nil)),
+		standing(r.Resource, r.Patch(r.Create, "MaxCapacity MinCapacity RoleARN SuspendedState", nil)),
 		mapped.After("ScheduledActions", r.putActions),
 		direct.Tags("Tags",
 			func(ctx context.Context, c *mapped.Call, tags map[string]string) error {

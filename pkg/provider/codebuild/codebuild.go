@@ -44,7 +44,7 @@ func project() mapped.Kind {
 		},
 	}}
 	return r.Kind(
-		r.Update("UpdateProject", "Artifacts AutoRetryLimit BadgeEnabled BuildBatchConfig Cache ConcurrentBuildLimit Description EncryptionKey Environment "+
+		r.Patch("UpdateProject", "Artifacts AutoRetryLimit BadgeEnabled BuildBatchConfig Cache ConcurrentBuildLimit Description EncryptionKey Environment "+
 			"FileSystemLocations LogsConfig QueuedTimeoutInMinutes SecondaryArtifacts SecondarySourceVersions SecondarySources ServiceRole Source "+
 			"SourceVersion TimeoutInMinutes VpcConfig",
 			// https://docs.aws.amazon.com/codebuild/latest/APIReference/API_UpdateProject.html

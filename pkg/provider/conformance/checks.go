@@ -184,11 +184,17 @@ func (l *life) checkRemove() error {
 		if r, err = l.update(r, less); err != nil {
 			return fmt.Errorf("removing %s: %w", name, err)
 		}
-		live, err := l.read(r.id, less)
+		kept, known := provider.KeptWhenRemoved(l.c.Type, name, full[name]), less
+		if kept {
+			known = full // A provider may skip a property that it is not told of.
+		}
+		live, err := l.read(r.id, known)
 		if err != nil {
 			return err
 		}
-		if want := l.c.Removed[name]; !slices.Contains(l.c.Unread, name) && text(live[name]) != text(want) {
+		want := l.c.Removed[name]
+		asWanted := text(live[name]) == text(want) || kept && direct.Covers(l.c.Type, name, live[name], want)
+		if !slices.Contains(l.c.Unread, name) && !asWanted {
 			return fmt.Errorf("removing %s: it reads %s, want %s", name, text(live[name]), text(want))
 		}
 		if r, err = l.update(r, full); err != nil {
@@ -416,14 +422,17 @@ func (l *life) checkCalls() error {
 		}
 		to := with(l.c.Properties, name, l.c.Change[name])
 		reset()
-		if _, err := l.settle(l.provider().Update, l.change(r, to)); err != nil {
+		// An emulator that drops the change makes the provider read again and again. The check "change" reports that.
+		if _, err := l.settle(l.provider().Update, l.change(r, to)); notApplied(err) {
+			continue
+		} else if err != nil {
 			return fmt.Errorf("changing %s: %w", name, err)
 		}
 		if err := count("changing "+name, l.c.Calls.Update); err != nil {
 			return err
 		}
 		r.properties = to
-		if _, err := l.settle(l.provider().Update, l.change(r, l.c.Properties)); err != nil {
+		if _, err := l.settle(l.provider().Update, l.change(r, l.c.Properties)); err != nil && !notApplied(err) {
 			return fmt.Errorf("changing %s back: %w", name, err)
 		}
 		r.properties = l.c.Properties
@@ -433,6 +442,11 @@ func (l *life) checkCalls() error {
 		return err
 	}
 	return count("the deletion", l.c.Calls.Delete)
+}
+
+func notApplied(err error) bool {
+	failure, ok := errors.AsType[*provider.Error](err)
+	return ok && failure.Code == direct.CodeNotApplied
 }
 
 func operations(calls []direct.WireCall) []string {

@@ -31,7 +31,8 @@ import (
 var lifeCycle = []string{"create", "change", "remove", "delete"}
 
 // TestMatrix runs the checks of every case against the emulator, and compares what it measures with what the matrix says.
-// The checks with faults take most of the time, so a sample runs them only for some cases.
+// The checks with faults take most of the time, so a sample runs them only for some cases. The laws are checked for every case, on one
+// of the emulators.
 func TestMatrix(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -56,6 +57,13 @@ func TestMatrix(t *testing.T) {
 					now[check.name] = result
 					if was := known[emulator][check.name]; was != result && !*update {
 						t.Errorf("the result is %q, and the matrix says %q. If the new result is right, run with SLIPWAY_TEST_UPDATE=1.", result, was)
+					}
+				})
+			}
+			if on, lawful := c.forLaws(known); on == emulator {
+				t.Run("laws", func(t *testing.T) {
+					if _, err := attempt(t, lawful, check{"laws", (*life).checkLaws}); err != nil {
+						t.Error(err)
 					}
 				})
 			}
@@ -167,10 +175,11 @@ func labAt(t *testing.T, cfg aws.Config) *lab {
 	}
 	l.wire.Heard = func(c direct.WireCall) { l.broken = l.broken || c.Answer != nil && connectionBroken(c.Answer) }
 	cfg.APIOptions = append(cfg.APIOptions, func(s *middleware.Stack) error { return l.wire.Middleware(s) })
+	l.tap = &tap{next: cfg.HTTPClient}
 	l.open = func() map[string]provider.Provider {
 		return services.Providers(direct.Env{Clock: l.clock, Config: func(_, region string) aws.Config {
 			own := cfg.Copy()
-			own.Region = region
+			own.Region, own.HTTPClient = region, l.tap
 			return own
 		}})
 	}

@@ -21,6 +21,7 @@ type lab struct {
 	open    func() map[string]provider.Provider
 	clock   *clock.Fake
 	wire    *direct.Recorder
+	tap     *tap
 	account string
 	region  string
 	// breathe lets the emulator get on while an operation waits.
@@ -70,6 +71,12 @@ func (l *life) request(typeName, logicalID string, properties map[string]any) pr
 func (l *life) change(r made, to map[string]any) provider.Request {
 	req := l.request(l.c.Type, "Resource", to)
 	req.PhysicalID, req.Attributes, req.Previous = r.id, r.attributes, r.properties
+	// A protection that is removed stays on. The checks turn it off as a rollback does, so that they can delete the resource.
+	for _, name := range []string{"DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination"} {
+		if direct.Text(r.properties[name]) == "true" && to[name] == nil {
+			req.Former = map[string]any{name: false}
+		}
+	}
 	return req
 }
 

@@ -87,7 +87,7 @@ type Kind[C any] struct {
 	Read func(ctx context.Context, c *Call[C]) (Live, error)
 	// Prepare, when there is one, makes the deletion possible. It may be called more than once.
 	Prepare func(ctx context.Context, c *Call[C]) error
-	// Delete removes the resource; KindNotFound: it is gone.
+	// Delete removes the resource. After a KindNotFound, Gone or Read has to confirm that it is gone.
 	Delete func(ctx context.Context, c *Call[C]) error
 	// Snapshots: Prepare or Delete takes the final snapshot that Call.FinalSnapshot names.
 	Snapshots bool
@@ -113,7 +113,8 @@ type Facet[C any] struct {
 	AfterCreate bool
 	// Defaults are what a property that is removed from the template becomes: Put finds it among the properties as if the
 	// template gave it. For a property without one Put asks Call.Removed. A property that is provider.KeptWhenRemoved gets its
-	// default only in a rollback to a resource that had no value for it.
+	// default only in a rollback to a resource that had no value for it. Every other default that is not empty needs a source in
+	// package evidence.
 	Defaults map[string]any
 	// Put sets the facet to c.Properties. It has the same effect made twice. A facet that takes several calls, each of which
 	// has to wait for the one before, makes one of them and answers ErrAgain while others are left.

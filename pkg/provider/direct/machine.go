@@ -188,6 +188,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 			return live, 0, err
 		}
 		if level < needed(c.Wait) {
+			delete(pos.Notes, staleNote) // The service is still at work, so the patience of the read-back starts again.
 			return live, pause(pos.Tries), nil
 		}
 		pos.Phase = phaseRead
@@ -195,17 +196,23 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		if live, err = m.read(ctx, c); err != nil {
 			return live, 0, err
 		}
-		pos.Phase = phaseDone
+		if wait, err = readBack(c, live); err != nil {
+			return live, 0, err
+		}
+		if pos.Phase = phaseDone; wait > 0 {
+			pos.Phase = phaseAwait
+		}
 	case phasePrepare:
 		if err := m.kind.Prepare(ctx, c); err != nil {
 			return live, 0, err
 		}
 		pos.Phase = phaseDelete
 	case phaseDelete:
-		if err := m.kind.Delete(ctx, c); err != nil {
+		gone, err := m.deleteOrConfirm(ctx, c)
+		if err != nil {
 			return live, 0, err
 		}
-		if pos.Phase = phaseDone; m.kind.Gone != nil {
+		if pos.Phase = phaseDone; !gone && m.kind.Gone != nil {
 			pos.Phase = phaseGone
 		}
 	case phaseGone:
@@ -323,7 +330,7 @@ func (m *machine[C]) stumble(ctx context.Context, c *Call[C], pos *position, fai
 		case failure.Kind == provider.KindAccessDenied && taggingAction(failure) != "":
 			return 0, m.untaggable(c, pos, failure)
 		}
-	case phasePrepare, phaseDelete, phaseGone:
+	case phasePrepare, phaseGone:
 		if failure.Kind == provider.KindNotFound {
 			if pos.Phase == phasePrepare {
 				pos.Phase = phaseDelete // which tells whether it is the resource that is gone
@@ -332,7 +339,7 @@ func (m *machine[C]) stumble(ctx context.Context, c *Call[C], pos *position, fai
 			}
 			return 0, nil
 		}
-	case phaseDoubt, phaseUnmark:
+	case phaseDoubt, phaseUnmark, phaseDelete:
 	default:
 		// What has just been made is not known everywhere at once.
 		denied := m.kind.DeniedAtFirst && failure.Kind == provider.KindAccessDenied && provider.MayPass(failure)

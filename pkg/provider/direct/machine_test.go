@@ -378,7 +378,7 @@ func TestWhatDoesNotBecomeUsableTimesOut(t *testing.T) {
 func TestADeletionIsFollowedUntilTheResourceIsGone(t *testing.T) {
 	k, looks := kind(ByName), 0
 	k.Gone = func(context.Context, *Call[*store]) (bool, error) {
-		if looks++; looks == 3 {
+		if looks++; looks >= 3 {
 			return false, coded("ResourceNotFoundException")
 		}
 		return false, nil

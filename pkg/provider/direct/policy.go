@@ -1,6 +1,7 @@
 package direct
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -42,16 +43,17 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 			Properties: []string{"PolicyDocument", p.Property},
 			Put: func(ctx context.Context, c *Call[C]) error {
 				on, before := Texts(c.Properties[p.Property]), Texts(c.Previous[p.Property])
-				if err := p.remove(ctx, c, Without(before, on)); err != nil {
-					return err
-				}
+				left := Without(before, on)
 				if !c.Changed("PolicyDocument") {
 					on = Without(on, before)
 				}
 				if c.Previous == nil {
 					on = on[1:] // Create has set it on the first
 				}
-				return p.put(ctx, c, on)
+				if err := p.put(ctx, c, on); err != nil {
+					return err
+				}
+				return p.Errors.Unless(p.remove(ctx, c, left), provider.KindNotFound)
 			},
 		}},
 		Read:   p.read,
@@ -80,14 +82,16 @@ func (p PolicyOn[C]) put(ctx context.Context, c *Call[C], on []string) error {
 	return nil
 }
 
-// remove takes the policy away. A resource that is gone has none.
-func (p PolicyOn[C]) remove(ctx context.Context, c *Call[C], from []string) error {
+// remove removes the policy from all the resources. If one of them is not found, it returns that error at the end.
+func (p PolicyOn[C]) remove(ctx context.Context, c *Call[C], from []string) (notFound error) {
 	for _, resource := range from {
-		if err := p.Errors.Unless(p.Remove(ctx, c, resource), provider.KindNotFound); err != nil {
+		err := p.Remove(ctx, c, resource)
+		if p.Errors.Unless(err, provider.KindNotFound) != nil {
 			return err
 		}
+		notFound = cmp.Or(notFound, err)
 	}
-	return nil
+	return notFound
 }
 
 func (p PolicyOn[C]) read(ctx context.Context, c *Call[C]) (Live, error) {

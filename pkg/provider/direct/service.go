@@ -48,6 +48,8 @@ type Coverage struct {
 	Handled []string
 	// Fixed are the handled ones that nothing can change once the resource is made.
 	Fixed []string
+	// Defaults are the values that its facets send for removed properties.
+	Defaults map[string]any
 	// Unhandled are the others, with the reason.
 	Unhandled map[string]string
 	// CloudControl: it takes the resources that have one of the others.
@@ -74,12 +76,17 @@ func (s Service[C]) Providers(env Env) map[string]provider.Provider {
 func (s Service[C]) Coverage() []Coverage {
 	var out []Coverage
 	for _, k := range s.Kinds {
-		handled := slices.Clone(k.CreateOnly)
+		handled, defaults := slices.Clone(k.CreateOnly), map[string]any{}
 		for _, f := range k.Facets {
 			handled = append(handled, f.Properties...)
+			for name, value := range f.Defaults {
+				if slices.Contains(f.Properties, name) {
+					defaults[name] = value
+				}
+			}
 		}
 		slices.Sort(handled)
-		c := Coverage{Type: k.Type, Handled: slices.Compact(handled), Fixed: k.CreateOnly, Unhandled: maps.Clone(k.Unhandled)}
+		c := Coverage{Type: k.Type, Handled: slices.Compact(handled), Fixed: k.CreateOnly, Defaults: defaults, Unhandled: maps.Clone(k.Unhandled)}
 		if t, ok := schema.Lookup(k.Type); ok {
 			c.CloudControl = t.Provisionable
 		}

@@ -2,8 +2,11 @@
 package dynamodb
 
 import (
+	"errors"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/smithy-go"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -31,7 +34,18 @@ func taken(err error) error {
 	if awscall.Code(err) == "ResourceInUseException" {
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: "ResourceInUseException", Message: "there is a table with this name", Err: err}
 	}
-	return err
+	return overQuota(err)
+}
+
+// overQuota makes a LimitExceededException final if waiting some minutes does not help. Only its message tells it from a concurrent operation.
+// https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-171
+func overQuota(err error) error {
+	lasting := []string{"exceeds per-table limit", "is above the per ", "exceeds TableMax", "limit to be exceeded", "decreases are limited"}
+	failure, ok := errors.AsType[smithy.APIError](err)
+	if !ok || failure.ErrorCode() != "LimitExceededException" || !slices.ContainsFunc(lasting, func(words string) bool { return direct.Says(err, words) }) {
+		return err
+	}
+	return &provider.Error{Kind: provider.KindFailed, Code: failure.ErrorCode(), Message: failure.ErrorMessage(), Err: err}
 }
 
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }

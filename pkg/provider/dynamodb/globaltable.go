@@ -1,6 +1,7 @@
 package dynamodb
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -36,7 +37,7 @@ func globalTable() direct.Kind[*dynamodb.Client] {
 			}
 			return createTable(ctx, tableIn(c, c.Region))
 		},
-		Find: findTable, Stable: stableTable, Read: readGlobal, Prepare: dropReplicas, Delete: one.Delete, Gone: one.Gone, CheckUpdate: one.CheckUpdate,
+		Find: findTable, Stable: stableTable, Read: readGlobal, Prepare: dropReplicas, Delete: one.Delete, Gone: one.Gone, CheckUpdate: func(c *call) error { return cmp.Or(one.CheckUpdate(c), checkReplicaKeys(c)) },
 		Facets: []direct.Facet[*dynamodb.Client]{{Properties: mutable, Created: true, Put: func(_ context.Context, c *call) error { return checkReplicas(c) }}},
 		Unhandled: direct.Because(map[string]string{
 			"provisioned capacity is scaled by another service": "ReadProvisionedThroughputSettings WriteProvisionedThroughputSettings",
@@ -67,6 +68,17 @@ func putChanged(ctx context.Context, t *call, f direct.Facet[*dynamodb.Client]) 
 		}
 	}
 	return f.Put(ctx, t)
+}
+
+// checkReplicaKeys leaves another key for an existing replica to Cloud Control. DynamoDB rejects it in ReplicaUpdates.
+// https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-309
+func checkReplicaKeys(c *call) error {
+	for _, region := range abroad(c, c.Properties) {
+		if before := replicaIn(c.Previous, region); before != nil && overrides(before, replicaIn(c.Properties, region))["KMSMasterKeyId"] != nil {
+			return direct.HandOver("the key of the replica in " + region + " can be changed through Cloud Control only")
+		}
+	}
+	return nil
 }
 
 func checkReplicas(c *call) error {

@@ -44,7 +44,7 @@ func putTable(ctx context.Context, c *call) error {
 	if err == nil && len(pending) > 1 {
 		return direct.ErrAgain
 	}
-	return err
+	return overQuota(err)
 }
 
 // index is a global secondary index as the template gives it.

@@ -68,11 +68,17 @@ func gatewayAttachment() direct.Kind[*ec2.Client] {
 			}
 			return direct.Live{Properties: attachmentModel(c, gateway), Attributes: map[string]any{"AttachmentType": kind}}, nil
 		},
-		Delete: func(ctx context.Context, c *call) error { return detach(ctx, c, attachedGateway(c)) },
+		Delete: func(ctx context.Context, c *call) error {
+			err := detach(ctx, c, attachedGateway(c))
+			if err == nil {
+				c.Note("detached", "yes")
+			}
+			return err
+		},
 		Gone: func(ctx context.Context, c *call) (bool, error) {
 			gateway := attachedGateway(c)
-			if !strings.HasPrefix(gateway, "vgw-") {
-				return true, nil
+			if !strings.HasPrefix(gateway, "vgw-") && c.Noted("detached") != "" {
+				return true, nil // An internet gateway is detached at once.
 			}
 			state, err := attachment(ctx, c, gateway)
 			return state == "", err

@@ -13,13 +13,13 @@ import (
 func subnet() direct.Kind[*ec2.Client] {
 	atCreation := []string{
 		"VpcId", "AvailabilityZone", "AvailabilityZoneId", "CidrBlock", "Ipv4IpamPoolId", "Ipv4NetmaskLength",
-		"Ipv6CidrBlock", "Ipv6IpamPoolId", "Ipv6Native", "Ipv6NetmaskLength", "OutpostArn",
+		"Ipv6IpamPoolId", "Ipv6Native", "Ipv6NetmaskLength", "OutpostArn",
 	}
 	return direct.Kind[*ec2.Client]{
-		Type: "AWS::EC2::Subnet", Identity: direct.ByMark, CreateOnly: atCreation,
+		Type: "AWS::EC2::Subnet", Identity: direct.ByMark, CreateOnly: atCreation, CheckUpdate: checkIPv6Block,
 		Create: func(ctx context.Context, c *call) (string, error) {
 			in := ec2.CreateSubnetInput{TagSpecifications: tagged(c, types.ResourceTypeSubnet)}
-			if err := direct.Into(c.Properties, &in, nil, atCreation...); err != nil {
+			if err := direct.Into(c.Properties, &in, nil, append([]string{ipv6Block}, atCreation...)...); err != nil {
 				return "", err
 			}
 			out, err := c.Client.CreateSubnet(ctx, &in)
@@ -33,6 +33,7 @@ func subnet() direct.Kind[*ec2.Client] {
 		// One attribute can be changed at a time.
 		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_ModifySubnetAttribute.html
 		Facets: []direct.Facet[*ec2.Client]{
+			{Properties: []string{ipv6Block}, Created: true, Put: associateIPv6Block},
 			subnetAttribute("MapPublicIpOnLaunch", false, func(c *call, in *ec2.ModifySubnetAttributeInput) {
 				in.MapPublicIpOnLaunch = toggle(c, "MapPublicIpOnLaunch")
 			}),
@@ -47,6 +48,7 @@ func subnet() direct.Kind[*ec2.Client] {
 				Properties: []string{"PrivateDnsNameOptionsOnLaunch"}, Put: putDNSNames,
 				Defaults: map[string]any{"PrivateDnsNameOptionsOnLaunch": map[string]any{"HostnameType": "ip-name"}},
 			},
+			{Properties: []string{ipv6Block}, Created: true, Put: disassociateIPv6Block},
 			tags(),
 		},
 		Read:   readSubnet,
@@ -125,7 +127,7 @@ func readSubnet(ctx context.Context, c *call) (direct.Live, error) {
 		"OutpostArn": aws.ToString(s.OutpostArn),
 	}
 	var ipv6 []string
-	for _, a := range s.Ipv6CidrBlockAssociationSet {
+	for _, a := range ipv6Associations(s) {
 		ipv6 = append(ipv6, aws.ToString(a.Ipv6CidrBlock))
 	}
 	if len(ipv6) > 0 {

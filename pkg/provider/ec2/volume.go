@@ -79,7 +79,9 @@ func putVolume(ctx context.Context, c *call) error {
 		return nil
 	}
 	if c.Noted("modified") == "" {
-		maps.Copy(values, c.Given("Iops", "Throughput"))
+		if values["VolumeType"] != nil {
+			maps.Copy(values, c.Given("Iops", "Throughput")) // Another type would get its own defaults.
+		}
 		if _, err := direct.Submit(ctx, c.Client.ModifyVolume, &ec2.ModifyVolumeInput{VolumeId: &c.PhysicalID}, values, nil); err != nil {
 			return err
 		}

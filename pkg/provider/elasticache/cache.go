@@ -25,6 +25,8 @@ type cache struct {
 	create, modify func(ctx context.Context, c *call, values map[string]any) error
 	describe       func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 	remove         func(ctx context.Context, c *call, snapshot *string) error
+	// read is describe with the properties that need further calls. If it is nil, describe returns them all.
+	read func(ctx context.Context, c *call) (status string, live direct.Live, err error)
 }
 
 // sharedSettings are modified alike in both.
@@ -78,7 +80,11 @@ func (k cache) kind() kind {
 			return direct.Settled, nil
 		},
 		Read: func(ctx context.Context, c *call) (direct.Live, error) {
-			status, live, err := k.describe(ctx, c)
+			read := k.read
+			if read == nil {
+				read = k.describe
+			}
+			status, live, err := read(ctx, c)
 			if err != nil {
 				return live, err
 			}

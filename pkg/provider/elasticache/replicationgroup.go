@@ -2,12 +2,15 @@ package elasticache
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/elasticache"
 	"github.com/aws/aws-sdk-go-v2/service/elasticache/types"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -41,7 +44,7 @@ func replicationGroup() kind {
 			}
 			return done(direct.Submit(ctx, c.Client.ModifyReplicationGroup, &in, values, nil))
 		},
-		describe: describeGroup,
+		describe: describeGroup, read: readGroup,
 		remove: func(ctx context.Context, c *call, snapshot *string) error {
 			return direct.Err(c.Client.DeleteReplicationGroup(ctx, &elasticache.DeleteReplicationGroupInput{ReplicationGroupId: &c.PhysicalID, FinalSnapshotIdentifier: snapshot}))
 		},
@@ -71,13 +74,51 @@ func describeGroup(ctx context.Context, c *call) (string, direct.Live, error) {
 	if err != nil {
 		return "", direct.Live{}, err
 	}
+	return aws.ToString(g.Status), groupModel(c, g), nil
+}
+
+// ofMembers are the properties of a group that only its clusters describe, with their paths there.
+var ofMembers = map[string]string{
+	"CacheParameterGroupName": "CacheParameterGroup/CacheParameterGroupName", "EngineVersion": "EngineVersion",
+	"SecurityGroupIds": "SecurityGroups/*/SecurityGroupId",
+}
+
+// readGroup adds those of ofMembers that the template sets. They stay unread if the role may not describe clusters.
+func readGroup(ctx context.Context, c *call) (string, direct.Live, error) {
+	g, err := getGroup(ctx, c)
+	if err != nil {
+		return "", direct.Live{}, err
+	}
+	status, live, names := aws.ToString(g.Status), groupModel(c, g), slices.Collect(maps.Keys(ofMembers))
+	c.Skips(names...) // Only those that remain without a value count as unread.
+	if len(g.MemberClusters) == 0 || !c.AsksAny(names...) {
+		return status, live, nil
+	}
+	out, err := c.Client.DescribeCacheClusters(ctx, &elasticache.DescribeCacheClustersInput{CacheClusterId: &g.MemberClusters[0]})
+	if err != nil {
+		return status, live, errorKinds.Unless(errorKinds.Unless(err, provider.KindAccessDenied), provider.KindNotFound)
+	}
+	for name, path := range ofMembers {
+		if value := direct.Dig(direct.Tree(out), "CacheClusters/0/"+path); value != nil && value != "" && (c.Known(name) != nil || c.AsksAll(name)) {
+			live.Properties[name] = value
+		}
+	}
+	// A template names a version as 7.1 or 6.x, and ElastiCache describes it as 7.1.0 or 6.2.6.
+	stated := direct.Text(c.Known("EngineVersion"))
+	if stated != "" && strings.HasPrefix(direct.Text(live.Properties["EngineVersion"]), strings.TrimSuffix(stated, ".x")+".") {
+		live.Properties["EngineVersion"] = stated
+	}
+	return status, live, nil
+}
+
+func groupModel(c *call, g *types.ReplicationGroup) direct.Live {
 	tree, readers := direct.Tree(g), map[string]any{}
 	for name, member := range map[string]string{"Addresses": "Address", "Ports": "Port"} {
 		list := direct.Texts(direct.Dig(tree, "NodeGroups/0/NodeGroupMembers/*/ReadEndpoint/"+member))
 		readers[name], readers[name+"List"] = "["+strings.Join(list, ", ")+"]", append([]string{}, list...)
 	}
-	return aws.ToString(g.Status), groupView.Of(c.Type, tree, map[string]any{
+	return groupView.Of(c.Type, tree, map[string]any{
 		"ReadEndPoint": readers, "NumCacheClusters": len(g.MemberClusters), "DataTieringEnabled": g.DataTiering == types.DataTieringStatusEnabled,
 		"AutomaticFailoverEnabled": strings.HasPrefix(string(g.AutomaticFailover), "enabl"), "MultiAZEnabled": g.MultiAZ == types.MultiAZStatusEnabled,
-	}), nil
+	})
 }

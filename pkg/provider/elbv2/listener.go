@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 
 	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
@@ -48,9 +49,13 @@ func listener() kind {
 	}
 }
 
-// putListener gives what belongs to TLS its defaults only while there is TLS: another protocol takes it away.
+// putListener sends only what has changed, so that it leaves the actions that a blue/green deployment has switched. Another protocol
+// needs its TLS settings again, or takes them away. In a rollback, a setting of TLS that was added gets its default.
 func putListener(ctx context.Context, c *call) error {
-	values := c.Given(listening...)
+	values := c.Changes(listening...)
+	if c.Changed("Protocol") {
+		maps.Copy(values, c.Given("AlpnPolicy", "Certificates", "MutualAuthentication", "SslPolicy"))
+	}
 	if protocol := c.Text("Protocol"); protocol == "HTTPS" || protocol == "TLS" {
 		for name, standard := range map[string]any{"AlpnPolicy": []any{"None"}, "MutualAuthentication": map[string]any{"Mode": "off"}} {
 			if c.Removed(name) {

@@ -43,7 +43,10 @@ func listenerRule() kind {
 				return direct.Err(direct.Submit(ctx, c.Client.SetRulePriorities, &elb.SetRulePrioritiesInput{}, values, nil))
 			}},
 			{Properties: []string{"Actions", "Conditions", "Transforms"}, Created: true, Put: func(ctx context.Context, c *call) error {
-				values := c.Given("Actions", "Conditions", "Transforms")
+				values := c.Changes("Actions", "Conditions", "Transforms")
+				if !c.Changed("Actions") { // No source says that ModifyRule takes transforms alone.
+					values["Conditions"] = c.Properties["Conditions"]
+				}
 				if c.Changed("Transforms") && direct.Dig(values, "Transforms/0") == nil {
 					values["Transforms"], values["ResetTransforms"] = nil, true
 				}

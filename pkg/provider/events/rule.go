@@ -163,7 +163,8 @@ func listTargets(ctx context.Context, c *call) ([]types.Target, error) {
 	return targets, nil
 }
 
-// deleteRule removes the targets first, without which the service does not delete a rule.
+// deleteRule removes the rule's own targets first, because the service does not delete a rule that has any. A target that somebody else has
+// added stays and fails the delete, as it does with CloudFormation's DeleteHandler.
 func deleteRule(ctx context.Context, c *call) error {
 	ids := targetIDs(c.Previous["Targets"])
 	if err := removeTargets(ctx, c, ids); err != nil {
@@ -182,11 +183,10 @@ func deleteRule(ctx context.Context, c *call) error {
 	for _, t := range left {
 		ids = append(ids, aws.ToString(t.Id))
 	}
-	if err := removeTargets(ctx, c, ids); err != nil {
-		return err
+	return &provider.Error{
+		Kind: provider.KindDependencyViolation, Code: "ValidationException", Err: err,
+		Message: "the rule still has the targets " + strings.Join(ids, ", ") + ": remove them, and then repeat the command",
 	}
-	_, err = c.Client.DeleteRule(ctx, &eventbridge.DeleteRuleInput{EventBusName: bus, Name: name})
-	return err
 }
 
 func readRule(ctx context.Context, c *call) (direct.Live, error) {

@@ -95,15 +95,20 @@ func (r stream) putDestination(ctx context.Context, c *call) error {
 		return err
 	}
 	in := doc{"CurrentDeliveryStreamVersionId": s["VersionId"], "DestinationId": mapped.Text(s, "Destinations/0/DestinationId")}
+	var failed doc
+	if c.Undoing {
+		failed = c.Previous
+	}
 	for name := range strings.FieldsSeq(destinations) {
 		if c.Has(name) {
-			in[strings.TrimSuffix(name, "Configuration")+"Update"] = update(mapped.Object(c.Previous, name), mapped.Object(c.Properties, name))
+			in[strings.TrimSuffix(name, "Configuration")+"Update"] = update(mapped.Object(failed, name), mapped.Object(c.Properties, name))
 		}
 	}
 	return r.Do(ctx, c, "UpdateDestination", in)
 }
 
-// update is a destination as UpdateDestination takes it. The service merges it with what is there, so what has gone is sent with its default.
+// update is a destination as UpdateDestination takes it. The service merges it with what is there, so a removed setting keeps its value,
+// as in CloudFormation. In a rollback, before is what the failed update has set, and the settings that it added get their defaults.
 // https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
 func update(before, now doc) doc {
 	off := doc{"Enabled": false}

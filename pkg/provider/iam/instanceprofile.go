@@ -10,7 +10,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -45,21 +44,7 @@ func instanceProfile() direct.Kind[*iam.Client] {
 					return err
 				}
 			}
-			_, err := c.Client.DeleteInstanceProfile(ctx, &iam.DeleteInstanceProfileInput{InstanceProfileName: &c.PhysicalID})
-			if !errorKinds.IsKind(err, provider.KindDependencyViolation) {
-				return err
-			}
-			p, getErr := getProfile(ctx, c, c.PhysicalID)
-			if getErr != nil {
-				return getErr
-			}
-			for _, name := range roleNames(p) {
-				if err := gone(removeRole(ctx, c, name)); err != nil {
-					return err
-				}
-			}
-			_, err = c.Client.DeleteInstanceProfile(ctx, &iam.DeleteInstanceProfileInput{InstanceProfileName: &c.PhysicalID})
-			return err
+			return direct.Err(c.Client.DeleteInstanceProfile(ctx, &iam.DeleteInstanceProfileInput{InstanceProfileName: &c.PhysicalID}))
 		},
 	}
 }

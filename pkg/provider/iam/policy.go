@@ -1,6 +1,7 @@
 package iam
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/aws/aws-sdk-go-v2/service/iam"
@@ -64,16 +65,18 @@ func formerName(c *call) *string {
 	return policyName(c)
 }
 
-// removePolicy takes the policy from everybody who had it.
-func removePolicy(ctx context.Context, c *call) error {
+// removePolicy removes the policy from every principal that had it. If it is not found on one of them, it returns that error at the end.
+func removePolicy(ctx context.Context, c *call) (notFound error) {
 	for _, k := range inlineOn {
 		for _, name := range direct.Texts(c.Previous[k.property]) {
-			if err := gone(k.remove(ctx, c, name)); err != nil {
+			err := k.remove(ctx, c, name)
+			if gone(err) != nil {
 				return err
 			}
+			notFound = cmp.Or(notFound, err)
 		}
 	}
-	return nil
+	return notFound
 }
 
 // readPolicy asks each principal of the record for the policy.

@@ -1,9 +1,11 @@
 package iam
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
@@ -32,7 +34,10 @@ func role() direct.Kind[*iam.Client] {
 				Properties: []string{"Description", "MaxSessionDuration"}, Created: true,
 				// https://docs.aws.amazon.com/IAM/latest/APIReference/API_UpdateRole.html
 				Defaults: map[string]any{"Description": "", "MaxSessionDuration": 3600},
-				Put:      direct.PutByID((*iam.Client).UpdateRole, "RoleName", nil, "Description", "MaxSessionDuration"),
+				Put: func(ctx context.Context, c *call) error {
+					in := iam.UpdateRoleInput{RoleName: &c.PhysicalID}
+					return direct.Err(direct.Submit(ctx, c.Client.UpdateRole, &in, c.Changes("Description", "MaxSessionDuration"), nil))
+				},
 			},
 			{Properties: []string{"PermissionsBoundary"}, Created: true, Put: putBoundary},
 			{Properties: []string{"ManagedPolicyArns"}, Put: attachPolicies},
@@ -167,33 +172,31 @@ func inlineNames(ctx context.Context, c *call) ([]string, error) {
 	return names, err
 }
 
-// deleteRole takes its policies away only when they stand in the way.
+// deleteRole removes the role's own policies if they block the delete. A policy that somebody else has added stays and fails the delete,
+// as it does in CloudFormation.
 func deleteRole(ctx context.Context, c *call) error {
-	_, err := c.Client.DeleteRole(ctx, &iam.DeleteRoleInput{RoleName: &c.PhysicalID})
+	in := iam.DeleteRoleInput{RoleName: &c.PhysicalID}
+	_, err := c.Client.DeleteRole(ctx, &in)
 	if !errorKinds.IsKind(err, provider.KindDependencyViolation) {
 		return err
 	}
-	arns, listErr := attached(ctx, c)
-	if listErr != nil {
-		return listErr
-	}
-	for _, arn := range arns {
-		if _, err := c.Client.DetachRolePolicy(ctx, &iam.DetachRolePolicyInput{RoleName: &c.PhysicalID, PolicyArn: &arn}); gone(err) != nil {
+	if c.Previous["ManagedPolicyArns"] != nil || c.Previous["Policies"] != nil {
+		c.Properties = nil
+		if err := cmp.Or(attachPolicies(ctx, c), putPolicies(ctx, c)); err != nil {
+			return err
+		}
+		if _, err = c.Client.DeleteRole(ctx, &in); !errorKinds.IsKind(err, provider.KindDependencyViolation) {
 			return err
 		}
 	}
-	names, listErr := inlineNames(ctx, c)
-	if listErr != nil {
-		return listErr
-	}
-	for _, name := range names {
-		if _, err := c.Client.DeleteRolePolicy(ctx, &iam.DeleteRolePolicyInput{RoleName: &c.PhysicalID, PolicyName: &name}); gone(err) != nil {
-			return err
-		}
-	}
+	// The lists only improve the message.
+	arns, _ := attached(ctx, c)
+	names, _ := inlineNames(ctx, c)
 	if len(arns)+len(names) == 0 {
-		return err // it is something else
+		return err
 	}
-	_, err = c.Client.DeleteRole(ctx, &iam.DeleteRoleInput{RoleName: &c.PhysicalID})
-	return err
+	return &provider.Error{
+		Kind: provider.KindDependencyViolation, Code: "DeleteConflict", Err: err,
+		Message: "the role still has the policies " + strings.Join(append(arns, names...), ", ") + ": remove them, and then repeat the command",
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -30,7 +31,11 @@ func cluster() kind {
 			"of some engines": "AssociatedRoles MasterUserAuthenticationType", "RDS Custom": "DBSystemId", "legacy": "ScalingConfiguration",
 		}),
 		Create: func(ctx context.Context, c *call) (string, error) {
-			_, err := direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{}, keyed(tagged(c, slices.Concat(fixed, clusterSettings)...)), clusterNames)
+			values := keyed(tagged(c, slices.Concat(fixed, clusterSettings)...))
+			if !c.Has("Port") && c.Text("Engine") == "aurora-postgresql" && c.Text("EngineMode") != "serverless" {
+				values["Port"] = 3306 // The handler's ModelAdapter chooses it, although the default of RDS is 5432.
+			}
+			_, err := direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{}, values, clusterNames)
 			return nameOf(c, "DBClusterIdentifier"), err
 		},
 		Find: findBy("DBClusterIdentifier", readCluster),
@@ -77,6 +82,7 @@ func putCluster(ctx context.Context, c *call) error {
 			return err
 		}
 	}
+	values = direct.Rewrite(values, "ServerlessV2ScalingConfiguration", withAutoPause)
 	if c.Removed("StorageType") && strings.HasPrefix(c.Text("Engine"), "aurora") {
 		values["StorageType"] = "aurora"
 	}
@@ -91,6 +97,14 @@ func putCluster(ctx context.Context, c *call) error {
 	}
 	c.Note(modified, "yes")
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBCluster, &rds.ModifyDBClusterInput{DBClusterIdentifier: &c.PhysicalID, ApplyImmediately: new(true)}, values, clusterNames))
+}
+
+// withAutoPause fills in SecondsUntilAutoPause for a cluster that can pause, as the handler's ModelAdapter does. RDS would keep a removed one.
+func withAutoPause(scaling any) any {
+	if least, err := strconv.ParseFloat(direct.Text(direct.Dig(scaling, "MinCapacity")), 64); err != nil || least > 0 {
+		return scaling
+	}
+	return direct.Filled(scaling, map[string]any{"SecondsUntilAutoPause": 300})
 }
 
 var clusterView = direct.View{

@@ -22,7 +22,7 @@ func bucket() direct.Kind[*s3.Client] {
 		Type: "AWS::S3::Bucket", Identity: direct.ByName, LookFirst: true,
 		CreateOnly: []string{"BucketName"},
 		Create:     createBucket, Find: findBucket, Read: readBucket, Delete: deleteBucket,
-		Facets: facets(),
+		Facets: facets(), CheckUpdate: checkRules,
 		Unhandled: map[string]string{
 			"AbacStatus":                       "rare, and no default to go back to while policies rely on it",
 			"AnalyticsConfigurations":          "rare",
@@ -37,6 +37,9 @@ func bucket() direct.Kind[*s3.Client] {
 }
 
 func createBucket(ctx context.Context, c *call) (string, error) {
+	if err := checkRules(c); err != nil {
+		return "", err
+	}
 	in := s3.CreateBucketInput{
 		Bucket:                    aws.String(c.Text("BucketName")),
 		CreateBucketConfiguration: &types.CreateBucketConfiguration{Tags: direct.TagList(c.Tags(), tag)},

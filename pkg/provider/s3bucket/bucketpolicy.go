@@ -2,18 +2,22 @@ package s3bucket
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// bucketPolicy is the one policy of a bucket. Its id is the bucket's name.
+// bucketPolicy is the one policy of a bucket. Its id is the bucket's name. As in CloudFormation, the create fails if the bucket has a policy.
+// https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/1068
 func bucketPolicy() direct.Kind[*s3.Client] {
 	return direct.Kind[*s3.Client]{
-		Type: "AWS::S3::BucketPolicy", Identity: direct.ByPut,
+		Type: "AWS::S3::BucketPolicy", Identity: direct.ByName, Unmarkable: true,
 		CreateOnly: []string{"Bucket"},
 		Create: func(ctx context.Context, c *call) (string, error) {
 			return c.Text("Bucket"), putPolicy(ctx, c, c.Text("Bucket"))
@@ -22,19 +26,13 @@ func bucketPolicy() direct.Kind[*s3.Client] {
 			Properties: []string{"PolicyDocument"}, Created: true,
 			Put: busy(func(ctx context.Context, c *call) error { return putPolicy(ctx, c, c.PhysicalID) }),
 		}},
-		Read: func(ctx context.Context, c *call) (direct.Live, error) {
-			out, err := c.Client.GetBucketPolicy(ctx, &s3.GetBucketPolicyInput{Bucket: &c.PhysicalID})
-			if awscall.Code(err) == "NoSuchBucketPolicy" || err == nil && aws.ToString(out.Policy) == "" {
-				return direct.Live{}, direct.NotFound("policy on bucket", c.PhysicalID)
-			}
-			if err != nil {
-				return direct.Live{}, err
-			}
-			return direct.Live{Properties: map[string]any{"Bucket": c.PhysicalID, "PolicyDocument": direct.ParseDocument(out.Policy)}}, nil
-		},
+		Find: findPolicy, Read: readPolicy,
 		Delete: busy(func(ctx context.Context, c *call) error {
 			_, err := c.Client.DeleteBucketPolicy(ctx, &s3.DeleteBucketPolicyInput{Bucket: &c.PhysicalID})
-			return absent(err, "NoSuchBucketPolicy")
+			if awscall.Code(err) == "NoSuchBucketPolicy" {
+				return direct.NotFound("policy on bucket", c.PhysicalID)
+			}
+			return err
 		}),
 	}
 }
@@ -46,4 +44,59 @@ func putPolicy(ctx context.Context, c *call, name string) error {
 	}
 	_, err = c.Client.PutBucketPolicy(ctx, &s3.PutBucketPolicyInput{Bucket: &name, Policy: &document})
 	return err
+}
+
+func readPolicy(ctx context.Context, c *call) (direct.Live, error) {
+	out, err := c.Client.GetBucketPolicy(ctx, &s3.GetBucketPolicyInput{Bucket: &c.PhysicalID})
+	if awscall.Code(err) == "NoSuchBucketPolicy" || err == nil && aws.ToString(out.Policy) == "" {
+		return direct.Live{}, direct.NotFound("policy on bucket", c.PhysicalID)
+	}
+	if err != nil {
+		return direct.Live{}, err
+	}
+	return direct.Live{Properties: map[string]any{"Bucket": c.PhysicalID, "PolicyDocument": direct.ParseDocument(out.Policy)}}, nil
+}
+
+// findPolicy returns the bucket's policy, in the template's words if it is the same policy.
+func findPolicy(ctx context.Context, c *call) (direct.Found, error) {
+	found, err := direct.LikeAt(ctx, c, c.Text("Bucket"), readPolicy)
+	switch {
+	case err != nil:
+		return found, err
+	case !c.Doubt:
+		return direct.Found{}, &provider.Error{
+			Kind: provider.KindAlreadyExists, Code: "AlreadyExists",
+			Message: "the bucket already has a policy: import it with `slipway import`, or delete it",
+		}
+	case direct.Text(stored(found.Properties["PolicyDocument"])) == direct.Text(stored(direct.Parsed(c.Properties["PolicyDocument"]))):
+		found.Properties["PolicyDocument"] = c.Properties["PolicyDocument"]
+	}
+	return found, nil
+}
+
+// stored returns a policy's statements in a form that does not depend on how S3 rewrites them: it reorders lists, unwraps those with one
+// item, and expands an account ID to the ARN of its root user.
+func stored(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		var fields []string
+		for name, field := range v {
+			if name != "Version" && field != "" {
+				fields = append(fields, name+"="+direct.Text(stored(field)))
+			}
+		}
+		slices.Sort(fields)
+		return "{" + strings.Join(fields, ",") + "}"
+	case []any:
+		items := make([]string, len(v))
+		for i, item := range v {
+			items[i] = direct.Text(stored(item))
+		}
+		slices.Sort(items)
+		return strings.Join(slices.Compact(items), ",")
+	}
+	if _, account, isIAM := strings.Cut(direct.Text(v), ":iam::"); isIAM && strings.HasSuffix(account, ":root") {
+		return strings.TrimSuffix(account, ":root")
+	}
+	return v
 }

@@ -1,7 +1,9 @@
 package s3bucket
 
 import (
+	"cmp"
 	"context"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -125,19 +127,12 @@ func putAccess(ctx context.Context, c *call) error {
 		}
 	}
 	if c.Previous != nil && c.Changed("OwnershipControls") { // Create has set them
-		owner := ownership(c)
-		if owner == "" {
-			owner = enforced
-		}
-		_, err := c.Client.PutBucketOwnershipControls(ctx, &s3.PutBucketOwnershipControlsInput{
-			Bucket: &c.PhysicalID, OwnershipControls: &types.OwnershipControls{Rules: []types.OwnershipControlsRule{{ObjectOwnership: types.ObjectOwnership(owner)}}},
-		})
-		if err != nil {
+		if err := putOwnership(ctx, c); err != nil {
 			return err
 		}
 	}
 	if c.Changed("PublicAccessBlockConfiguration") {
-		// A new bucket blocks everything; what a configuration does not name is not blocked.
+		// A removed block is kept, so only a rollback to a bucket without one gets here without the property. A new bucket blocks everything.
 		// https://docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html
 		in := s3.PutPublicAccessBlockInput{Bucket: &c.PhysicalID, PublicAccessBlockConfiguration: &types.PublicAccessBlockConfiguration{
 			BlockPublicAcls: aws.Bool(true), BlockPublicPolicy: aws.Bool(true), IgnorePublicAcls: aws.Bool(true), RestrictPublicBuckets: aws.Bool(true),
@@ -154,6 +149,29 @@ func putAccess(ctx context.Context, c *call) error {
 	}
 	if list != types.BucketCannedACLPrivate {
 		return putACL(ctx, c, list)
+	}
+	return nil
+}
+
+// putOwnership deletes controls that the template has removed, as CloudFormation does. A rollback restores those of a new bucket instead.
+func putOwnership(ctx context.Context, c *call) error {
+	if !c.Has("OwnershipControls") && !c.Undoing {
+		return drop((*s3.Client).DeleteBucketOwnershipControls)(ctx, c)
+	}
+	rule := types.OwnershipControlsRule{ObjectOwnership: types.ObjectOwnership(cmp.Or(ownership(c), enforced))}
+	return direct.Err(c.Client.PutBucketOwnershipControls(ctx, &s3.PutBucketOwnershipControlsInput{
+		Bucket: &c.PhysicalID, OwnershipControls: &types.OwnershipControls{Rules: []types.OwnershipControlsRule{rule}},
+	}))
+}
+
+// checkRules rejects a configuration with an empty list of rules before anything is changed. S3 rejects it too, and CloudFormation does
+// not take it for a removal.
+// https://github.com/go-to-k/cdkd/issues/1671
+func checkRules(c *call) error {
+	for _, list := range []string{"CorsConfiguration/CorsRules", "LifecycleConfiguration/Rules", "OwnershipControls/Rules"} {
+		if property, name, _ := strings.Cut(list, "/"); c.Has(property) && c.Changed(property) && direct.Dig(c.Properties, list+"/0") == nil && !c.Undoing {
+			return direct.Invalid(property + "." + name + " is empty: add a rule, or remove " + property)
+		}
 	}
 	return nil
 }

@@ -92,7 +92,10 @@ func ruleInput(r map[string]any) map[string]any {
 	out := map[string]any{"Filter": filterInput(r)}
 	move(r, out, sameInRules)
 	ends := map[string]any{}
-	if move(r, ends, expiration); len(ends) > 0 {
+	if move(r, ends, expiration); len(ends) > 1 && direct.Text(ends["ExpiredObjectDeleteMarker"]) == "false" {
+		delete(ends, "ExpiredObjectDeleteMarker") // S3 rejects it beside Days or Date, and the CDK emits both.
+	}
+	if len(ends) > 0 {
 		out["Expiration"] = ends
 	}
 	if days := r["NoncurrentVersionExpirationInDays"]; days != nil && out["NoncurrentVersionExpiration"] == nil {

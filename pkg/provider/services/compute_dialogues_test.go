@@ -72,7 +72,7 @@ func TestHowAGroupOfInstancesGoesAndLosesItsSpotShare(t *testing.T) {
 	}
 	req, none := provider.Request{Type: typeName, PhysicalID: "g"}, exchange{"Describe", "", ""}
 	// delete-nonexistent-group-fails
-	converse(t, req, "", group(""), exchange{"Delete", "ForceDelete=true", xmlRefusal("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")})
+	converse(t, req, "", group(""), exchange{"Delete", "ForceDelete=true", xmlRefusal("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")}, none)
 	// deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and its neighbours
 	const retains = "<InstanceLifecyclePolicy><RetentionTriggers><TerminateHookAbandon>retain</TerminateHookAbandon></RetentionTriggers></InstanceLifecyclePolicy>"
 	plain := exchange{"Delete", "ForceDelete=false", ""}
@@ -101,7 +101,7 @@ func TestAShiftThatHasFailedUnseenFailsTheDeploy(t *testing.T) {
 	// concurrent-deployment-same-group-rejected-while-active: another's is waited for until it has ended, however.
 	old := deployment("d-1", "Failed", "")
 	converse(t, req, "", both, other, old, both, deployment("d-2", "Stopped", ""), old, alias, exchange{"CreateDeployment", "", `{"deploymentId": "d-3"}`},
-		deployment("d-3", "Succeeded", mark), exchange{"PUT", "", "{}"}, alias)
+		deployment("d-3", "Succeeded", mark), exchange{"PUT", "", "{}"}, exchange{"GET", "", `{"FunctionVersion": "2"}`})
 }
 
 func TestACacheThatIsCalledAvailableAndIsBusy(t *testing.T) {

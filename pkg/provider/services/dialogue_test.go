@@ -21,7 +21,7 @@ type dialogue struct {
 	// id is empty for a create, and properties for a deletion.
 	id, previous, properties string
 	wait                     provider.WaitMode
-	repeat                   bool
+	repeat, undoing          bool
 	// calls has a line for each call: "Operation what the request holds => answer". An answer that is no document is "Code message".
 	calls string
 	fails provider.Kind
@@ -46,6 +46,7 @@ func (d dialogue) hold(t *testing.T) {
 	}
 	sets, clk := All(), clock.NewFake(time.Unix(1e9, 0))
 	req := provider.Request{Type: "AWS::" + d.typeName, Account: "123456789012", Region: "eu-west-1", LogicalID: "R", Token: "t", PhysicalID: d.id, Wait: d.wait, Repeat: d.repeat}
+	req.Undoing = d.undoing
 	req.Previous, _ = direct.Parsed(d.previous).(map[string]any)
 	req.Properties, _ = direct.Parsed(d.properties).(map[string]any)
 	p := directtest.Provider(t, sets[slices.IndexFunc(sets, func(s direct.Set) bool { return s.Providers(direct.Env{})[req.Type] != nil })], req.Type, clk, service)

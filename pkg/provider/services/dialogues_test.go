@@ -52,12 +52,13 @@ func TestCodeDeployMovesAnAlias(t *testing.T) {
 	}
 	none, alias, put := exchange{"ListDeployments", "app group", "{}"}, exchange{"GET", "", `{"FunctionVersion": "1"}`}, exchange{"PUT", `"2"`, "{}"}
 	create := exchange{"CreateDeployment", `CurrentVersion\":\"1 TargetVersion\":\"2 Name\":\"f\" Alias\":\"live BeforeAllowTraffic\":\"check !AfterAllow`, `{"deploymentId": "d-1"}`}
+	moved := exchange{"GET", "", `{"FunctionVersion": "2"}`}
 	hour := slices.Repeat([]exchange{status("InProgress")}, 360)
-	converse(t, req, "", slices.Concat([]exchange{none, alias, create}, hour, []exchange{status("Succeeded"), put, alias})...)
+	converse(t, req, "", slices.Concat([]exchange{none, alias, create}, hour, []exchange{status("Succeeded"), put, moved})...)
 	converse(t, req, "d-1 has stopped: an alarm is on", none, alias, create, status("Stopped"))
 	// Its answer is cut off: the deployment is found, not made again.
 	create.answer = "{"
-	converse(t, req, "", none, alias, create, exchange{"ListDeployments", "", `{"deployments": ["d-1"]}`}, status("InProgress"), status("Succeeded"), put, alias)
+	converse(t, req, "", none, alias, create, exchange{"ListDeployments", "", `{"deployments": ["d-1"]}`}, status("InProgress"), status("Succeeded"), put, moved)
 }
 
 func TestOnlyDetachedInterfacesOfFunctionsAreDeletedOutOfTheWay(t *testing.T) {
@@ -109,7 +110,7 @@ func TestACertificateIsValidatedInItsZoneEvenWhereNobodyWaits(t *testing.T) {
 func TestAServiceKeepsItsScaledCountAndLosesWhatIsRemoved(t *testing.T) {
 	converse(t, updating("AWS::ECS::Service", "arn:aws:ecs:eu-west-1:111122223333:service/c/s",
 		`{"DesiredCount": 2, "TaskDefinition": "t:1", "DeploymentConfiguration": {"DeploymentCircuitBreaker": {"Enable": true, "Rollback": true}}}`,
-		`{"DesiredCount": 2, "TaskDefinition": "t:2"}`), "",
+		`{"DesiredCount": 2, "TaskDefinition": "t:2", "DeploymentConfiguration": {}}`), "",
 		exchange{"UpdateService", `t:2 "cluster":"c" "enable":false !desiredCount !forceNew`, "{}"}, exchange{"DescribeServices", "", `{"services": [{"status": "ACTIVE"}]}`})
 }
 
@@ -120,7 +121,7 @@ func TestAnInstanceIsStoppedForNewUserDataAndStartedAgain(t *testing.T) {
 	data, start := exchange{"DescribeInstanceAttribute", "userData", "<R><userData><value>b2xk</value></userData></R>"}, exchange{"StartInstances", "", ""}
 	converse(t, updating("AWS::EC2::Instance", "i-1", `{"UserData": "b2xk"}`, `{"UserData": "bmV3"}`), "",
 		is("running"), data, exchange{"StopInstances", "", ""}, is("stopping"), data, is("stopped"), data, exchange{"ModifyInstanceAttribute", "UserData.Value=bmV3", ""},
-		start, is("stopped"), is("running"), is("running"), data)
+		start, is("stopped"), is("running"), is("running"), exchange{data.call, "", "<R><userData><value>bmV3</value></userData></R>"})
 	// The rollback of an update that has failed in between.
 	converse(t, updating("AWS::EC2::Instance", "i-1", `{"UserData": "bmV3"}`, `{"UserData": "b2xk"}`), "", is("stopped"), data, start, is("running"), is("running"), data)
 }

@@ -91,7 +91,7 @@ func TestUpdatesAreSentAsTheServicesWereSeenToTakeThem(t *testing.T) {
 			calls: `UpdateUserPoolClient "ExplicitAuthFlows":["F"]
 			DescribeUserPoolClient => {"UserPoolClient":{"ClientId":"c"}}`},
 		// processing-configuration-parameter-normalization-and-update-replaces-block
-		dialogue{name: "a destination is merged", typeName: "KinesisFirehose::DeliveryStream", id: "s",
+		dialogue{name: "a rollback resets what was added, because a destination is merged", undoing: true, typeName: "KinesisFirehose::DeliveryStream", id: "s",
 			previous: `{"ExtendedS3DestinationConfiguration":{"ProcessingConfiguration":{"Enabled":true}}}`, properties: `{"ExtendedS3DestinationConfiguration":{}}`,
 			calls: delivery + `UpdateDestination {"ProcessingConfiguration":{"Enabled":false}}` + "\n" + delivery + delivery + "ListTagsForDeliveryStream"},
 		// lifecycle-policy-round-trip

@@ -56,8 +56,17 @@ func TestAnUpdateSendsWhatTheServiceNeeds(t *testing.T) {
 		"ValidationError", exchange{"ModifyTargetGroupAttributes", "stickiness.enabled !cookie_name", xmlRefusal("ValidationError")})
 }
 
-func TestIPv6ForAnExistingSubnetIsLeftToCloudControl(t *testing.T) {
-	converse(t, updating("AWS::EC2::Subnet", "subnet-1", `{}`, `{"Ipv6CidrBlock": "2001:db8::/64"}`), provider.CodeHandOver)
+func TestASubnetGetsAndLosesItsIPv6BlockInPlace(t *testing.T) {
+	const block = `{"Ipv6CidrBlock": "2001:db8::/64"}`
+	subnet := func(state string) exchange {
+		return exchange{"DescribeSubnets", "", `<R><subnetSet><item><subnetId>s</subnetId><state>available</state><ipv6CidrBlockAssociationSet><item>
+			<associationId>a-1</associationId><ipv6CidrBlock>2001:db8::/64</ipv6CidrBlock><ipv6CidrBlockState><state>` + state + `</state></ipv6CidrBlockState>
+			</item></ipv6CidrBlockAssociationSet></item></subnetSet></R>`}
+	}
+	none, has, acls := subnet("disassociated"), subnet("associated"), exchange{"DescribeNetworkAcls", "", ""}
+	converse(t, updating("AWS::EC2::Subnet", "s", `{}`, block), "", none, exchange{"AssociateSubnetCidrBlock", "db8", ""}, subnet("associating"), has, has, has, acls)
+	converse(t, updating("AWS::EC2::Subnet", "s", block, `{}`), "", has, exchange{"DisassociateSubnetCidrBlock", "a-1", ""}, subnet("disassociating"), none, none, none, acls)
+	converse(t, updating("AWS::EC2::Subnet", "s", block, `{"Ipv6CidrBlock": "2001:db8:0:1::/64"}`), provider.CodeHandOver)
 }
 
 func TestAFunctionThatFailsToStartFailsItsCreate(t *testing.T) {

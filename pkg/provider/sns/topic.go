@@ -133,6 +133,9 @@ func putTopicAttributes(ctx context.Context, c *call) error {
 	for name := range before {
 		if _, ok := now[name]; !ok {
 			now[name] = topicAttributes[name] // "" is the default of what is not in it
+			if strings.HasSuffix(name, "SampleRate") {
+				now[name] = "0" // SNS rejects an empty rate, and CloudFormation sends 0 (https://github.com/go-to-k/cdkd/issues/1160).
+			}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
@@ -280,7 +283,7 @@ func loggingModel(attributes map[string]string) []any {
 				logging[field] = v
 			}
 		}
-		if len(logging) > 0 {
+		if len(logging) > 1 || len(logging) == 1 && logging["SuccessFeedbackSampleRate"] != "0" { // Removed logging leaves a rate of 0.
 			logging["Protocol"] = protocol
 			out = append(out, logging)
 		}

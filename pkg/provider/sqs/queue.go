@@ -31,12 +31,14 @@ var queueAttributes = map[string]any{
 }
 
 func queue() direct.Kind[*sqs.Client] {
+	defaults := maps.Clone(queueAttributes)
+	delete(defaults, "SqsManagedSseEnabled") // It depends on KmsMasterKeyId.
 	return direct.Kind[*sqs.Client]{
 		Type: "AWS::SQS::Queue", Identity: direct.ByName, LookFirst: true,
 		CreateOnly: []string{"QueueName", "FifoQueue"},
 		Create:     createQueue, Find: findQueue, Read: readQueue,
 		Facets: []direct.Facet[*sqs.Client]{
-			{Properties: slices.Sorted(maps.Keys(queueAttributes)), Created: true, Defaults: queueAttributes, Put: putQueueAttributes},
+			{Properties: slices.Sorted(maps.Keys(queueAttributes)), Created: true, Defaults: defaults, Put: putQueueAttributes},
 			direct.TagsBy((*sqs.Client).TagQueue, (*sqs.Client).UntagQueue, "QueueUrl", direct.ID),
 		},
 		Delete: direct.CallByID((*sqs.Client).DeleteQueue, "QueueUrl"),
@@ -82,8 +84,12 @@ func putQueueAttributes(ctx context.Context, c *call) error {
 			attributes[property] = c.Text(property)
 		}
 	}
-	if c.Changed("KmsMasterKeyId") && c.Text("KmsMasterKeyId") == "" && !c.Has("SqsManagedSseEnabled") {
-		attributes["SqsManagedSseEnabled"] = "true" // as a queue without a key of its own has it
+	// A queue without a key has SQS's own encryption by default. SQS rejects a request for both kinds.
+	if !c.Has("SqsManagedSseEnabled") {
+		delete(attributes, "SqsManagedSseEnabled")
+		if c.Text("KmsMasterKeyId") == "" && (c.Changed("KmsMasterKeyId") || c.Changed("SqsManagedSseEnabled")) {
+			attributes["SqsManagedSseEnabled"] = "true"
+		}
 	}
 	if len(attributes) == 0 {
 		return nil

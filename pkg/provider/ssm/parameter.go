@@ -60,6 +60,9 @@ func putParameter(ctx context.Context, c *call) error {
 	if _, err := c.Client.GetParameter(ctx, &ssm.GetParameterInput{Name: &c.PhysicalID}); err != nil {
 		return err
 	}
+	if c.Undoing && direct.Text(c.Previous["Tier"]) == string(types.ParameterTierAdvanced) {
+		c.Properties["Tier"] = c.Previous["Tier"] // An advanced parameter can't go back to the standard tier.
+	}
 	in := ssm.PutParameterInput{Name: &c.PhysicalID, Overwrite: aws.Bool(true)}
 	if err := direct.Into(c.Properties, &in, nil, settings...); err != nil {
 		return err

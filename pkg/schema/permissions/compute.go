@@ -102,6 +102,7 @@ func compute() map[string]map[string]string {
 		"AWS::ElastiCache::CacheCluster": of("elasticache", by{"": "CreateCacheCluster DescribeCacheClusters ModifyCacheCluster DeleteCacheCluster" + tags, "Tags": untag}),
 		"AWS::ElastiCache::ReplicationGroup": of("elasticache", by{
 			"": "CreateReplicationGroup DescribeReplicationGroups ModifyReplicationGroup DeleteReplicationGroup" + tags, "Tags": untag,
+			driftOnly: "~DescribeCacheClusters",
 		}),
 		"AWS::ElastiCache::SubnetGroup": of("elasticache", by{
 			"": "CreateCacheSubnetGroup DescribeCacheSubnetGroups ModifyCacheSubnetGroup DeleteCacheSubnetGroup" + tags, "Tags": untag,

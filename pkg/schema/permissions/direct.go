@@ -83,6 +83,7 @@ var basics = map[string]map[string]string{
 	"AWS::EC2::Subnet": {
 		Interfaces: "~ec2:DescribeNetworkInterfaces ~ec2:DeleteNetworkInterface",
 		"":         "ec2:CreateSubnet ec2:CreateTags ec2:DescribeSubnets ec2:DescribeNetworkAcls ec2:ModifySubnetAttribute ec2:DeleteSubnet",
+		seldom:     "ec2:AssociateSubnetCidrBlock ec2:DisassociateSubnetCidrBlock",
 		"Tags":     "ec2:DeleteTags",
 	},
 	"AWS::EC2::SubnetRouteTableAssociation": {"": "ec2:AssociateRouteTable ec2:DescribeRouteTables ec2:DisassociateRouteTable"},

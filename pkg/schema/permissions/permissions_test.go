@@ -42,7 +42,8 @@ var renamed = map[string]string{
 	"s3:GetObjectLockConfiguration": "s3:GetBucketObjectLockConfiguration", "s3:PutObjectLockConfiguration": "s3:PutBucketObjectLockConfiguration",
 	"s3:GetPublicAccessBlock": "s3:GetBucketPublicAccessBlock", "s3:PutPublicAccessBlock": "s3:PutBucketPublicAccessBlock",
 	"s3:ListBucketInventoryConfigurations": "s3:GetInventoryConfiguration", "s3:PutBucketInventoryConfiguration": "s3:PutInventoryConfiguration", "s3:DeleteBucketInventoryConfiguration": "s3:PutInventoryConfiguration",
-	"states:GetObject": "s3:GetObject", // the definition's
+	"s3:DeleteBucketOwnershipControls": "s3:PutBucketOwnershipControls",
+	"states:GetObject":                 "s3:GetObject", // the definition's
 }
 
 // besides are the actions that services want of calls with another name.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/jsonapi"
@@ -183,6 +184,17 @@ func (r *Resource) Update(operation, properties string, defaults Doc) Facet {
 		_, err := r.send(ctx, c, operation, r.Input(c, names...))
 		return err
 	}}
+}
+
+// Patch is Update for an operation that leaves alone what it is not sent. It sends only the properties that have changed.
+func (r *Resource) Patch(operation, properties string, defaults Doc) Facet {
+	f := r.Update(operation, properties, defaults)
+	f.Put = func(ctx context.Context, c *Call) error {
+		changed := slices.DeleteFunc(strings.Fields(properties), func(name string) bool { return !c.Changed(name) })
+		_, err := r.send(ctx, c, operation, r.Input(c, changed...))
+		return err
+	}
+	return f
 }
 
 // After is the facet of properties that Create does not set.

@@ -1,0 +1,47 @@
+package diff
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAnUpdateThatGivesUpDataOrASafeguardIsDestructive(t *testing.T) {
+	index := func(names ...string) string {
+		return `"GlobalSecondaryIndexes":[{"IndexName":"` + strings.Join(names, `"},{"IndexName":"`) + `"}]`
+	}
+	const recovered = `{"Region":"eu-west-1","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}`
+	for _, c := range []struct{ name, typeName, from, to, want string }{
+		{"a lower retention", "Logs::LogGroup", `"RetentionInDays":30`, `"RetentionInDays":7`, "lowers RetentionInDays from 30 to 7"},
+		{"a higher retention", "Logs::LogGroup", `"RetentionInDays":7`, `"RetentionInDays":30`, ""},
+		{"a first retention", "Logs::LogGroup", ``, `"RetentionInDays":7`, "lowers RetentionInDays from unlimited to 7"},
+		{"no more retention", "Logs::LogGroup", `"RetentionInDays":7`, ``, ""},
+		{"a retention that is reset", "SQS::Queue", `"MessageRetentionPeriod":1209600`, ``, "lowers MessageRetentionPeriod from 1209600 to 345600"},
+		{"a retention that is kept", "Kinesis::Stream", `"RetentionPeriodHours":48`, ``, ""},
+		{"a retention from a dynamic reference", "Kinesis::Stream", `"RetentionPeriodHours":48`, `"RetentionPeriodHours":"{{resolve:ssm:a}}"`, "may lower RetentionPeriodHours"},
+		{"versioning that is removed", "S3::Bucket", `"VersioningConfiguration":{"Status":"Enabled"}`, ``, "turns off VersioningConfiguration.Status"},
+		{"versioning that is added", "S3::Bucket", ``, `"VersioningConfiguration":{"Status":"Enabled"}`, ""},
+		{"a key that is disabled", "KMS::Key", ``, `"Enabled":false`, "turns off Enabled"},
+		{"an index that is removed", "DynamoDB::Table", index("a", "b"), index("b"), "deletes the global secondary index a"},
+		{"an index that is renamed", "DynamoDB::Table", index("a"), index("b"), "deletes the global secondary index a"},
+		{"all indexes", "DynamoDB::Table", index("a", "b"), ``, "deletes the global secondary index a, b"},
+		{"indexes in another order", "DynamoDB::Table", index("a", "b"), index("b", "a", "c"), ""},
+		{"a replica", "DynamoDB::GlobalTable", `"Replicas":[` + recovered + `,{"Region":"us-east-1"}]`, `"Replicas":[` + recovered + `]`, "deletes the replica in us-east-1"},
+		{"replicas in another order", "DynamoDB::GlobalTable", `"Replicas":[` + recovered + `,{"Region":"us-east-1"}]`, `"Replicas":[{"Region":"us-east-1"},` + recovered + `]`, ""},
+		{
+			"the backups of a replica", "DynamoDB::GlobalTable", `"Replicas":[` + recovered + `]`, `"Replicas":[{"Region":"eu-west-1"}]`,
+			"turns off Replicas.PointInTimeRecoverySpecification.PointInTimeRecoveryEnabled",
+		},
+	} {
+		result, _ := change(t, single(c.typeName, c.from), single(c.typeName, c.to))
+		if len(result.Changes) == 0 && c.want == "" {
+			continue
+		}
+		var got []string
+		for _, loss := range result.Changes[0].Losses() {
+			got = append(got, loss.Summary)
+		}
+		if strings.Join(got, "; ") != c.want || result.Changes[0].Destructive() != (c.want != "") {
+			t.Errorf("%s: the losses are %q, want %q; destructive is %t", c.name, got, c.want, result.Changes[0].Destructive())
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package conformance
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/drift"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// law is a rule that the provider of every type obeys, unless exemptions says why it can't.
+type law string
+
+const (
+	onlyWhatChanged     law = "Only what changed"
+	itArrived           law = "It arrived"
+	notOurs             law = "Not ours, not touched"
+	noHiddenDestruction law = "No hidden destruction"
+	grantBeforeRevoke   law = "Grant before revoke"
+	goneMeansGone       law = "Gone means gone"
+	quietAfterwards     law = "Quiet afterwards"
+)
+
+// violation is one breach of a law.
+type violation struct {
+	law law
+	// subject is what an exemption names: a property, or an operation of the service.
+	subject, detail string
+}
+
+func (v violation) Error() string { return fmt.Sprintf("%s, %s: %s", v.law, v.subject, v.detail) }
+
+// audit takes the resource of a case through all laws. It goes on after a violation, so that one run finds them all.
+type audit struct {
+	*life
+	// entry is the resource as the state has it, with its drift baseline.
+	entry      *state.Resource
+	violations []violation
+}
+
+func (a *audit) violates(l law, subject, detail string, args ...any) {
+	if !exempt(l, a.c.Type, subject) {
+		a.violations = append(a.violations, violation{l, subject, fmt.Sprintf(detail, args...)})
+	}
+}
+
+func (a *audit) resource() made {
+	return made{id: a.entry.PhysicalID, attributes: a.entry.Attributes, properties: a.entry.Properties}
+}
+
+// checkLaws returns the violations for which the type has no exemption.
+func (l *life) checkLaws() error {
+	a := &audit{life: l}
+	err := a.run()
+	for _, v := range a.violations {
+		err = errors.Join(err, v)
+	}
+	// The checks change resources behind the provider's back, so what the case needed may resist its delete.
+	l.leave()
+	l.all, l.order = nil, nil
+	return err
+}
+
+func (a *audit) run() error {
+	if err := a.create(); err != nil {
+		return err
+	}
+	if err := a.checkNamesake(); err != nil {
+		return err
+	}
+	if err := a.checkUpdates(); err != nil {
+		return err
+	}
+	if err := a.checkOutsideChanges(); err != nil {
+		return err
+	}
+	return a.checkFalseNotFound()
+}
+
+// forLaws chooses the emulator on which the laws of a case are checked: the first one that can create and update the resource, or else
+// create it. It returns the case without what that emulator gets wrong, and no emulator if none can create the resource.
+func (c Case) forLaws(known results) (emulator string, lawful Case) {
+	for _, needed := range [][]string{{"create", "change", "delete"}, {"create", "delete"}} {
+		for _, emulator := range tried {
+			if slices.ContainsFunc(needed, func(check string) bool { return !strings.HasPrefix(known[emulator][check], pass) }) {
+				continue
+			}
+			for _, d := range c.Differs {
+				if d.Emulator == emulator && slices.Contains(needed, d.Check) {
+					c = c.less(d.Properties)
+				}
+			}
+			if !slices.Contains(needed, "change") {
+				c.Change = nil
+			}
+			return emulator, c
+		}
+	}
+	return "", c
+}
+
+// alone lists the properties that the case can change one at a time.
+func (c Case) alone() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Change)), func(name string) bool { return slices.Contains(c.Together, name) })
+}
+
+func (a *audit) create() error {
+	p, err := a.settle(a.provider().Create, a.request(a.c.Type, "Resource", a.c.Properties))
+	if err != nil {
+		return fmt.Errorf("creating: %w", err)
+	}
+	a.entry = a.entryOf(p, a.c.Properties)
+	a.all = append(a.all, a.resource())
+	drift.AfterCreate(a.entry, p.Unread)
+	return a.checkQuiet("the create", p)
+}
+
+// record moves the state on after an update, as the engine does.
+func (a *audit) record(p provider.Progress, to map[string]any) {
+	before := a.entry
+	a.entry = a.entryOf(p, to)
+	var drifted []string
+	if drift.MayHaveSideEffects(before, to) {
+		drifted = []string{} // The engine reads the resource first, and finds no drift.
+	}
+	drift.AfterUpdate(before, a.entry, drifted, p.Unread)
+}
+
+func (a *audit) entryOf(p provider.Progress, properties map[string]any) *state.Resource {
+	return &state.Resource{
+		ResourceType: a.c.Type, PhysicalID: p.PhysicalID, Properties: properties, Attributes: p.Attributes, ObservedProperties: asStored(p.Observed),
+	}
+}
+
+// asStored returns a model as it comes back from the state file.
+func asStored(model map[string]any) map[string]any {
+	stored := map[string]any{}
+	_ = format.Unmarshal([]byte(text(model)), &stored) // A model that is not JSON is empty, which the checks report.
+	return stored
+}
+
+// checkQuiet checks "Quiet afterwards": neither diff nor drift has anything to report.
+func (a *audit) checkQuiet(after string, p provider.Progress) error {
+	if p.Effective != nil && !direct.Same("", "", p.Effective, a.entry.Properties) {
+		a.violates(quietAfterwards, "diff", "after %s, the state has other properties than the template", after)
+	}
+	subject := drift.Subject{Resource: a.entry, Unread: map[string]string{}}
+	req := a.removal(a.c.Type, a.resource())
+	if len(req.Previous) == 0 {
+		// The engine gives the provider the generated name, so that it does not read all there is.
+		req.Previous = maps.Clone(a.entry.ObservedProperties)
+		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
+	}
+	req.AlsoRead = subject.AlsoRead()
+	live, err := a.look(req)
+	if err != nil {
+		req.AlsoRead = nil // The emulator may lack one of those calls.
+		if live, err = a.look(req); err != nil {
+			return fmt.Errorf("reading after %s: %w", after, err)
+		}
+	}
+	for _, name := range live.Unread {
+		subject.Unread[name] = drift.NotRead
+	}
+	found, _ := subject.Compare(asStored(live.Properties))
+	for _, name := range drift.Properties(found) {
+		a.violates(quietAfterwards, name, "after %s, drift reports %s", after, text(found))
+	}
+	return nil
+}

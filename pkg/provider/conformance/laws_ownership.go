@@ -1,0 +1,126 @@
+package conformance
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/smithy-go"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// detaching matches the operations that take something away from a resource.
+var detaching = regexp.MustCompile(`^(Delete|Deregister|Detach|Disassociate|Remove|Revoke|Unsubscribe|Untag)`)
+
+// hurried runs a step that waits in vain, without giving the emulator real time.
+func (l *lab) hurried(step func()) {
+	breathe := l.breathe
+	l.breathe = func(time.Duration) {}
+	step()
+	l.breathe = breathe
+}
+
+// checkNamesake checks "Not ours, not touched" for a create. Another operation creates the same resource while its first write fails
+// with an unknown outcome. Whatever becomes of that create, it must not claim or change the resource that was there before.
+func (a *audit) checkNamesake() error {
+	if a.c.Shared {
+		return nil
+	}
+	r := a.resource()
+	before, err := a.read(r.id, r.properties)
+	if err != nil {
+		return err
+	}
+	hit := false
+	a.wire.Lose = func(_ int, operation string) (error, bool) {
+		if hit || reading.MatchString(operation) {
+			return nil, true
+		}
+		hit = true
+		return serverError()
+	}
+	var p provider.Progress
+	a.hurried(func() { p, err = a.drive(creating, a.request(a.c.Type, "Resource", a.c.Properties)) })
+	a.wire.Lose = nil
+	if failure, ok := errors.AsType[*provider.Error](err); ok {
+		p.PhysicalID = failure.PhysicalID
+	}
+	if p.PhysicalID == r.id {
+		a.violates(notOurs, "create", "after a server error, another operation claims the resource")
+		return nil
+	}
+	if err == nil {
+		if _, err := a.settle(a.provider().Delete, a.removal(a.c.Type, made{id: p.PhysicalID, attributes: p.Attributes, properties: r.properties})); err != nil {
+			return fmt.Errorf("deleting the second resource: %w", err)
+		}
+	}
+	if after, err := a.read(r.id, r.properties); err != nil || text(after) != text(before) {
+		a.violates(notOurs, "create", "another operation has changed the resource: %v", err)
+	}
+	return nil
+}
+
+// checkForeignAttachments checks "Not ours, not touched" for a delete. The resource's lists have items that the template does not know.
+// The delete may fail because of them, but no request may name one.
+func (a *audit) checkForeignAttachments(declared made) {
+	writes := a.tap.during(nil, func() {
+		a.hurried(func() { _, _ = a.settle(a.provider().Delete, a.removal(a.c.Type, declared)) })
+	})
+	known := text(declared.properties) + declared.id
+	for _, name := range slices.Sorted(maps.Keys(a.c.Change)) {
+		list, _ := a.c.Change[name].([]any)
+		for _, foreign := range textsIn(list) {
+			word := regexp.MustCompile(`["=/>]` + regexp.QuoteMeta(foreign) + `($|["&/< ])`)
+			for _, w := range writes {
+				if detaching.MatchString(w.operation) && !strings.Contains(known, foreign) && word.MatchString(w.request) {
+					a.violates(notOurs, w.operation, "the delete removes %s of %s, which somebody else has added", foreign, name)
+				}
+			}
+		}
+	}
+}
+
+// textsIn returns all strings in a value.
+func textsIn(v any) (all []string) {
+	switch v := v.(type) {
+	case string:
+		return []string{v}
+	case map[string]any:
+		return textsIn(slices.Collect(maps.Values(v)))
+	case []any:
+		for _, item := range v {
+			all = append(all, textsIn(item)...)
+		}
+	}
+	return all
+}
+
+// checkFalseNotFound checks "Gone means gone". The first request of each kind in a delete is answered with a NotFound that is not true.
+// The delete may fail, but it must not succeed while the resource exists.
+func (a *audit) checkFalseNotFound() error {
+	if a.c.Stays {
+		return nil
+	}
+	r, err := a.make(a.request(a.c.Type, "Resource", a.c.Properties))
+	if err != nil {
+		return err
+	}
+	hit := map[string]bool{}
+	a.wire.Lose = func(_ int, operation string) (error, bool) {
+		if hit[operation] || reading.MatchString(operation) {
+			return nil, true
+		}
+		hit[operation] = true
+		return &smithy.GenericAPIError{Code: "ResourceNotFoundException", Message: "injected"}, false
+	}
+	_, err = a.settle(a.provider().Delete, a.removal(a.c.Type, r))
+	if a.wire.Lose = nil; err == nil && a.expectGone(r) != nil {
+		a.violates(goneMeansGone, "delete", "it succeeds after a NotFound of %s, and the resource still exists", strings.Join(slices.Sorted(maps.Keys(hit)), ", "))
+	}
+	return nil
+}

@@ -1,0 +1,206 @@
+package conformance
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/smithy-go/middleware"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+	"github.com/slipway-cdk/slipway/pkg/provider/services"
+	queues "github.com/slipway-cdk/slipway/pkg/provider/sqs"
+)
+
+// fakeSQS keeps queues in memory. A queue's URL is its name.
+type fakeSQS map[string]*struct{ attributes, tags map[string]any }
+
+func (f fakeSQS) answer(r *http.Request, sent string) (int, string) {
+	in, operation := directtest.Object(sent), awsmiddleware.GetOperationName(r.Context())
+	name := direct.Text(in["QueueName"]) + direct.Text(in["QueueUrl"])
+	if operation == "CreateQueue" && f[name] == nil {
+		f[name] = &struct{ attributes, tags map[string]any }{direct.Filled(in["Attributes"], map[string]any{"QueueArn": "arn:" + name}), direct.Filled(in["tags"], nil)}
+	}
+	q := f[name]
+	if q == nil {
+		return http.StatusBadRequest, `{"__type":"QueueDoesNotExist"}`
+	}
+	switch operation {
+	case "SetQueueAttributes":
+		maps.Copy(q.attributes, direct.Filled(in["Attributes"], nil))
+		maps.DeleteFunc(q.attributes, func(_ string, v any) bool { return v == "" })
+	case "TagQueue":
+		maps.Copy(q.tags, direct.Filled(in["Tags"], nil))
+	case "UntagQueue":
+		maps.DeleteFunc(q.tags, func(key string, _ any) bool { return slices.Contains(direct.Texts(in["TagKeys"]), key) })
+	case "DeleteQueue":
+		delete(f, name)
+	}
+	return http.StatusOK, text(map[string]any{"QueueUrl": name, "Attributes": q.attributes, "Tags": q.tags})
+}
+
+type (
+	queueKind = direct.Kind[*sqs.Client]
+	queueCall = direct.Call[*sqs.Client]
+)
+
+// auditOfQueue checks the laws for the real provider of queues, after plant has changed it.
+func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
+	t.Helper()
+	service := queues.Service().(direct.Service[*sqs.Client])
+	plant(&service.Kinds[0])
+	l := &lab{
+		clock: clock.NewFake(time.Unix(1e9, 0)), wire: new(direct.Recorder), tap: &tap{next: directtest.Service(fakeSQS{}.answer)},
+		account: "123456789012", region: "eu-west-1", breathe: func(time.Duration) {},
+	}
+	providers := service.Providers(direct.Env{Clock: l.clock, Config: func(_, region string) aws.Config {
+		return aws.Config{
+			Region: region, HTTPClient: l.tap, Credentials: credentials.NewStaticCredentialsProvider("a", "b", ""),
+			APIOptions: []func(*middleware.Stack) error{l.wire.Middleware},
+		}
+	}})
+	l.open = func() map[string]provider.Provider { return providers }
+	return (&life{lab: l, c: Case{
+		Type: "AWS::SQS::Queue", Named: true,
+		Properties: directtest.Object(`{"QueueName": "q", "DelaySeconds": 5, "VisibilityTimeout": 60,
+			"RedriveAllowPolicy": {"redrivePermission": "byQueue", "sourceQueueArns": ["arn:one"]}}`),
+		Change: directtest.Object(`{"DelaySeconds": 7, "VisibilityTimeout": 90, "Tags": [{"Key": "theirs", "Value": "1"}],
+			"RedriveAllowPolicy": {"redrivePermission": "byQueue", "sourceQueueArns": ["arn:one", "arn:two"]}}`),
+	}}).checkLaws()
+}
+
+// before makes a provider's update of the attributes call something else first.
+func before(k *queueKind, first func(context.Context, *queueCall) error) {
+	put := k.Facets[0].Put
+	k.Facets[0].Put = func(ctx context.Context, c *queueCall) error { return errors.Join(first(ctx, c), put(ctx, c)) }
+}
+
+func TestEachLawCatchesAPlantedFault(t *testing.T) {
+	if err := auditOfQueue(t, func(*queueKind) {}); err != nil {
+		t.Fatalf("without a fault: %v", err)
+	}
+	caught := map[law]bool{}
+	for _, c := range []struct {
+		law   law
+		fault string
+		plant func(k *queueKind)
+	}{
+		{onlyWhatChanged, "an update sends the unchanged properties too", func(k *queueKind) {
+			before(k, func(_ context.Context, c *queueCall) error { c.Previous = nil; return nil })
+		}},
+		{itArrived, "the read after an update returns what was sent", func(k *queueKind) {
+			read := k.Read
+			k.Read = func(ctx context.Context, c *queueCall) (direct.Live, error) {
+				live, err := read(ctx, c)
+				live.Properties = direct.Filled(c.Properties, live.Properties)
+				return live, err
+			}
+		}},
+		{notOurs, "a create in doubt adopts whatever has the name", func(k *queueKind) {
+			find := k.Find
+			k.LookFirst, k.Find = false, func(ctx context.Context, c *queueCall) (direct.Found, error) {
+				found, err := find(ctx, c)
+				found.Tags = c.Tags()
+				return found, err
+			}
+		}},
+		{notOurs, "a delete strips what others have added", func(k *queueKind) {
+			k.Prepare = func(ctx context.Context, c *queueCall) error {
+				out, err := c.Client.ListQueueTags(ctx, &sqs.ListQueueTagsInput{QueueUrl: &c.PhysicalID})
+				if err != nil {
+					return err
+				}
+				return direct.Err(c.Client.UntagQueue(ctx, &sqs.UntagQueueInput{QueueUrl: &c.PhysicalID, TagKeys: slices.Collect(maps.Keys(out.Tags))}))
+			}
+		}},
+		{noHiddenDestruction, "an update deletes the queue and creates it again", func(k *queueKind) {
+			before(k, func(ctx context.Context, c *queueCall) error {
+				live, err := k.Read(ctx, c)
+				if err != nil || !c.Changed("DelaySeconds") {
+					return err
+				}
+				again := *c
+				again.Properties = live.Properties
+				return errors.Join(k.Delete(ctx, c), direct.Err(k.Create(ctx, &again)))
+			})
+		}},
+		{grantBeforeRevoke, "an update clears a policy before it writes the new one", func(k *queueKind) {
+			before(k, func(ctx context.Context, c *queueCall) error {
+				if !c.Changed("RedriveAllowPolicy") {
+					return nil
+				}
+				return direct.Err(c.Client.SetQueueAttributes(ctx, &sqs.SetQueueAttributesInput{QueueUrl: &c.PhysicalID, Attributes: map[string]string{"RedriveAllowPolicy": ""}}))
+			})
+		}},
+		{goneMeansGone, "a delete takes any NotFound for success", func(k *queueKind) {
+			remove := k.Delete
+			k.Delete = func(ctx context.Context, c *queueCall) error {
+				return direct.Errors{}.Unless(remove(ctx, c), provider.KindNotFound)
+			}
+		}},
+		{quietAfterwards, "drift detection reads a default that the deploy does not", func(k *queueKind) {
+			read := k.Read
+			k.Read = func(ctx context.Context, c *queueCall) (direct.Live, error) {
+				live, err := read(ctx, c)
+				if err == nil && len(c.Properties) == 0 {
+					live.Properties["MaximumMessageSize"] = 1024
+				}
+				return live, err
+			}
+		}},
+	} {
+		err := auditOfQueue(t, c.plant)
+		if err == nil {
+			t.Errorf("%s: the laws find nothing", c.fault)
+			continue
+		}
+		for line := range strings.Lines(err.Error()) {
+			if !strings.HasPrefix(line, string(c.law)) {
+				t.Errorf("%s: want only violations of %q, got %s", c.fault, c.law, line)
+			}
+		}
+		caught[c.law] = true
+	}
+	for _, l := range laws {
+		if !caught[l.law] {
+			t.Errorf("%q has caught no fault", l.law)
+		}
+	}
+}
+
+func TestExemptionsNameTypesAndReasons(t *testing.T) {
+	coverage := services.Coverage()
+	for _, e := range exemptions {
+		for name := range strings.FieldsSeq(e.types) {
+			if e.reason == "" || !slices.ContainsFunc(coverage, func(c direct.Coverage) bool { return c.Type == "AWS::"+name }) {
+				t.Errorf("the exemption of %s from %q has no reason, or the type has no SDK provider", name, e.law)
+			}
+		}
+	}
+}
+
+// TestEveryRetentionAndProtectionIsKnownToThePlan finds the settings by their names, so that it covers those that no emulator has.
+func TestEveryRetentionAndProtectionIsKnownToThePlan(t *testing.T) {
+	named := regexp.MustCompile(`Retention|DeletionProtection|DisableApiTermination`)
+	lowered := [][2]any{{"7", "1"}, {true, false}, {"ACTIVE", "INACTIVE"}, {"prevent-all-deletion", "none"}}
+	for _, c := range services.Coverage() {
+		for _, name := range c.Handled {
+			if named.MatchString(name) && !slices.ContainsFunc(lowered, func(v [2]any) bool { return planned(c.Type, name, v[0], v[1]).Destructive() }) {
+				t.Errorf("a lower %s of %s is not destructive: add it to the safeguards of package diff", name, c.Type)
+			}
+		}
+	}
+}

@@ -1,0 +1,221 @@
+package conformance
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
+	"github.com/slipway-cdk/slipway/pkg/provider/services"
+)
+
+// TestThePageOfResourceTypes keeps docs/resource-types.md true.
+func TestThePageOfResourceTypes(t *testing.T) {
+	cases, err := Cases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b strings.Builder
+	coverage := services.Coverage()
+	writeTypes(&b, coverage)
+	writeRemovals(&b)
+	if err := writeLaws(&b, coverage, cases); err != nil {
+		t.Fatal(err)
+	}
+	if err := measured.Report("../../../docs/resource-types.md", b.String(), *update); err != nil {
+		t.Error(err)
+	}
+}
+
+// prose writes text in which ´ stands for a backquote.
+func prose(b *strings.Builder, text string) { b.WriteString(strings.ReplaceAll(text, "´", "`")) }
+
+func row(b *strings.Builder, cells ...string) {
+	b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
+}
+
+// quoted lists names as code.
+func quoted(names ...string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return "`" + strings.Join(names, "`, `") + "`"
+}
+
+func link(text, url string) string {
+	if url == "" {
+		return text
+	}
+	return "[" + text + "](" + url + ")"
+}
+
+func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
+	strongest := map[evidence.Kind]int{}
+	var rows strings.Builder
+	for _, c := range coverage {
+		route := "SDK provider only"
+		switch {
+		case c.CloudControl && len(c.Unhandled) > 0:
+			route = "SDK provider; Cloud Control for some properties"
+		case c.CloudControl:
+			route = "SDK provider"
+		}
+		best, links := evidence.Documentation, []string(nil)
+		for _, s := range evidence.Of(c.Type) {
+			best, links = max(best, s.Kind), append(links, link(s.Kind.String(), s.URL))
+		}
+		strongest[best]++
+		row(&rows, c.Type, route, cmp.Or(strings.Join(links, ", "), evidence.Documentation.String()))
+	}
+	prose(b, fmt.Sprintf(`# Resource types
+
+Slipway provisions %d resource types through their services' own APIs, with SDK providers. Every other type goes
+[through Cloud Control](templates.md#resource-types), which runs CloudFormation's own handler. This page lists the types with an SDK
+provider, what happens to [removed settings](#removed-settings), and the [laws](#laws) that the providers obey.
+
+This page is generated: ´go test ./pkg/provider/conformance -update´.
+
+## Routes and evidence
+
+No SDK provider has run on AWS. The evidence of a type names the outside sources that parts of its provider were compared with. It does not
+mean that all of the provider was. The permissions of each type's handler are also
+[compared with the provider's calls](../pkg/schema/permissions/handlers_test.go).
+
+| Evidence | Meaning | Types with nothing stronger |
+|---|---|---|
+| AWS's handler | The published source of CloudFormation's handler. It may be older than the one that AWS runs. | %d |
+| a recording | Checks that were verified on real accounts. | %d |
+| a peer's measurement | What another tool does on AWS or has measured there, or what a user has reported. | %d |
+| documentation only | AWS's API reference and the type's schema. | %d |
+
+"SDK provider only" means that Cloud Control does not support the type. A [separate list](../pkg/provider/conformance/testdata/coverage.md)
+names the properties that send a resource to Cloud Control.
+
+| Type | Route | Evidence |
+|---|---|---|
+`, len(coverage), strongest[evidence.Handler], strongest[evidence.Recording], strongest[evidence.Peer], strongest[evidence.Documentation]))
+	b.WriteString(rows.String())
+}
+
+func writeRemovals(b *strings.Builder) {
+	prose(b, `
+## Removed settings
+
+If you remove a grant, rule, tag, variable, list entry, text or reference from a template, the update removes it from the resource. Other
+settings always have a value. Slipway resets such a setting only where a source gives the value, and keeps it otherwise. The plan says which:
+
+´´´
+Orders resets VisibilityTimeout to 30
+Database keeps its current DeletionProtection, MultiAZ
+´´´
+
+To change a setting that is kept, state the value that you want. An automatic rollback restores the value from before the failed update.
+Fields inside a property that stays in the template are listed only where the table names them. A file system's ´ThroughputMode´ is reset
+if it was ´provisioned´, and kept otherwise. The source "cdkd's provider" means that cdkd does the same on AWS, but has not compared the
+result with CloudFormation's.
+
+| Type | Kept | Reset | Source |
+|---|---|---|---|
+`)
+	for _, name := range evidence.TypesWithRemovals() {
+		for _, r := range evidence.Removals(name) {
+			var resets []string
+			for _, property := range slices.Sorted(maps.Keys(r.Resets)) {
+				value := quoted(direct.Text(r.Resets[property]))
+				if words, ok := r.Resets[property].(evidence.Described); ok {
+					value = string(words)
+				}
+				resets = append(resets, quoted(property)+" to "+value)
+			}
+			row(b, name, quoted(strings.Fields(r.Kept)...), strings.Join(resets, ", "), link(r.Source.Name, r.Source.URL))
+		}
+	}
+}
+
+// laws has each law with what it means.
+var laws = []struct {
+	law   law
+	means string
+}{
+	{onlyWhatChanged, "An update of one property leaves the others as they are in AWS, even if they have drifted."},
+	{itArrived, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes."},
+	{notOurs, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
+	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](plans.md#destructive-changes)."},
+	{grantBeforeRevoke, "Access that both templates allow does not lapse between two calls."},
+	{goneMeansGone, "A delete that gets a NotFound reads the resource, and is repeated while the resource exists."},
+	{quietAfterwards, "After a create or an update, `diff` and `drift` report nothing."},
+}
+
+func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) error {
+	b.WriteString("\n## Laws\n\n`make test-providers` checks these laws for each type on an emulator.\n\n| Law | Meaning |\n|---|---|\n")
+	for _, l := range laws {
+		row(b, string(l.law), l.means)
+	}
+	b.WriteString("\n### Exemptions\n\n| Law | Types | Properties or calls | Reason |\n|---|---|---|---|\n")
+	var shared, stays []string
+	created, updated, mutable := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, c := range cases {
+		known, err := measured.Read[results]("results", c.Name)
+		if err != nil {
+			return err
+		}
+		emulator, lawful := c.forLaws(known)
+		name := strings.TrimPrefix(c.Type, "AWS::")
+		created[name], mutable[name] = created[name] || emulator != "", mutable[name] || len(c.Change) > 0
+		updated[name] = updated[name] || emulator != "" && len(lawful.Change) > 0
+		if c.Shared && !slices.Contains(shared, name) {
+			shared = append(shared, name)
+		}
+		if c.Stays && !slices.Contains(stays, name) {
+			stays = append(stays, name)
+		}
+	}
+	all := append(slices.Clone(exemptions),
+		exemption{notOurs, strings.Join(shared, " "), "create", "The create writes a setting of another resource, and replaces what is there."},
+		exemption{goneMeansGone, strings.Join(stays, " "), "delete", "It is a setting of another resource, and can still be read after its delete."},
+	)
+	for _, l := range laws {
+		for _, e := range all {
+			if e.law == l.law {
+				row(b, string(e.law), strings.Join(strings.Fields(e.types), ", "), subjects(e.subjects), e.reason)
+			}
+		}
+	}
+	var notCreated, notUpdated []string
+	for _, c := range coverage {
+		if name := strings.TrimPrefix(c.Type, "AWS::"); !created[name] {
+			notCreated = append(notCreated, name)
+		} else if mutable[name] && !updated[name] {
+			notUpdated = append(notUpdated, name)
+		}
+	}
+	fmt.Fprintf(b, "\nTypes that neither emulator can create and delete, so that no law is checked: %s.\n", cmp.Or(strings.Join(notCreated, ", "), "none"))
+	fmt.Fprintf(b, "Types that neither emulator can update, so that only their create and delete are checked: %s.\n", cmp.Or(strings.Join(notUpdated, ", "), "none"))
+	prose(b, `
+### What is not read back
+
+The read-back must never fail a correct update. It therefore skips rollbacks, deploys with ´--no-wait´, added and removed properties,
+write-only properties, and changes that AWS may normalize, such as a name for an ARN. It also skips these settings:
+
+| Type | Settings | Reason |
+|---|---|---|
+`)
+	for _, c := range coverage {
+		for _, u := range evidence.NotReadBack(c.Type) {
+			row(b, c.Type, subjects(u.Names), u.Reason)
+		}
+	}
+	return nil
+}
+
+func subjects(names string) string {
+	if names == everything {
+		return "all"
+	}
+	return quoted(strings.Fields(names)...)
+}

@@ -1,0 +1,86 @@
+package conformance
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
+	"github.com/slipway-cdk/slipway/pkg/provider/services"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// empty reports whether a value only says that there is nothing, as "", [] and {"Variables": {}} do.
+func empty(v any) bool {
+	switch v := v.(type) {
+	case map[string]any:
+		return !slices.ContainsFunc(slices.Collect(maps.Values(v)), func(field any) bool { return !empty(field) })
+	case []any:
+		return len(v) == 0
+	}
+	return v == nil || v == ""
+}
+
+// unsourced returns the problems of the values that the removed properties of a type get.
+func unsourced(typeName string, results map[string]any) (problems []string) {
+	for _, name := range slices.Sorted(maps.Keys(results)) {
+		stated := evidence.Reset(typeName, name)
+		_, described := stated.(evidence.Described)
+		switch value := results[name]; {
+		case empty(value), evidence.Kept(typeName, name), described:
+		case stated == nil:
+			problems = append(problems, fmt.Sprintf("%s resets %s to %s without a source: name one in package evidence, or keep the value", typeName, name, text(value)))
+		case !direct.Covers("", "", value, stated):
+			problems = append(problems, fmt.Sprintf("%s resets %s to %s, and the plan says %s", typeName, name, text(value), text(stated)))
+		}
+	}
+	return problems
+}
+
+// TestEveryResetHasASource checks the defaults that the providers declare, and the results that the cases expect of a removal. The
+// latter include the resets that a provider makes in its own code.
+func TestEveryResetHasASource(t *testing.T) {
+	cases, err := Cases()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var problems []string
+	for _, c := range services.Coverage() {
+		problems = append(problems, unsourced(c.Type, c.Defaults)...)
+	}
+	for _, c := range cases {
+		problems = append(problems, unsourced(c.Type, c.Removed)...)
+	}
+	for _, problem := range problems {
+		t.Error(problem)
+	}
+}
+
+func TestAResetWithoutASourceIsRefused(t *testing.T) {
+	got := unsourced("AWS::SQS::Queue", map[string]any{"DelaySeconds": 0, "VisibilityTimeout": 31, "RedrivePolicy": "", "FifoQueue": false})
+	if len(got) != 2 || !strings.Contains(got[0], "FifoQueue to false without a source") || !strings.Contains(got[1], "to 31, and the plan says 30") {
+		t.Errorf("the problems are %q", got)
+	}
+}
+
+func TestTheEvidenceNamesSourcesAndProperties(t *testing.T) {
+	for _, name := range evidence.TypesWithRemovals() {
+		typ, ok := schema.Lookup(name)
+		if !ok {
+			t.Fatalf("%s is not a type", name)
+		}
+		for _, r := range evidence.Removals(name) {
+			if len(r.Resets) > 0 && r.Source.Kind == evidence.None {
+				t.Errorf("%s resets %s without a source", name, text(r.Resets))
+			}
+			for _, path := range slices.AppendSeq(strings.Fields(r.Kept), maps.Keys(r.Resets)) {
+				if typ.At(strings.Split(path, ".")) == nil {
+					t.Errorf("%s has no property %s", name, path)
+				}
+			}
+		}
+	}
+}

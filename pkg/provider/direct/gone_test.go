@@ -1,0 +1,31 @@
+package direct
+
+import "testing"
+
+func TestANotFoundInADeleteIsConfirmedByARead(t *testing.T) {
+	notFound := coded("InvalidNetworkInterfaceID.NotFound")
+	always := func(failures map[string]error) func(string, bool) error {
+		return func(call string, _ bool) error { return failures[call] }
+	}
+	for _, c := range []struct {
+		name          string
+		fail          func(call string, after bool) error
+		code          string
+		stillExisting bool
+	}{
+		{name: "the delete is repeated while the resource exists", fail: once("Delete", false, notFound)},
+		{name: "a resource that stays fails the delete", fail: always(map[string]error{"Delete": notFound}), code: "NotDeleted", stillExisting: true},
+		{
+			name: "a read that fails confirms nothing", fail: always(map[string]error{"Delete": notFound, "Read": coded("InternalFailure")}),
+			code: "InternalFailure", stillExisting: true,
+		},
+		{name: "a role that may not read goes by the delete", fail: always(map[string]error{"Delete": notFound, "Read": coded("AccessDenied")}), stillExisting: true},
+	} {
+		b := newBench(t, kind(ByName))
+		b.store.things["q"], b.store.fail = &thing{properties: map[string]any{}}, c.fail
+		_, err := b.settle(b.p.Delete, update(nil, nil))
+		if (err != nil || c.code != "") && !hasCode(err, c.code) || (b.store.things["q"] != nil) != c.stillExisting {
+			t.Errorf("%s: it ends with %v after %v", c.name, err, b.store.calls)
+		}
+	}
+}

@@ -1,0 +1,124 @@
+package direct
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
+)
+
+const (
+	// CodeNotApplied is the code of an update that the service accepted and did not apply.
+	CodeNotApplied = "NotApplied"
+
+	// readBackPatience is how long a stable resource may still be read with its previous values.
+	readBackPatience = 5 * time.Minute
+	// staleNote is the note of when it was first read so.
+	staleNote = "stale"
+)
+
+// readBack checks the read that ends an update. It returns how long to wait before the next read if a change is not visible yet, and an
+// error if it stays invisible.
+func readBack[C any](c *Call[C], live Live) (time.Duration, error) {
+	// With --no-wait, changes may be pending by request. A rollback leaves what AWS can't revert.
+	if c.pos.Operation != opUpdate || c.Wait == provider.WaitNone || c.Undoing {
+		return 0, nil
+	}
+	stale := slices.DeleteFunc(changed(c), func(name string) bool { return !stillPrevious(c, name, live.Properties[name]) })
+	if len(stale) == 0 {
+		return 0, nil
+	}
+	if waited := c.Since(staleNote); waited < readBackPatience {
+		return min(max(waited, time.Second), 30*time.Second), nil
+	}
+	return 0, &provider.Error{
+		Kind: provider.KindFailed, Code: CodeNotApplied,
+		Message: "AWS accepted the update, but the resource still has its previous " + strings.Join(stale, ", "),
+	}
+}
+
+// stillPrevious reports whether a changed property certainly has its previous value. Services normalize values, so one that merely differs
+// from the template proves nothing. The live value has to equal the previous one, and the change has to be more than another spelling.
+func stillPrevious[C any](c *Call[C], name string, live any) bool {
+	was, is := c.Previous[name], c.Properties[name]
+	if was == nil || is == nil || !Covers(c.Type, name, live, was) || Covers(c.Type, name, live, is) {
+		return false
+	}
+	if name == tagProperty(c.Type) {
+		add, _ := tagDiff(TagsOf(was), TagsOf(is))
+		return len(add) > 0
+	}
+	compared := func(path []string) bool {
+		return !c.Schema().IsWriteOnly(path) && evidence.ReadsBack(c.Type, path[len(path)-1])
+	}
+	return differ([]string{name}, was, is, compared)
+}
+
+// differ reports whether a new value has a part that no service would normalize to the previous value.
+func differ(path []string, was, is any, compared func(path []string) bool) bool {
+	if was == nil || is == nil || !compared(path) {
+		return false
+	}
+	switch is := Parsed(is).(type) {
+	case map[string]any:
+		before, _ := Parsed(was).(map[string]any)
+		return slices.ContainsFunc(slices.Collect(maps.Keys(is)), func(key string) bool {
+			return differ(append(slices.Clip(path), key), before[key], is[key], compared)
+		})
+	case []any:
+		before, isList := Parsed(was).([]any)
+		if !isList {
+			before = []any{was} // Policies take one value for a list of one.
+		}
+		return len(before) > 0 && slices.ContainsFunc(is, func(item any) bool {
+			return !slices.ContainsFunc(before, func(old any) bool { return !differ(append(slices.Clip(path), "*"), old, item, compared) })
+		})
+	}
+	switch Parsed(was).(type) {
+	case map[string]any, []any:
+		return false
+	}
+	return scalarsDiffer(strings.ToLower(Text(was)), strings.ToLower(Text(is)))
+}
+
+// placeholders are words with which a template leaves the value to the service, or names a value indirectly.
+var placeholders = []string{"alias", "all", "auto", "automatic", "default", "intelligent", "latest", "specified", "x"}
+
+func scalarsDiffer(was, is string) bool {
+	before, wasErr := strconv.ParseFloat(was, 64)
+	now, isErr := strconv.ParseFloat(is, 64)
+	if wasErr == nil || isErr == nil {
+		// Zero and negative numbers often select a default. A number may also stand for a name, as 6 does for tcp.
+		return wasErr == nil && isErr == nil && now > 0 && before != now
+	}
+	if a, isAddress := network(was); isAddress {
+		b, _ := network(is)
+		return b.IsValid() && a != b
+	}
+	words := func(s string) []string {
+		return strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '*' })
+	}
+	a, b := " "+strings.Join(words(was), " ")+" ", " "+strings.Join(words(is), " ")+" "
+	switch {
+	case strings.HasPrefix(was, "arn:") != strings.HasPrefix(is, "arn:"), strings.Contains(a, b), strings.Contains(b, a):
+		return false // an ARN and a name, or a version and its prefix
+	case len(words(is)) == 0, strings.ReplaceAll(a, " ", "") == strings.ReplaceAll(b, " ", ""):
+		return false
+	}
+	return !slices.ContainsFunc(words(is), func(word string) bool { return slices.Contains(placeholders, word) })
+}
+
+// network parses an IP address or a CIDR block into the form in which AWS keeps it.
+func network(s string) (netip.Prefix, bool) {
+	if address, err := netip.ParseAddr(s); err == nil {
+		return netip.PrefixFrom(address, address.BitLen()), true
+	}
+	block, err := netip.ParsePrefix(s)
+	return block.Masked(), err == nil
+}

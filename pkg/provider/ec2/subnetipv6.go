@@ -1,0 +1,92 @@
+package ec2
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+)
+
+const ipv6Block = "Ipv6CidrBlock"
+
+var ipv6InTransition = []types.SubnetCidrBlockStateCode{
+	types.SubnetCidrBlockStateCodeAssociating, types.SubnetCidrBlockStateCodeDisassociating, types.SubnetCidrBlockStateCodeFailing,
+}
+
+// checkIPv6Block leaves the change from one block to another to Cloud Control. A subnet can have only one.
+func checkIPv6Block(c *call) error {
+	if c.Has(ipv6Block) && c.Previous[ipv6Block] != nil && c.Changed(ipv6Block) {
+		return direct.HandOver("Ipv6CidrBlock of a subnet can be added or removed in place, but not changed")
+	}
+	return nil
+}
+
+// ipv6Associations returns the blocks that a subnet has, or is getting or losing. EC2 goes on listing the others for a while.
+func ipv6Associations(s *types.Subnet) []types.SubnetIpv6CidrBlockAssociation {
+	return slices.DeleteFunc(slices.Clone(s.Ipv6CidrBlockAssociationSet), func(a types.SubnetIpv6CidrBlockAssociation) bool {
+		return ipv6State(a) == types.SubnetCidrBlockStateCodeDisassociated || ipv6State(a) == types.SubnetCidrBlockStateCodeFailed
+	})
+}
+
+func ipv6State(a types.SubnetIpv6CidrBlockAssociation) types.SubnetCidrBlockStateCode {
+	if a.Ipv6CidrBlockState == nil {
+		return types.SubnetCidrBlockStateCodeAssociated
+	}
+	return a.Ipv6CidrBlockState.State
+}
+
+// ipv6Association returns the subnet's association with a block, or nil if it has none.
+func ipv6Association(ctx context.Context, c *call, block any) (*types.SubnetIpv6CidrBlockAssociation, error) {
+	s, err := subnets().get(ctx, c, c.PhysicalID)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range ipv6Associations(s) {
+		if canonical(aws.ToString(a.Ipv6CidrBlock)) == canonical(direct.Text(block)) {
+			return &a, nil
+		}
+	}
+	return nil, nil
+}
+
+// associateIPv6Block adds the block and waits for it, because the subnet's IPv6 attributes need it.
+func associateIPv6Block(ctx context.Context, c *call) error {
+	if !c.Has(ipv6Block) {
+		return nil
+	}
+	switch a, err := ipv6Association(ctx, c, c.Properties[ipv6Block]); {
+	case err != nil:
+		return err
+	case a != nil && !slices.Contains(ipv6InTransition, ipv6State(*a)):
+		return nil
+	case a == nil && c.Noted(ipv6Block) == "":
+		in := ec2.AssociateSubnetCidrBlockInput{SubnetId: &c.PhysicalID, Ipv6CidrBlock: new(c.Text(ipv6Block))}
+		if _, err := c.Client.AssociateSubnetCidrBlock(ctx, &in); err != nil {
+			return err
+		}
+		c.Note(ipv6Block, "sent")
+	}
+	return direct.ErrWait
+}
+
+// disassociateIPv6Block removes the block that the template no longer has.
+func disassociateIPv6Block(ctx context.Context, c *call) error {
+	if !c.Removed(ipv6Block) {
+		return nil
+	}
+	a, err := ipv6Association(ctx, c, c.Previous[ipv6Block])
+	if err != nil || a == nil {
+		return err
+	}
+	if ipv6State(*a) != types.SubnetCidrBlockStateCodeDisassociating && c.Noted(ipv6Block) == "" {
+		if _, err := c.Client.DisassociateSubnetCidrBlock(ctx, &ec2.DisassociateSubnetCidrBlockInput{AssociationId: a.AssociationId}); err != nil {
+			return err
+		}
+		c.Note(ipv6Block, "sent")
+	}
+	return direct.ErrWait
+}

@@ -1,0 +1,132 @@
+package services
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+// Most scripts end with a rejected request, which spares the dialogue the read.
+const rejected = "<Error><Code>ValidationError</Code></Error>"
+
+func TestABucketIsSentWhatS3Accepts(t *testing.T) {
+	const bucket = "AWS::S3::Bucket"
+	rule := func(fields string) string {
+		return `{"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", ` + fields + `}]}}`
+	}
+	converse(t, updating(bucket, "b", `{}`, rule(`"ExpirationInDays": 30, "ExpiredObjectDeleteMarker": false`)), "ValidationError",
+		exchange{"PUT", "<Days>30 !DeleteMarker", rejected})
+	converse(t, updating(bucket, "b", `{}`, rule(`"ExpiredObjectDeleteMarker": true`)), "ValidationError", exchange{"PUT", "DeleteMarker>true", rejected})
+	converse(t, updating(bucket, "b", `{}`, `{"CorsConfiguration": {"CorsRules": []}}`), "CorsConfiguration.CorsRules is empty")
+	converse(t, updating(bucket, "b", `{}`, `{"LifecycleConfiguration": {"Rules": []}}`), "LifecycleConfiguration.Rules is empty")
+
+	owned := updating(bucket, "b", `{"OwnershipControls": {"Rules": [{"ObjectOwnership": "ObjectWriter"}]}}`, `{}`)
+	converse(t, owned, "ValidationError", exchange{"DELETE", "", rejected})
+	owned.Undoing = true
+	converse(t, owned, "ValidationError", exchange{"PUT", "BucketOwnerEnforced", rejected})
+}
+
+func TestABucketPolicyIsNotOverwritten(t *testing.T) {
+	req := provider.Request{Type: "AWS::S3::BucketPolicy", Properties: directtest.Object(`{"Bucket": "b", "PolicyDocument":
+		{"Statement": [{"Action": ["s3:GetObject"], "Principal": {"AWS": ["222222222222", "111111111111"]}}]}}`)}
+	policy := func(document string) func(string, string) (int, string) {
+		return func(call, _ string) (int, string) {
+			if call[:3] != "GET" {
+				t.Errorf("%s is called", call)
+			}
+			return http.StatusOK, document
+		}
+	}
+	ours := policy(`{"Version": "2008-10-17", "Statement": [{"Sid": "", "Action": "s3:GetObject",
+		"Principal": {"AWS": ["arn:aws:iam::111111111111:root", "arn:aws:iam::222222222222:root"]}}]}`)
+	theirs := policy(`{"Statement": [{"Action": "s3:PutObject", "Principal": "*"}]}`)
+	for _, c := range []struct {
+		name          string
+		repeat, taken bool
+		answer        func(call, sent string) (int, string)
+	}{
+		{"an equal policy that was there before", false, true, ours},
+		{"our policy, as S3 has rewritten it", true, false, ours},
+		{"another policy after a crash", true, true, theirs},
+	} {
+		req.Repeat = c.repeat
+		if _, err := (directtest.Operation{Types: setOf(req.Type), Request: req, Answer: c.answer}).Follow(t); provider.IsAlreadyExists(err) != c.taken || err != nil && !c.taken {
+			t.Errorf("%s: the create ends with %v", c.name, err)
+		}
+	}
+}
+
+func TestARoleKeepsThePoliciesOfOthers(t *testing.T) {
+	req := provider.Request{Type: "AWS::IAM::Role", PhysicalID: "r", Previous: directtest.Object(`{"ManagedPolicyArns": ["ours"]}`)}
+	conflict, detach := exchange{"DeleteRole", "", xmlRefusal("DeleteConflict")}, exchange{"DetachRolePolicy", "ours", ""}
+	converse(t, req, "", conflict, detach, exchange{"DeleteRole", "", ""})
+	converse(t, req, "still has the policies theirs", conflict, detach, conflict,
+		exchange{"ListAttachedRolePolicies", "", ""}, exchange{"ListRolePolicies", "", "<PolicyNames><member>theirs</member></PolicyNames>"})
+}
+
+func TestRemovedLoggingOfATopicHasARateOfZero(t *testing.T) {
+	converse(t, updating("AWS::SNS::Topic", "t", `{"DeliveryStatusLogging": [{"Protocol": "sqs", "SuccessFeedbackSampleRate": "50"}]}`, `{}`), "ValidationError",
+		exchange{"SetTopicAttributes", "SQSSuccessFeedbackSampleRate AttributeValue=0", xmlRefusal("ValidationError")})
+}
+
+func TestAClusterGetsTheDefaultsOfItsHandler(t *testing.T) {
+	const cluster = "AWS::RDS::DBCluster"
+	stop := xmlRefusal("ValidationError")
+	converse(t, provider.Request{Type: cluster, Properties: directtest.Object(`{"DBClusterIdentifier": "c", "Engine": "aurora-postgresql"}`)}, "ValidationError",
+		exchange{"CreateDBCluster", "Port=3306", stop})
+	converse(t, updating(cluster, "c", `{"ServerlessV2ScalingConfiguration": {"MinCapacity": 0, "SecondsUntilAutoPause": 900}}`,
+		`{"ServerlessV2ScalingConfiguration": {"MinCapacity": 0}}`), "ValidationError",
+		exchange{"DescribeDBClusters", "", "<DBClusters><DBCluster><Status>available</Status></DBCluster></DBClusters>"},
+		exchange{"ModifyDBCluster", "SecondsUntilAutoPause=300", stop})
+}
+
+func TestAReplicationGroupIsReadWithTheSettingsOfItsMembers(t *testing.T) {
+	const properties = `{"EngineVersion": "7.1", "SecurityGroupIds": ["sg-1"]}`
+	for answer, want := range map[string]string{
+		"<CacheClusters><CacheCluster><EngineVersion>7.1.0</EngineVersion><SecurityGroups><member><SecurityGroupId>sg-2</SecurityGroupId></member>" +
+			"</SecurityGroups></CacheCluster></CacheClusters>": `7.1 ["sg-2"] [CacheParameterGroupName]`,
+		xmlRefusal("AccessDenied"): "  [CacheParameterGroupName EngineVersion SecurityGroupIds]",
+	} {
+		req := updating("AWS::ElastiCache::ReplicationGroup", "g", properties, properties)
+		p, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
+			switch {
+			case call != "DescribeCacheClusters":
+				return directtest.Result(call, "<ReplicationGroups><ReplicationGroup><Status>available</Status><MemberClusters><ClusterId>g-001</ClusterId>"+
+					"</MemberClusters></ReplicationGroup></ReplicationGroups>")
+			case strings.Contains(answer, "<Error>"):
+				return http.StatusForbidden, answer
+			}
+			return directtest.Result(call, answer)
+		}}.Follow(t)
+		if got := fmt.Sprint(direct.Text(p.Observed["EngineVersion"]), " ", direct.Text(p.Observed["SecurityGroupIds"]), " ", p.Unread); err != nil || got != want {
+			t.Errorf("it reads %s, want %s: %v", got, want, err)
+		}
+	}
+}
+
+func TestJSONServicesAreSentWhatTheyAccept(t *testing.T) {
+	const table = `DescribeTable => {"Table":{"TableStatus":"ACTIVE"}}` + "\n"
+	replica := func(key string) string {
+		return `{"Replicas":[{"Region":"eu-west-1"},{"Region":"us-east-1","SSESpecification":{"KMSMasterKeyId":"` + key + `"}}]}`
+	}
+	holdAll(t,
+		dialogue{name: "a queue that gets a key is not sent SQS's own encryption", typeName: "SQS::Queue", id: "q", fails: provider.KindInvalid,
+			previous: `{"SqsManagedSseEnabled":true}`, properties: `{"KmsMasterKeyId":"k"}`,
+			calls: `SetQueueAttributes {"Attributes":{"KmsMasterKeyId":"k"}, => ValidationError`},
+		dialogue{name: "a rollback leaves a parameter advanced", typeName: "SSM::Parameter", id: "p", undoing: true, fails: provider.KindInvalid,
+			previous: `{"Tier":"Advanced","Value":"2"}`, properties: `{"Tier":"Standard","Value":"1"}`,
+			calls: "GetParameter\n" + `PutParameter "Tier":"Advanced" => ValidationError`},
+		dialogue{name: "a quota of DynamoDB is not throttling", typeName: "DynamoDB::Table", id: "t", fails: provider.KindFailed,
+			previous: `{}`, properties: `{"ProvisionedThroughput":{"ReadCapacityUnits":50000,"WriteCapacityUnits":1}}`,
+			calls: table + "UpdateTable => LimitExceededException The requested ReadCapacityUnits, 50000, is above the per table maximum"},
+		dialogue{name: "another key for a replica is left to Cloud Control", typeName: "DynamoDB::GlobalTable", id: "t", fails: provider.KindImmutable,
+			previous: replica("a"), properties: replica("b")},
+		dialogue{name: "a rule keeps the targets of others", typeName: "Events::Rule", id: "r", previous: `{}`, fails: provider.KindDependencyViolation,
+			calls: "DeleteRule => ValidationException\n" + `ListTargetsByRule => {"Targets":[{"Id":"theirs"}]}`},
+	)
+}
