@@ -105,6 +105,7 @@ var safeguards = map[string][]safeguard{
 	"AWS::EFS::FileSystem":               {protection("BackupPolicy.Status", "DISABLED", "ENABLED")},
 	"AWS::ElastiCache::CacheCluster":     {retention("SnapshotRetentionLimit", "0")},
 	"AWS::ElastiCache::ReplicationGroup": {retention("SnapshotRetentionLimit", "0")},
+	"AWS::FSx::FileSystem":               {retention("LustreConfiguration.AutomaticBackupRetentionDays", "0")},
 	"AWS::Kinesis::Stream":               {retention("RetentionPeriodHours", "24")},
 	"AWS::KMS::Key":                      {protection("Enabled", "true", "true"), protection("EnableKeyRotation", "false", "true")},
 	"AWS::Logs::LogGroup":                {retention("RetentionInDays", forever), protection("DeletionProtectionEnabled", "false", "true")},
