@@ -194,4 +194,13 @@ var explanations = []explanation{
 	{"S3::Bucket", "", `s3:(\w+(Analytics|IntelligentTiering|Metrics|Table)Configuration|PutBucketAbac)|s3tables:\w+`, unhandled},
 	{"S3::Bucket", "", "s3:(PutBucketDefaultStorageClass|PutObjectAcl)", noProperty},
 	{"WAFv2::WebACLAssociation", "", `[\w-]+:\w*Web(ACL|Acl)\w*|wafv2:PutPermissionPolicy`, checked},
+
+	{"DAX::Cluster", "create", "ec2:(Create|Delete)NetworkInterface", checked},
+	{"DAX::Cluster", "create", "dax:Create(Parameter|Subnet)Group", noProperty},
+	{"DocDB::DBCluster", "", "secretsmanager:(CreateSecret|RotateSecret|TagResource)|rds:(CreateDBClusterSnapshot|DeleteDBInstance)", checked},
+	{"DocDB::DBCluster", "update", "rds:RemoveFromGlobalCluster", "the SDK provider refuses a change of GlobalClusterIdentifier"},
+	{"DocDB::DBCluster", "delete", "rds:DeleteDBClusterSnapshot", "the SDK provider never deletes a snapshot"},
+	{"EC2::ClientVpnEndpoint", "", `ec2:\w+ClientVpnEndpointAuthorizationPolicy`, "the plan refuses an endpoint with an AuthorizationPolicy"},
+	{"Elasticsearch::Domain", "update", "es:UpgradeElasticsearchDomain", "the SDK provider refuses a change of ElasticsearchVersion"},
+	{"LakeFormation::Resource", "", "iam:PutRolePolicy", checked},
 }
