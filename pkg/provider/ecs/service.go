@@ -107,7 +107,8 @@ func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 	return err
 }
 
-// deploymentConfiguration turns off what the template no longer has: the service keeps every member that it is not sent.
+// deploymentConfiguration returns the configuration to send. ECS keeps every field that it is not sent, and so does CloudFormation
+// (see package evidence). Only removed hooks are cleared, and in a rollback the fields that the failed update has added.
 func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	off := mapped.Doc{
 		"Alarms": mapped.Doc{"AlarmNames": []any{}, "Enable": false, "Rollback": false}, "DeploymentCircuitBreaker": mapped.Doc{"Enable": false, "Rollback": false},
@@ -116,7 +117,9 @@ func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	if c.Text("SchedulingStrategy") == "DAEMON" {
 		off["MaximumPercent"], off["MinimumHealthyPercent"] = 100, 0
 	}
-	maps.DeleteFunc(off, func(name string, _ any) bool { return direct.Dig(c.Previous, "DeploymentConfiguration/"+name) == nil })
+	maps.DeleteFunc(off, func(name string, _ any) bool {
+		return direct.Dig(c.Previous, "DeploymentConfiguration/"+name) == nil || !c.Undoing && name != "LifecycleHooks"
+	})
 	return direct.Filled(c.Properties["DeploymentConfiguration"], off)
 }
 

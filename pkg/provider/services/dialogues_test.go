@@ -107,11 +107,11 @@ func TestACertificateIsValidatedInItsZoneEvenWhereNobodyWaits(t *testing.T) {
 		exchange{"POST /2013-04-01/hostedzone/Z1/rrset", "UPSERT CNAME _n.a.example. _v", "<R></R>"}, pending(""), exchange{"ListTags", "", "{}"})
 }
 
-func TestAServiceKeepsItsScaledCountAndLosesWhatIsRemoved(t *testing.T) {
+func TestAServiceKeepsItsScaledCountAndItsCircuitBreaker(t *testing.T) {
 	converse(t, updating("AWS::ECS::Service", "arn:aws:ecs:eu-west-1:111122223333:service/c/s",
 		`{"DesiredCount": 2, "TaskDefinition": "t:1", "DeploymentConfiguration": {"DeploymentCircuitBreaker": {"Enable": true, "Rollback": true}}}`,
 		`{"DesiredCount": 2, "TaskDefinition": "t:2", "DeploymentConfiguration": {}}`), "",
-		exchange{"UpdateService", `t:2 "cluster":"c" "enable":false !desiredCount !forceNew`, "{}"}, exchange{"DescribeServices", "", `{"services": [{"status": "ACTIVE"}]}`})
+		exchange{"UpdateService", `t:2 "cluster":"c" !enable !desiredCount !forceNew`, "{}"}, exchange{"DescribeServices", "", `{"services": [{"status": "ACTIVE"}]}`})
 }
 
 func TestAnInstanceIsStoppedForNewUserDataAndStartedAgain(t *testing.T) {

@@ -144,7 +144,9 @@ var removals = map[string][]Removal{
 	"AWS::ECR::Repository": {{Source: handler("ecr"), Kept: "ImageScanningConfiguration ImageTagMutability"}},
 	"AWS::ECS::Cluster":    {{Source: removal, Resets: values{"ClusterSettings": []any{values{"Name": "containerInsights", "Value": "disabled"}}}}},
 	"AWS::ECS::Service": {
-		{Source: compared("ecs"), Kept: "DeploymentConfiguration"},
+		{Source: compared("ecs"), Kept: "DeploymentConfiguration DeploymentConfiguration.DeploymentCircuitBreaker DeploymentConfiguration.MinimumHealthyPercent"},
+		{Source: unknown, Kept: `DeploymentConfiguration.Alarms DeploymentConfiguration.BakeTimeInMinutes DeploymentConfiguration.MaximumPercent
+			DeploymentConfiguration.Strategy`},
 		{Source: followed("ecs"), Resets: values{
 			"EnableECSManagedTags": false, "EnableExecuteCommand": false, "HealthCheckGracePeriodSeconds": 0, "PlatformVersion": "LATEST",
 			"PropagateTags": "NONE", "ServiceConnectConfiguration": values{"Enabled": false},
