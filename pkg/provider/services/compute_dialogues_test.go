@@ -18,7 +18,7 @@ func TestAnEqualEntryOfANetworkACLIsNotTakenOver(t *testing.T) {
 		`{"NetworkAclId": "acl", "RuleNumber": 100, "Protocol": -1, "RuleAction": "ALLOW", "CidrBlock": "10.0.0.1/8"}`)}
 	there := exchange{"DescribeNetworkAcls", "", `<R><networkAclSet><item><entrySet><item><ruleNumber>100</ruleNumber><egress>false</egress><protocol>-1</protocol>
 		<ruleAction>allow</ruleAction><cidrBlock>10.0.0.0/8</cidrBlock></item></entrySet></item></networkAclSet></R>`}
-	converse(t, req, "this operation has not made it", there)
+	converse(t, req, "this operation has not created it", there)
 	req.Repeat = true
 	converse(t, req, "", there, there)
 }

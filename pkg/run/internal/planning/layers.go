@@ -101,7 +101,7 @@ func (c *comparison) routes() diag.Diagnostics {
 			continue
 		}
 		route, err := c.route(c.req.Options, c.ledger.Stands, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
-		found := diag.From(err)
+		found := append(diag.From(err), fixedProperties(change, c.req.Options.Severity())...)
 		if c.Closed && route == provider.RouteSDK && !provider.IsCustom(change.Type) && change.Type != nested.Type && coverage.Load()[change.Type] == nil {
 			found = append(found, diag.Diagnostic{
 				Severity: diag.Warning, Summary: change.Type + " is only simulated, and a deploy to AWS will be refused",
@@ -111,6 +111,19 @@ func (c *comparison) routes() diag.Diagnostics {
 		for _, d := range found {
 			d.LogicalID = change.LogicalID
 			diags = append(diags, d)
+		}
+	}
+	return diags
+}
+
+// fixedProperties refuses an update that would fail, because nothing can change one of its properties.
+func fixedProperties(change diff.Change, severity diag.Severity) (diags diag.Diagnostics) {
+	for _, pc := range change.Changes {
+		if change.Action == diff.ActionUpdate && !change.Speculative && provider.Fixed(change.Type, pc.Path) {
+			diags = append(diags, diag.Diagnostic{
+				Severity: severity, Path: "Properties." + pc.Path, Summary: pc.Path + " of " + change.Type + " can't be updated",
+				Next: "Revert the change, or give the resource a new logical ID, which creates a new resource and deletes this one.",
+			})
 		}
 	}
 	return diags

@@ -50,11 +50,6 @@ func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 		switch {
 		case creates && res.Type == waitCondition:
 			diags = append(diags, c.waitCondition(res)...)
-		case res.Type == waitCondition && !change.Speculative:
-			diags = append(diags, diag.Diagnostic{
-				Severity: c.req.Options.Severity(), LogicalID: res.LogicalID, Summary: "a wait condition can't be updated",
-				Next: "Give the wait condition and its handle new logical IDs.",
-			})
 		case creates && res.CreationPolicy != nil:
 			diags = append(diags, c.resourcePolicy(resolver(), res, "CreationPolicy", res.CreationPolicy)...)
 		case change.Action == diff.ActionUpdate && res.UpdatePolicy != nil:
