@@ -25,13 +25,34 @@ const FaultHeader = "X-Faultproxy-Fault"
 func (p *Proxy) Eventually(seed uint64, speed float64, clk clock.Clock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.account = &account{seed: seed, speed: speed, clock: clk, news: map[eventual.News]time.Time{}, roles: map[string]string{}, lists: map[string]listed{}}
+	p.account = newAccount(clk, func(l eventual.Lag, service string, n eventual.News) time.Duration {
+		return time.Duration(float64(l.Draw(seed, service, n)) / speed)
+	})
+}
+
+// Steadily is Eventually without chance, for tests that must give the same result whatever names are generated. A lag that AWS
+// usually has lasts for usual, or for its minimum if that is longer. A lag that AWS seldom has does not occur.
+func (p *Proxy) Steadily(usual time.Duration, clk clock.Clock) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.account = newAccount(clk, func(l eventual.Lag, _ string, _ eventual.News) time.Duration {
+		if l.Share < 0.5 {
+			return 0
+		}
+		return max(l.Least, usual)
+	})
+}
+
+// lagOf returns how long a service takes to learn of some news.
+type lagOf func(l eventual.Lag, service string, n eventual.News) time.Duration
+
+func newAccount(clk clock.Clock, lag lagOf) *account {
+	return &account{lag: lag, clock: clk, news: map[eventual.News]time.Time{}, roles: map[string]string{}, lists: map[string]listed{}}
 }
 
 // account is what the proxy knows of the account behind it. The proxy's mutex guards it.
 type account struct {
-	seed  uint64
-	speed float64
+	lag   lagOf
 	clock clock.Clock
 	news  map[eventual.News]time.Time
 	roles map[string]string // of functions
@@ -52,7 +73,7 @@ func (a *account) stale(d delivery, from speaker) *answer {
 	}
 	lists := eventual.ListedBy(namesOf(d, from)...)
 	for n, at := range a.news {
-		if n.Event == eventual.Made && at.After(last.at) && lists(n.Type) && a.lagging(eventual.SeenAfter(n.Type).Draw(a.seed, "reads", n), at) {
+		if n.Event == eventual.Made && at.After(last.at) && lists(n.Type) && a.lagging(a.lag(eventual.SeenAfter(n.Type), "reads", n), at) {
 			return last.answer
 		}
 	}
@@ -61,7 +82,7 @@ func (a *account) stale(d delivery, from speaker) *answer {
 
 // lagging reports whether news of a time has not got around yet.
 func (a *account) lagging(lag time.Duration, at time.Time) bool {
-	return a.clock.Now().Sub(at) < time.Duration(float64(lag)/a.speed)
+	return a.clock.Now().Sub(at) < lag
 }
 
 func requestOf(d delivery) string { return d.method + " " + d.uri + "\n" + string(d.body) }
@@ -92,7 +113,7 @@ func (a *account) unheard(d delivery, from speaker) (u unheard, refused bool) {
 			}) {
 				continue
 			}
-			if a.lagging(rule.Lag.Draw(a.seed, rule.Service(), n), at) {
+			if a.lagging(a.lag(rule.Lag, rule.Service(), n), at) {
 				said := rule.Says(n, func(member string) string { return memberOf(text, member) })
 				return unheard{refusal{rule.Code, rule.Status}, said}, true
 			}

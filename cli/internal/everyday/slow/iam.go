@@ -1,0 +1,65 @@
+package slow
+
+import (
+	"cmp"
+	"strings"
+	"time"
+)
+
+// iamDelay is how long a change in IAM takes to reach the other services. The rules of package eventual say which calls fail until
+// then, and name their sources. A function's own calls are denied, too: cdkd met that on AWS with the handlers of custom
+// resources (github.com/go-to-k/cdkd, commits 9bf64d50 and 3dc205f5).
+const iamDelay = 8 * time.Second
+
+// identities know which policies the roles, users and groups have. IAM deletes neither side of an attachment, and no identity with
+// an inline policy (the API reference of DeleteRole and DeletePolicy).
+type identities struct {
+	attached map[attachment]bool
+	granted  map[string]time.Time // when a role was last given a policy
+}
+
+// attachment is a policy of an identity: "Role/name", and the ARN of a managed policy or the name of an inline one.
+type attachment struct{ holder, policy string }
+
+func attachmentOf(c Call) attachment {
+	a := attachment{policy: cmp.Or(c.Field("PolicyArn"), c.Field("PolicyName"))}
+	for _, kind := range []string{"Role", "User", "Group"} {
+		if name := c.Field(kind + "Name"); name != "" {
+			a.holder = kind + "/" + name
+		}
+	}
+	return a
+}
+
+func (i *identities) refuse(c Call, _ time.Time) *refusal {
+	switch c.String() {
+	case "iam DeleteRole", "iam DeleteUser", "iam DeleteGroup", "iam DeletePolicy":
+		deleted := attachmentOf(c)
+		for a := range i.attached {
+			if a.policy == deleted.policy {
+				return &refusal{409, "DeleteConflict", "Cannot delete a policy attached to entities."}
+			}
+			if a.holder == deleted.holder {
+				return &refusal{409, "DeleteConflict", "Cannot delete entity, must detach all policies first."}
+			}
+		}
+	}
+	return nil
+}
+
+func (i *identities) follow(c Call, r *response, now time.Time) {
+	if c.Service != "iam" || !r.ok() || !strings.HasSuffix(c.Operation, "Policy") {
+		return
+	}
+	a := attachmentOf(c)
+	switch {
+	case a.holder == "" || a.policy == "":
+	case strings.HasPrefix(c.Operation, "Put"), strings.HasPrefix(c.Operation, "Attach"):
+		i.attached[a] = true
+		if role := c.Field("RoleName"); role != "" {
+			i.granted[role] = now
+		}
+	case strings.HasPrefix(c.Operation, "Delete"), strings.HasPrefix(c.Operation, "Detach"):
+		delete(i.attached, a)
+	}
+}

@@ -1,0 +1,88 @@
+package slow
+
+import (
+	"bytes"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/eventual"
+)
+
+// provisioningTime is how long a new function in a VPC is Pending.
+const provisioningTime = 90 * time.Second
+
+// functions are the Lambda functions, by name. A new function is Pending while Lambda creates its network interfaces, and can't be
+// invoked or changed. It is Failed if they can't be created.
+// https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
+type functions map[string]function
+
+type function struct {
+	role  string
+	ready time.Time // zero outside a VPC
+	fails bool
+}
+
+// Function returns the parts of a call on a Lambda function: "PUT", its name, "code". The name of a create is that in the request.
+func (c Call) Function() (method, name, part string) {
+	method, uri, _ := strings.Cut(c.Operation, " ")
+	rest, ok := strings.CutPrefix(uri, "/2015-03-31/functions")
+	if c.Service != "lambda" || !ok {
+		return "", "", ""
+	}
+	name, part, _ = strings.Cut(strings.TrimPrefix(rest, "/"), "/")
+	if name == "" {
+		return method, c.Field("FunctionName"), ""
+	}
+	if plain, err := url.PathUnescape(name); err == nil {
+		name = plain
+	}
+	return method, eventual.NameOf(name), part
+}
+
+func (f functions) refuse(c Call, now time.Time) *refusal {
+	method, name, part := c.Function()
+	if method != "GET" && now.Before(f[name].ready) && slices.Contains([]string{"code", "configuration", "versions", "invocations"}, part) {
+		return &refusal{409, "ResourceConflictException", "The operation cannot be performed at this time. The function is currently in the following state: Pending"}
+	}
+	return nil
+}
+
+func (f functions) follow(c Call, r *response, now time.Time) {
+	method, name, part := c.Function()
+	if name == "" || !r.ok() || part != "" && part != "configuration" {
+		return
+	}
+	known := f[name]
+	if role := c.Field("Role"); role != "" {
+		known.role = path.Base(role)
+	}
+	if method == "POST" && at(parse(c.Body), "VpcConfig", "SubnetIds") != nil {
+		known.ready, known.fails = now.Add(provisioningTime), bytes.Contains(c.Body, []byte(FailsLate))
+	}
+	f[name] = known
+	if method == "DELETE" {
+		delete(f, name)
+		return
+	}
+	answer := parse(r.body)
+	configuration, ok := answer["Configuration"].(object)
+	if !ok {
+		configuration = answer
+	}
+	if answer == nil {
+		return
+	}
+	// MiniStack's own transitions take real time, in which any amount of virtual time may pass.
+	configuration["State"], configuration["LastUpdateStatus"] = "Active", "Successful"
+	switch {
+	case now.Before(known.ready):
+		configuration["State"], configuration["StateReasonCode"] = "Pending", "Creating"
+	case known.fails:
+		configuration["State"], configuration["StateReasonCode"] = "Failed", "SubnetOutOfIPAddresses"
+		configuration["StateReason"] = "All IP addresses in the subnet are in use."
+	}
+	r.set(answer)
+}

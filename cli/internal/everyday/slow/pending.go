@@ -1,0 +1,79 @@
+package slow
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// creation describes a type whose create returns before the resource is ready.
+type creation struct {
+	create, read string
+	// id returns the name or ID of the new resource.
+	id   func(c Call, r *response) string
+	time time.Duration
+	// ready matches the status in a response, which is replaced by pending.
+	ready   *regexp.Regexp
+	pending string
+	// refused are the calls that fail with the refusal until the resource is ready.
+	refused []string
+	refusal refusal
+}
+
+var creations = []creation{
+	// The API reference of CreateTable: "CreateTable is an asynchronous operation".
+	{
+		create: "dynamodb CreateTable", read: "dynamodb DescribeTable", time: 10 * time.Second,
+		id:    func(c Call, _ *response) string { return c.Field("TableName") },
+		ready: regexp.MustCompile(`"TableStatus":\s*"ACTIVE"`), pending: `"TableStatus":"CREATING"`,
+		refused: []string{"dynamodb UpdateTable", "dynamodb UpdateTimeToLive", "dynamodb DeleteTable"},
+		refusal: refusal{400, "ResourceInUseException", "Attempt to change a resource which is still in use: Table is being created"},
+	},
+	// The API reference of NatGateway: a pending gateway "is being created and is not ready to process traffic".
+	{
+		create: "ec2 CreateNatGateway", read: "ec2 DescribeNatGateways", time: 2 * time.Minute,
+		id:    func(_ Call, r *response) string { return element(r.body, "natGatewayId") },
+		ready: regexp.MustCompile(`<state>available<`), pending: "<state>pending<",
+	},
+	// The API reference of ModifyDBInstance, on InvalidDBInstanceState: "The DB instance isn't in a valid state".
+	{
+		create: "rds CreateDBInstance", read: "rds DescribeDBInstances", time: 5 * time.Minute,
+		id:    func(c Call, _ *response) string { return c.Field("DBInstanceIdentifier") },
+		ready: regexp.MustCompile(`<DBInstanceStatus>available<`), pending: "<DBInstanceStatus>creating<",
+		refused: []string{"rds ModifyDBInstance"},
+		refusal: refusal{400, "InvalidDBInstanceState", "Database instance is not in available state."},
+	},
+}
+
+// pending are the resources that have been created, and when each is ready.
+type pending []created
+
+type created struct {
+	*creation
+	id    []byte
+	until time.Time
+}
+
+func (p *pending) refuse(c Call, now time.Time) *refusal {
+	for _, one := range *p {
+		if now.Before(one.until) && slices.Contains(one.refused, c.String()) && bytes.Contains(c.Body, one.id) {
+			return &one.refusal
+		}
+	}
+	return nil
+}
+
+func (p *pending) follow(c Call, r *response, now time.Time) {
+	for i, kind := range creations {
+		if c.String() == kind.create && r.ok() {
+			*p = append(*p, created{&creations[i], []byte(kind.id(c, r)), now.Add(kind.time)})
+			r.body = kind.ready.ReplaceAll(r.body, []byte(kind.pending))
+		}
+	}
+	for _, one := range *p {
+		if now.Before(one.until) && c.String() == one.read && bytes.Contains(c.Body, one.id) {
+			r.body = one.ready.ReplaceAll(r.body, []byte(one.pending))
+		}
+	}
+}

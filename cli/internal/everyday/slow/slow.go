@@ -1,0 +1,194 @@
+// Package slow adds to the fault proxy what AWS does over time and the emulators do at once or not at all: pending states,
+// deployments that take minutes or fail, cool-downs, IAM's delay and IAM's conflicts. Each rule names its source. The durations are
+// fixed, so that a test gives the same result every time; they lie within what the sources report.
+package slow
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+)
+
+// FailsLate marks what is accepted and then fails: a task definition or a function in a VPC that has this text anywhere.
+const FailsLate = "fails-late"
+
+// Account is one account and region behind a fault proxy. It serves one request at a time.
+type Account struct {
+	next  http.Handler
+	clock clock.Clock
+
+	mu            sync.Mutex
+	containers    containers
+	distributions distributions
+	functions     functions
+	identities    identities
+	rules         []rule
+}
+
+// rule is the behaviour of one service.
+type rule interface {
+	// refuse returns the error with which AWS would answer the call now, or nil.
+	refuse(c Call, now time.Time) *refusal
+	// follow sees each call that the emulator has answered, and may change the response.
+	follow(c Call, r *response, now time.Time)
+}
+
+type refusal struct {
+	status        int
+	code, message string
+}
+
+// New makes the account behind a proxy slow and eventually consistent.
+func New(proxy *faultproxy.Proxy, clk clock.Clock) *Account {
+	proxy.Steadily(iamDelay, clk)
+	a := &Account{
+		next: proxy, clock: clk,
+		containers:    containers{definitions: map[string]string{}, services: map[string]*service{}},
+		distributions: distributions{}, functions: functions{},
+		identities: identities{attached: map[attachment]bool{}, granted: map[string]time.Time{}},
+	}
+	a.rules = []rule{&a.containers, a.distributions, a.functions, &a.identities, &pending{}, &interfaces{users: map[string]user{}}}
+	return a
+}
+
+// ServeHTTP implements http.Handler.
+func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	c := Read(r)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	now := a.clock.Now()
+	for _, rule := range a.rules {
+		if no := rule.refuse(c, now); no != nil {
+			faultproxy.Refuse(w, r, c.Body, no.status, no.code, no.message)
+			return
+		}
+	}
+	recorded := httptest.NewRecorder()
+	a.next.ServeHTTP(recorded, r)
+	answer := response{status: recorded.Code, body: recorded.Body.Bytes()}
+	for _, rule := range a.rules {
+		rule.follow(c, &answer, now)
+	}
+	maps.Copy(w.Header(), recorded.Header())
+	if r.Method != http.MethodHead {
+		w.Header().Del("Content-Length")
+	}
+	if !bytes.Equal(answer.body, recorded.Body.Bytes()) {
+		w.Header().Del("X-Amz-Crc32") // DynamoDB's checksum of the body
+	}
+	w.WriteHeader(answer.status)
+	_, _ = w.Write(answer.body) // the client may have left
+}
+
+// Revision is a configuration that serves traffic.
+type Revision struct {
+	// Of is the ECS service or the distribution.
+	Of string
+	// Text is the requests that configured it, so it names everything that the revision uses.
+	Text string
+}
+
+// Serving returns the revisions that are live or draining now.
+func (a *Account) Serving() []Revision {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	now := a.clock.Now()
+	return append(a.containers.serving(now), a.distributions.serving(now)...)
+}
+
+// AwaitsPolicy reports whether the role of a function was given a policy that is not in force yet.
+func (a *Account) AwaitsPolicy(function string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.clock.Now().Before(a.identities.granted[a.functions[function].role].Add(iamDelay))
+}
+
+// Call is a request to AWS.
+type Call struct {
+	// Service is the signing name. Operation is the method and the path in a REST API.
+	Service, Operation string
+	Body               []byte
+}
+
+// Read returns the call that a request makes. The request's body can be read again afterwards.
+func Read(r *http.Request) Call {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		panic(http.ErrAbortHandler) // the client has left
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	service, operation := faultproxy.Name(r, body)
+	return Call{Service: service, Operation: operation, Body: body}
+}
+
+// String is "ecs UpdateService".
+func (c Call) String() string { return c.Service + " " + c.Operation }
+
+// Field returns a top-level string of a JSON or form-encoded request.
+func (c Call) Field(name string) string {
+	if bytes.HasPrefix(c.Body, []byte("{")) {
+		return text(parse(c.Body), name)
+	}
+	form, _ := url.ParseQuery(string(c.Body)) // any other body has no fields
+	return form.Get(name)
+}
+
+// Writes reports whether the call may change something.
+func (c Call) Writes() bool {
+	for _, verb := range []string{"GET ", "HEAD ", "Get", "List", "Describe", "BatchGet"} {
+		if strings.HasPrefix(c.Operation, verb) {
+			return false
+		}
+	}
+	return true
+}
+
+type response struct {
+	status int
+	body   []byte
+}
+
+func (r *response) ok() bool { return r.status/100 == 2 }
+
+func (r *response) set(document object) {
+	r.body, _ = json.Marshal(document) // it consists of JSON values
+}
+
+type object = map[string]any
+
+// parse returns nil for anything but a JSON object.
+func parse(body []byte) object {
+	var o object
+	_ = json.Unmarshal(body, &o)
+	return o
+}
+
+func at(v any, path ...string) any {
+	for _, name := range path {
+		o, _ := v.(object)
+		v = o[name]
+	}
+	return v
+}
+
+func text(v any, path ...string) string {
+	s, _ := at(v, path...).(string)
+	return s
+}
+
+// element returns the text of the first XML element with a name.
+func element(body []byte, name string) string {
+	_, rest, _ := strings.Cut(string(body), "<"+name+">")
+	value, _, _ := strings.Cut(rest, "<")
+	return value
+}
