@@ -40,6 +40,7 @@ jobs:
         suite:
           - test-emulators
           - test-race SAMPLE=1
+          - test-everyday SAMPLE=1
           - test-apps
           - test-install
           - test-kill

@@ -1,0 +1,148 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"bytes"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+)
+
+const region = "us-east-1"
+
+// account is an account of an emulator that one test has to itself. The calls of the program pass the laws, the stand-ins and the
+// slow account, one at a time.
+type account struct {
+	t            *testing.T
+	id, dir, url string
+	emulator     string
+	clock        *clock.Fake
+	slow         *slow.Account
+	// plain reaches the emulator without any of that.
+	plain aws.Config
+	log   *os.File
+
+	// mu is held during a call. The test reads the fields below only between commands.
+	mu       sync.Mutex
+	laws     laws
+	standIns standIns
+	census   census
+	// writes are the calls that may have changed a resource.
+	writes []string
+}
+
+func newAccount(t *testing.T, emulator string) *account {
+	t.Helper()
+	proxy := must(faultproxy.Start(emulator))
+	t.Cleanup(func() { _ = proxy.Close() }) // nothing is in flight
+	a := &account{
+		t: t, id: fmt.Sprintf("10%010d", crc32.ChecksumIEEE([]byte(t.Name()))), dir: t.TempDir(), emulator: emulator,
+		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)), // ahead of the test's own signatures
+		log:   must(os.Create(filepath.Join(logs(t), filepath.Base(t.Name())+".log"))),
+	}
+	t.Cleanup(func() { a.log.Close() })
+	a.slow = slow.New(proxy, a.clock)
+	a.plain = aws.Config{
+		Region: region, BaseEndpoint: &emulator, Credentials: credentials.NewStaticCredentialsProvider(a.id, "testing", ""),
+		HTTPClient: a, Retryer: func() aws.Retryer { return aws.NopRetryer{} },
+	}
+	a.standIns, a.census = newStandIns(a), census{}
+	a.createForeign()
+	a.laws = newLaws(a)
+
+	server := httptest.NewUnstartedServer(a)
+	// A goroutine that waits on an open connection keeps the program's virtual time from passing, so none stays open.
+	server.Config.SetKeepAlivesEnabled(false)
+	server.Config.ReadHeaderTimeout = 20 * time.Second
+	server.Start()
+	t.Cleanup(server.Close)
+	a.url = server.URL
+
+	must(a.s3().CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("cdkd-state-" + a.id)}))
+	must(a.s3().CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("cdk-hnb659fds-assets-" + a.id + "-" + region)}))
+	must(ssm.NewFromConfig(a.plain).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/cdk-bootstrap/hnb659fds/version"), Value: new("30"), Type: "String"}))
+	return a
+}
+
+// motoAccount is the header by which moto chooses the account. MiniStack takes the access key for it.
+const motoAccount = "X-Moto-Account-Id"
+
+// Do implements aws.HTTPClient.
+func (a *account) Do(r *http.Request) (*http.Response, error) {
+	r.Header.Set(motoAccount, a.id)
+	r.Close = true
+	return http.DefaultClient.Do(r)
+}
+
+func (a *account) s3() *s3.Client {
+	return s3.NewFromConfig(a.plain, func(o *s3.Options) { o.UsePathStyle = true })
+}
+
+// client returns a configuration whose calls take the same way as the program's. They don't move the account's clock.
+func (a *account) client() aws.Config {
+	cfg := a.plain.Copy()
+	cfg.BaseEndpoint = &a.url
+	return cfg
+}
+
+// ServeHTTP implements http.Handler.
+func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	c := slow.Read(r)
+	r.Header.Set(motoAccount, a.id)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if signed, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date")); err == nil {
+		a.clock.Advance(max(signed.Sub(a.clock.Now()), 0))
+	}
+	answer := httptest.NewRecorder()
+	if strings.HasPrefix(r.URL.Path, "/cdkd-state-") || strings.HasPrefix(r.URL.Path, "/cdk-hnb659fds-") {
+		a.slow.ServeHTTP(answer, r)
+	} else {
+		a.serve(answer, r, c)
+	}
+	maps.Copy(w.Header(), answer.Header())
+	w.Header()["Date"] = nil // the SDK would correct its clock by it
+	w.WriteHeader(answer.Code)
+	_, _ = answer.Body.WriteTo(w) // the client may have left
+}
+
+// moreCertificates matches those that moto lists after a listener's first. The API reference of Listener says that Certificates is
+// "the default certificate for the listener".
+var moreCertificates = regexp.MustCompile(`(?s)(<Certificates>\s*<member>.*?</member>).*?(</Certificates>)`)
+
+// serve answers a call that is not for the state or the assets.
+func (a *account) serve(answer *httptest.ResponseRecorder, r *http.Request, c slow.Call) {
+	a.census.begin(a, c.Service)
+	if !a.standIns.serve(answer, r, c) {
+		a.slow.ServeHTTP(answer, r)
+	}
+	if c.String() == "elasticloadbalancing DescribeListeners" {
+		answer.Body = bytes.NewBuffer(moreCertificates.ReplaceAll(answer.Body.Bytes(), []byte("$1$2")))
+	}
+	a.logf("%s %s?%s %d\n\t%.1500q\n\t%.1500q", a.clock.Now().Format(time.TimeOnly), c, r.URL.RawQuery, answer.Code, c.Body, answer.Body)
+	if c.Writes() {
+		a.writes = append(a.writes, c.String())
+		a.laws.check(c, r, answer.Code/100 == 2)
+	}
+}
+
+func (a *account) logf(format string, values ...any) { fmt.Fprintf(a.log, format+"\n", values...) }

@@ -1,0 +1,80 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// emulators starts each emulator when an app first needs it. One run needs both, so run.sh, which starts one at a time, is not used.
+type emulators struct {
+	t    *testing.T
+	urls map[string]string
+}
+
+func newEmulators(t *testing.T) *emulators { return &emulators{t: t, urls: map[string]string{}} }
+
+// url returns the address of "ministack" or "moto". t is the test that needs it.
+func (e *emulators) url(t *testing.T, name string) string {
+	t.Helper()
+	if url, ok := e.urls[name]; ok {
+		return url
+	}
+	free := must(net.Listen("tcp", "127.0.0.1:0"))
+	address, port := free.Addr().String(), fmt.Sprint(free.Addr().(*net.TCPAddr).Port)
+	if err := free.Close(); err != nil {
+		t.Fatal(err)
+	}
+	dir := e.t.TempDir()
+	server := exec.Command("../../../pkg/emulators/.venv/bin/python", "../../../pkg/emulators/bridge/launch_"+name+".py")
+	server.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir, "AWS_EC2_METADATA_DISABLED=true"}
+	if name == "moto" {
+		server.Args = append(server.Args, "-H", "127.0.0.1", "-p", port)
+		server.Env = append(server.Env, "MOTO_ACM_VALIDATION_WAIT=0", "MOTO_IAM_LOAD_MANAGED_POLICIES=true")
+	} else {
+		server.Env = append(server.Env, "GATEWAY_PORT="+port, "BIND_HOST=127.0.0.1", "IOT_MTLS_ENABLED=0", "SFTP_ENABLED=0", "LOG_LEVEL=WARNING")
+	}
+	log := must(os.Create(filepath.Join(logs(t), name+".log")))
+	defer log.Close()
+	server.Stdout, server.Stderr = log, log
+	if err := server.Start(); err != nil {
+		t.Fatalf("starting %s, which pkg/emulators/python.sh installs: %v", name, err)
+	}
+	ended := make(chan struct{})
+	go func() {
+		_ = server.Wait() // it is killed
+		close(ended)
+	}()
+	e.t.Cleanup(func() {
+		_ = server.Process.Kill() // it may have ended
+		<-ended
+	})
+	for {
+		if c, err := net.Dial("tcp", address); err == nil {
+			_ = c.Close() // nothing was sent
+			e.urls[name] = "http://" + address
+			return e.urls[name]
+		}
+		select {
+		case <-ended:
+			t.Fatalf("%s has ended: see %s", name, log.Name())
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}
+
+// logs is the directory with the output of the emulators, and with the commands and calls of each app.
+func logs(t *testing.T) string {
+	t.Helper()
+	dir := must(filepath.Abs("../../../pkg/emulators/logs/everyday"))
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}

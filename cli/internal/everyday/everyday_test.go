@@ -1,0 +1,257 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/sample"
+)
+
+const (
+	resultsFile = "testdata/results.json"
+	deploy      = "deploy --yes --json --force-stateful-recreation"
+)
+
+// result is what an app's life has shown.
+type result struct {
+	// Emulator is chosen by hand: "ministack", which is faster, or "moto".
+	Emulator string `json:"emulator"`
+	// Resources is the number of resources in the first version, without those of nested stacks.
+	Resources int `json:"resources"`
+	// StandIns are the types that no emulator has served.
+	StandIns []string `json:"standIns,omitempty"`
+	// Fails are the steps that fail, which known has to explain. No step follows a deploy or a destroy that has failed.
+	Fails []string `json:"fails,omitempty"`
+}
+
+func readResults(t *testing.T) (results map[string]result) {
+	t.Helper()
+	if err := json.Unmarshal(must(os.ReadFile(resultsFile)), &results); err != nil {
+		t.Fatal(err)
+	}
+	return results
+}
+
+// TestApps takes each app of the sample through its life, and compares the result with the committed one.
+func TestApps(t *testing.T) {
+	results := readResults(t)
+	all := slices.Sorted(maps.Keys(results))
+	chosen := strings.Fields(os.Getenv("SLIPWAY_TEST_ONLY"))
+	if len(chosen) == 0 {
+		chosen = sample.Of(t, all)
+	}
+	assemblies, written := synthesize(t, chosen)
+	if !slices.Equal(written, all) {
+		t.Fatalf("%s has the apps %v, and examples/everyday has %v", resultsFile, all, written)
+	}
+	running := newEmulators(t)
+	for _, name := range chosen {
+		t.Run(name, func(t *testing.T) {
+			committed := results[name]
+			l := life{account: newAccount(t, running.url(t, committed.Emulator)), name: name, assemblies: filepath.Join(assemblies, name)}
+			fails := l.live()
+			now := result{Emulator: committed.Emulator, Resources: l.resources, StandIns: l.standIns.served(), Fails: fails}
+			switch {
+			case t.Failed():
+				t.Logf("the commands and calls are in %s", l.log.Name())
+			case os.Getenv("SLIPWAY_TEST_UPDATE") != "":
+				updated := readResults(t)
+				updated[name] = now
+				if err := os.WriteFile(resultsFile, append(must(json.MarshalIndent(updated, "", "  ")), '\n'), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			case !reflect.DeepEqual(now, committed):
+				t.Errorf("the result is %+v, and %s has %+v. If the new result is right, run with SLIPWAY_TEST_UPDATE=1.", now, resultsFile, committed)
+			}
+		})
+	}
+}
+
+// synthesize builds the chosen apps in one process. It returns their directory, and the names of all apps.
+func synthesize(t *testing.T, chosen []string) (dir string, all []string) {
+	t.Helper()
+	dir = t.TempDir()
+	node := exec.CommandContext(t.Context(), "node", append([]string{"--import", "tsx", "../everyday/synth.ts", dir}, chosen...)...)
+	node.Dir = "../../../examples/orders"
+	// The CDK's own validation of the templates would take ten times as long as the synthesis.
+	node.Env = append(os.Environ(), "NODE_PATH=node_modules", "CDK_VALIDATION=false")
+	var stderr bytes.Buffer
+	node.Stderr = &stderr
+	out, err := node.Output()
+	if err != nil {
+		t.Fatalf("synthesizing the apps, which needs `npm ci` in examples/orders: %v\n%s", err, &stderr)
+	}
+	return dir, strings.Fields(string(out))
+}
+
+// life is one app in its account.
+type life struct {
+	*account
+	name, assemblies string
+	resources        int
+}
+
+// live runs the steps, and returns those that fail or break a law for a known reason. Any other failure fails the test.
+func (l *life) live() (fails []string) {
+	var judgeAccess func()
+	for _, step := range []struct {
+		name string
+		run  func() error
+	}{
+		{"deploy", l.create},
+		{"no change, no drift", func() error { return l.quiet("first") }},
+		// The failed update comes first, because AWS can't revert some changes once they are complete.
+		{"failed update", func() error { judgeAccess = l.laws.watchAccess(); return l.fail() }},
+		{"no change, no drift after the rollback", func() error { return l.quiet("first") }},
+		{"update", func() error { defer judgeAccess(); return l.update() }},
+		{"no change, no drift after the update", func() error { return l.quiet("changed") }},
+		{"destroy", l.destroy},
+		{"nothing left", l.nothingLeft},
+	} {
+		l.logf("== %s", step.name)
+		err := step.run()
+		l.laws.checkForeign(step.name)
+		ends := err != nil && !strings.HasPrefix(step.name, "no change")
+		if broken := l.laws.report(); len(broken) > 0 {
+			l.explain(step.name, errors.New("Slipway "+strings.Join(broken, ", and ")))
+			fails = append(fails, step.name)
+		}
+		if err != nil {
+			l.explain(step.name, err)
+			fails = append(fails, step.name)
+		}
+		if ends {
+			break
+		}
+	}
+	return fails
+}
+
+// run runs a command on a version of the app, and expects an exit code.
+func (l *life) run(command, version string, code int) (outcome, error) {
+	l.writes = nil
+	o := l.slipway(command + " --all --direct --app " + filepath.Join(l.assemblies, version))
+	if o.code != code {
+		return o, fmt.Errorf("%s of the %s version ends with exit code %d, want %d:\n%s", strings.Fields(command)[0], version, o.code, code, o.summary())
+	}
+	return o, nil
+}
+
+// deploy deploys a version. changes is the number of resources that it has created, updated, replaced or deleted.
+func (l *life) deploy(version string) (changes int, err error) {
+	o, err := l.run(deploy, version, 0)
+	if err != nil {
+		return 0, err
+	}
+	var document views.ResultDocument
+	if err := json.Unmarshal([]byte(o.stdout), &document); err != nil {
+		return 0, fmt.Errorf("reading the result of the deploy: %w", err)
+	}
+	for _, r := range document.Runs {
+		changes += r.Counts.Created + r.Counts.Updated + r.Counts.Replaced + r.Counts.Deleted
+	}
+	return changes, nil
+}
+
+func (l *life) create() (err error) {
+	if l.resources, err = l.deploy("first"); err != nil {
+		return err
+	}
+	if len(l.census.added(l.account)) == 0 {
+		return fmt.Errorf("the census sees none of the %d resources", l.resources)
+	}
+	return nil
+}
+
+// quiet checks that the account is as a version describes it, some time after its deploy.
+func (l *life) quiet(version string) error {
+	l.clock.Advance(10 * time.Minute)
+	// The deploy may remove a task definition that the last one has left to the tasks that were draining.
+	if _, err := l.deploy(version); err != nil {
+		return err
+	}
+	if writes := slices.DeleteFunc(l.writes, func(call string) bool { return call == "ecs DeregisterTaskDefinition" }); len(writes) > 0 {
+		return fmt.Errorf("a deploy without a change calls %v", writes)
+	}
+	if _, err := l.run("drift", version, 0); err != nil {
+		return err
+	}
+	if open, allowed := l.laws.openGroups(), l.openInTemplate(version); open > allowed {
+		return fmt.Errorf("%d security groups allow all outbound traffic, and the template has %d such groups", open, allowed)
+	}
+	return nil
+}
+
+// openInTemplate counts the groups that allow all outbound traffic, by the description that the CDK gives that rule.
+func (l *life) openInTemplate(version string) int {
+	template := must(os.ReadFile(filepath.Join(l.assemblies, version, l.name+".template.json")))
+	return bytes.Count(template, []byte("Allow all outbound traffic by default"))
+}
+
+// fail deploys the version whose update fails, and checks that it fails for the intended reason. The next step checks the rollback.
+func (l *life) fail() error {
+	o, err := l.run(deploy, "failing", 1)
+	if err != nil {
+		return err
+	}
+	var document views.ResultDocument
+	if err := json.Unmarshal([]byte(o.stdout), &document); err != nil {
+		return fmt.Errorf("reading the result of the deploy: %w", err)
+	}
+	for _, r := range document.Runs {
+		if r.Error != nil && r.Counts.Failed == 1 && intended.MatchString(r.Error.LogicalID+" "+r.Error.Detail) {
+			return nil
+		}
+	}
+	return fmt.Errorf("the update does not fail as intended:\n%s", o.summary())
+}
+
+// intended matches the logical ID and the reason of the failures that the apps ask for.
+var intended = regexp.MustCompile(`^Taken\w+ AlreadyExists|tasks failed to start|All IP addresses in the subnet are in use`)
+
+func (l *life) update() error {
+	changes, err := l.deploy("changed")
+	if err == nil && (changes == 0 || len(l.writes) == 0) {
+		return fmt.Errorf("the update has changed %d resources with the calls %v", changes, l.writes)
+	}
+	return err
+}
+
+func (l *life) destroy() error {
+	l.laws.destroying = true
+	_, err := l.run("destroy --yes", "changed", 0)
+	return err
+}
+
+func (l *life) nothingLeft() error {
+	if left := l.census.added(l.account); len(left) > 0 {
+		return fmt.Errorf("these resources are left: %s", strings.Join(left, ", "))
+	}
+	if now := l.foreign(); !slices.Equal(now, l.laws.foreignFacts) {
+		return fmt.Errorf("the resources of others are %v, and were %v", now, l.laws.foreignFacts)
+	}
+	for _, object := range must(l.s3().ListObjectsV2(l.t.Context(), &s3.ListObjectsV2Input{Bucket: new("cdkd-state-" + l.id), Prefix: new("cdkd/")})).Contents {
+		if name := path.Base(*object.Key); name == "state.json" || name == "lock.json" {
+			return fmt.Errorf("%s is left", *object.Key)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,48 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+)
+
+// knownFailure is why an app does not finish every step.
+type knownFailure struct {
+	// says is in the error of each step that fails.
+	says string
+	// gap shows with plain SDK calls that the emulator is at fault. It returns an error that says the same. Without one, the fault is
+	// Slipway's.
+	gap func(a *account) error
+}
+
+var known = map[string]knownFailure{
+	// The rotation is an AWS::Serverless::Application, and the emulators don't run that transform.
+	"postgres-rotation": {"the SAM transform was not applied", func(a *account) error {
+		return failure(cloudformation.NewFromConfig(a.plain).CreateChangeSet(a.t.Context(), &cloudformation.CreateChangeSetInput{
+			StackName: new("plain"), ChangeSetName: new("plain"), ChangeSetType: "CREATE",
+			TemplateBody: new(`{"Transform": "AWS::Serverless-2016-10-31", "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`),
+		}))
+	}},
+	// A rollback creates a third version of the launch template, and sets the group back to the first. The next deploy of the same
+	// template moves the group to the third.
+	"auto-scaling-group": {says: "a deploy without a change calls [autoscaling UpdateAutoScalingGroup]"},
+	// A rollback deletes the policy of the new origin before it switches the distribution back.
+	"distribution-new-origin": {says: lawInUse},
+}
+
+// explain fails the test unless the error of a step is a known one.
+func (l *life) explain(step string, err error) {
+	k, ok := known[l.name]
+	if !ok || !strings.Contains(err.Error(), k.says) {
+		l.t.Errorf("%s: %v", step, err)
+		return
+	}
+	if k.gap == nil {
+		return
+	}
+	if plain := k.gap(l.account); plain == nil || !strings.Contains(plain.Error(), k.says) {
+		l.t.Errorf("%s: %v\nPlain calls don't fail that way: %v", step, err, plain)
+	}
+}

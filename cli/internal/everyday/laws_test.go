@@ -1,0 +1,227 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+
+	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+)
+
+// The laws that are checked after every call that writes.
+const (
+	lawInUse   = "deletes what a live or draining revision uses"
+	lawAccess  = "interrupts access that both templates grant"
+	lawPolicy  = "switches code before its policy is in force"
+	lawForeign = "changes a resource that somebody else owns"
+)
+
+// laws watch an account. They read it with plain calls, so that they don't depend on what the providers believe.
+type laws struct {
+	*account
+	foreignFacts []string
+	// grants is the access that each role and security group gives now.
+	grants map[string][]string
+	// revoked has the call that first removed a grant, for every grant that was removed.
+	revoked map[string]string
+	// destroying is set when the whole app is deleted.
+	destroying bool
+	// broken has the laws that were broken since the last report.
+	broken []string
+}
+
+func newLaws(a *account) laws {
+	return laws{account: a, foreignFacts: a.foreign(), grants: map[string][]string{}, revoked: map[string]string{}}
+}
+
+func (l *laws) breaks(law, format string, values ...any) {
+	l.logf("LAW: %s: %s", law, fmt.Sprintf(format, values...))
+	l.broken = append(l.broken, law)
+}
+
+// report returns the laws that were broken since it was last called.
+func (l *laws) report() []string {
+	broken := slices.Compact(slices.Sorted(slices.Values(l.broken)))
+	l.broken = nil
+	return broken
+}
+
+func (l *laws) check(c slow.Call, r *http.Request, succeeded bool) {
+	if strings.Contains(r.URL.Path, "foreign") || bytes.Contains(c.Body, []byte("foreign")) {
+		l.checkForeign(c.String())
+	}
+	if !succeeded {
+		return
+	}
+	// The policy of an origin names the distribution, so CloudFormation deletes it first, too.
+	if name := deletedBy(c); name != "" && !(l.destroying && r.URL.Query().Has("policy")) {
+		used := regexp.MustCompile(`[^\w-]` + regexp.QuoteMeta(name) + `[^\w-]`)
+		for _, revision := range l.slow.Serving() {
+			if used.MatchString(revision.Text) {
+				l.breaks(lawInUse, "%s deletes %s, which %s uses", c, name, revision.Of)
+			}
+		}
+	}
+	if method, function, part := c.Function(); method == "PUT" && part == "code" && l.slow.AwaitsPolicy(function) {
+		l.breaks(lawPolicy, "%s", c)
+	}
+	switch {
+	case c.Service == "iam" && c.Field("RoleName") != "":
+		l.observe(c, c.Field("RoleName"), l.roleGrants(c.Field("RoleName")))
+	case c.Service == "iam" && strings.Contains(c.Operation, "PolicyVersion"):
+		for holder := range l.grants {
+			if !strings.HasPrefix(holder, "sg-") {
+				l.observe(c, holder, l.roleGrants(holder))
+			}
+		}
+	case c.Service == "ec2" && strings.Contains(c.Operation, "SecurityGroup") && c.Field("GroupId") != "":
+		l.observe(c, c.Field("GroupId"), l.groupGrants(c.Field("GroupId")))
+	}
+}
+
+func (l *laws) checkForeign(after string) {
+	now := l.foreign()
+	for _, fact := range l.foreignFacts {
+		if !slices.Contains(now, fact) {
+			l.breaks(lawForeign, "after %s it is no longer true that %s", after, fact)
+		}
+	}
+}
+
+// deletes has the field that names the resource, for each call that deletes something that a task or a distribution can use.
+var deletes = map[string]string{
+	"dynamodb DeleteTable": "TableName", "ec2 DeleteSecurityGroup": "GroupId", "ec2 DeleteSubnet": "SubnetId",
+	"ecs DeregisterTaskDefinition": "taskDefinition", "elasticloadbalancing DeleteTargetGroup": "TargetGroupArn", "iam DeleteRole": "RoleName",
+	"logs DeleteLogGroup": "logGroupName", "secretsmanager DeleteSecret": "SecretId", "sns DeleteTopic": "TopicArn",
+	"sqs DeleteQueue": "QueueUrl", "ssm DeleteParameter": "Name",
+}
+
+// deletedBy returns the last part of the name or ID of the resource that a call deletes. A bucket's policy counts as the bucket.
+func deletedBy(c slow.Call) string {
+	if field, ok := deletes[c.String()]; ok {
+		return path.Base(c.Field(field))
+	}
+	if uri, ok := strings.CutPrefix(c.Operation, "DELETE "); ok && (c.Service == "s3" || c.Service == "cloudfront") {
+		return path.Base(uri)
+	}
+	return ""
+}
+
+func (l *laws) observe(c slow.Call, holder string, now []string) {
+	for _, grant := range l.grants[holder] {
+		if key := holder + " " + grant; !slices.Contains(now, grant) {
+			l.revoked[key] = cmp.Or(l.revoked[key], c.String())
+		}
+	}
+	l.grants[holder] = now
+}
+
+// access returns all grants that are in force.
+func (l *laws) access() map[string]bool {
+	all := map[string]bool{}
+	for holder, grants := range l.grants {
+		for _, grant := range grants {
+			all[holder+" "+grant] = true
+		}
+	}
+	return all
+}
+
+// watchAccess begins to watch for lapses. The function that it returns judges them: a grant that is in force at both times must
+// not have been removed in between.
+func (l *laws) watchAccess() (judge func()) {
+	before := l.access()
+	clear(l.revoked)
+	return func() {
+		after := l.access()
+		for _, grant := range slices.Sorted(maps.Keys(l.revoked)) {
+			if before[grant] && after[grant] {
+				l.breaks(lawAccess, "%s removes %s", l.revoked[grant], grant)
+			}
+		}
+	}
+}
+
+// roleGrants returns each action on each resource that a role's own policies allow, and the ARNs of its AWS managed policies.
+func (l *laws) roleGrants(role string) []string {
+	ctx, client := l.t.Context(), iam.NewFromConfig(l.plain)
+	inline, err := client.ListRolePolicies(ctx, &iam.ListRolePoliciesInput{RoleName: &role})
+	if err != nil {
+		return nil // it is deleted
+	}
+	var grants, documents []string
+	for _, name := range inline.PolicyNames {
+		documents = append(documents, *must(client.GetRolePolicy(ctx, &iam.GetRolePolicyInput{RoleName: &role, PolicyName: &name})).PolicyDocument)
+	}
+	for _, p := range must(client.ListAttachedRolePolicies(ctx, &iam.ListAttachedRolePoliciesInput{RoleName: &role})).AttachedPolicies {
+		if strings.Contains(*p.PolicyArn, ":aws:policy/") {
+			grants = append(grants, *p.PolicyArn)
+			continue
+		}
+		version := must(client.GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: p.PolicyArn})).Policy.DefaultVersionId
+		documents = append(documents, *must(client.GetPolicyVersion(ctx, &iam.GetPolicyVersionInput{PolicyArn: p.PolicyArn, VersionId: version})).PolicyVersion.Document)
+	}
+	for _, document := range documents {
+		for _, s := range must(iampolicy.Parse([]byte(must(url.PathUnescape(document))))).Statement {
+			for _, action := range s.Action {
+				for _, resource := range s.Resource {
+					grants = append(grants, s.Effect+" "+action+" "+resource)
+				}
+			}
+		}
+	}
+	return grants
+}
+
+// groupGrants returns the rules of a security group, one for each peer: "egress -1 0-0 0.0.0.0/0".
+func (l *laws) groupGrants(id string) []string {
+	out, err := ec2.NewFromConfig(l.plain).DescribeSecurityGroups(l.t.Context(), &ec2.DescribeSecurityGroupsInput{GroupIds: []string{id}})
+	if err != nil || len(out.SecurityGroups) == 0 {
+		return nil // it is deleted
+	}
+	var grants []string
+	group := out.SecurityGroups[0]
+	for direction, rules := range map[string][]ec2types.IpPermission{"ingress": group.IpPermissions, "egress": group.IpPermissionsEgress} {
+		for _, rule := range rules {
+			add := func(peer *string) {
+				grants = append(grants, fmt.Sprintf("%s %s %d-%d %s", direction, *rule.IpProtocol, aws.ToInt32(rule.FromPort), aws.ToInt32(rule.ToPort), aws.ToString(peer)))
+			}
+			for _, peer := range rule.IpRanges {
+				add(peer.CidrIp)
+			}
+			for _, peer := range rule.Ipv6Ranges {
+				add(peer.CidrIpv6)
+			}
+			for _, peer := range rule.UserIdGroupPairs {
+				add(peer.GroupId)
+			}
+		}
+	}
+	return grants
+}
+
+// openGroups returns how many of the security groups that were changed allow all outbound IPv4 traffic.
+func (l *laws) openGroups() int {
+	n := 0
+	for grant := range l.access() {
+		if strings.Contains(grant, " egress -1 ") && strings.HasSuffix(grant, " 0.0.0.0/0") {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,93 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"os/signal"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/command"
+)
+
+// The variables by which the test binary becomes the slipway command.
+const (
+	argumentsVariable = "SLIPWAY_TEST_ARGUMENTS"
+	timeVariable      = "SLIPWAY_TEST_TIME"
+)
+
+// TestProgram is the slipway command in virtual time, which passes only while the whole program waits for a timer. An hour of
+// waiting therefore costs only its polls, and a busy machine causes no timeout. The program is not changed for this: the account
+// reads the time from the signatures of the requests.
+func TestProgram(t *testing.T) {
+	arguments := os.Getenv(argumentsVariable)
+	if arguments == "" {
+		return // this is not a process that a test has started
+	}
+	start, err := time.Parse(time.RFC3339, os.Getenv(timeVariable))
+	if err != nil {
+		t.Fatal(err)
+	}
+	os.Args = append([]string{"slipway"}, strings.Fields(arguments)...)
+	// The goroutine that receives signals must start outside the bubble, where it would keep time from passing.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	synctest.Test(t, func(*testing.T) {
+		time.Sleep(time.Until(start))
+		os.Exit(command.Main())
+	})
+}
+
+// outcome is how a command has ended.
+type outcome struct {
+	code           int
+	stdout, stderr string
+}
+
+// progress matches the lines about operations that go well.
+var progress = regexp.MustCompile(`(?m)^\d\d:\d\d:\d\d  (created|updated|replaced|deleted|published|retrying|\w+ing \S+: still working,) .*\n`)
+
+// summary is what a command has said about its result.
+func (o outcome) summary() string {
+	if strings.HasPrefix(o.stdout, "{") {
+		return progress.ReplaceAllString(o.stderr, "")
+	}
+	return progress.ReplaceAllString(o.stderr+o.stdout, "")
+}
+
+// slipway runs a command against the account.
+func (a *account) slipway(arguments string) outcome {
+	a.t.Helper()
+	ctx, cancel := context.WithTimeout(a.t.Context(), 10*time.Minute)
+	defer cancel()
+	program := exec.CommandContext(ctx, must(os.Executable()), "-test.run=^TestProgram$")
+	program.Cancel = func() error { return program.Process.Signal(syscall.SIGQUIT) } // it prints where it hangs
+	program.Dir = a.dir
+	program.Env = []string{
+		argumentsVariable + "=" + arguments, timeVariable + "=" + a.clock.Now().Add(time.Second).Format(time.RFC3339),
+		"HOME=" + a.dir, "NO_COLOR=1", "GOGC=400", "GOMEMLIMIT=1GiB", "AWS_EC2_METADATA_DISABLED=true",
+		"AWS_ENDPOINT_URL=" + a.url, "AWS_REGION=" + region, "AWS_ACCESS_KEY_ID=" + a.id, "AWS_SECRET_ACCESS_KEY=testing",
+	}
+	var stdout, stderr bytes.Buffer
+	program.Stdout, program.Stderr = &stdout, &stderr
+	if err := program.Run(); err != nil && (ctx.Err() != nil || !errors.As(err, new(*exec.ExitError))) {
+		a.t.Fatalf("slipway %s: %v\n%s", arguments, err, &stderr)
+	}
+	a.logf("slipway %s: exit code %d\n%s%s", arguments, program.ProcessState.ExitCode(), &stderr, &stdout)
+	return outcome{program.ProcessState.ExitCode(), stdout.String(), stderr.String()}
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}

@@ -1,0 +1,49 @@
+// Synthesizes the apps that are named, or all of them, into OUT/NAME/{first,changed,failing}, and prints the names of all apps.
+// Loading the CDK takes longer than building an app, so one process builds them all.
+//
+//   cd examples/orders && NODE_PATH=node_modules node --import tsx ../everyday/synth.ts OUT [NAME…]
+import { join } from "node:path";
+import { App, RemovalPolicies, Stack, aws_ssm as ssm } from "aws-cdk-lib";
+import { containers } from "./containers";
+import { data } from "./data";
+import { identity } from "./identity";
+import { networks } from "./networks";
+import type { Apps } from "./parts";
+import { serverless } from "./serverless";
+import { web } from "./web";
+
+const apps: Apps = { ...containers, ...data, ...identity, ...networks, ...serverless, ...web };
+
+const context = {
+  ...require("aws-cdk-lib/recommended-feature-flags.json"),
+  "aws:cdk:enable-path-metadata": true,
+};
+
+/** failLast adds a parameter whose name is taken. It depends on everything else, so the whole change has to be rolled back. */
+function failLast(stack: Stack): void {
+  const others = stack.node.children;
+  const last = new ssm.StringParameter(stack, "Taken", { parameterName: "/foreign/parameter", stringValue: "ours" });
+  last.node.addDependency(...others);
+}
+
+const [out, ...chosen] = process.argv.slice(2);
+for (const name of chosen.length > 0 ? chosen : Object.keys(apps)) {
+  for (const version of ["first", "changed", "failing"]) {
+    const app = new App({ outdir: join(out, name, version), context, stackTraces: false, treeMetadata: false, autoSynth: false });
+    const stack = new Stack(app, name, { env: { region: "us-east-1" } });
+    let needsFailure = version === "failing";
+    apps[name](stack, {
+      changed: version !== "first",
+      failsItself: () => {
+        needsFailure = false;
+        return version === "failing";
+      },
+    });
+    if (needsFailure) {
+      failLast(stack);
+    }
+    RemovalPolicies.of(app).destroy();
+    app.synth();
+  }
+}
+console.log(Object.keys(apps).sort().join("\n"));
