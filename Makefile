@@ -23,7 +23,7 @@ WALKS ?= 200
 ROUNDS ?= 3
 LAMBDA_ARCH ?= arm64
 
-.PHONY: help build install packages test-packages test-install test-providers test-plane test-race vuln test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim walks sim-mutants mutants api test-emulators test-diff-oracle fuzz json-schemas schema models synth clean
+.PHONY: help build install packages test-packages test-install test-providers test-plane test-everyday test-aws test-race vuln test-apps demo test lint fmt bench bench-growth bench-init bench-peer bench-waves lambdas test-kill sim walks sim-mutants mutants api test-emulators test-diff-oracle fuzz json-schemas schema models synth clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 18
@@ -139,6 +139,20 @@ providers-on-%:
 
 test-plane: ## install a control plane on an emulator, deploy through its built functions under their IAM policies, and remove it
 	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^TestAControlPlaneLives$$' pkg/emulators/run.sh ministack
+
+test-everyday: $(DEMO_APP)/node_modules ## deploy, fail, update and destroy CDK apps with --direct on a slow emulator; SAMPLE=1 runs all, APP=NAME one
+	pkg/emulators/python.sh
+	$(SAMPLED) SLIPWAY_TEST_ONLY='$(APP)' $(GO) test -tags emulators,lambda.norpc -vet=off -count=1 -timeout 60m -v ./cli/internal/everyday
+
+# These options count only on the command line, so that a variable of the environment can't confirm an account or raise the cost.
+given = $(if $(filter command line,$(origin $(1))),$(value $(1)))
+AWS_TEST_DIR = $(CURDIR)/.cache/test-aws
+test-aws: ## run the conformance cases and the comparison with CloudFormation on AWS, which costs money; ACCOUNT=ID confirms; docs/testing.md
+	@failed=0; for suite in conformance oracle; do \
+		(cd pkg/provider/$$suite && $(GO) test -tags emulators,lambda.norpc -vet=off -timeout 0 -run '^TestOnAnAccount$$' -args \
+			-aws.dir='$(AWS_TEST_DIR)' -aws.account='$(call given,ACCOUNT)' -aws.only='$(call given,ONLY)' \
+			$(if $(filter 1,$(call given,EXPENSIVE)),-aws.expensive) $(if $(filter 1,$(call given,CLEAN)),-aws.clean)) || failed=1; \
+	done; exit $$failed
 
 test-emulators: ## run the suites against AWS emulators in a Python venv; SAM validates the control plane's template
 	pkg/emulators/run.sh

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"reflect"
 	"slices"
@@ -47,7 +48,13 @@ func TestBothWays(t *testing.T) {
 					t.Fatalf("%s has no direct provider", typeName)
 				}
 			}
-			m := measure(t, trial)
+			if trial.Archive != "" {
+				archive(t, trial.Archive)
+			}
+			m, err := measure(t, trial, newEngine(t), newFormation(t, trial.Name))
+			if err != nil {
+				t.Fatal(err)
+			}
 			for _, d := range m.Differences {
 				i := slices.IndexFunc(explanations, func(e Explanation) bool { return e.explains(trial.Name, d) })
 				if i < 0 {
@@ -124,37 +131,33 @@ func filtered() bool {
 }
 
 // measure makes the trial both ways.
-func measure(t *testing.T, trial Trial) Measured {
+func measure(t *testing.T, trial Trial, ours *engine, theirs *formation) (Measured, error) {
 	t.Helper()
 	stages := []string{stageCreate, stageUpdate}
 	templates := map[string]map[string]any{stageCreate: trial.Template, stageUpdate: trial.Changed()}
-	ours, theirs := newEngine(t), newFormation(t, trial.Name)
-	if trial.Archive != "" {
-		archive(t, trial.Archive)
-	}
 	stacks, records := map[string]Stack{}, map[string]recorded{}
 	for _, stage := range stages {
 		var err error
 		if records[stage], err = ours.deploy(t, trial.Name, templates[stage]); err != nil {
-			t.Fatalf("our %s: %v", stage, err)
+			return Measured{}, fmt.Errorf("our %s: %w", stage, err)
 		}
 		if stacks[stage], err = ours.look(t, records[stage]); err != nil {
-			t.Fatalf("reading what our %s has left: %v", stage, err)
+			return Measured{}, fmt.Errorf("reading what our %s has left: %w", stage, err)
 		}
 	}
 	if err := errors.Join(ours.destroy(t, trial.Name), ours.expectNone(t, stacks[stageUpdate], records[stageUpdate])); err != nil {
-		t.Fatalf("our deletion: %v", err)
+		return Measured{}, fmt.Errorf("our deletion: %w", err)
 	}
 	m := Measured{Types: trial.Types(), Deleted: true}
 	m.Resources = len(stacks[stageUpdate].Resources)
 	var last Stack
 	for _, stage := range stages {
 		if err := theirs.deploy(t, stage, templates[stage]); err != nil {
-			t.Fatalf("CloudFormation's %s: %v", stage, err)
+			return Measured{}, fmt.Errorf("CloudFormation's %s: %w", stage, err)
 		}
 		their, err := theirs.look(t, ours, records[stage], stacks[stage])
 		if err != nil {
-			t.Fatalf("reading what CloudFormation's %s has left: %v", stage, err)
+			return Measured{}, fmt.Errorf("reading what CloudFormation's %s has left: %w", stage, err)
 		}
 		values, differ := Compare(stage, stacks[stage], their)
 		if m.Differences = append(m.Differences, differ...); stage == stageCreate {
@@ -165,8 +168,8 @@ func measure(t *testing.T, trial Trial) Measured {
 		last = their
 	}
 	if err := theirs.delete(t); err != nil {
-		t.Fatalf("CloudFormation's deletion: %v", err)
+		return Measured{}, fmt.Errorf("CloudFormation's deletion: %w", err)
 	}
 	m.Left = ours.left(t, last, stacks[stageUpdate], records[stageUpdate])
-	return m
+	return m, nil
 }

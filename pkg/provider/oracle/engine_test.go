@@ -48,6 +48,7 @@ const (
 // engine is the engine with its own state machines and stores in this process, and the direct providers on the emulator.
 type engine struct {
 	*run.Engine
+	account   string
 	executor  *asl.Executor
 	providers map[string]provider.Provider
 }
@@ -67,6 +68,11 @@ func clients(t *testing.T) aws.Config {
 func newEngine(t *testing.T) *engine {
 	t.Helper()
 	cfg, clk := clients(t), clock.Scaled{Speed: speed}
+	return engineIn(t, account, clk, services.Providers(direct.Env{Clock: clk, Config: func(string, string) aws.Config { return cfg }}))
+}
+
+func engineIn(t *testing.T, account string, clk clock.Clock, providers map[string]provider.Provider) *engine {
+	t.Helper()
 	db, err := localdb.Open(filepath.Join(t.TempDir(), "slipway.db"))
 	if err != nil {
 		t.Fatal(err)
@@ -80,7 +86,7 @@ func newEngine(t *testing.T) *engine {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := &engine{providers: services.Providers(direct.Env{Clock: clk, Config: func(string, string) aws.Config { return cfg }})}
+	e := &engine{account: account, providers: providers}
 	e.Engine = &run.Engine{
 		Objects: store, Log: log, Clock: clk, Outside: clock.Real{}, Holder: "oracle", States: &state.Store{Objects: store, Clock: clk},
 		Providers: onlyDirect(e.providers), Facts: zones{}, Executions: e,
@@ -184,7 +190,7 @@ func (e *engine) carry(t *testing.T, command runlog.Command, stack, templateKey 
 	t.Helper()
 	ctx := t.Context()
 	now := time.Now().UTC()
-	ref := runlog.StackRef{Account: account, Region: region, Name: stack}
+	ref := runlog.StackRef{Account: e.account, Region: region, Name: stack}
 	h, err := e.Submit(ctx, run.Request{
 		Version: run.RequestVersion, RunID: run.NewRunID(now), Command: command, Caller: "oracle", Region: region, CreatedAt: now,
 		Options: run.Options{ForceStatefulRecreation: true}, // nothing is in them
@@ -253,7 +259,7 @@ func (e *engine) read(t *testing.T, typeName, id string, properties map[string]a
 		properties = map[string]any{rule.Property: last(id)}
 	}
 	req := provider.Request{
-		Account: account, Region: region, Stack: "oracle", LogicalID: "Read", Type: typeName, PhysicalID: id, Properties: properties, Previous: properties,
+		Account: e.account, Region: region, Stack: "oracle", LogicalID: "Read", Type: typeName, PhysicalID: id, Properties: properties, Previous: properties,
 	}
 	snap, err := p.Read(t.Context(), req)
 	for range 3 {

@@ -16,16 +16,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// formation is a stack of the emulator's CloudFormation.
+// formation is a stack of CloudFormation.
 type formation struct {
 	client *cloudformation.Client
 	name   string
 	id     string
+	// pause is the time between two looks at the stack.
+	pause time.Duration
 }
 
 func newFormation(t *testing.T, name string) *formation {
 	t.Helper()
-	return &formation{client: cloudformation.NewFromConfig(clients(t)), name: "theirs-" + name}
+	return &formation{client: cloudformation.NewFromConfig(clients(t)), name: "theirs-" + name, pause: 50 * time.Millisecond}
 }
 
 // deploy creates or updates the stack and waits for the end.
@@ -70,9 +72,9 @@ func (f *formation) settle(t *testing.T, want types.StackStatus) error {
 		case !strings.HasSuffix(string(s.StackStatus), "_IN_PROGRESS"):
 			return fmt.Errorf("the stack is %s: %s %s", s.StackStatus, aws.ToString(s.StackStatusReason), f.reasons(t))
 		}
-		time.Sleep(50 * time.Millisecond) // the emulator works on its own time
+		time.Sleep(f.pause) // CloudFormation works on its own time
 	}
-	return fmt.Errorf("the stack is not %s in half a minute", want)
+	return fmt.Errorf("the stack is not %s in %s", want, 600*f.pause)
 }
 
 // reasons are why resources have failed.
@@ -112,7 +114,7 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 			continue // it differs by not being there
 		}
 		properties, _ := own.Own(plain.Plain(have.Properties)).(map[string]any)
-		r, err := e.read(t, have.ResourceType, addressed(have.ResourceType, id, properties), properties)
+		r, err := e.read(t, have.ResourceType, addressed(e.account, have.ResourceType, id, properties), properties)
 		if err != nil {
 			return s, fmt.Errorf("%s (%s): %w", logicalID, id, err)
 		}
@@ -136,7 +138,7 @@ func (f *formation) look(t *testing.T, e *engine, record recorded, ours Stack) (
 
 // addressed is the id by which a provider reads what the emulator's CloudFormation calls otherwise than AWS's: the difference
 // itself is compared.
-func addressed(typeName, id string, properties map[string]any) string {
+func addressed(account, typeName, id string, properties map[string]any) string {
 	of := func(names ...string) (parts string) {
 		for _, name := range names {
 			parts += "|" + direct.Text(properties[name])

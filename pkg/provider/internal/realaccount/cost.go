@@ -1,0 +1,75 @@
+//go:build emulators
+
+package realaccount
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// expensive is the hourly price from which a type runs only on request, in US dollars.
+const expensive = 0.02
+
+// hourly is what an idle resource of the size that the cases use costs in an hour, in US dollars, by type or by service. The figures
+// are rough upper estimates that nobody has checked against a bill. A tenth of a cent stands for the requests to a free resource.
+var hourly = map[string]float64{
+	"ApiGateway": 0.001, "ApiGateway::Stage": 0.04, "ApiGatewayV2": 0.001, "AppSync": 0.001, "ApplicationAutoScaling": 0.001,
+	"AutoScaling": 0.2, "CloudFormation": 0.001, "CloudFront": 0.001, "CloudWatch": 0.005, "CodeBuild": 0.001, "Cognito": 0.001,
+	"DocDB": 0.3, "DynamoDB": 0.01, "ECR": 0.001, "ECS": 0.001, "ECS::Service": 0.1, "EFS": 0.1, "ElastiCache": 0.2,
+	"EC2::EIP": 0.005, "EC2::FlowLog": 0.001, "EC2::Instance": 0.1, "EC2::InternetGateway": 0.001, "EC2::LaunchTemplate": 0.001,
+	"EC2::NatGateway": 0.05, "EC2::NetworkAcl": 0.001, "EC2::NetworkAclEntry": 0.001, "EC2::Route": 0.001, "EC2::RouteTable": 0.001,
+	"EC2::SecurityGroup": 0.001, "EC2::SecurityGroupEgress": 0.001, "EC2::SecurityGroupIngress": 0.001, "EC2::Subnet": 0.001,
+	"EC2::SubnetRouteTableAssociation": 0.001, "EC2::VPC": 0.001, "EC2::VPCEndpoint": 0.02, "EC2::VPCGatewayAttachment": 0.001,
+	"EC2::Volume": 0.1, "ElasticLoadBalancingV2": 0.001, "ElasticLoadBalancingV2::LoadBalancer": 0.04, "Events": 0.001, "Glue": 0.001,
+	"IAM": 0.001, "KMS": 0.002, "Kinesis": 0.05, "KinesisFirehose": 0.001, "Lambda": 0.005, "Logs": 0.001, "RDS": 0.001,
+	"RDS::DBCluster": 0.3, "RDS::DBInstance": 0.3, "Route53": 0.001, "S3": 0.001, "SNS": 0.001, "SQS": 0.001, "SSM": 0.001,
+	"Scheduler": 0.001, "SecretsManager": 0.002, "StepFunctions": 0.001, "WAFv2": 0.015,
+}
+
+// price counts a type that the table lacks as expensive.
+func price(typeName string) float64 {
+	name := strings.TrimPrefix(typeName, "AWS::")
+	service, _, _ := strings.Cut(name, "::")
+	return cmp.Or(hourly[name], hourly[service], 1)
+}
+
+// cost assumes that each resource is billed for a whole hour.
+func cost(cases []Case) float64 {
+	sum := 0.0
+	for _, c := range cases {
+		for _, typeName := range c.Types {
+			sum += price(typeName) * float64(c.Rounds)
+		}
+	}
+	return max(sum, 0.01)
+}
+
+// never are the types that can't be tested on somebody's account.
+var never = map[string]string{
+	"AWS::ApiGateway::Account":             "it would overwrite a setting of the whole region",
+	"AWS::CertificateManager::Certificate": "a certificate is issued only for a domain that the account controls",
+}
+
+// choose returns the cases that run, and the others that match, each with its reason.
+func choose(cases []Case, only *regexp.Regexp, withExpensive bool) (chosen []Case, leftOut []string) {
+	for _, c := range cases {
+		if !only.MatchString(c.Name) {
+			continue
+		}
+		why := c.LeftOut
+		for _, typeName := range c.Types {
+			why = cmp.Or(why, never[typeName])
+		}
+		if i := slices.IndexFunc(c.Types, func(t string) bool { return price(t) >= expensive }); i >= 0 && !withExpensive {
+			why = cmp.Or(why, c.Types[i]+" is expensive, and runs only with EXPENSIVE=1")
+		}
+		if why == "" {
+			chosen = append(chosen, c)
+		} else {
+			leftOut = append(leftOut, c.Name+": "+why)
+		}
+	}
+	return chosen, leftOut
+}

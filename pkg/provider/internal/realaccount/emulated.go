@@ -1,0 +1,99 @@
+//go:build emulators
+
+package realaccount
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"sync"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/emulators"
+	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+)
+
+// Emulated runs a suite's TestOnAnAccount against an account of MiniStack, in a process that it can kill. The tests of
+// `make test-aws` itself use it. The process gets the emulator's address, dummy credentials and nothing else of the environment.
+type Emulated struct {
+	// Account is the account of the credentials, and Dir the directory of the ledger and the report.
+	Account, Dir string
+
+	t     *testing.T
+	proxy *httputil.ReverseProxy
+	url   string
+
+	mu        sync.Mutex
+	process   *os.Process
+	killAfter string
+	calls     []string
+}
+
+// Emulate returns nil on any emulator but MiniStack, which alone chooses the account by the access key.
+func Emulate(t *testing.T, account string) *Emulated {
+	t.Helper()
+	if os.Getenv("SLIPWAY_TEST_EMULATOR") != "ministack" {
+		t.Log("this is tested on MiniStack")
+		return nil
+	}
+	target, err := url.Parse(*emulators.Config(t).BaseEndpoint)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := &Emulated{Account: account, Dir: t.TempDir(), t: t, proxy: httputil.NewSingleHostReverseProxy(target)}
+	server := httptest.NewServer(e)
+	t.Cleanup(server.Close)
+	e.url = server.URL
+	return e
+}
+
+// ServeHTTP implements http.Handler.
+func (e *Emulated) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	_, operation := faultproxy.Name(r, body)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.calls = append(e.calls, operation)
+	if operation != e.killAfter {
+		e.proxy.ServeHTTP(w, r)
+		return
+	}
+	e.proxy.ServeHTTP(httptest.NewRecorder(), r)
+	if err := e.process.Kill(); err != nil {
+		e.t.Error(err)
+	}
+}
+
+// Run runs the suite with flags. It kills the process when the operation killAfter has taken effect, before its response.
+func (e *Emulated) Run(killAfter string, flags ...string) (succeeded bool, output string, calls []string) {
+	e.t.Helper()
+	cmd := exec.CommandContext(e.t.Context(), os.Args[0], append([]string{"-test.run=^TestOnAnAccount$", "-aws.dir=" + e.Dir}, flags...)...)
+	cmd.Env = []string{
+		"HOME=" + e.Dir, "AWS_ENDPOINT_URL=" + e.url, "AWS_ACCESS_KEY_ID=" + e.Account, "AWS_SECRET_ACCESS_KEY=testing", "AWS_EC2_METADATA_DISABLED=true",
+	}
+	var said bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &said, &said
+	e.mu.Lock()
+	err := cmd.Start()
+	e.process, e.killAfter, e.calls = cmd.Process, killAfter, nil
+	e.mu.Unlock()
+	if err == nil {
+		err = cmd.Wait()
+	}
+	if err != nil && !errors.As(err, new(*exec.ExitError)) {
+		e.t.Fatal(err)
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return err == nil, said.String(), e.calls
+}
