@@ -63,6 +63,19 @@ func TestADeployWaitsForWhatStillUsesAResourceThatItDeletes(t *testing.T) {
 	}
 }
 
+func TestTheNewOriginHasItsPolicyWhileTheDistributionUsesIt(t *testing.T) {
+	app := func(origin string, more object) object {
+		all := site(origin)["Resources"].(object)
+		with(all[origin+"Policy"].(object), object{"DependsOn": "Site"})
+		return resources(with(all, more))
+	}
+	w := newWorld(t)
+	w.succeeded(w.deploy(app("One", nil)))
+	w.cloud.forget()
+	w.failed(w.deploy(app("Two", object{"Bad": with(topic(object{}), object{"DependsOn": "Site"})})),
+		calls("create Two", "create TwoPolicy", "update Site", "create Bad", "update Site", "delete TwoPolicy", "delete Two"))
+}
+
 func TestAFailedDeploymentOfAServiceIsRolledBackAndDeletesNothingOld(t *testing.T) {
 	w := newWorld(t)
 	w.succeeded(w.deploy(service("1", "One", nil)))

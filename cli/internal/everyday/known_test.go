@@ -28,8 +28,6 @@ var known = map[string]knownFailure{
 	// A rollback creates a third version of the launch template, and sets the group back to the first. The next deploy of the same
 	// template moves the group to the third.
 	"auto-scaling-group": {says: "a deploy without a change calls [autoscaling UpdateAutoScalingGroup]"},
-	// A rollback deletes the policy of the new origin before it switches the distribution back.
-	"distribution-new-origin": {says: lawInUse},
 }
 
 // explain fails the test unless the error of a step is a known one.

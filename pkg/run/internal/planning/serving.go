@@ -27,6 +27,7 @@ func (c *comparison) spareServing(ctx context.Context) {
 		return
 	}
 	file := &c.plan.file
+	serving.GrantFirst(&file.Plan)
 	ops := file.Plan.Operations
 	cleanup := slices.DeleteFunc(slices.Clone(ops), func(op plan.Operation) bool { return !isCleanup(op) || op.Action != plan.ActionDelete })
 	earlier := c.postponedEarlier(cleanup)

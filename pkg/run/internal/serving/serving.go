@@ -64,6 +64,29 @@ func Deletes(rec *state.Record, user string, ops []plan.Operation) []plan.Operat
 	return deletes
 }
 
+// GrantFirst moves the creation of a policy before the update of the distribution that it names. The policy of a new origin refers to
+// the distribution, which exists already, and the edge locations need it from the moment when they switch. A rollback then switches back
+// before it deletes the policy.
+func GrantFirst(p *plan.Plan) {
+	ops := p.Operations
+	for user := range ops {
+		if ops[user].Type != distribution || ops[user].Action != plan.ActionUpdate {
+			continue
+		}
+		for policy := range ops {
+			if ops[policy].Action != plan.ActionCreate || !grantsAccess(ops[policy].Type) || !slices.Contains(ops[policy].DependsOn, ops[user].ID) {
+				continue
+			}
+			wasUser, wasPolicy := ops[user].DependsOn, ops[policy].DependsOn
+			rest := slices.DeleteFunc(slices.Concat(wasPolicy, wasUser), func(id string) bool { return id == ops[user].ID })
+			ops[user].DependsOn, ops[policy].DependsOn = append(slices.Clone(wasUser), ops[policy].ID), slices.Compact(slices.Sorted(slices.Values(rest)))
+			if p.Validate() != nil { // the policy also needs something that comes after the distribution
+				ops[user].DependsOn, ops[policy].DependsOn = wasUser, wasPolicy
+			}
+		}
+	}
+}
+
 func grantsAccess(typeName string) bool {
 	return !strings.HasSuffix(typeName, "ScalingPolicy") &&
 		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
