@@ -151,7 +151,13 @@ func (s *Streams) Destructive(to Stream, r Risks) {
 	p.line(p.bold("Destructive changes"))
 	for _, c := range r.Destructive {
 		impact := "will be deleted"
+		var losses []string
+		for _, loss := range c.Losses() {
+			losses = append(losses, Clean(loss.Summary))
+		}
 		switch {
+		case len(losses) > 0:
+			impact = "is updated, which " + strings.Join(losses, " and ")
 		case c.Action == diff.ActionUpdate, c.Action == diff.ActionReplace && c.Speculative:
 			impact = "may be replaced"
 		case c.Action == diff.ActionReplace:
