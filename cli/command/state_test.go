@@ -42,7 +42,7 @@ func TestARecordIsEditedLostAndBroughtBack(t *testing.T) {
 	k.does("state push App @/edited.json --yes", exitDone, "nothing to change")
 	k.does("state browse App resources Group properties --json", exitDone, `"second"`)
 	k.attended(0, "resources\n/SECOND\n0\n..\nq\n", "state browse App", "<withheld>", "AWS::Athena::WorkGroup  group", "App > resources > Group > attributes > Description")
-	k.does("state push App @/kept.json --yes", exitFailed, "written since")
+	k.does("state push App @/kept.json --yes", exitFailed, "changed since")
 	k.does("state push App @/kept.json --yes --force", exitDone)
 
 	k.store(appRecord, "{ damaged")

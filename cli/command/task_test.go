@@ -120,7 +120,7 @@ func TestBadInputChangesNoRecord(t *testing.T) {
 		"state mv App Jobs":                      "takes STACK FROM TO",
 		"state mv App Nope New -y":               `no resource "Nope"`,
 		"state mv App Jobs Mail -y":              "has Mail already",
-		"state mv App Jobs a:b -y":               "no logical ID",
+		"state mv App Jobs a:b -y":               "not a valid logical ID",
 		"state rm App Jobs Nope -y":              "App/Nope",
 		"state rm App Jobs":                      "approval is needed",
 		"state rm App -y":                        "Other still imports jobs",
@@ -146,7 +146,7 @@ func TestBadInputChangesNoRecord(t *testing.T) {
 		{`/mail"`, `/jobs"`, "belongs to App/Jobs"},
 		{`"provisionedBy": "cc-api"`, `"provisionedBy": "hand"`, "App/Group"},
 		{`"physicalId": "group"`, `"physicalId": "group", "deletionPolcy": "Retain"`, "App/Group deletionPolcy"},
-		{`"lastModified": 1`, `"terminationProtection": true, "lastModified": 2`, "written since"},
+		{`"lastModified": 1`, `"terminationProtection": true, "lastModified": 2`, "changed since"},
 		{`"jobs": `, `"gone": `, "still imports"},
 	} {
 		k.write("record.json", strings.ReplaceAll(before, c.from, c.to))

@@ -127,6 +127,15 @@ func TestWhatAServiceHasFallenBackToIsNotDeleted(t *testing.T) {
 	w.succeeded(w.destroy(), lives(0))
 }
 
+func TestAReturnToThePendingTaskDefinitionWaitsBeforeItDeletes(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deploy(service("1", "One", nil)))
+	w.succeeded(w.deploy(service("1", "Two", nil), noWait))
+	modes := waitModes(w)
+	w.succeeded(w.deploy(service("1", "One", nil)), calls("update Service", "delete Task", "delete Two"), silent("does not delete"))
+	same(w, "the wait", provider.WaitFull, modes["update Service"])
+}
+
 func TestWhatCanFailLateIsAwaited(t *testing.T) {
 	breaker := func(enabled any) object {
 		return service("1", "One", object{"DeploymentConfiguration": object{"DeploymentCircuitBreaker": object{"Enable": enabled, "Rollback": true}}})

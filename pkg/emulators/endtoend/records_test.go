@@ -58,7 +58,7 @@ func TestDriftAndRecordsAreLookedAfterInThePlaneAndDirectly(t *testing.T) {
 		}
 		does("state mv STACK Files Moved --yes", 0, "to Moved")
 		does("state rm STACK Moved --yes", 0, "forget")
-		does("state push STACK record.json --yes", 1, "written since")
+		does("state push STACK record.json --yes", 1, "changed since")
 		does("state push STACK record.json --yes --force", 0, "Files")
 		does("deploy APP --yes --on-drift fail", 0, "2 unchanged")
 		does("destroy APP --yes", 0, "2 deleted")

@@ -71,7 +71,7 @@ func (c *comparison) handlerWaits(op plan.Operation) bool {
 func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]plan.Operation {
 	byUser := map[string][]plan.Operation{}
 	for _, op := range cleanup {
-		if current := ledger.Recorded(c.ledger.Stands, op.LogicalID); plan.RoleOf(op.ID).Old && current != nil && current.PhysicalID == op.PhysicalID {
+		if current := ledger.Recorded(c.ledger.Record, op.LogicalID); plan.RoleOf(op.ID).Old && current != nil && current.PhysicalID == op.PhysicalID {
 			continue // this deploy replaces it
 		}
 		for _, user := range c.ledger.Sidecar.InUse[op.LogicalID] {
@@ -94,7 +94,8 @@ func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Op
 		// It may be the same service under a new logical ID.
 		return slices.DeleteFunc(slices.Clone(cleanup), func(d plan.Operation) bool { return d.Type != op.Type })
 	}
-	return slices.DeleteFunc(serving.Deletes(c.ledger.Stands, op.LogicalID, cleanup), func(d plan.Operation) bool {
+	// Record is what is deployed. In Stands, the resources that this deploy uses again have taken the place of the current ones.
+	return slices.DeleteFunc(serving.Deletes(c.ledger.Record, op.LogicalID, cleanup), func(d plan.Operation) bool {
 		return slices.ContainsFunc(earlier, func(e plan.Operation) bool { return e.ID == d.ID })
 	})
 }
