@@ -283,7 +283,7 @@ func TestWhatMovesBetweenAParentAndItsNestedStackIsRefused(t *testing.T) {
 		force bool
 		says  string // "" for what may move
 	}{
-		{"something with a name", named, true, "both have one name"},
+		{"something with a name", named, true, "both have the same name"},
 		{"something with data", table, false, "without the data"},
 		{"something with data, and it is meant", table, true, ""},
 		{"something without either", topicNamed("x"), false, ""},

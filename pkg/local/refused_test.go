@@ -83,7 +83,7 @@ func TestARunThatCannotBeReadIsNotCarriedOn(t *testing.T) {
 		want         string
 	}{
 		{"a newer request", "/request.json", replaced(`"version":1`, `"version":3`), "newer format version 3"},
-		{"a request without its command", "/request.json", replaced(`"command":`, `"kommand":`), "it has no member command"},
+		{"a request without its command", "/request.json", replaced(`"command":`, `"kommand":`), "it has no field command"},
 		{"a newer plan", "/plan.json", replaced(`"version":1`, `"version":2`), "newer format version 2"},
 		{"a plan that is cut off", "/plan.json", func(b []byte) []byte { return b[:len(b)/2] }, "before it is complete"},
 		{"a plan with a wrong member", "/plan.json", replaced(`"operations":[`, `"operations":"x","was":[`), "field plan.operations is of the kind string"},
