@@ -70,7 +70,7 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 	if err != nil {
 		return nil, fmt.Errorf("reading s3://%s/%s: %w", bucket, key, err)
 	}
-	defer body.Close() //nolint:errcheck // it was only read
+	defer body.Close()
 	text, err := io.ReadAll(io.LimitReader(body, limits.Template+1))
 	if len(text) > limits.Template {
 		return nil, unreadable(fmt.Sprintf("the template has more than %d MiB", limits.Template>>20), "Split it.")
