@@ -53,8 +53,14 @@ type Options struct {
 	Ahead time.Duration
 	// Stop begins nothing, in any phase: what runs is polled to its end, and the rest is skipped then.
 	Stop bool
-	// NotBefore, when set, returns the earliest start of an operation that is otherwise ready.
-	NotBefore func(Operation) time.Time
+	// Delays may be nil.
+	Delays Delays
+}
+
+// Delays holds back operations that are otherwise ready.
+type Delays interface {
+	// NotBefore returns the earliest start of an operation.
+	NotBefore(Operation) time.Time
 }
 
 // Wave is what to do now.
@@ -74,7 +80,7 @@ type Wave struct {
 	// Waiting counts the operations that have not begun and are in no list: what the work in flight may
 	// still unblock. 0 once nothing new will start.
 	Waiting int
-	// Delayed counts those of them that only wait for Options.NotBefore.
+	// Delayed counts those of them that only wait for Options.Delays.
 	Delayed int
 	// Done: nothing is running and nothing more will start, once Skip is recorded.
 	Done bool
@@ -121,7 +127,7 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			// Decided below: the cleanup is out of the question, but not before the rest has ended.
 		case stopped && op.Phase == PhaseForward:
 		case !n.ready(i):
-		case opts.NotBefore == nil || due(opts.NotBefore(*op)):
+		case opts.Delays == nil || due(opts.Delays.NotBefore(*op)):
 			w.Start = append(w.Start, op.ID)
 		default:
 			w.Delayed++

@@ -32,8 +32,8 @@ func (w *written) add(more written) {
 	}
 }
 
-// policiesInEffect returns when an operation may run code under the IAM policies that this run has written.
-func (s *Turn) policiesInEffect(planned plan.Operation) time.Time {
+// NotBefore implements plan.Delays. It returns when an operation may run code under the IAM policies that this run has written.
+func (s *Turn) NotBefore(planned plan.Operation) time.Time {
 	if !planned.RunsCode() {
 		return time.Time{}
 	}

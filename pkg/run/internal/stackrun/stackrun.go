@@ -135,7 +135,7 @@ func (s *Turn) settleReady(ctx context.Context) (plan.Wave, error) {
 		}
 		next := s.order.Next(s.OpStates(), plan.Options{
 			Concurrency: s.Request.Options.Concurrency, Now: s.Now(), Ahead: s.Ahead(), KeepGoing: s.Header.Command != runlog.CommandDeploy || s.Undo != nil,
-			Stop: s.Stop != nil, NotBefore: s.policiesInEffect,
+			Stop: s.Stop != nil, Delays: s,
 		})
 		ended := len(next.Skip) > 0
 		if err := s.Skip(ctx, next, s.byID); err != nil {
