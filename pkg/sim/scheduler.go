@@ -39,8 +39,8 @@ type scheduler struct {
 	punctual, sweepDue bool
 }
 
-// maxSteps ends a history that does not come to an end.
-const maxSteps = 60000
+// maxSteps ends a history that does not come to an end. One in which overlapping sweeps meet 50 queued runs ends after 68,000 steps.
+const maxSteps = 200000
 
 // slowCall is how long a call takes at most to which nothing has happened.
 const slowCall = 5 * time.Second
