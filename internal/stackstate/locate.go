@@ -71,6 +71,9 @@ func (f Files) Occupant(ctx context.Context, rec *state.Record, sidecar *state.S
 		return "", nil
 	}
 	account, err := f.bucket.accountOf(ctx, rec, sidecar)
+	if account == "" && rec == nil && err == nil && f.bucket.Account() != "" {
+		account, err = f.bucket.nestedAccount(ctx, f.Name, f.Region)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -108,7 +111,17 @@ func (f Files) Confirm(ctx context.Context, exists bool) error {
 		assumed = f.bucket.Account()
 	}
 	now, err := f.bucket.Locate(ctx, f.StackRef, assumed)
-	if err == nil && (now.AccountPrefix != f.AccountPrefix || !exists && !f.AccountPrefix && !nested) {
+	switch {
+	case err != nil:
+		return err
+	case now.AccountPrefix != f.AccountPrefix:
+		return f.moved()
+	case exists || f.AccountPrefix || nested:
+		return nil
+	}
+	// Locate may have chosen the shared keys only because this run holds their lock.
+	account, err := f.bucket.nestedAccount(ctx, f.Name, f.Region)
+	if err == nil && account != f.Account {
 		err = f.moved()
 	}
 	return err
@@ -124,6 +137,15 @@ func (f Files) moved() diag.Diagnostics {
 
 // Occupied is the error for a run that finds another account's stack at this address and can't move it.
 func (f Files) Occupied(occupant string) diag.Diagnostics {
+	if f.Name != state.OutermostStack(f.Name) && f.bucket.Account() == f.Account {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Stack: f.Name, Account: f.Account,
+			Summary: fmt.Sprintf("the state of nested stack %s in %s belongs to account %s", f.Name, f.Region, occupant),
+			Detail:  "an earlier release left it under this key when it removed the parent stack in that account",
+			Next: fmt.Sprintf("It lists the resources that were retained there. Download %s and %s, remove both from the bucket, then run the command again.",
+				f.StateKey(), f.store.SidecarKey(f.Name, f.Region)),
+		}}
+	}
 	if f.bucket.Account() != "" {
 		return f.moved()
 	}
@@ -149,6 +171,9 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 	case state.IsNotFound(err):
 		// A move or a destroy deletes the sidecar after the state.
 		if account, err = b.accountOf(ctx, nil, sidecar); account == "" && err == nil {
+			account, err = b.nestedAccount(ctx, name, region)
+		}
+		if account == "" && err == nil {
 			account, err = b.lockAccount(ctx, name, region)
 		}
 		return account, account != "", err
@@ -163,6 +188,30 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 	}
 	account, err = b.accountOf(ctx, rec, sidecar)
 	return account, true, err
+}
+
+// nestedAccount returns the account of the nested stacks that a stack without state has left under the shared keys. A nested stack with
+// orphans keeps its state when its parent is destroyed or its parent's first deploy is rolled back.
+func (b Bucket) nestedAccount(ctx context.Context, name, region string) (string, error) {
+	base, _, _ := strings.Cut(b.shared.SidecarKey("\x00", region), "\x00")
+	infos, err := b.shared.Objects.List(ctx, base+name+"~")
+	if err != nil {
+		return "", fmt.Errorf("listing the nested stacks of stack %s: %w", name, err)
+	}
+	for _, info := range infos {
+		nested, _, _ := strings.Cut(strings.TrimPrefix(info.Key, base), "/")
+		if info.Key != b.shared.SidecarKey(nested, region) {
+			continue
+		}
+		sidecar, _, err := b.shared.LoadSidecar(ctx, nested, region)
+		if err != nil && !unreadable(err) && !state.IsNotFound(err) {
+			return "", err
+		}
+		if sidecar != nil && sidecar.Next.Account != "" {
+			return sidecar.Next.Account, nil
+		}
+	}
+	return "", nil
 }
 
 // lockAccount returns the account of the run that holds a shared lock. A first deploy has resources before it has state.

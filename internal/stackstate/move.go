@@ -134,14 +134,20 @@ func (m move) transfer(ctx context.Context) error {
 	if err != nil || len(files) == 0 || cmp.Or(account, m.Stack.Account) != m.Stack.Account {
 		return err
 	}
-	// The outermost stack's sidecar and state come last, and the others keep their order.
-	last := []string{from.store.SidecarKey(from.Name, from.Region), from.StateKey()}
+	// The files that name the account come last, and the others keep their order.
+	var last []string
+	for _, name := range stacks {
+		if name != from.Name {
+			last = append(last, from.store.SidecarKey(name, from.Region))
+		}
+	}
+	last = append(last, from.store.SidecarKey(from.Name, from.Region), from.StateKey())
 	slices.SortStableFunc(files, func(a, b movedFile) int { return slices.Index(last, a.from) - slices.Index(last, b.from) })
 	copied, err := to.store.Objects.Get(ctx, to.StateKey())
 	switch outermost := files[len(files)-1]; {
 	case errors.Is(err, objectstore.ErrNotFound):
 		err = m.copy(ctx, files)
-	case err == nil && outermost.from == from.StateKey() && !bytes.Equal(outermost.Body, copied.Body):
+	case err == nil && len(stacks) > 0 && (outermost.from != from.StateKey() || !bytes.Equal(outermost.Body, copied.Body)):
 		err = m.refusal(fmt.Sprintf("it has different state at %s and at %s, probably because an earlier release deployed it again", outermost.from, outermost.to),
 			"Upgrade every user of --direct. Compare both files, and remove the one that you don't need from the bucket, with its sidecar.")
 	}
@@ -155,7 +161,7 @@ func (m move) transfer(ctx context.Context) error {
 			_ = from.store.UpdateExports(ctx, from.Region, name, from.Region, nil)
 		}
 	}
-	if n := len(files); n > 1 && files[n-2].from == last[0] {
+	if n := len(files); n > 1 && files[n-2].from == last[len(last)-2] {
 		files[n-2], files[n-1] = files[n-1], files[n-2] // the sidecar names the account, so it is deleted after the state
 	}
 	return m.delete(ctx, files)

@@ -112,6 +112,7 @@ func TestTheAccountOfStateUnderTheSharedKeysIsWorkedOut(t *testing.T) {
 			_, err = f.store.SaveSidecar(f.Context(), &state.Sidecar{StackName: "web", Region: region, Cleanup: []state.OldHalf{old}}, "")
 			f.check(err)
 		}, []string{dev}},
+		"only a nested stack": {func(f fixture) { f.save(f.store, "web~Kept", &state.Generation{Account: dev}) }, []string{dev}},
 		"already moved": {func(f fixture) {
 			f.save(f.store, "web", &state.Generation{Account: dev})
 			f.save(f.store.OfAccount(dev), "web", &state.Generation{Account: dev})
@@ -269,6 +270,36 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 			want = before // the second lock was never taken
 		}
 		if got := f.contents(); !maps.Equal(got, want) {
+			t.Fatalf("crash at call %d: the bucket has %v", crashAt, slices.Sorted(maps.Keys(got)))
+		}
+	}
+}
+
+// A nested stack with orphans keeps its state after its parent has gone.
+func TestANestedStackWithoutItsParentIsMovedToo(t *testing.T) {
+	errCrash := errors.New("the process died")
+	for crashAt, done := 1, false; !done; crashAt++ {
+		f := newFixture(t)
+		f.save(f.store, "web~Kept", &state.Generation{Account: dev})
+		f.check(f.store.KeepRetained(t.Context(), "web~Kept", region, nil))
+		f.check(f.Of(runlog.StateAddress{StackRef: web(dev)}).Confirm(t.Context(), false))
+		h := f.lock(web(own), "mover")
+		if occupant, err := f.Of(h.State()).Occupant(t.Context(), nil, nil, ""); occupant != dev || err != nil {
+			t.Fatalf("the occupant is %q: %v", occupant, err)
+		}
+		before, calls := f.contents(), 0
+		crashing := f.Through(func(objects objectstore.Store) objectstore.Store {
+			return intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
+				if calls++; calls > crashAt {
+					return errCrash
+				}
+				return do(objects)
+			})
+		})
+		h, err := stackstate.Mover{Bucket: crashing, Log: f.log}.MakeRoom(t.Context(), h, web(own), dev)
+		done = err == nil
+		f.check(stackstate.Mover{Bucket: f.Bucket, Log: f.log}.Finish(t.Context(), h))
+		if got := f.contents(); !maps.Equal(got, moved(before)) {
 			t.Fatalf("crash at call %d: the bucket has %v", crashAt, slices.Sorted(maps.Keys(got)))
 		}
 	}
