@@ -314,6 +314,33 @@ func TestAStackOfAnEarlierReleaseStaysUntilTheOwnAccountNeedsItsKey(t *testing.T
 	a.wantState(slices.Concat(prod, shared)...)
 }
 
+func TestTheOrphansOfANestedStackFollowTheirAccount(t *testing.T) {
+	a := newAccounts(t)
+	deploy := func(account string, fails bool) runlog.Header {
+		resources := object{"Inner": nestedIn("inner", object{"Value": account})}
+		if fails {
+			resources["First"] = with(holding("taken"), "DependsOn", "Inner")
+			resources["Second"] = resource("AWS::SSM::Parameter", object{"Name": ref("First"), "Type": "String", "Value": "x"})
+		}
+		app := placedApp(t, placed{"web", account, usRegion, object{"Resources": resources}})
+		kept := holding(ref("Value"))
+		kept["DeletionPolicy"] = "Retain"
+		write(t, filepath.Join(app.Dir, "inner.template.json"), object{"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": kept}})
+		return submit(t, a.plane, readAssembly(t, app.Dir), run.Submission{Command: runlog.CommandDeploy})
+	}
+	a.plane.States().Account = "" // as release 0.2.0
+	deploy(devAccount, true)
+	a.plane.States().Account = ownAccount
+	a.wantState("web~Inner/us-east-1")
+
+	for _, account := range []string{ownAccount, devAccount} {
+		if h := deploy(account, false); h.Result != runlog.ResultSucceeded {
+			t.Fatal(story(t, a.plane, h))
+		}
+		a.wantValues(account, usRegion, account) // dev has taken its orphan back
+	}
+}
+
 func TestBothStacksOfAKeyAreDeployedTogether(t *testing.T) {
 	for name, dependent := range map[string]int{"independent": -1, "own after dev": 0, "dev after own": 1} {
 		t.Run(name, func(t *testing.T) {
