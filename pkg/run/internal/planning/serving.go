@@ -31,6 +31,19 @@ func (c *comparison) spareServing(ctx context.Context) {
 	ops := file.Plan.Operations
 	cleanup := slices.DeleteFunc(slices.Clone(ops), func(op plan.Operation) bool { return !isCleanup(op) || op.Action != plan.ActionDelete })
 	earlier := c.postponedEarlier(cleanup)
+	held := c.awaitUsers(ops, cleanup, earlier)
+	for _, user := range names.Sorted(earlier) {
+		if why := c.stillUses(ctx, user, earlier[user]); why != "" {
+			held[user] = append(held[user], earlier[user]...)
+			c.warnPostponed(user, earlier[user], why)
+		}
+	}
+	file.postpone(held)
+}
+
+// awaitUsers marks the operations that are awaited in full, and takes the resources that they update out of earlier. It returns the deletes
+// that the other operations hold up, by logical ID.
+func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[string][]plan.Operation) map[string][]plan.Operation {
 	held := map[string][]plan.Operation{}
 	for i, op := range ops {
 		if op.Phase != plan.PhaseForward || op.Action == plan.ActionRecord || op.Action == plan.ActionDelete {
@@ -52,13 +65,7 @@ func (c *comparison) spareServing(ctx context.Context) {
 			}
 		}
 	}
-	for _, user := range names.Sorted(earlier) {
-		if why := c.stillUses(ctx, user, earlier[user]); why != "" {
-			held[user] = append(held[user], earlier[user]...)
-			c.warnPostponed(user, earlier[user], why)
-		}
-	}
-	file.postpone(held)
+	return held
 }
 
 // handlerWaits reports whether an operation goes through Cloud Control, whose handlers wait as CloudFormation does.

@@ -56,7 +56,7 @@ func Deletes(rec *state.Record, user string, ops []plan.Operation) []plan.Operat
 	var deletes []plan.Operation
 	for _, op := range ops {
 		r := rec.Resources[op.LogicalID]
-		attached := r != nil && grantsAccess(r.ResourceType) && slices.ContainsFunc(r.Dependencies, func(id string) bool { return used[id] })
+		attached := r != nil && isGrant(r.ResourceType) && slices.ContainsFunc(r.Dependencies, func(id string) bool { return used[id] })
 		if op.Action == plan.ActionDelete && (used[op.LogicalID] || attached) {
 			deletes = append(deletes, op)
 		}
@@ -74,7 +74,7 @@ func GrantFirst(p *plan.Plan) {
 			continue
 		}
 		for policy := range ops {
-			if ops[policy].Action != plan.ActionCreate || !grantsAccess(ops[policy].Type) || !slices.Contains(ops[policy].DependsOn, ops[user].ID) {
+			if ops[policy].Action != plan.ActionCreate || !isGrant(ops[policy].Type) || !slices.Contains(ops[policy].DependsOn, ops[user].ID) {
 				continue
 			}
 			wasUser, wasPolicy := ops[user].DependsOn, ops[policy].DependsOn
@@ -87,7 +87,7 @@ func GrantFirst(p *plan.Plan) {
 	}
 }
 
-func grantsAccess(typeName string) bool {
+func isGrant(typeName string) bool {
 	return !strings.HasSuffix(typeName, "ScalingPolicy") &&
 		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
 }

@@ -118,7 +118,7 @@ func changed(op runlog.Op) bool {
 	return op.Status == runlog.OpSucceeded && op.Reason != ledger.ReasonUnchanged && op.Action != string(plan.ActionRecord)
 }
 
-// grantsAccess: resources of the type decide what a role or a service may do.
+// grantsAccess reports whether resources of a type decide what a role or a service may do.
 func grantsAccess(typeName string) bool {
 	switch pace.Service(typeName) {
 	case "IAM", "KMS":
