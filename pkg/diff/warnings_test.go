@@ -23,6 +23,20 @@ func TestThePlanWarnsOfWhatAnUpdateDoesNotShow(t *testing.T) {
 			"a nested setting", "KinesisFirehose::DeliveryStream", `"ExtendedS3DestinationConfiguration":{"BucketARN":"b","Prefix":"p"}`,
 			`"ExtendedS3DestinationConfiguration":{"BucketARN":"b"}`, "R keeps its current ExtendedS3DestinationConfiguration.Prefix",
 		},
+		{
+			"an attribute", "ElasticLoadBalancingV2::LoadBalancer",
+			`"LoadBalancerAttributes":[{"Key":"idle_timeout.timeout_seconds","Value":"300"},{"Key":"access_logs.s3.prefix","Value":"p"},{"Key":"waf.fail_open.enabled","Value":"true"}]`,
+			`"LoadBalancerAttributes":[{"Key":"waf.fail_open.enabled","Value":"true"}]`, "R resets LoadBalancerAttributes.idle_timeout.timeout_seconds to 60",
+		},
+		{
+			"a setting in a list entry that moves", "ApiGateway::Stage",
+			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"GET","LoggingLevel":"INFO"},{"HttpMethod":"PUT","LoggingLevel":"INFO"}]`,
+			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"PUT"}]`, "R resets MethodSettings.1.LoggingLevel to OFF",
+		},
+		{
+			"a setting in a map", "ApiGateway::UsagePlan", `"ApiStages":[{"Stage":"s","Throttle":{"/a/GET":{"BurstLimit":1,"RateLimit":2}}}]`,
+			`"ApiStages":[{"Stage":"s","Throttle":{"/a/GET":{"RateLimit":2}}}]`, "R keeps its current ApiStages.0.Throttle./a/GET.BurstLimit",
+		},
 		{"a parameter", "RDS::DBParameterGroup", `"Parameters":{"a":"1"}`, `"Parameters":{"a":"2"}`, "static parameters of R take effect only after a reboot"},
 		{"the tags of a parameter group", "RDS::DBParameterGroup", `"Parameters":{"a":"1"}`, `"Parameters":{"a":"1"},"Tags":[{"Key":"k","Value":"v"}]`, ""},
 		{"elastic throughput", "EFS::FileSystem", `"ThroughputMode":"elastic"`, ``, "R keeps its current ThroughputMode"},

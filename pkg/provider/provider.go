@@ -61,7 +61,8 @@ type Request struct {
 	// Undoing: the operation is part of a rollback. What AWS can't take back, such as a size that has grown, stays then.
 	Undoing bool
 	// Former is set in the rollback of an update that added properties. It has their live values from before that update, and nil
-	// for one that was unset. A property that was not read is absent.
+	// for one that was unset. A property that was not read is absent. A kept setting inside a property has its path as the key, with
+	// dots, and the RestoredAttribute of the type has its name.
 	Former map[string]any
 	// Wait says how far a create or an update is followed before it is done.
 	Wait WaitMode

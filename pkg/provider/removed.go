@@ -1,8 +1,11 @@
 package provider
 
 import (
+	"iter"
 	"maps"
+	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
@@ -36,32 +39,102 @@ func RemovedSettings(typeName string, route Route, old, desired map[string]any) 
 			continue
 		}
 		for _, path := range slices.AppendSeq(strings.Fields(rule.Kept), maps.Keys(rule.Resets)) {
-			was := removedAt(old, desired, path)
-			if was == nil {
+			if words, _ := rule.Resets[path].(evidence.Described); words == evidence.AttributeDefaults {
+				maps.Insert(found, removedAttributes(typeName, path, old, desired))
 				continue
 			}
-			setting := RemovedSetting{Path: path, Old: was}
-			if !KeptWhenRemoved(typeName, path, was) {
-				setting.Value = rule.Resets[path]
+			for at, was := range removedAt(old, desired, path) {
+				setting := RemovedSetting{Path: at, Old: was}
+				if !KeptWhenRemoved(typeName, path, was) {
+					setting.Value = rule.Resets[path]
+				}
+				found[at] = setting
 			}
-			found[path] = setting
 		}
 	}
 	return slices.SortedFunc(maps.Values(found), func(a, b RemovedSetting) int { return strings.Compare(a.Path, b.Path) })
 }
 
-// removedAt returns the old value at a dotted path if the object around it is still there and no longer has it.
-func removedAt(old, desired map[string]any, path string) any {
-	name, rest, nested := strings.Cut(path, ".")
-	if !nested {
-		if desired[name] != nil {
-			return nil
+// removedAttributes yields the entries that are removed from a list of load balancing attributes.
+func removedAttributes(typeName, property string, old, desired map[string]any) iter.Seq2[string, RemovedSetting] {
+	return func(yield func(string, RemovedSetting) bool) {
+		remaining, known := desired[property].([]any)
+		if !known && desired[property] != nil {
+			return
 		}
-		return old[name]
+		had, _ := old[property].([]any)
+		for _, entry := range had {
+			attribute, _ := entry.(map[string]any)
+			key, _ := attribute["Key"].(string)
+			if key == "" || sameEntry(remaining, attribute) != nil {
+				continue
+			}
+			setting := RemovedSetting{Path: property + "." + key, Old: attribute["Value"]}
+			if value := evidence.AttributeDefault(typeName, desired, key); value != "" {
+				setting.Value = value
+			} else if property != "TargetGroupAttributes" {
+				continue // It is a text, and is cleared. A target group rejects an empty value, and keeps the old one.
+			}
+			if !yield(setting.Path, setting) {
+				return
+			}
+		}
 	}
-	was, _ := old[name].(map[string]any)
-	if is, ok := desired[name].(map[string]any); ok {
-		return removedAt(was, is, rest)
+}
+
+// removedAt returns the old values at a dotted path whose surrounding object is still there and no longer has them. The keys are
+// their paths, with an index or a key in the place of each *.
+func removedAt(old, desired any, path string) map[string]any {
+	name, rest, nested := strings.Cut(path, ".")
+	found := map[string]any{}
+	descend := func(step string, was, is any) {
+		for at, value := range removedAt(was, is, rest) {
+			found[step+"."+at] = value
+		}
+	}
+	if list, ok := old.([]any); ok && name == "*" {
+		remaining, _ := desired.([]any)
+		for i, entry := range list {
+			was, _ := entry.(map[string]any)
+			descend(strconv.Itoa(i), was, sameEntry(remaining, was))
+		}
+		return found
+	}
+	was, _ := old.(map[string]any)
+	is, ok := desired.(map[string]any)
+	switch {
+	case !ok:
+	case name == "*":
+		for key := range was {
+			descend(key, was[key], is[key])
+		}
+	case nested:
+		descend(name, was[name], is[name])
+	case was[name] != nil && is[name] == nil:
+		found[name] = was[name]
+	}
+	return found
+}
+
+// entryKeys are the members that identify an entry, in all the lists that package evidence has paths into.
+var entryKeys = []string{"ApiId", "HttpMethod", "Key", "ResourcePath", "Stage"}
+
+// sameEntry returns the entry of a list that is about the same thing as another entry, or nil.
+func sameEntry(list []any, entry map[string]any) any {
+	for _, candidate := range list {
+		other, ok := candidate.(map[string]any)
+		if ok && !slices.ContainsFunc(entryKeys, func(key string) bool { return !reflect.DeepEqual(other[key], entry[key]) }) {
+			return other
+		}
 	}
 	return nil
+}
+
+// RestoredAttribute returns the attribute that the rollback of an update sets back, or "". Resources that use the attribute are rolled
+// back to its former value, so the next deploy would otherwise update them.
+func RestoredAttribute(typeName string) string {
+	if typeName == "AWS::EC2::LaunchTemplate" {
+		return "LatestVersionNumber"
+	}
+	return ""
 }

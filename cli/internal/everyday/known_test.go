@@ -12,8 +12,7 @@ import (
 type knownFailure struct {
 	// says is in the error of each step that fails.
 	says string
-	// gap shows with plain SDK calls that the emulator is at fault. It returns an error that says the same. Without one, the fault is
-	// Slipway's.
+	// gap shows with plain SDK calls that the emulator is at fault. It returns an error that says the same.
 	gap func(a *account) error
 }
 
@@ -25,9 +24,6 @@ var known = map[string]knownFailure{
 			TemplateBody: new(`{"Transform": "AWS::Serverless-2016-10-31", "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`),
 		}))
 	}},
-	// A rollback creates a third version of the launch template, and sets the group back to the first. The next deploy of the same
-	// template moves the group to the third.
-	"auto-scaling-group": {says: "a deploy without a change calls [autoscaling UpdateAutoScalingGroup]"},
 }
 
 // explain fails the test unless the error of a step is a known one.
@@ -35,9 +31,6 @@ func (l *life) explain(step string, err error) {
 	k, ok := known[l.name]
 	if !ok || !strings.Contains(err.Error(), k.says) {
 		l.t.Errorf("%s: %v", step, err)
-		return
-	}
-	if k.gap == nil {
 		return
 	}
 	if plain := k.gap(l.account); plain == nil || !strings.Contains(plain.Error(), k.says) {

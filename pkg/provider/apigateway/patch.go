@@ -44,7 +44,7 @@ func (f field) place() string {
 type fields []field
 
 // scalars adds members of an object under a group's path. Each word is "Property", "Property:path" where the path is not the name in
-// lower camel case, and may end in "=default".
+// lower camel case, and may end in "=default". With "=kept" the value stays when it is removed from the template.
 func (fs *fields) scalars(group string, object any, words string) {
 	for word := range strings.FieldsSeq(words) {
 		word, standard, _ := strings.Cut(word, "=")
@@ -110,6 +110,7 @@ func patch(before, desired, live fields) (operations []any) {
 		case f.group != "" && wanted[f.group] == nil:
 			operations = append(operations, doc{"op": "remove", "path": f.group})
 			delete(there, f.group)
+		case f.standard == "kept":
 		case f.manner == scalar || f.manner == limit:
 			operations = append(operations, doc{"op": "replace", "path": f.path, "value": f.standard})
 		case f.manner == member:

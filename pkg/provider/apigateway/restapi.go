@@ -72,8 +72,8 @@ func mediaTypes(p doc) (list []string) {
 
 func apiFields(p doc) (fs fields) {
 	fs.scalars("", p, "Name Description ApiKeySourceType:apiKeySource=HEADER DisableExecuteApiEndpoint=false MinimumCompressionSize Policy "+
-		"SecurityPolicy=TLS_1_0 EndpointAccessMode EndpointConfiguration/Types/0:endpointConfiguration/types/0=EDGE "+
-		"EndpointConfiguration/IpAddressType:endpointConfiguration/ipAddressType=ipv4")
+		"SecurityPolicy=TLS_1_0 EndpointAccessMode EndpointConfiguration/Types/0:endpointConfiguration/types/0=kept "+
+		"EndpointConfiguration/IpAddressType:endpointConfiguration/ipAddressType=kept")
 	fs.members("/endpointConfiguration/vpcEndpointIds", jsonapi.At(p, "EndpointConfiguration/VpcEndpointIds"))
 	for _, name := range mediaTypes(p) {
 		fs = append(fs, field{manner: entry, path: "/binaryMediaTypes/" + escaped(name), value: name})

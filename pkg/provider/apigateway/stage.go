@@ -51,7 +51,7 @@ func stage() mapped.Kind {
 func stageFields(p doc) (fs fields) {
 	fs.scalars("", p, "CacheClusterEnabled=false CacheClusterSize=0.5 DeploymentId Description DocumentationVersion TracingEnabled=false")
 	fs.entries(variable, "", "/variables", mapped.Object(p, "Variables"))
-	fs.scalars("/canarySettings", p["CanarySetting"], "DeploymentId PercentTraffic=0 UseStageCache=false")
+	fs.scalars("/canarySettings", p["CanarySetting"], "DeploymentId PercentTraffic=kept UseStageCache=kept")
 	fs.entries(variable, "/canarySettings", "/stageVariableOverrides", mapped.Object(p, "CanarySetting/StageVariableOverrides"))
 	return fs
 }

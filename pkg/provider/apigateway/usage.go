@@ -64,8 +64,8 @@ func usagePlan() mapped.Kind {
 func stageOf(s any) string { return mapped.Text(s, "ApiId") + ":" + mapped.Text(s, "Stage") }
 
 func planFields(p doc) (fs fields) {
-	fs.limits("/quota", p["Quota"], "Limit Offset=0 Period")
-	fs.limits("/throttle", p["Throttle"], "BurstLimit=0 RateLimit=0")
+	fs.limits("/quota", p["Quota"], "Limit Offset=kept Period")
+	fs.limits("/throttle", p["Throttle"], "BurstLimit=kept RateLimit=kept")
 	fs.scalars("", p, "Description UsagePlanName:name")
 	for _, s := range mapped.List(p, "ApiStages") {
 		fs.members("/apiStages", stageOf(s))
@@ -76,7 +76,7 @@ func planFields(p doc) (fs fields) {
 			if !strings.HasPrefix(name, "//") {
 				path = strings.TrimPrefix(name, "/")
 			}
-			fs.limits("/apiStages/"+stageOf(s)+"/throttle/"+path, methods[name], "BurstLimit=0 RateLimit=0")
+			fs.limits("/apiStages/"+stageOf(s)+"/throttle/"+path, methods[name], "BurstLimit=kept RateLimit=kept")
 		}
 	}
 	return fs

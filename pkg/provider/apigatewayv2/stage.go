@@ -10,12 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// routeDefaults are what the settings of routes are where nobody has set them. The rates are those of an account.
-// https://docs.aws.amazon.com/apigateway/latest/developerguide/limits.html
-var routeDefaults = map[string]any{
-	"DataTraceEnabled": false, "DetailedMetricsEnabled": false, "LoggingLevel": "OFF", "ThrottlingBurstLimit": 5000, "ThrottlingRateLimit": 10000,
-}
-
 var stageProperties = []string{"AutoDeploy", "ClientCertificateId", "DefaultRouteSettings", "DeploymentId", "Description", "StageVariables"}
 
 // stage's id is its name.
@@ -66,9 +60,6 @@ func putStage(ctx context.Context, c *call) error {
 	in := apigatewayv2.UpdateStageInput{ApiId: apiID(c), StageName: partID(c)}
 	properties := changed(c, stageProperties)
 	delete(properties, "StageVariables")
-	if c.Changed("DefaultRouteSettings") {
-		properties["DefaultRouteSettings"] = routeSettings(c.Previous["DefaultRouteSettings"], c.Properties["DefaultRouteSettings"])
-	}
 	if err := direct.Into(properties, &in, nil); err != nil {
 		return err
 	}
@@ -77,18 +68,6 @@ func putStage(ctx context.Context, c *call) error {
 	}
 	_, err := c.Client.UpdateStage(ctx, &in)
 	return err
-}
-
-// routeSettings are settings with the default of those that are gone.
-func routeSettings(before, after any) map[string]any {
-	out := map[string]any{}
-	for _, name := range keys(before, after) {
-		out[name] = routeDefaults[name]
-	}
-	if is, ok := after.(map[string]any); ok {
-		maps.Copy(out, is)
-	}
-	return out
 }
 
 func putAccessLog(ctx context.Context, c *call) error {
@@ -117,13 +96,8 @@ func putRouteSettings(ctx context.Context, c *call) error {
 	if !c.Has("RouteSettings") {
 		return nil
 	}
-	before, _ := c.Previous["RouteSettings"].(map[string]any)
-	settings := map[string]any{}
-	for key, after := range c.Properties["RouteSettings"].(map[string]any) {
-		settings[key] = routeSettings(before[key], after)
-	}
 	in := apigatewayv2.UpdateStageInput{ApiId: apiID(c), StageName: partID(c)}
-	if err := direct.Into(map[string]any{"RouteSettings": settings}, &in, nil); err != nil {
+	if err := direct.Into(c.Properties, &in, nil, "RouteSettings"); err != nil {
 		return err
 	}
 	_, err := c.Client.UpdateStage(ctx, &in)

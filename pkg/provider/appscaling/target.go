@@ -23,11 +23,6 @@ func target() mapped.Kind {
 			return key
 		},
 		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
-			if c.Changed("SuspendedState") {
-				in["SuspendedState"] = direct.Filled(in["SuspendedState"], mapped.Doc{
-					"DynamicScalingInSuspended": false, "DynamicScalingOutSuspended": false, "ScheduledScalingSuspended": false,
-				})
-			}
 			if in["Tags"] != nil {
 				in["Tags"] = jsonapi.Tags(direct.TagsOf(in["Tags"]))
 			}

@@ -97,22 +97,7 @@ func putSettings(ctx context.Context, c *call, _ *types.AutoScalingGroup) error 
 	if c.Previous["ServiceLinkedRoleARN"] != nil && !c.Has("ServiceLinkedRoleARN") {
 		values["ServiceLinkedRoleARN"] = "arn:" + direct.Partition(c.Region) + ":iam::" + c.Account + ":role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling"
 	}
-	return update(ctx, c, subnetsJoined(direct.Rewrite(values, "MixedInstancesPolicy", func(v any) any { return mixture(c, v) })))
-}
-
-// mixture is a MixedInstancesPolicy with the defaults of the shares and prices that it no longer gives: the service keeps what it is not sent.
-// https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_InstancesDistribution.html
-func mixture(c *call, given any) map[string]any {
-	const member = "InstancesDistribution"
-	reset := map[string]any{"OnDemandBaseCapacity": 0, "OnDemandPercentageAboveBaseCapacity": 100, "SpotAllocationStrategy": "lowest-price", "SpotMaxPrice": ""}
-	maps.DeleteFunc(reset, func(name string, _ any) bool {
-		return direct.Dig(c.Previous["MixedInstancesPolicy"], member+"/"+name) == nil
-	})
-	policy := direct.Filled(given, nil)
-	if len(reset) > 0 {
-		policy[member] = direct.Filled(policy[member], reset)
-	}
-	return policy
+	return update(ctx, c, subnetsJoined(values))
 }
 
 func update(ctx context.Context, c *call, values map[string]any) error {

@@ -115,7 +115,8 @@ Database keeps its current DeletionProtection, MultiAZ
 ´´´
 
 To change a setting that is kept, state the value that you want. An automatic rollback restores the value from before the failed update.
-Fields inside a property that stays in the template are listed only where the table names them. A file system's ´ThroughputMode´ is reset
+Fields inside a property that stays in the template are listed only where the table names them; ´*´ is each entry of a list or map.
+A removed entry of a load balancer's attributes counts as a removed setting. A file system's ´ThroughputMode´ is reset
 if it was ´provisioned´, and kept otherwise. The source "cdkd's provider" means that cdkd does the same on AWS, but has not compared the
 result with CloudFormation's.
 

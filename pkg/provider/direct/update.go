@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -12,7 +13,7 @@ import (
 func (m *machine[C]) checkUpdate(c *Call[C]) error {
 	for _, name := range changed(c) {
 		if !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool { return slices.Contains(f.Properties, name) }) {
-			code := "NotUpdatable"
+			code := "NotUpdatable" // Both codes hand the update over. Which type gets which is part of the released events.
 			if provider.SharesID(c.Type) {
 				code = provider.CodeHandOver
 			}
@@ -50,6 +51,13 @@ func (m *machine[C]) effective(req provider.Request) provider.Request {
 			req.Properties[name] = former
 		case kept && !read:
 			delete(req.Previous, name)
+		}
+	}
+	for path, former := range req.Former {
+		if cut := strings.LastIndexByte(path, '.'); cut > 0 {
+			req.Properties = Rewrite(req.Properties, strings.ReplaceAll(path[:cut], ".", "/"), func(object any) any {
+				return Filled(object, map[string]any{path[cut+1:]: former})
+			})
 		}
 	}
 	return req

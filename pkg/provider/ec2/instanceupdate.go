@@ -41,8 +41,10 @@ func instanceFacets() []direct.Facet[*ec2.Client] {
 			return direct.Err(c.Client.UnmonitorInstances(ctx, &ec2.UnmonitorInstancesInput{InstanceIds: []string{c.PhysicalID}}))
 		}},
 		{Properties: []string{"MetadataOptions"}, Created: true, Put: func(ctx context.Context, c *call) error {
-			// Whether tokens are required has no default but the image's and the account's: it stays.
-			options := direct.Filled(c.Properties["MetadataOptions"], map[string]any{"HttpEndpoint": "enabled", "HttpProtocolIpv6": "disabled", "InstanceMetadataTags": "disabled"})
+			options := direct.Filled(c.Properties["MetadataOptions"], nil)
+			if len(options) == 0 {
+				return nil
+			}
 			return direct.Err(direct.Submit(ctx, c.Client.ModifyInstanceMetadataOptions, &ec2.ModifyInstanceMetadataOptionsInput{InstanceId: &c.PhysicalID}, options, nil))
 		}},
 		tags(),

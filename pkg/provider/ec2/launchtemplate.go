@@ -44,10 +44,13 @@ func launchTemplate() direct.Kind[*ec2.Client] {
 			{Properties: versioned, Created: true, Put: func(ctx context.Context, c *call) error {
 				in := ec2.CreateLaunchTemplateVersionInput{LaunchTemplateId: &c.PhysicalID, ClientToken: new(c.Mark())}
 				out, err := direct.Submit(ctx, c.Client.CreateLaunchTemplateVersion, &in, c.Given(versioned...), nil)
-				if err == nil {
-					c.Note("version", fmt.Sprint(aws.ToInt64(out.LaunchTemplateVersion.VersionNumber))) // a read may not know of it yet
+				if err != nil {
+					return err
 				}
-				return err
+				// A read may not know of the new version yet. In a rollback it serves only the users of $Latest: the others return to the
+				// version from before the failed update, which has the same data.
+				c.Note("version", cmp.Or(direct.Text(c.Former["LatestVersionNumber"]), fmt.Sprint(aws.ToInt64(out.LaunchTemplateVersion.VersionNumber))))
+				return nil
 			}},
 			{Properties: []string{"TagSpecifications"}, Created: true, Put: func(ctx context.Context, c *call) error { return tags().Put(ctx, specified(c)) }},
 		},

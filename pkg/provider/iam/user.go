@@ -65,7 +65,7 @@ func putLogin(ctx context.Context, c *call) error {
 	if !c.Has("LoginProfile") {
 		return gone(direct.Err(c.Client.DeleteLoginProfile(ctx, &iam.DeleteLoginProfileInput{UserName: &c.PhysicalID})))
 	}
-	login := direct.Filled(c.Properties["LoginProfile"], map[string]any{"UserName": c.PhysicalID, "PasswordResetRequired": false})
+	login := direct.Filled(c.Properties["LoginProfile"], map[string]any{"UserName": c.PhysicalID})
 	_, err := direct.Submit(ctx, c.Client.CreateLoginProfile, new(iam.CreateLoginProfileInput), login, nil)
 	if !errorKinds.IsKind(err, provider.KindAlreadyExists) {
 		return err

@@ -65,7 +65,7 @@ func TestADistributionWithoutAWordOnIPv6(t *testing.T) {
 	}
 }
 
-func TestHowAGroupOfInstancesGoesAndLosesItsSpotShare(t *testing.T) {
+func TestHowAGroupOfInstancesGoes(t *testing.T) {
 	const typeName = "AWS::AutoScaling::AutoScalingGroup"
 	group := func(content string) exchange {
 		return exchange{"Describe", "", "<AutoScalingGroups><member><MaxSize>1</MaxSize>" + content + "</member></AutoScalingGroups>"}
@@ -80,9 +80,6 @@ func TestHowAGroupOfInstancesGoesAndLosesItsSpotShare(t *testing.T) {
 	converse(t, req, "", group(retains+"<Instances><member><LifecycleState>Terminating:Retained</LifecycleState></member></Instances>"), plain, none)
 	converse(t, req, "", group("<DeletionProtection>prevent-force-deletion</DeletionProtection>"), plain, none)
 	converse(t, req, "is protected", group("<DeletionProtection>prevent-all-deletion</DeletionProtection>"))
-
-	converse(t, updating(typeName, "g", `{"MixedInstancesPolicy": {"InstancesDistribution": {"OnDemandPercentageAboveBaseCapacity": 0}}}`, `{"MixedInstancesPolicy": {}}`), "",
-		group(""), exchange{"Update", "AboveBaseCapacity=100 !Spot", ""}, group(""), group(""))
 }
 
 // after-allow-traffic-hook-failure-without-auto-rollback-leaves-alias-at-target

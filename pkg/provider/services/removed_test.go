@@ -27,3 +27,14 @@ func TestRemovedSettingsAreNotReset(t *testing.T) {
 		},
 	)
 }
+
+func TestASettingInsideAPropertyIsKeptAndARollbackRestoresIt(t *testing.T) {
+	group := exchange{"Describe", "", "<AutoScalingGroups><member><MaxSize>1</MaxSize></member></AutoScalingGroups>"}
+	req := updating("AWS::AutoScaling::AutoScalingGroup", "g",
+		`{"MixedInstancesPolicy": {"InstancesDistribution": {"OnDemandBaseCapacity": 1, "OnDemandPercentageAboveBaseCapacity": 0}}}`,
+		`{"MixedInstancesPolicy": {"InstancesDistribution": {"OnDemandBaseCapacity": 1}}}`)
+	converse(t, req, "", group, exchange{"Update", "OnDemandBaseCapacity=1 !AboveBaseCapacity", ""}, group, group)
+
+	req.Undoing, req.Former = true, map[string]any{"MixedInstancesPolicy.InstancesDistribution.OnDemandPercentageAboveBaseCapacity": 40}
+	converse(t, req, "", group, exchange{"Update", "AboveBaseCapacity=40", ""}, group, group)
+}

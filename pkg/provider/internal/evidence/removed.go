@@ -10,7 +10,8 @@ import (
 // simply removed: it is a grant, a rule, a tag, a variable, a list, a text or a reference, and the resource no longer has it.
 type Removal struct {
 	Source Source
-	// Kept are the settings that keep their values, with spaces between them. A nested one is a path with dots.
+	// Kept are the settings that keep their values, with spaces between them. A nested one is a path with dots, in which * is
+	// each entry of a list or map.
 	Kept string
 	// Resets has the value that each other setting gets.
 	Resets map[string]any
@@ -61,14 +62,22 @@ var removals = map[string][]Removal{
 		Resets: values{"ApiKeyRequired": false, "AuthorizationType": "NONE"},
 	}},
 	"AWS::ApiGateway::RequestValidator": {{Source: removal, Resets: values{"ValidateRequestBody": false, "ValidateRequestParameters": false}}},
-	"AWS::ApiGateway::RestApi":          {{Source: unknown, Kept: "ApiKeySourceType DisableExecuteApiEndpoint Name SecurityPolicy"}},
+	"AWS::ApiGateway::RestApi": {{Source: unknown, Kept: "ApiKeySourceType DisableExecuteApiEndpoint Name SecurityPolicy " +
+		"EndpointConfiguration " + under("EndpointConfiguration", "IpAddressType Types")}},
 	"AWS::ApiGateway::Stage": {
 		{
 			Source: Source{Peer, "a report about CloudFormation", "https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2231", true},
 			Kept:   "CacheClusterEnabled",
 		},
-		{Source: unknown, Kept: "CacheClusterSize TracingEnabled"},
+		{Source: unknown, Kept: "CacheClusterSize TracingEnabled " + under("CanarySetting", "PercentTraffic UseStageCache")},
+		// cdkd removes the entry and adds it again, which leaves the values of a new entry.
+		{Source: followed("apigateway"), Resets: values{
+			"MethodSettings.*.CacheDataEncrypted": false, "MethodSettings.*.CacheTtlInSeconds": 300, "MethodSettings.*.CachingEnabled": false,
+			"MethodSettings.*.DataTraceEnabled": false, "MethodSettings.*.LoggingLevel": "OFF", "MethodSettings.*.MetricsEnabled": false,
+			"MethodSettings.*.ThrottlingBurstLimit": Described("no limit of its own"), "MethodSettings.*.ThrottlingRateLimit": Described("no limit of its own"),
+		}},
 	},
+	"AWS::ApiGateway::UsagePlan": {{Source: unknown, Kept: "Quota.Offset " + under("Throttle ApiStages.*.Throttle.*", "BurstLimit RateLimit")}},
 	"AWS::ApiGatewayV2::Api": {
 		{Source: followed("apigatewayv2"), Kept: "RouteSelectionExpression", Resets: values{
 			"ApiKeySelectionExpression": "$request.header.x-api-key", "DisableExecuteApiEndpoint": false, "IpAddressType": "ipv4",
@@ -81,9 +90,13 @@ var removals = map[string][]Removal{
 		{Source: unknown, Kept: "ContentHandlingStrategy PassthroughBehavior TimeoutInMillis"},
 	},
 	"AWS::ApiGatewayV2::Route": {{Source: followed("apigatewayv2"), Resets: values{"ApiKeyRequired": false, "AuthorizationType": "NONE"}}},
-	"AWS::ApiGatewayV2::Stage": {{Source: followed("apigatewayv2"), Kept: "DefaultRouteSettings Description", Resets: values{"AutoDeploy": false}}},
+	"AWS::ApiGatewayV2::Stage": {{Source: followed("apigatewayv2"), Resets: values{"AutoDeploy": false},
+		Kept: "Description DefaultRouteSettings " +
+			under("DefaultRouteSettings", "DataTraceEnabled DetailedMetricsEnabled LoggingLevel ThrottlingBurstLimit ThrottlingRateLimit"),
+	}},
 
-	"AWS::ApplicationAutoScaling::ScalableTarget": {{Source: unknown, Kept: "SuspendedState"}},
+	"AWS::ApplicationAutoScaling::ScalableTarget": {{Source: unknown, Kept: "SuspendedState " +
+		under("SuspendedState", "DynamicScalingInSuspended DynamicScalingOutSuspended ScheduledScalingSuspended")}},
 
 	"AWS::AppSync::DataSource":            {{Source: followed("appsync"), Resets: values{"MetricsConfig": "DISABLED"}}},
 	"AWS::AppSync::FunctionConfiguration": {{Source: followed("appsync"), Resets: values{"MaxBatchSize": 0}}},
@@ -92,7 +105,9 @@ var removals = map[string][]Removal{
 	}}},
 	"AWS::AppSync::Resolver": {{Source: followed("appsync"), Resets: values{"Kind": "UNIT", "MaxBatchSize": 0, "MetricsConfig": "DISABLED"}}},
 
-	"AWS::AutoScaling::AutoScalingGroup": {{Source: followed("asg"), Kept: "ServiceLinkedRoleARN", Resets: values{
+	"AWS::AutoScaling::AutoScalingGroup": {{Source: unknown, Kept: "MixedInstancesPolicy.InstancesDistribution " + under("MixedInstancesPolicy.InstancesDistribution",
+		"OnDemandAllocationStrategy OnDemandBaseCapacity OnDemandPercentageAboveBaseCapacity SpotAllocationStrategy SpotInstancePools SpotMaxPrice"),
+	}, {Source: followed("asg"), Kept: "ServiceLinkedRoleARN", Resets: values{
 		"AvailabilityZoneDistribution": values{"CapacityDistributionStrategy": "balanced-best-effort"},
 		"InstanceMaintenancePolicy":    values{"MinHealthyPercentage": -1, "MaxHealthyPercentage": -1},
 
@@ -130,7 +145,8 @@ var removals = map[string][]Removal{
 	"AWS::EC2::EIP": {{Source: unknown, Kept: "Domain"}},
 	"AWS::EC2::Instance": {{
 		Source: unknown,
-		Kept:   "CreditSpecification DisableApiTermination EbsOptimized InstanceInitiatedShutdownBehavior MetadataOptions Monitoring SourceDestCheck",
+		Kept: "CreditSpecification DisableApiTermination EbsOptimized InstanceInitiatedShutdownBehavior MetadataOptions Monitoring SourceDestCheck " +
+			under("MetadataOptions", "HttpEndpoint HttpProtocolIpv6 HttpPutResponseHopLimit HttpTokens InstanceMetadataTags"),
 	}},
 	"AWS::EC2::Subnet": {
 		// EC2 can't take an IPv6 block from a subnet while these use it.
@@ -170,10 +186,12 @@ var removals = map[string][]Removal{
 
 	"AWS::ElasticLoadBalancingV2::Listener": {
 		{Source: compared("elbv2"), Kept: "SslPolicy"},
+		{Source: followed("elbv2"), Resets: values{"ListenerAttributes": AttributeDefaults}},
 		{Source: unknown, Kept: "AlpnPolicy MutualAuthentication"},
 	},
 	"AWS::ElasticLoadBalancingV2::LoadBalancer": {
 		{Source: followed("elbv2"), Kept: "EnablePrefixForIpv6SourceNat"},
+		{Source: followed("elbv2"), Resets: values{"LoadBalancerAttributes": AttributeDefaults}},
 		{Source: removal, Resets: values{"EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic": "on"}},
 		{Source: unknown, Kept: "IpAddressType"},
 	},
@@ -184,6 +202,7 @@ var removals = map[string][]Removal{
 				HealthyThresholdCount UnhealthyThresholdCount`,
 		},
 		{Source: unknown, Kept: "Matcher"},
+		{Source: followed("elbv2"), Resets: values{"TargetGroupAttributes": AttributeDefaults}},
 	},
 
 	"AWS::Events::Rule": {{Source: handler("events"), Resets: values{"State": "ENABLED"}}},
@@ -191,7 +210,7 @@ var removals = map[string][]Removal{
 	"AWS::IAM::AccessKey": {{Source: unknown, Kept: "Status"}},
 	"AWS::IAM::Group":     {{Source: unknown, Kept: "Path"}},
 	"AWS::IAM::Role":      {{Source: followed("iam-role"), Resets: values{"MaxSessionDuration": 3600}}},
-	"AWS::IAM::User":      {{Source: unknown, Kept: "Path"}},
+	"AWS::IAM::User":      {{Source: unknown, Kept: "LoginProfile.PasswordResetRequired Path"}},
 
 	"AWS::Kinesis::Stream": {
 		{Source: schemaDefault, Resets: values{"StreamModeDetails": values{"StreamMode": "PROVISIONED"}}},
@@ -236,7 +255,10 @@ var removals = map[string][]Removal{
 		Source: handler("rds"),
 		Kept: `AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection EnableIAMDatabaseAuthentication
 			MonitoringInterval NetworkType PerformanceInsightsEnabled PreferredBackupWindow PreferredMaintenanceWindow`,
-		Resets: values{"BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false, "ManageMasterUserPassword": false},
+		Resets: values{
+			"BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false, "ManageMasterUserPassword": false,
+			"ServerlessV2ScalingConfiguration.SecondsUntilAutoPause": 300,
+		},
 	}, {Source: removal, Resets: values{"DBClusterParameterGroupName": Described("the default parameter group")}}},
 	"AWS::RDS::DBInstance": {{
 		Source: handler("rds"),

@@ -1,0 +1,66 @@
+package evidence
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+)
+
+// AttributeDefaults is the result of a reset in a list of load balancing attributes. AttributeDefault has the value of each.
+const AttributeDefaults Described = "the attribute's documented default"
+
+// attributeDefaults has the defaults that are neither "false" for a switch nor empty for a text.
+// https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_LoadBalancerAttribute.html, and the pages of
+// TargetGroupAttribute and ListenerAttribute.
+var attributeDefaults = map[string]string{
+	"client_keep_alive.seconds":               "3600",
+	"dns_record.client_routing_policy":        "any_availability_zone",
+	"idle_timeout.timeout_seconds":            "60",
+	"routing.http.desync_mitigation_mode":     "defensive",
+	"routing.http.xff_header_processing.mode": "append",
+	"routing.http2.enabled":                   "true",
+	"secondary_ips.auto_assigned.per_subnet":  "0",
+
+	"deregistration_delay.timeout_seconds":        "300",
+	"load_balancing.algorithm.anomaly_mitigation": "off",
+	"load_balancing.algorithm.type":               "round_robin",
+	"slow_start.duration_seconds":                 "0",
+	"stickiness.app_cookie.duration_seconds":      "86400",
+	"stickiness.lb_cookie.duration_seconds":       "86400",
+	"target_failover.on_deregistration":           "no_rebalance",
+	"target_failover.on_unhealthy":                "no_rebalance",
+
+	"target_group_health.dns_failover.minimum_healthy_targets.count":                 "1",
+	"target_group_health.dns_failover.minimum_healthy_targets.percentage":            "off",
+	"target_group_health.unhealthy_state_routing.minimum_healthy_targets.count":      "1",
+	"target_group_health.unhealthy_state_routing.minimum_healthy_targets.percentage": "off",
+	"target_health_state.unhealthy.connection_termination.enabled":                   "true",
+	"target_health_state.unhealthy.draining_interval_seconds":                        "0",
+
+	"routing.http.response.server.enabled": "true",
+	"tcp.idle_timeout.seconds":             "350",
+}
+
+// AttributeDefault returns the value of an attribute that the template of a resource does not give, or "" if it has none.
+func AttributeDefault(typeName string, properties map[string]any, key string) string {
+	protocol, _ := properties["Protocol"].(string)
+	switch key {
+	case "load_balancing.cross_zone.enabled":
+		if strings.HasSuffix(typeName, "TargetGroup") {
+			return "use_load_balancer_configuration"
+		}
+		return strconv.FormatBool(properties["Type"] == nil || properties["Type"] == "application")
+	case "ipv6.deny_all_igw_traffic":
+		return strconv.FormatBool(properties["Scheme"] == "internal")
+	case "preserve_client_ip.enabled":
+		return strconv.FormatBool(properties["TargetType"] != "ip" || strings.Contains(protocol, "UDP"))
+	case "deregistration_delay.connection_termination.enabled":
+		return strconv.FormatBool(strings.Contains(protocol, "UDP"))
+	case "stickiness.type":
+		return cmp.Or(map[string]string{"HTTP": "lb_cookie", "HTTPS": "lb_cookie", "GENEVE": "source_ip_dest_ip_proto"}[protocol], "source_ip")
+	}
+	if strings.HasSuffix(key, ".enabled") {
+		return cmp.Or(attributeDefaults[key], "false")
+	}
+	return attributeDefaults[key]
+}
