@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/internal/diagnosis"
@@ -20,7 +18,7 @@ import (
 func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 	if !root.Cancelled() {
 		if root.Result != runlog.ResultSucceeded {
-			env.streams.Notice("To see the cause and what to do, run `slipway diagnose %s%s`", root.RunID, env.place)
+			env.streams.Notice("To see the cause and what to do, run `slipway diagnose %s`", root.RunID)
 		}
 		return
 	}
@@ -29,13 +27,13 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 		stacks = append(stacks, o.Header)
 	}
 	env.streams.Notice("Stopped: %s. The completed changes are saved, and nothing was rolled back.", root.Failure.Summary)
-	for _, way := range waysOn(root, stacks, env.home, env.place) {
+	for _, way := range waysOn(root, stacks, env.home) {
 		env.streams.Notice("%s", way)
 	}
 }
 
 // waysOn says how to go on from a cancelled run, and back where there is a way: a stack that was deployed to its end has no journal.
-func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home, place string) []string {
+func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []string {
 	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
 	// One command rolls back the stacks that need the same flags.
@@ -51,7 +49,7 @@ func waysOn(root runlog.Header, stacks []runlog.Header, home diagnosis.Home, pla
 		}
 	}
 	for _, flags := range slices.Sorted(maps.Keys(names)) {
-		ways = append(ways, "To roll back: `slipway rollback"+names[flags]+place+flags+"`")
+		ways = append(ways, "To roll back: `slipway rollback"+names[flags]+flags+"`")
 	}
 	if whole {
 		ways = append(ways, "To revert a stack that has SUCCEEDED, deploy its previous version.")
@@ -67,22 +65,6 @@ func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home diagnosis.Ho
 		home.PlaneRegion = cmp.Or(g.PlaneRegion, home.Region)
 	}
 	return home, err
-}
-
-// placeFlags are those of a command line that say where its runs are, each with a blank before it.
-func placeFlags(cmd *cobra.Command) (text string) {
-	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
-		switch f := cmd.Flags().Lookup(name); {
-		case f == nil || !f.Changed:
-		case f.NoOptDefVal != "" && f.Value.String() == f.NoOptDefVal:
-			text += " --" + name
-		default:
-			for _, value := range flagValues(f) {
-				text += " --" + name + "=" + forShell(value)
-			}
-		}
-	}
-	return text
 }
 
 var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

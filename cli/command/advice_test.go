@@ -56,13 +56,3 @@ func TestWhatIsSkippedSaysWhy(t *testing.T) {
 	_, errs := p.piped(exitFailed, "deploy --yes --concurrency 1 --app app")
 	errs.has("`slipway diagnose 2", "line/Behind (AWS::SQS::Queue): it depends on Twin, which failed", "line/Apart (AWS::SQS::Queue): the run had stopped: Twin failed")
 }
-
-func TestAdviceStaysWhereTheCommandWas(t *testing.T) {
-	root := newRoot(commandTree(func(string) string { return "" }))
-	if err := root.ParseFlags([]string{"--local", "--direct=false", "--local-dir", "it's $HOME", "-v"}); err != nil {
-		t.Fatal(err)
-	}
-	if got, want := placeFlags(root), ` --local --local-dir='it'\''s $HOME' --direct=false`; got != want {
-		t.Errorf("%s, want %s", got, want)
-	}
-}

@@ -217,6 +217,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 		}
 	}
 	g.Direct, g.StateBucket = true, in.bucket.Name
+	env.mode = env.mode.with("direct", " --direct") // the control plane does not know the runs that install it
 	return env.withPlane(ctx, &g, func(plane Plane) error {
 		assets := bootstrap.AssetBucket(account, in.region)
 		marked, err := bootstrap.MarkedBucket(ctx, plane.States().Objects, in.region)

@@ -50,8 +50,8 @@ type environment struct {
 	open    func(context.Context, globalFlags) (Plane, error)
 	// json: the command prints a document.
 	json bool
-	// place are the flags that a command which is advised needs to work where this one does.
-	place string
+	// mode are the flags that are added to suggested commands.
+	mode modeFlags
 	// scope narrows the stacks that the command is about.
 	scope scope
 	// home is where a command with the same flags looks for a stack. It is known once the plane is open.

@@ -35,7 +35,9 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
 			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet") // diff and synth have their own, which say more
-			env.place = placeFlags(cmd)
+			env.streams.WithoutApp = cmd.Name() == "bootstrap" || cmd.Name() == "rollback"
+			env.mode = modeFlagsOf(cmd)
+			env.streams.CompleteCommands = func(message string) string { return env.mode.complete(message) }
 			if err := global.choose(cmd.Flags()); err != nil {
 				return err
 			}

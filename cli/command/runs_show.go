@@ -62,7 +62,7 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 	}
 	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}, Next: nextStep(h)}
 	if h.Cancelled() {
-		doc.Next = strings.Join(waysOn(h, stacks, home, ""), "\n")
+		doc.Next = strings.Join(waysOn(h, stacks, home), "\n")
 	}
 	for _, s := range stacks {
 		// A list may lag, a header does not.

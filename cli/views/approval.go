@@ -147,7 +147,7 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 
 // Destructive prints one line for each destructive change, and for each stack that may have some and was not compared.
 func (s *Streams) Destructive(to Stream, r Risks) {
-	p := planPrinter{to: to, palette: to.palette(), width: to.Width()}
+	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), listsPermissions: s.listsPermissions()}
 	p.line(p.bold("Destructive changes"))
 	for _, c := range r.Destructive {
 		impact := "will be deleted"
@@ -191,13 +191,20 @@ func (p planPrinter) dataLoss(c diff.Change) string {
 	return p.red("(stateful: its data is deleted)")
 }
 
+func (s *Streams) listsPermissions() string {
+	if s.WithoutApp {
+		return "--verbose"
+	}
+	return s.hint("`slipway diff --security-only`")
+}
+
 // broadened prints the IAM and security group changes of a stack where details are wanted, and otherwise their number.
 func (p planPrinter) broadened(list []diff.Broadening) {
 	if len(list) == 0 {
 		return
 	}
 	if p.style != Detail && !p.verbose {
-		p.line("  " + p.yellow("!") + " " + plural(len(list), "new permission") + p.dim(": `slipway diff --security-only` lists them"))
+		p.line("  " + p.yellow("!") + " " + plural(len(list), "new permission") + p.dim(": "+p.listsPermissions+" lists them"))
 		return
 	}
 	p.line("  IAM and security group changes")

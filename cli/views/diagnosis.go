@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/diagnosis"
 )
 
-// causesShown is how many causes are told without --verbose: the first must stay on the screen.
+// causesShown is how many causes are shown without --verbose: the first must stay on the screen.
 const causesShown = 3
 
 // Diagnosis tells why a run has failed, the root cause first.
@@ -57,8 +57,8 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	if c.Attempts > 1 {
 		part("attempts", fmt.Sprint(c.Attempts))
 	}
-	part("why", c.Detail)
-	part("next", c.Advice)
+	part("why", s.hint(c.Detail))
+	part("next", s.hint(c.Advice))
 	for _, command := range c.Commands { // never broken: they are copied
 		fmt.Fprintln(s.Out, margin+p.cyan(Clean(command)))
 	}

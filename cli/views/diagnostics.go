@@ -29,7 +29,7 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 	if d.Severity == diag.Warning {
 		head = p.yellow("Warning: ")
 	}
-	summary := strings.TrimSpace(CleanLines(d.Summary))
+	summary := strings.TrimSpace(CleanLines(s.hint(d.Summary)))
 	first, rest, _ := strings.Cut(summary, "\n")
 	s.Err.say(head+p.bold(first), 2)
 	if rest != "" {
@@ -46,10 +46,10 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 			s.Err.say(indent(rest, "         "), 0)
 		}
 	}
-	part("why", d.Detail)
+	part("why", s.hint(d.Detail))
 	part("where", d.Where())
 	part("code", inApp(d.Origin))
-	part("next", d.Next)
+	part("next", s.hint(d.Next))
 }
 
 // inApp says where in the app something comes from: "Shop/Jobs/Resource, lib/shop.ts:12".
@@ -59,7 +59,7 @@ func inApp(o construct.Origin) string {
 
 // Notice prints one line of information on Err.
 func (s *Streams) Notice(format string, args ...any) {
-	s.Err.say(Clean(fmt.Sprintf(format, args...)), 2)
+	s.Err.say(Clean(s.hint(fmt.Sprintf(format, args...))), 2)
 }
 
 // Working tells a person who waits at a terminal what for. A log gets nothing: it is read afterwards.
@@ -69,7 +69,7 @@ func (s *Streams) Working(on string) {
 	}
 }
 
-// slow is how often a person who waits for one thing is told how long it has taken.
+// slow is how often Waiting prints the elapsed time.
 const slow = 10 * time.Second
 
 // Waiting is Working for what may take long: it tells the time every now and then, until the function that it returns is called.

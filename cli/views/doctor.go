@@ -28,7 +28,7 @@ func (s *Streams) Checks(checks []finding.Check) {
 	for _, c := range checks {
 		s.Out.say(strings.TrimRight(CleanLines(fmt.Sprintf("%-8s %s: %s", c.Verdict, c.Name, c.Detail)), "\n"), 9)
 		if c.Next != "" {
-			s.Out.say("         next: "+Clean(c.Next), 6)
+			s.Out.say("         next: "+Clean(s.hint(c.Next)), 6)
 		}
 	}
 }

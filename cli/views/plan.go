@@ -37,7 +37,7 @@ const namedUnchanged = 3
 
 // Plan prints plan views for people and returns what they add up to.
 func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) PlanCounts {
-	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose}
+	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose, listsPermissions: s.listsPermissions()}
 	shown := slices.DeleteFunc(slices.Clone(list), Unchanged)
 	if s.Verbose || len(list)-len(shown) <= namedUnchanged {
 		shown = list
@@ -66,6 +66,8 @@ type planPrinter struct {
 	width   int
 	style   PlanStyle
 	verbose bool
+	// listsPermissions names what shows the new permissions that a short plan only counts.
+	listsPermissions string
 }
 
 func (p planPrinter) line(s string) { p.to.say(s, tailHang) }

@@ -225,7 +225,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 		}
 	}
 	if d.Next != "" {
-		s.Out.say("\n"+CleanLines(d.Next), 2)
+		s.Out.say("\n"+CleanLines(s.hint(d.Next)), 2)
 	}
 }
 

@@ -69,8 +69,12 @@ type Streams struct {
 	Verbose bool
 	// Quiet leaves out progress: warnings, failures and results stay.
 	Quiet bool
-	// Told, when set, hears of every problem that is printed.
+	// Told, when set, is called with every problem that is printed.
 	Told func(diag.Diagnostic)
+	// CompleteCommands, when set, adds flags to the commands that a message suggests in backquotes.
+	CompleteCommands func(message string) string
+	// WithoutApp says that plans are not of the user's app, so `slipway diff` would not show them.
+	WithoutApp bool
 
 	// log is Err where nothing is drawn on it.
 	log *outlet
@@ -113,6 +117,14 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 // Filter has all that slipway says on Err go through a filter. What a program that it runs says there stays that program's own.
 func (s *Streams) Filter(through func(io.Writer) io.Writer) {
 	s.unfiltered, s.Err.Writer = s.Err.Writer, through(s.Err.Writer)
+}
+
+// hint returns a message with the commands that it suggests completed.
+func (s *Streams) hint(message string) string {
+	if s.CompleteCommands == nil {
+		return message
+	}
+	return s.CompleteCommands(message)
 }
 
 // isSet reads a switch from the environment the way CI systems set it: any value but "", "0" and "false".

@@ -152,6 +152,6 @@ func Conflict(stack, id string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Stack: stack, LogicalID: id,
 		Summary: "the state of " + id + " was changed by another tool during the run",
-		Next:    "Compare the resource with its state: slipway state show " + stack + ".",
+		Next:    "Compare the resource with its state: `slipway state show " + stack + "`.",
 	}
 }
