@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -22,7 +23,8 @@ deploy again to continue, or use "slipway rollback" to revert. The command retur
 "slipway runs watch" shows the result. To stop a rollout, use "slipway rollout cancel".
 
 RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run. Cancelling a deployment
-cancels the runs of all its stacks.`,
+cancels the runs of all its stacks. Cancelling a stack's run does not stop the other stacks of its deployment, so
+the output then has the command that does.`,
 		Example: `  slipway ` + name + ` 20261129T213124236Z-9d519276 --local
 
   # The current run of a stack
@@ -41,6 +43,10 @@ cancels the runs of all its stacks.`,
 					}}
 				case err != nil:
 					return err
+				}
+				if h.Root != "" && h.Root != h.RunID {
+					defer env.streams.Notice("This cancels only stack %s. The other stacks of its deployment go on, unless they depend on it. "+
+						"To cancel the whole deployment, run `slipway cancel %s`.", addrs.Title(h.Stack.Name), h.Root)
 				}
 				if asJSON {
 					return views.WriteJSON(env.streams.Out, views.CancelDocument{RunID: h.RunID, CancelledBy: by})
