@@ -81,7 +81,7 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 		if winner.h.Result != runlog.ResultSucceeded || winner.h.Counts.Created != 3 {
 			t.Errorf("round %d: the one that runs is %s with %+v: %s", round, winner.h.Result, winner.h.Counts, story(t, winner.plane, winner.h))
 		}
-		refusedByLock(t, loser.h, winner.name+"@host", "until 20")
+		refusedByLock(t, loser.h, winner.name+"@host", "`slipway cancel "+winner.h.RunID+"`")
 		if loser.h.Counts != (runlog.Counts{}) {
 			t.Errorf("round %d: the refused run counts %+v", round, loser.h.Counts)
 		}
@@ -121,8 +121,8 @@ func refusedByLock(t *testing.T, h runlog.Header, says ...string) {
 		t.Errorf("the run is %s %s with %+v, want it refused", h.Status, h.Result, h.Failure)
 		return
 	}
-	text := h.Failure.Summary + ": " + h.Failure.Detail
-	for _, want := range append(says, "is locked", "force-unlock") {
+	text := h.Failure.Summary + ": " + h.Failure.Detail + fmt.Sprintf(" %#v", h.Diagnostics)
+	for _, want := range append(says, "is locked") {
 		if !strings.Contains(text, want) {
 			t.Errorf("the refusal does not say %q: %s", want, text)
 		}
@@ -168,7 +168,7 @@ func TestTwoProcessesExcludeEachOther(t *testing.T) {
 	if h := winner.result.Header; h.Result != runlog.ResultSucceeded || h.Counts.Created != 3 {
 		t.Errorf("the one that runs is %s with %+v", h.Result, h.Counts)
 	}
-	refusedByLock(t, loser.result.Header, "child@host", "until 20")
+	refusedByLock(t, loser.result.Header, "child@host", "`slipway cancel ")
 	p := openPlane(t, Options{Dir: dir})
 	sound(t, p, asm, "after both")
 	unchanged(t, p, asm, "third process")
@@ -232,7 +232,7 @@ func TestALockOfAnotherToolRefusesExpiredOrNot(t *testing.T) {
 				etag := must(p.engine.Objects.Put(ctx, key, []byte(lock.body), objectstore.Condition{}))(t)
 				before := worldOf(t, p, "Shared")
 				h := submit(t, p, asm, run.Submission{Command: command})
-				refusedByLock(t, h, lock.says...)
+				refusedByLock(t, h, append(lock.says, "force-unlock")...)
 				if after := worldOf(t, p, "Shared"); len(after.Live) != len(before.Live) || (after.Record == nil) != (before.Record == nil) {
 					t.Errorf("a refused %s has changed something", command)
 				}

@@ -28,7 +28,7 @@ func (e *Engine) queue() queue { return queue{e} }
 
 // desk is where this engine takes the locks of stacks.
 func (e queue) desk() lock.Desk {
-	return lock.Desk{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, Settle: e.settlePredecessor}
+	return lock.Desk{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, Settle: e.settlePredecessor, Header: e.runs().Header}
 }
 
 // waitsForLock reports whether a run still waits for the lock of its stack.
@@ -126,7 +126,7 @@ func (e queue) awaitLock(ctx context.Context, h runlog.Header, req request.Reque
 	case err != nil || answer.Taken:
 		return nil, 0, err
 	case answer.Seconds == 0:
-		return lock.InTheWay(h.Stack.Name, answer), 0, nil
+		return e.desk().InTheWay(ctx, h.Stack.Name, answer), 0, nil
 	case answer.Held == nil && answer.Ahead == 0:
 		return nil, answer.Seconds, nil // a dead run is being settled
 	}

@@ -79,11 +79,14 @@ func TestALockExcludesEverybodyElse(t *testing.T) {
 	}
 	for _, want := range []string{
 		"stack App in eu-west-1", "me@host", "run run-1", "for deploy", "2026-11-29 21:00:00 UTC", "2026-11-29 21:30:00 UTC",
-		"29m0s left", "slipway force-unlock App",
+		"29m0s left", "cancel it in the mode",
 	} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("the message lacks %q: %v", want, err)
 		}
+	}
+	if strings.Contains(err.Error(), "force-unlock") {
+		t.Errorf("the message advises removing the lock of a Slipway run: %v", err)
 	}
 	// Another stack and another region are free.
 	for _, at := range [][2]string{{"App", "us-east-1"}, {"App2", "eu-west-1"}} {

@@ -29,6 +29,11 @@ func AsLocked(err error) *LockedError {
 // Expired reports whether the lock's time was over when it was read.
 func (e *LockedError) Expired() bool { return !e.Standing.Unreadable && e.Holder.Expired(e.Now) }
 
+// Summary says who holds the lock, for what and since when.
+func (e *LockedError) Summary() string {
+	return fmt.Sprintf("stack %s in %s is locked by %s since %s", Printable(e.Stack), Printable(e.Region), holder(e.Standing), stamp(e.Holder.Timestamp))
+}
+
 // Error says who holds the lock, for what, since when and until when, and what can be done.
 func (e *LockedError) Error() string {
 	stack, region := Printable(e.Stack), Printable(e.Region)
@@ -38,13 +43,17 @@ func (e *LockedError) Error() string {
 			stack, region, unlock)
 	}
 	until := time.UnixMilli(e.Holder.ExpiresAt)
-	what := fmt.Sprintf("stack %s in %s is locked by %s since %s", stack, region, holder(e.Standing), stamp(e.Holder.Timestamp))
+	what := e.Summary()
 	if e.Expired() {
 		return fmt.Sprintf("%s; the lock expired %s ago (%s), but its owner may still be working, since not every tool renews its locks: make sure that it is not, then run %s",
 			what, round(e.Now.Sub(until)), stamp(e.Holder.ExpiresAt), unlock)
 	}
-	return fmt.Sprintf("%s, until %s (%s left): wait for it, or, if its owner is dead, run %s",
-		what, stamp(e.Holder.ExpiresAt), round(until.Sub(e.Now)), unlock)
+	advice := "wait for it, or, if its owner is dead, run " + unlock
+	if _, ours := RunOfOwner(e.Holder.Owner); ours {
+		// Removing the lock would skip the recovery of that run, or let two runs change the stack.
+		advice = "wait for it, or cancel it in the mode or control plane that started it; if it has died, the next deploy there recovers it"
+	}
+	return fmt.Sprintf("%s, until %s (%s left): %s", what, stamp(e.Holder.ExpiresAt), round(until.Sub(e.Now)), advice)
 }
 
 // Who says who holds the lock, and for what.

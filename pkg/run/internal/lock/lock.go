@@ -40,6 +40,8 @@ type Desk struct {
 	// Settle ends the run that holds a lock if its execution has died. It reports whether the lock may be tried again, or for
 	// how many seconds the run can't be settled yet.
 	Settle func(ctx context.Context, standing state.StandingLock) (free bool, wait int, err error)
+	// Header reads a run from this engine's log.
+	Header func(ctx context.Context, runID string) (runlog.Header, error)
 }
 
 // Answer is what has come of a try.

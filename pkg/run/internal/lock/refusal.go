@@ -1,16 +1,22 @@
 package lock
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // InTheWay says why a run can't have the lock: who holds it, and how many came before.
-func InTheWay(stack string, no Answer) *diag.Diagnostic {
+func (desk Desk) InTheWay(ctx context.Context, stack string, no Answer) *diag.Diagnostic {
+	holder := desk.holdingRun(ctx, no.Held)
 	d := &diag.Diagnostic{Severity: diag.Error, Stack: stack, Summary: "stack " + stack + " is locked", Next: "Run the command again when the other run is done, or let it wait with --wait-for-lock 10m."}
 	switch {
+	case holder != "":
+		d.Detail = no.Held.Summary()
 	case no.Held != nil:
 		d.Detail = no.Held.Error()
 	case no.Ahead > 0:
@@ -24,7 +30,27 @@ func InTheWay(stack string, no Answer) *diag.Diagnostic {
 		d.Summary += ", and the time to wait is over"
 		d.Next = "Run the command again when the other run is done, or give it more time with --wait-for-lock."
 	}
+	if holder != "" {
+		d.Next += " To stop the run that has the lock, run `slipway cancel " + holder + "`."
+	}
 	return d
+}
+
+// holdingRun returns the run that holds a lock, or its deployment if it has one. The result is "" unless this engine knows that run. It
+// then recovers the run if it dies, so the lock never has to be removed by hand.
+func (desk Desk) holdingRun(ctx context.Context, held *state.LockedError) string {
+	if held == nil {
+		return ""
+	}
+	runID, ours := state.RunOfOwner(held.Holder.Owner)
+	if !ours {
+		return ""
+	}
+	h, err := desk.Header(ctx, runID)
+	if err != nil {
+		return "" // the lock's own message is true of any holder
+	}
+	return cmp.Or(h.Root, runID)
 }
 
 func others(n int) string {

@@ -1,9 +1,12 @@
 package lock
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -21,9 +24,38 @@ func TestWhyARunCannotHaveTheLock(t *testing.T) {
 		{"both", held, 2, false, "stack App is locked", "is locked by", "takes its place in the line"},
 		{"it has waited", held, 0, true, "stack App is locked, and the time to wait is over", "is locked by", "give it more time"},
 	} {
-		d := InTheWay("App", Answer{Held: c.held, Ahead: c.ahead, Late: c.waited})
+		d := Desk{}.InTheWay(t.Context(), "App", Answer{Held: c.held, Ahead: c.ahead, Late: c.waited})
 		if d.Summary != c.summary || !strings.Contains(d.Detail, c.detail) || !strings.Contains(d.Next, c.next) || strings.Contains(d.Detail, "waiting for its lock") != (c.ahead > 0) {
 			t.Errorf("%s: %+v", c.name, d)
+		}
+	}
+}
+
+func TestForceUnlockIsAdvisedOnlyWhereNothingElseReleasesTheLock(t *testing.T) {
+	desk := Desk{Header: func(_ context.Context, runID string) (runlog.Header, error) {
+		if runID != "known" {
+			return runlog.Header{}, runlog.ErrNotFound
+		}
+		return runlog.Header{RunID: runID, Root: "deployment"}, nil
+	}}
+	now := time.UnixMilli(1_000_000)
+	for _, c := range []struct {
+		name, owner string
+		left        time.Duration
+		advice      string
+	}{
+		{"a run of this engine", state.Owner("me", "known"), time.Minute, "`slipway cancel deployment`"},
+		{"a run of this engine that has not renewed its lock", state.Owner("me", "known"), -time.Minute, "`slipway cancel deployment`"},
+		{"a run of another control plane", state.Owner("me", "unknown"), time.Minute, "cancel it in the mode or control plane that started it"},
+		{"an expired run of another control plane", state.Owner("me", "unknown"), -time.Minute, "`slipway force-unlock App`"},
+		{"cdkd", "me@host:4711", time.Minute, "`slipway force-unlock App`"},
+	} {
+		info := state.LockInfo{Owner: c.owner, ExpiresAt: now.Add(c.left).UnixMilli()}
+		held := &state.LockedError{Holder: info, Standing: state.StandingLock{LockInfo: info}, Stack: "App", Now: now}
+		d := desk.InTheWay(t.Context(), "App", Answer{Held: held})
+		text := d.Detail + " " + d.Next
+		if !strings.Contains(text, c.advice) || strings.Contains(text, "force-unlock") != strings.Contains(c.advice, "force-unlock") {
+			t.Errorf("%s: %s\nwant only the advice %s", c.name, text, c.advice)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func (s *Session) take(ctx context.Context, ref runlog.StateAddress) error {
 		return nil
 	case answer.Seconds == 0 && s.age() >= limit:
 		answer.Late = limit > 0
-		return diag.Diagnostics{*lock.InTheWay(ref.Name, answer)}
+		return diag.Diagnostics{*s.runner.Desk.InTheWay(ctx, ref.Name, answer)}
 	case answer.Held != nil:
 		ev := events.OfRun(h, 0, runlog.WaitingForLock)
 		ev.Message = "the lock is held by " + answer.Held.Standing.Who()
