@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/addrs"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -127,6 +128,9 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return p.opLine(e, toneBad, "FAILED "+cmp.Or(e.Action, "publish")), true
 	case runlog.OpSkip, runlog.AssetSkipped:
 		p.end(e)
+		if plan.RoleOf(e.Subject()).Old { // the resource has a line for its replacement too
+			return p.opLine(e, toneQuiet, "skipped cleanup"), true
+		}
 		return p.opLine(e, toneQuiet, "skipped"), true
 	case runlog.OpRetain:
 		p.end(e)

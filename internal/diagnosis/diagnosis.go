@@ -219,13 +219,20 @@ func aftermath(r *chronicle.Run, stack string) string {
 	}
 	var skipped []string
 	var done, undos, undone int
+	// The cleanup after a replacement or a stack that has not succeeded is part of it, and is not counted again.
+	partOfUnfinished := map[string]bool{}
+	for _, op := range r.Ops {
+		if op.Status != chronicle.Succeeded && (op.Action == string(plan.ActionReplace) || r.Kind == runlog.KindDeployment) {
+			partOfUnfinished[op.ID+plan.OldSuffix] = true
+		}
+	}
 	for _, op := range r.Ops {
 		switch {
 		case op.Phase == string(plan.PhaseRollback) && r.Command != runlog.CommandRollback:
 			if undos++; op.Status == chronicle.Succeeded {
 				undone++
 			}
-		case op.Status == chronicle.Skipped:
+		case op.Status == chronicle.Skipped && !partOfUnfinished[op.ID]:
 			skipped = append(skipped, op.Name)
 		case op.Status == chronicle.Succeeded:
 			done++

@@ -182,3 +182,20 @@ func TestAShellTakesNamesAsTheyAre(t *testing.T) {
 		t.Errorf("%q, %v", out, err)
 	}
 }
+
+func TestTheCleanupAfterAFailureIsNotCountedAsSkipped(t *testing.T) {
+	op := func(id, action string, status chronicle.Status) *chronicle.Op {
+		return &chronicle.Op{PlannedOp: runlog.PlannedOp{ID: id, Action: action}, Name: id, Status: status}
+	}
+	r := &chronicle.Run{Header: runlog.Header{Kind: runlog.KindStack, Result: runlog.ResultFailed}, Ops: []*chronicle.Op{
+		op("A", "replace", chronicle.Failed), op("A.old", "delete", chronicle.Skipped),
+		op("B", "replace", chronicle.Skipped), op("B.old", "delete", chronicle.Skipped),
+	}}
+	if got, want := aftermath(r, "Shop"), "Shop: 0 done, 1 skipped."; got != want {
+		t.Errorf("a stack: %q, want %q", got, want)
+	}
+	r.Kind, r.Ops[0].Action, r.Ops[2].Action = runlog.KindDeployment, "deploy", "deploy"
+	if got, want := aftermath(r, "Shop"), "Skipped: B."; got != want {
+		t.Errorf("a deployment: %q, want %q", got, want)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -20,6 +21,31 @@ func TestCountsAddUp(t *testing.T) {
 	var c runlog.Counts
 	if count(&c, plan.Operation{ID: "A"}, runlog.Op{Action: string(plan.ActionUpdate), Reason: ledger.ReasonUnchanged}); c != (runlog.Counts{Unchanged: 1}) {
 		t.Errorf("an update that has changed nothing: %+v", c)
+	}
+}
+
+func TestAReplacementThatDidNotSucceedIsCountedOnce(t *testing.T) {
+	for _, c := range []struct {
+		action      plan.Action
+		status, old runlog.OpStatus
+		want        runlog.Counts
+	}{
+		{plan.ActionReplace, runlog.OpFailed, runlog.OpSkipped, runlog.Counts{Failed: 1}},
+		{plan.ActionReplace, runlog.OpSkipped, runlog.OpSkipped, runlog.Counts{Skipped: 1}},
+		{plan.ActionReplace, runlog.OpSucceeded, runlog.OpSucceeded, runlog.Counts{Replaced: 1}},
+		// In these two an old resource remains beside the current one.
+		{plan.ActionReplace, runlog.OpSucceeded, runlog.OpSkipped, runlog.Counts{Replaced: 1, Skipped: 1}},
+		{plan.ActionUpdate, runlog.OpFailed, runlog.OpSkipped, runlog.Counts{Failed: 1, Skipped: 1}},
+	} {
+		var file planning.File
+		file.Plan.Operations = []plan.Operation{
+			{ID: "A", Action: c.action, Phase: plan.PhaseForward}, {ID: "A" + plan.OldSuffix, Action: plan.ActionDelete, Phase: plan.PhaseCleanup},
+		}
+		var h runlog.Header
+		Closer{}.Verdict(&h, file, map[string]runlog.Op{"A": {Status: c.status, Action: string(c.action)}, "A" + plan.OldSuffix: {Status: c.old}})
+		if h.Counts != c.want {
+			t.Errorf("%s %s, the old resource %s: %+v, want %+v", c.action, c.status, c.old, h.Counts, c.want)
+		}
 	}
 }
 

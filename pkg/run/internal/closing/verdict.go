@@ -2,6 +2,7 @@ package closing
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -19,8 +20,17 @@ func (c Closer) Verdict(h *runlog.Header, file planning.File, ops map[string]run
 	var first runlog.Op
 	counts := runlog.Counts{Unchanged: file.Plan.Unchanged}
 	later := postponed(file, ops)
+	replacements := map[string]bool{}
+	for _, planned := range file.Plan.Operations {
+		if planned.Action == plan.ActionReplace {
+			replacements[planned.ID] = true
+		}
+	}
 	for _, planned := range file.Plan.Operations {
 		op, ok := ops[planned.ID]
+		if partOfUnfinishedReplacement(planned, replacements, ops) {
+			continue
+		}
 		if !ok || later[planned.ID] && h.Command == runlog.CommandDeploy {
 			counts.Skipped++
 			continue
@@ -54,6 +64,13 @@ func (c Closer) Verdict(h *runlog.Header, file planning.File, ops map[string]run
 		}
 	}
 	return result
+}
+
+// partOfUnfinishedReplacement reports whether an operation would have deleted the old resource of a replacement that failed or was
+// skipped. The resource is counted once, with the result of that replacement.
+func partOfUnfinishedReplacement(planned plan.Operation, replacements map[string]bool, ops map[string]runlog.Op) bool {
+	id, old := strings.CutSuffix(planned.ID, plan.OldSuffix)
+	return old && replacements[id] && ops[id].Status != runlog.OpSucceeded && ops[planned.ID].Status != runlog.OpFailed
 }
 
 // postponed returns the deletes that AWS will accept later, and the operations that have to come after them.
