@@ -1,0 +1,320 @@
+// Package guidetest follows the guides of the manual from top to bottom, as a reader does, in a fresh copy of examples/orders.
+// The tests of cli/command run the steps that use the sandbox, and those of pkg/emulators/endtoend run the steps that need AWS.
+//
+//   - A console block belongs to the sandbox if its first command has --local or is a sandbox command, and to AWS otherwise. Every
+//     line that it shows must be in the command's output, apart from times and generated IDs. "…" stands for anything. A command
+//     must exit with 0, unless "echo $?" follows it and shows another code. A run ID that the page has shown stands for the real
+//     one in later commands.
+//   - An sh block is run on AWS as one script, which must succeed.
+//   - A diff block edits app.ts.
+//   - A block after a line that ends in "as `NAME`:" is saved under that name.
+//   - <!-- test: COMMAND --> runs a command that the page only describes in the sandbox, and <!-- aws: COMMAND --> runs one on AWS.
+//   - <!-- NAME: ARGUMENT --> calls one of the reader's Directives.
+//
+// The CDK takes seconds to start, so the app's assemblies are recorded in testdata.
+package guidetest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Target is what the commands of a guide deploy to.
+type Target int
+
+const (
+	// Sandbox is the simulated AWS of --local.
+	Sandbox Target = iota
+	// AWS is an emulator of AWS.
+	AWS
+)
+
+// SandboxPages are the pages with steps for the sandbox.
+var SandboxPages = []string{
+	"README.md", "docs/getting-started.md", "docs/accounts.md", "docs/plans.md", "docs/drift-and-state.md", "docs/renaming.md",
+	"docs/recovery.md", "docs/rollouts.md", "docs/pipelines.md",
+}
+
+// AWSPages are the pages with steps that need AWS.
+var AWSPages = []string{"docs/direct.md", "docs/from-cloudformation.md", "docs/accounts.md", "docs/self-hosting.md", "docs/pipelines.md"}
+
+// commandTimeout ends a command that hangs.
+const commandTimeout = 8 * time.Minute
+
+var (
+	stepPattern = regexp.MustCompile("(?ms)<!-- (\\w+): (.*?) -->|(?:as `([\\w.-]+)`:\n\n)?^( *)```(\\w*)\n(.*?)^ *```$")
+	runID       = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
+	// volatile matches what differs from run to run: run IDs, rollout IDs, UUIDs, the suffixes of Slipway's and CloudFormation's
+	// names, dates, times and durations.
+	volatile = regexp.MustCompile(runID.String() + `|\b\d{18}\b|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|-[0-9a-f]{12}\b|` +
+		`-[0-9A-F]{13}\b|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d(\.\d+)?|\b\d+m \d\ds\b|\b\d+(\.\d+)? s\b`)
+)
+
+// Reader follows pages in a directory of its own.
+type Reader struct {
+	// Dir holds the app. It is also the home directory of the commands.
+	Dir string
+	// Env is added to the environment of the commands. They get nothing but PATH from the test, so no credential reaches them.
+	Env []string
+	// Directives are the steps that a page describes in words, by name.
+	Directives map[string]func(argument string)
+	// Record allows recording the assemblies that are missing, which needs `npm ci` in examples/orders.
+	Record bool
+	// Block is the text of the latest block that was neither run nor saved, and Output is that of the latest command.
+	Block, Output string
+
+	t        testing.TB
+	target   Target
+	bin      string
+	compared int // lines of output
+	// runIDs maps the run IDs that a page shows to those that the commands have printed.
+	runIDs map[string]string
+}
+
+// NewReader copies the example app into a new directory. Its commands find program under the name slipway.
+func NewReader(t testing.TB, target Target, program string) *Reader {
+	t.Helper()
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &Reader{Dir: dir, t: t, target: target, bin: t.TempDir(), runIDs: map[string]string{}}
+	r.Install("slipway", program)
+	for _, name := range []string{"app.ts", "cdk.json", "package.json", "tsconfig.json"} {
+		r.Save(name, Page(t, exampleApp+"/"+name))
+	}
+	return r
+}
+
+// Page returns the text of a file, by its path in the repository.
+func Page(t testing.TB, path string) string {
+	t.Helper()
+	return read(t, filepath.Join(Root(t), path))
+}
+
+// Root returns the directory of the repository.
+func Root(t testing.TB) string {
+	t.Helper()
+	dir, err := os.Getwd()
+	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return dir
+		}
+	}
+	t.Fatalf("the test does not run in the repository: %v", err)
+	return ""
+}
+
+func read(t testing.TB, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// Install puts a command on the reader's PATH. It runs a program with these first arguments.
+func (r *Reader) Install(name string, program ...string) {
+	script := "#!/bin/sh\nexec"
+	for _, word := range program {
+		script += " " + quote(word)
+	}
+	if err := os.WriteFile(filepath.Join(r.bin, name), []byte(script+` "$@"`), 0o700); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
+
+// Save writes a file in the reader's directory.
+func (r *Reader) Save(name, text string) {
+	path := filepath.Join(r.Dir, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *Reader) file(name string) string { return read(r.t, filepath.Join(r.Dir, name)) }
+
+// step is a directive or a block of a page.
+type step struct {
+	directive, argument string
+	// saveAs is the name of the file that the block is saved in.
+	saveAs, language, body string
+}
+
+func steps(page string) (list []step) {
+	for _, m := range stepPattern.FindAllStringSubmatch(page, -1) {
+		body := strings.ReplaceAll("\n"+m[6], "\n"+m[4], "\n")[1:]
+		list = append(list, step{directive: m[1], argument: m[2], saveAs: m[3], language: m[5], body: body})
+	}
+	return list
+}
+
+// commands splits a console block. Each item has a command in its first line, and its output in the others.
+func (s step) commands() []string {
+	return strings.Split("\n"+strings.ReplaceAll(strings.TrimSpace(s.body), "\\\n", ""), "\n$ ")[1:]
+}
+
+// target is where a console block is run.
+func (s step) target() Target {
+	first, _, _ := strings.Cut(s.commands()[0], "\n")
+	if strings.Contains(first, " --local") || strings.HasPrefix(first, "slipway sandbox") {
+		return Sandbox
+	}
+	return AWS
+}
+
+// Saved returns the block that a page saves under a name.
+func Saved(t testing.TB, page, name string) string {
+	t.Helper()
+	list := steps(page)
+	i := slices.IndexFunc(list, func(s step) bool { return s.saveAs == name })
+	if i < 0 {
+		t.Fatalf("the page does not save %s", name)
+	}
+	return list[i].body
+}
+
+// Follow takes the steps of a page's text that belong to the reader's target. At least one line of output must be compared.
+func (r *Reader) Follow(page string) {
+	r.compared = 0
+	for _, s := range steps(page) {
+		switch {
+		case s.directive == "test" || s.directive == "aws":
+			if (s.directive == "aws") == (r.target == AWS) {
+				r.Run(s.argument)
+			}
+		case s.directive != "":
+			do, known := r.Directives[s.directive]
+			if !known {
+				r.t.Fatalf("unknown directive %q", s.directive)
+			}
+			if do != nil {
+				do(s.argument)
+			}
+		case s.saveAs != "":
+			r.Save(s.saveAs, s.body)
+		case s.language == "diff":
+			r.edit(s.body)
+		case s.language == "console" && s.target() == r.target:
+			r.console(s.commands())
+		case s.language == "sh" && r.target == AWS:
+			r.Run(s.body)
+		default:
+			r.Block = s.body
+		}
+	}
+	if r.compared == 0 {
+		r.t.Error("no output of the page was compared")
+	}
+}
+
+// edit applies a diff of one removed and one added line to app.ts.
+func (r *Reader) edit(diff string) {
+	before, after, ok := strings.Cut(strings.TrimPrefix(strings.TrimSpace(diff), "-"), "\n+")
+	source := r.file("app.ts")
+	if !ok || strings.Count(source, before) != 1 {
+		r.t.Fatalf("this diff does not apply to app.ts:\n%s", diff)
+	}
+	r.Save("app.ts", strings.Replace(source, before, after, 1))
+}
+
+func (r *Reader) console(commands []string) {
+	for i, text := range commands {
+		command, shown, _ := strings.Cut(text, "\n")
+		if command == "echo $?" {
+			continue
+		}
+		code := 0
+		if i+1 < len(commands) {
+			if shown, ok := strings.CutPrefix(commands[i+1], "echo $?\n"); ok {
+				var err error
+				if code, err = strconv.Atoi(shown); err != nil {
+					r.t.Fatal(err)
+				}
+			}
+		}
+		r.expect(runID.ReplaceAllStringFunc(command, func(id string) string { return cmp.Or(r.runIDs[id], id) }), code)
+		r.compare(command, shown)
+	}
+}
+
+// compare checks that the latest command has printed every line of shown.
+func (r *Reader) compare(command, shown string) {
+	if shown = strings.TrimSpace(shown); shown == "" {
+		return
+	}
+	lines := strings.Split(shown, "\n")
+	r.compared += len(lines)
+	var missing []string
+	for _, line := range lines {
+		printed, found := findLine(r.Output, line)
+		if !found {
+			missing = append(missing, line)
+		} else if id := runID.FindString(line); id != "" {
+			r.runIDs[id] = runID.FindString(printed)
+		}
+	}
+	if len(missing) > 0 {
+		r.t.Errorf("%s does not print:\n%s\n\nIt prints:\n%s", command, strings.Join(missing, "\n"), r.Output)
+	}
+}
+
+// Run runs a command that must succeed.
+func (r *Reader) Run(command string) { r.expect(command, 0) }
+
+func (r *Reader) expect(command string, code int) {
+	if got := r.Try(command); got != code {
+		r.t.Fatalf("%s: exit code %d, want %d:\n%s", command, got, code, r.Output)
+	}
+}
+
+// Try runs a command on the recorded assembly, and returns its exit code.
+func (r *Reader) Try(command string) int {
+	r.unpackAssembly(strings.Join(contextFlag.FindAllString(command, -1), ""))
+	code := r.shell(command, `SLIPWAY_APP=mkdir -p "$CDK_OUTDIR" && cp recorded/* "$CDK_OUTDIR"`)
+	r.t.Logf("$ %s\n%s", command, r.Output)
+	return code
+}
+
+func (r *Reader) shell(command string, env ...string) (code int) {
+	ctx, cancel := context.WithTimeout(r.t.Context(), commandTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh", "-ec", command)
+	cmd.Dir, cmd.WaitDelay = r.Dir, time.Minute
+	cmd.Env = slices.Concat(env, r.Env, []string{
+		"AWS_EC2_METADATA_DISABLED=true", "HOME=" + r.Dir, "TMPDIR=" + r.bin, "PATH=" + r.bin + ":" + os.Getenv("PATH"),
+	})
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		r.t.Fatal(err)
+	}
+	r.Output = string(out)
+	return cmd.ProcessState.ExitCode()
+}
+
+// findLine returns the line of output that a line of a page stands for.
+func findLine(output, line string) (string, bool) {
+	stable := func(s string) string {
+		return strings.Join(strings.Fields(volatile.ReplaceAllString(s, "#")), " ")
+	}
+	pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(stable(line)), "…", ".*") + "$")
+	for have := range strings.SplitSeq(output, "\n") {
+		if pattern.MatchString(stable(have)) {
+			return have, true
+		}
+	}
+	return "", false
+}

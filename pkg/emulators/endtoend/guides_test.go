@@ -1,0 +1,143 @@
+//go:build emulators
+
+package endtoend
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	gocmp "github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-cdk/slipway/internal/guidetest"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/emulators"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+)
+
+const (
+	guideRegion = "eu-west-1"
+	// installGuide installs a control plane, and removes it in its last steps.
+	installGuide  = "docs/self-hosting.md"
+	pipelineGuide = "docs/pipelines.md"
+)
+
+var externalID = regexp.MustCompile(`"[A-Z2-7]{26}"`)
+
+// Package guidetest describes how a page is followed.
+func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
+	if name := os.Getenv(emulatorVariable); name != "ministack" {
+		t.Skipf("the emulator cannot do this: %s has no accounts by access key", name)
+	}
+	for _, page := range guidetest.AWSPages {
+		if page == pipelineGuide {
+			continue // it is followed while the control plane of installGuide exists
+		}
+		t.Run(filepath.Base(page), func(t *testing.T) {
+			t.Parallel()
+			r := newReader(t)
+			if page != installGuide {
+				r.Follow(r.page(page))
+				return
+			}
+			install, remove, _ := strings.Cut(r.page(page), "\n## Remove\n")
+			r.Follow(install)
+			r.Follow(r.page(pipelineGuide))
+			r.Follow(remove)
+		})
+	}
+}
+
+// reader is an administrator of two new accounts. The default profile has the first, and the profile prod has the second.
+type reader struct {
+	*guidetest.Reader
+	t         *testing.T
+	own, prod string
+}
+
+func newReader(t *testing.T) *reader {
+	newAccount := func() string { return fmt.Sprint(1e11 + rand.Int64N(8e11)) }
+	r := &reader{Reader: guidetest.NewReader(t, guidetest.AWS, need(t, programVariable)), t: t, own: newAccount(), prod: newAccount()}
+	r.Env = []string{"AWS_ENDPOINT_URL=" + need(t, bridgeVariable), "AWS_REGION=" + guideRegion, "AWS_DEFAULT_REGION=" + guideRegion, "USER=me"}
+	r.Directives = map[string]func(string){"rule": r.addRule, "until": r.until}
+	// MiniStack takes an access key of 12 digits for the account.
+	const profile = "[%s]\naws_access_key_id = %s\naws_secret_access_key = testing\n"
+	r.Save(".aws/credentials", fmt.Sprintf(profile+profile, "default", r.own, "prod", r.prod))
+
+	suite := filepath.Join(guidetest.Root(t), "pkg", "emulators")
+	for _, name := range []string{"aws", "cdk", "zip"} {
+		r.Install(name, filepath.Join(suite, ".venv", "bin", "python"), filepath.Join(suite, "endtoend", "testdata", "standin.py"), name)
+	}
+	// bootstrap finds the control plane's assembly where `make synth` writes it.
+	r.Save("infra/cdk.json", "{}")
+	if err := os.Symlink(need(t, planeVariable), filepath.Join(r.Dir, "infra", "cdk.out")); err != nil {
+		t.Fatal(err)
+	}
+	// The other guides refer to the execution policy of installGuide.
+	r.Save("stacks.json", guidetest.Saved(t, r.page(installGuide), "stacks.json"))
+	r.Save("boundary.json", `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "NotAction": "organizations:*", "Resource": "*"}]}`)
+	return r
+}
+
+// page returns a page's text with the reader's accounts in place of those of the manual.
+func (r *reader) page(path string) string {
+	return strings.NewReplacer("111122223333", r.own, "444455556666", r.prod).Replace(guidetest.Page(r.t, path))
+}
+
+// until repeats a command until it succeeds.
+func (r *reader) until(command string) {
+	for end := time.Now().Add(patience); r.Try(command) != 0; {
+		if err := (clock.Real{}).Sleep(r.t.Context(), time.Second); err != nil || time.Now().After(end) {
+			r.t.Fatalf("%s has not succeeded:\n%s", command, r.Output)
+		}
+	}
+}
+
+// addRule adds a rule to the admission policy. With "shown", it is the block before the directive. With "printed", it is the rule
+// that the latest command has printed, which must match that block.
+func (r *reader) addRule(which string) {
+	text := r.Block
+	if which == "printed" {
+		_, after, _ := strings.Cut(r.Output, "\n{")
+		text = "{" + after
+	}
+	decode := func(text string) (rule any) {
+		if err := json.NewDecoder(strings.NewReader(text)).Decode(&rule); err != nil {
+			r.t.Fatalf("the rule %s: %v", text, err)
+		}
+		return rule
+	}
+	masked := func(text string) any { return decode(externalID.ReplaceAllString(text, `"ID"`)) }
+	if d := gocmp.Diff(masked(r.Block), masked(text)); d != "" {
+		r.t.Errorf("the rule (-shown +printed):\n%s", d)
+	}
+	cfg := emulators.Config(r.t)
+	cfg.Region, cfg.Credentials = guideRegion, credentials.NewStaticCredentialsProvider(r.own, "testing", "")
+	bucket := &s3.Store{Client: s3.NewClient(cfg, guideRegion), Bucket: "cdkd-state-" + r.own, Owner: r.own}
+	stored, err := bucket.Get(r.t.Context(), admission.PolicyKey)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	var policy map[string]any
+	if err := json.Unmarshal(stored.Body, &policy); err != nil {
+		r.t.Fatal(err)
+	}
+	rules, _ := policy["rules"].([]any)
+	policy["rules"] = append(rules, decode(text))
+	body, err := json.Marshal(policy)
+	if err == nil {
+		_, err = bucket.Put(r.t.Context(), admission.PolicyKey, body, objectstore.Condition{})
+	}
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}

@@ -1,0 +1,65 @@
+"""Stands in for the programs other than Slipway that the guides run. Any other command is an error.
+
+`aws` makes the same request as the AWS CLI. `cdk` uses the recorded assembly, and deploys it with the emulator's CloudFormation.
+"""
+
+import json
+import os
+import shutil
+import sys
+import zipfile
+from pathlib import Path
+
+
+def client(service):
+    import boto3
+
+    if not os.environ.get("AWS_ENDPOINT_URL"):
+        sys.exit("AWS_ENDPOINT_URL does not name an emulator")
+    return boto3.client(service)
+
+
+def deploy(stack):
+    cloudformation = client("cloudformation")
+    template = Path("recorded", stack + ".template.json").read_text()
+    cloudformation.create_stack(StackName=stack, TemplateBody=template, Capabilities=["CAPABILITY_IAM"])
+    cloudformation.get_waiter("stack_create_complete").wait(StackName=stack, WaiterConfig={"Delay": 1})
+
+
+def bootstrap():
+    account, s3 = client("sts").get_caller_identity()["Account"], client("s3")
+    region = s3.meta.region_name
+    s3.create_bucket(Bucket=f"cdk-hnb659fds-assets-{account}-{region}", CreateBucketConfiguration={"LocationConstraint": region})
+    # For a stack's parameter of an SSM type, AWS returns the SSM parameter's name and MiniStack its value. So both are the same here.
+    version = "/cdk-bootstrap/hnb659fds/version"
+    client("ssm").put_parameter(Name=version, Value=version, Type="String")
+
+
+def compare(stack):
+    deployed = client("cloudformation").get_template(StackName=stack)["TemplateBody"]
+    wanted = json.loads(Path("recorded", stack + ".template.json").read_text())
+    if deployed != wanted:
+        sys.exit(f"CloudFormation has another template for {stack}: {json.dumps(deployed)}")
+
+
+match sys.argv[1:]:
+    case ["aws", "iam", "create-policy", "--policy-name", name, "--policy-document", document]:
+        client("iam").create_policy(PolicyName=name, PolicyDocument=Path(document.removeprefix("file://")).read_text())
+    case ["aws", "s3", "cp", source, url] if url.startswith("s3://"):
+        bucket, key = url.removeprefix("s3://").split("/", 1)
+        client("s3").put_object(Bucket=bucket, Key=key, Body=Path(source).read_bytes())
+    case ["cdk", "bootstrap"]:
+        bootstrap()
+    case ["cdk", "synth"]:
+        shutil.copytree("recorded", "cdk.out", dirs_exist_ok=True)
+    case ["cdk", "deploy", "--all"]:
+        for stack in ["OrdersData", "OrdersService"]:
+            deploy(stack)
+    case ["cdk", "diff", "--fail", stack]:
+        compare(stack)
+    case ["zip", "-qr", name, "."]:
+        with zipfile.ZipFile(name, "w", zipfile.ZIP_DEFLATED) as archive:
+            for path in Path().rglob("*"):
+                archive.write(path)
+    case other:
+        sys.exit(f"there is no stand-in for {other}")
