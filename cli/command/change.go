@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// defaultConcurrency is how many operations are in one wave unless told otherwise.
+// defaultConcurrency is how many operations are in one wave by default.
 const defaultConcurrency = 40
 
 // changeFlags are the flags that deploy, destroy and rollback share.

@@ -108,7 +108,7 @@ func TestADestroyIsAskedForInItsOwnWords(t *testing.T) {
 	}
 }
 
-// interruptedDeploy deploys a run that does not end by itself, and presses Ctrl-C as often as it is told.
+// interruptedDeploy deploys a run that does not end by itself, and presses Ctrl-C the given number of times.
 func interruptedDeploy(t *testing.T, times int, change func(*fakePlane), more ...string) (*session, int) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	plane := onePlan(create)
@@ -149,7 +149,7 @@ func TestCtrlCCancelsTheRunAndFollowsItToItsEnd(t *testing.T) {
 	}
 	s.wants(t, "cancelling run d1", "Press Ctrl-C again to exit at once", "the run was cancelled by")
 	if !strings.Contains(s.out.String(), "CANCELLED in") {
-		t.Errorf("the end was not told:\n%s", s.out.String())
+		t.Errorf("the end was not reported:\n%s", s.out.String())
 	}
 	s, code = interruptedDeploy(t, 1, nil, "--json")
 	if code != exitInterrupted || strings.Count(s.out.String(), `"summary": "the run was cancelled by`) != 1 {
@@ -172,7 +172,7 @@ func TestCtrlCThatComesTooLateSaysSo(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	if !strings.Contains(s.out.String(), "SUCCEEDED in") {
-		t.Errorf("the end was not told:\n%s", s.out.String())
+		t.Errorf("the end was not reported:\n%s", s.out.String())
 	}
 }
 

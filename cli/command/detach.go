@@ -68,15 +68,15 @@ func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 				follower, _ := env.follower(plane, "Run "+args[0], views.Expectation{})
 				following, stop := context.WithCancel(ctx)
 				defer stop()
-				told := make(chan struct{})
+				followed := make(chan struct{})
 				go func() {
-					defer close(told)
+					defer close(followed)
 					_, _ = follower.Follow(following, args[0]) // a log that breaks off must not end the run
 				}()
 				if err := carry(ctx, args[0]); err != nil {
 					return err
 				}
-				<-told
+				<-followed
 				return nil
 			})
 		},

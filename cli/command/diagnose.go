@@ -68,7 +68,7 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 	return oneArgument("a RUN")(cmd, args)
 }
 
-// diagnosisReader is who has typed a command: what they are told to type next leads to the same plane.
+// diagnosisReader describes the caller, so that the commands that a diagnosis suggests use the same mode.
 func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
 	r := diagnosis.Reader{Home: env.home, Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
 	cmd.Flags().Visit(func(f *pflag.Flag) {

@@ -47,7 +47,7 @@ func TestDriftIsFoundRevertedAndAccepted(t *testing.T) {
 	k.does("deploy --app @ --yes --on-drift fail", exitDone, "1 created")
 }
 
-func TestADeployDoesAboutDriftWhatItIsTold(t *testing.T) {
+func TestADeployHandlesDriftAsItsFlagSays(t *testing.T) {
 	k := kept{newInside(t, keptApp)}
 	k.does("deploy --app @ --yes --on-drift fail", exitDone, "4 created")
 	k.byHand("Jobs", func(live object) { live["DelaySeconds"] = 7 })

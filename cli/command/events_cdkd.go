@@ -23,13 +23,13 @@ type sharedLog struct {
 	runlog.Store
 	states stackstate.Bucket
 	others map[string]runlog.Header
-	// told are the events that a control plane has reported, by run.
-	told map[string][]state.DeploymentEvent
+	// reported are the events that a control plane has reported, by run.
+	reported map[string][]state.DeploymentEvent
 }
 
 // logBesideCdkd adds them. The caller of a control plane may not read its bucket: there it takes a run, which is only made if asked for.
 func (env *environment) logBesideCdkd(ctx context.Context, plane Plane, stack string, asked bool) (runlog.Store, error) {
-	log := sharedLog{Store: plane.Log(), states: statesOf(plane), others: map[string]runlog.Header{}, told: map[string][]state.DeploymentEvent{}}
+	log := sharedLog{Store: plane.Log(), states: statesOf(plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
 	if plane.Capabilities().Reports == nil {
 		if err := log.find(ctx, plane.States().Objects, stack, env.scope); err != nil {
 			env.streams.Notice("Runs of cdkd are left out: %v", err)
@@ -50,7 +50,7 @@ func (env *environment) logBesideCdkd(ctx context.Context, plane Plane, stack st
 	for _, past := range *out.Report {
 		ref.Region = past.Region
 		log.add(runlog.StateAddress{StackRef: ref}, past.Run)
-		log.told[past.Run.RunID] = past.Events
+		log.reported[past.Run.RunID] = past.Events
 	}
 	return log, out.end(env, false)
 }
@@ -139,11 +139,11 @@ func (l sharedLog) Events(ctx context.Context, runID, after string) ([]runlog.Ev
 	if !known || len(events) > 0 || err != nil && !errors.Is(err, runlog.ErrNotFound) {
 		return events, err
 	}
-	told, reported := l.told[runID]
+	stored, reported := l.reported[runID]
 	if err = nil; !reported {
-		told, err = l.states.Of(h.State()).LoadDeploymentEvents(ctx, runID)
+		stored, err = l.states.Of(h.State()).LoadDeploymentEvents(ctx, runID)
 	}
-	for i, d := range told {
+	for i, d := range stored {
 		events = append(events, cdkdEvent(h, i, d))
 	}
 	return events, err

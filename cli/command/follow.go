@@ -76,12 +76,12 @@ func (env *environment) report(ctx context.Context, plane Plane, stacks []*assem
 	}
 	env.reports.Run, env.reports.Stacks = root, outcomes
 	env.streams.FailuresAmong(view.Failures(), views.StacksOf(outcomes))
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	for _, e := range view.Failures() {
-		told[e.RunID+" "+e.LogicalID] = true
+		reported[e.RunID+" "+e.LogicalID] = true
 	}
-	untold := untoldFailures(root, outcomes, told)
-	env.streams.Diagnostics(slices.DeleteFunc(untold, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
+	unreported := unreportedFailures(root, outcomes, reported)
+	env.streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
 	env.streams.Diagnostics(env.warned.others(root, outcomes))
 
 	if json {
@@ -106,19 +106,19 @@ func (env *environment) report(ctx context.Context, plane Plane, stacks []*assem
 	return exitOf(root.Result)
 }
 
-// untoldFailures are the causes that no failed operation has told: refusals, failures of the engine.
-func untoldFailures(root runlog.Header, outcomes []views.Outcome, told map[string]bool) diag.Diagnostics {
+// unreportedFailures are the causes that no failed operation has reported: refusals, failures of the engine.
+func unreportedFailures(root runlog.Header, outcomes []views.Outcome, reported map[string]bool) diag.Diagnostics {
 	var list diag.Diagnostics
 	names := views.StacksOf(outcomes)
 	for _, o := range outcomes {
 		h := o.Header
-		if h.Failure.NotBegun() || h.Failure != nil && told[h.RunID+" "+h.Failure.LogicalID] {
+		if h.Failure.NotBegun() || h.Failure != nil && reported[h.RunID+" "+h.Failure.LogicalID] {
 			h.Failure = nil
 		}
 		h.Diagnostics = onlyErrors(h.Diagnostics)
 		list = append(list, inAccount(headerDiagnostics(h), names.Account(h.Stack))...)
 	}
-	if len(list) == 0 && len(told) == 0 && root.Result != runlog.ResultSucceeded {
+	if len(list) == 0 && len(reported) == 0 && root.Result != runlog.ResultSucceeded {
 		list = headerDiagnostics(root)
 		if !list.HasErrors() && root.Result != runlog.ResultPartial {
 			list = append(list, diag.Diagnostic{Severity: diag.Error, Summary: fmt.Sprintf("run %s ended as %s", root.RunID, root.Result)})

@@ -22,7 +22,7 @@ const (
 
 // lookups says who answers the app's questions about its account: the simulated AWS where the plane has one, else AWS itself, with the
 // caller's own credentials, also where the deploy will run in a control plane. AWS is not asked before the app asks,
-// except for the account of the credentials where no plane has told it.
+// except for the account of the credentials where the mode has not returned it.
 func (env *environment) lookups(opts *synth.Options, plane Plane, g globalFlags) {
 	if plane != nil && plane.Capabilities().Simulation != nil {
 		opts.Lookup = lookup.Local()

@@ -112,7 +112,7 @@ func reachable(ctx context.Context, cfg aws.Config) error {
 	return nil
 }
 
-// noControlPlane is the answer to a command that was not told where to run.
+// noControlPlane is the error of a command that has no mode and finds no control plane.
 func noControlPlane(why string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error,

@@ -63,7 +63,7 @@ type process struct {
 	done   chan struct{}
 
 	mu     sync.Mutex
-	told   *sync.Cond
+	wrote  *sync.Cond
 	stderr strings.Builder
 	ended  bool
 }
@@ -76,7 +76,7 @@ func (p project) begin(args ...string) *process {
 		p.Fatal(err)
 	}
 	x := &process{project: p, cmd: exec.Command(exe, append(args, "--local")...), done: make(chan struct{})}
-	x.told = sync.NewCond(&x.mu)
+	x.wrote = sync.NewCond(&x.mu)
 	x.cmd.Dir, x.cmd.Stdout = p.dir, &x.stdout
 	x.cmd.Env = append(os.Environ(), processTest+"=1", "HOME="+p.dir)
 	pipe, err := x.cmd.StderrPipe()
@@ -96,13 +96,13 @@ func (x *process) listen(pipe io.Reader) {
 	for lines.Scan() {
 		x.mu.Lock()
 		x.stderr.WriteString(lines.Text() + "\n")
-		x.told.Broadcast()
+		x.wrote.Broadcast()
 		x.mu.Unlock()
 	}
 	_ = x.cmd.Wait()
 	x.mu.Lock()
 	x.ended = true
-	x.told.Broadcast()
+	x.wrote.Broadcast()
 	x.mu.Unlock()
 	close(x.done)
 }
@@ -116,7 +116,7 @@ func (x *process) until(text string) {
 		if x.ended {
 			x.Fatalf("%v has ended and never said %q:\n%s%s", x.cmd.Args[1:], text, x.stdout.String(), x.stderr.String())
 		}
-		x.told.Wait()
+		x.wrote.Wait()
 	}
 }
 
@@ -256,7 +256,7 @@ func TestADeployIsCancelledFromAnotherProcess(t *testing.T) {
 		t.Errorf("%+v", detail)
 	}
 	p.converges()
-	// A run that has ended can't be cancelled, and is told again.
+	// A run that has ended can't be cancelled, and can be replayed.
 	late := p.begin("cancel", done.RunID)
 	late.end(exitFailed)
 	if !strings.Contains(late.stderr.String(), "can't be cancelled any more") {
@@ -299,7 +299,7 @@ func TestThoseWhoWaitForALockHaveTheirTurn(t *testing.T) {
 	hasty := p.begin(slow("deploy")...)
 	hasty.end(exitFailed)
 	if text := hasty.stderr.String(); !strings.Contains(text, "2 runs are waiting for its lock") || !strings.Contains(text, "--wait-for-lock 10m") {
-		t.Errorf("a deploy that does not wait is told:\n%s", text)
+		t.Errorf("a deploy that does not wait prints:\n%s", text)
 	}
 	free()
 	first.end(exitDone)
@@ -376,7 +376,7 @@ func TestADetachedDeployWhoseProcessDiesIsSettled(t *testing.T) {
 	}
 	watching.end(exitFailed)
 	if text := watching.stderr.String(); !strings.Contains(text, "the run was interrupted") {
-		t.Errorf("who watches is told:\n%s", text)
+		t.Errorf("the watching command prints:\n%s", text)
 	}
 	p.converges()
 }

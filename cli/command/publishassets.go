@@ -53,7 +53,7 @@ already published, changes no stack, and asks for no approval.
 				}
 				env.streams.Failures(view.Failures())
 				if len(view.Failures()) == 0 {
-					env.streams.Diagnostics(untoldFailures(root, nil, nil))
+					env.streams.Diagnostics(unreportedFailures(root, nil, nil))
 				}
 				events, err := plane.Log().Events(cmd.Context(), runID, "")
 				if err != nil {

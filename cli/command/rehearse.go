@@ -112,7 +112,7 @@ func (env *environment) keepRehearsal(list []plan.StackView, r rehearsal.Rehears
 	}
 }
 
-// compareRehearsal says how close a deploy has come to its rehearsal. It is silent where there was none, or where that can't be told.
+// compareRehearsal says how close a deploy has come to its rehearsal. It is silent where there was none, or where that is not known.
 func (env *environment) compareRehearsal(ctx context.Context, plane Plane, runID, key string) {
 	path, err := rehearsalFile(key)
 	if err != nil {

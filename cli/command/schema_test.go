@@ -212,7 +212,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	}
 }
 
-// onWrite is told of every write.
+// onWrite is called for every write.
 type onWrite func()
 
 func (f onWrite) Write(p []byte) (int, error) { f(); return len(p), nil }

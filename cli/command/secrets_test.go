@@ -100,7 +100,7 @@ func secretsApp(round int) object {
 	}}
 }
 
-// answering is a provider whose custom resource Handler answers with a secret, and which refuses groups, when it is told to, with
+// answering is a provider whose custom resource Handler answers with a secret, and which refuses groups, on request, with
 // a message that quotes what it was sent in every way that a service may write it.
 type answering struct {
 	provider.Provider
@@ -354,8 +354,8 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		if c.live > 0 && heard.text.Len() == 0 {
 			t.Errorf("%s: no history was heard", s.step)
 		}
-		if told, err := os.ReadFile(events); err == nil {
-			s.search("--json-into", told)
+		if written, err := os.ReadFile(events); err == nil {
+			s.search("--json-into", written)
 		}
 		if db == nil {
 			// As long as it is open the write-ahead log stays, for all to see.

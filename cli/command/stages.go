@@ -10,7 +10,7 @@ import (
 )
 
 // chooseWithStages is chooseStacks with the rules for Stages. In the CDK, --all and '*' mean the top-level stacks. Here they leave out
-// only the Stages of pipelines, and the user is told of each difference. A pipeline's Stage that Slipway has deployed stays in, except in a
+// only the Stages of pipelines, and each difference is reported. A pipeline's Stage that Slipway has deployed stays in, except in a
 // destroy.
 func (env *environment) chooseWithStages(ctx context.Context, plane Plane, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
 	asm.AssignAccount(env.scope.account)

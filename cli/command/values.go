@@ -62,7 +62,7 @@ func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)
 }
 
-// written is what stands at the place of a problem, "" where that can't be told.
+// written is the value at the place of a problem, or "" if it is not known.
 func written(t *template.Template, d diag.Diagnostic, values map[string]string) string {
 	path := strings.Split(d.Path, ".")
 	if name := path[len(path)-1]; path[0] == "Parameters" && d.LogicalID == "" {

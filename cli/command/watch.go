@@ -26,7 +26,7 @@ stateful resource, and it does so even with --yes.
 	return cmd
 }
 
-// redeploy deploys now and after every change of the app's files. What fails is told, and the next change is waited for.
+// redeploy deploys now and after every change of the app's files. It reports a failure, and waits for the next change.
 func (env *environment) redeploy(ctx context.Context, f deployFlags, global globalFlags, deploy func(context.Context) error) error {
 	opts := synth.Options{App: f.app.App, Output: f.app.Output, Notice: func(text string) { env.streams.Notice("%s", text) }}
 	_, ready, err := synth.FindApp(opts)
@@ -57,7 +57,7 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 			if ctx.Err() != nil {
 				return err
 			}
-			if !errors.As(err, new(exitError)) { // which has been told
+			if !errors.As(err, new(exitError)) { // which has been reported
 				env.streams.Diagnostics(diag.From(err))
 			}
 		}

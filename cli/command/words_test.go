@@ -4,7 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
+	"strings"
+	"sync"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -25,15 +26,29 @@ var retiredWords = map[string]string{
 	`(all|three) planes`:      "modes",
 	`(has|have) not heard of`: "eventual consistency",
 	`veil(s|ed)?`:             "redact",
+	`(un)?told`:               "reported, emitted, returned",
 	`whoever`:                 "the name of the subject",
 }
 
 // codeInPage matches code in a page, which may quote a released name or a message of the engine.
 var codeInPage = regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]+`")
 
-func retiredIn(text string) (found []string) {
+// quotedName matches a key of a JSON Schema, or the suffix of an operation's ID.
+var quotedName = regexp.MustCompile(`"\w+"|\.undo\b`)
+
+// retiredPatterns has the phrases of retiredWords, compiled.
+var retiredPatterns = sync.OnceValue(func() map[*regexp.Regexp]string {
+	patterns := map[*regexp.Regexp]string{}
 	for phrase, instead := range retiredWords {
-		for _, match := range regexp.MustCompile(`(?i)\b(`+phrase+`)\b`).FindAllString(spaces.ReplaceAllString(text, " "), -1) {
+		patterns[regexp.MustCompile(`(?i)\b(`+phrase+`)\b`)] = instead
+	}
+	return patterns
+})
+
+func retiredIn(text string) (found []string) {
+	text = spaces.ReplaceAllString(text, " ")
+	for pattern, instead := range retiredPatterns() {
+		for _, match := range pattern.FindAllString(text, -1) {
 			found = append(found, match+" (write: "+instead+")")
 		}
 	}
@@ -60,16 +75,34 @@ func TestTheManualUsesPlainWords(t *testing.T) {
 	if err != nil || len(pages) < 20 {
 		t.Fatalf("%d pages: %v", len(pages), err)
 	}
-	// The glossary translates the phrases that messages of the engine still have.
-	pages = slices.DeleteFunc(pages, func(page string) bool { return filepath.Base(page) == "glossary.md" })
-	for _, page := range append(pages, "../../README.md") {
+	schemas, err := filepath.Glob("../schemas/*.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, page := range append(append(pages, schemas...), "../../README.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if found := retiredIn(codeInPage.ReplaceAllString(string(text), "")); len(found) > 0 {
+		if found := retiredIn(quotedName.ReplaceAllString(codeInPage.ReplaceAllString(string(text), ""), "")); len(found) > 0 {
 			t.Errorf("%s has %q", page, found)
 		}
+	}
+}
+
+func TestMessagesUsePlainWords(t *testing.T) {
+	// These packages print only to those who run the project's tests and generators.
+	forMaintainers := regexp.MustCompile(`/(sim|emulators|mutants|bench|conformance|coverage|oracle|\w+test)/`)
+	for _, dir := range []string{".", "../views", "../../pkg", "../../internal", "../../functions"} {
+		eachText(t, dir, func(where, text string) {
+			// A text of one word is a stored key or the like.
+			if !strings.Contains(text, " ") || forMaintainers.MatchString(filepath.ToSlash(where)) {
+				return
+			}
+			if found := retiredIn(text); len(found) > 0 {
+				t.Errorf("%s has %q", where, found)
+			}
+		})
 	}
 }
 

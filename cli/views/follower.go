@@ -71,7 +71,7 @@ type followedRun struct {
 	wave int
 	// sweep is how many polls are left until the whole is read.
 	sweep int
-	// heard counts the events that a teller has told.
+	// heard counts the events that have been reported.
 	heard  int
 	closed bool
 }

@@ -92,7 +92,7 @@ func (l *Live) finished(ln line) string {
 	if ln.detail != "" {
 		parts = append(parts, ln.detail)
 	}
-	// The plan has told the type: of what went well it is worth no second row.
+	// The plan has shown the type, so a successful operation gets no second row for it.
 	if fits := ansi.StringWidth(strings.Join(parts, "  ")+"  "+ln.kind) < l.to.Width(); ln.kind != "" && (fits || ln.tone != toneGood || l.p.verbose) {
 		parts = append(parts, l.palette.dim(ln.kind))
 	}

@@ -39,7 +39,7 @@ func (s *Streams) Progress(title string, expect Expectation, left func(time.Time
 	return v
 }
 
-// manner is how much is told of a run.
+// manner is how much is shown of a run.
 type manner struct {
 	quiet, verbose bool
 	left           func(time.Time) timeleft.Estimate

@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// uploadTold is how much is uploaded without a word where nobody watches: it takes a moment.
-	uploadTold = 16 << 20
-	// uploadEvery is how often a log is told how far an upload has come.
+	// uploadQuiet is the size below which an upload is not logged, because it takes only a moment.
+	uploadQuiet = 16 << 20
+	// uploadEvery is how often the progress of an upload is logged.
 	uploadEvery = 5 * time.Second
 )
 
 // Upload shows how far an upload has come: in place on a terminal, where it leaves nothing, and in lines of a log, some
-// seconds apart, where that is large. sent is told how many bytes of how many are there, and may be called concurrently and
+// seconds apart, where that is large. sent takes the bytes done and the total, and may be called concurrently and
 // more than once for the same; end follows the last call, however the upload has ended.
 func (s *Streams) Upload(now func() time.Time) (sent func(done, total int64), end func()) {
 	u := &upload{streams: s, now: now}
@@ -27,11 +27,11 @@ type upload struct {
 	streams *Streams
 	now     func() time.Time
 
-	mu    sync.Mutex
-	most  int64
-	begun bool
-	drawn bool
-	told  time.Time
+	mu     sync.Mutex
+	most   int64
+	begun  bool
+	drawn  bool
+	logged time.Time
 }
 
 func (u *upload) sent(done, total int64) {
@@ -52,9 +52,9 @@ func (u *upload) sent(done, total int64) {
 	case u.streams.Live:
 		u.drawn = true
 		_, _ = fmt.Fprint(to, "\r"+fit(text, to.Width()-1)+"\x1b[K")
-	case total < uploadTold || u.streams.Quiet:
-	case first || u.now().Sub(u.told) >= uploadEvery || done == total:
-		u.told = u.now()
+	case total < uploadQuiet || u.streams.Quiet:
+	case first || u.now().Sub(u.logged) >= uploadEvery || done == total:
+		u.logged = u.now()
 		_, _ = fmt.Fprintln(to, text)
 	}
 }

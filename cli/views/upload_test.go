@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestALogIsToldOfALargeUploadNowAndThen(t *testing.T) {
+func TestALargeUploadIsLoggedAtIntervals(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Unix(0, 0)
 	s := &Streams{Err: Stream{Writer: &out}}
@@ -26,7 +26,7 @@ func TestALogIsToldOfALargeUploadNowAndThen(t *testing.T) {
 	}
 }
 
-func TestALogIsNotToldOfASmallUpload(t *testing.T) {
+func TestASmallUploadIsNotLogged(t *testing.T) {
 	var out bytes.Buffer
 	s := &Streams{Err: Stream{Writer: &out}}
 	sent, end := s.Upload(time.Now)

@@ -73,7 +73,7 @@ func TestWhatIsSent(t *testing.T) {
 func TestWhatDoesNotFitIsNamedWithoutItsValueAndNotSent(t *testing.T) {
 	for want, in := range map[string]Doc{
 		"patchOperations.0.colour is nothing": {"restApiId": "a", "stageName": "s", "patchOperations": []any{Doc{"colour": "hunter2"}}},
-		"patchOperations is no list":          {"restApiId": "a", "stageName": "s", "patchOperations": "hunter2"},
+		"patchOperations is not a valid list": {"restApiId": "a", "stageName": "s", "patchOperations": "hunter2"},
 		"stageName is missing":                {"restApiId": "a", "stageName": ""},
 		"restApiId is missing":                {"stageName": "hunter2"},
 	} {

@@ -44,7 +44,7 @@ func (m *model) encode(name string, v any, path string) (_ any, err error) {
 		if out, ok := scalar(name, v); ok {
 			return out, nil
 		}
-		return nil, misfit(path, "is no "+name)
+		return nil, misfit(path, "is not a valid "+name)
 	}
 	switch v := v.(type) {
 	case Tags:
@@ -73,7 +73,7 @@ func (m *model) encode(name string, v any, path string) (_ any, err error) {
 			return m.object(s, v, path, func(own string) string { return cmp.Or(s.Members[own].LocationName, own) })
 		}
 	}
-	return nil, misfit(path, "is no "+s.Type)
+	return nil, misfit(path, "is not a valid "+s.Type)
 }
 
 // object encodes a structure or a map; called gives the key of each member.

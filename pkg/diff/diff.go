@@ -31,9 +31,9 @@ type Change struct {
 	// Speculative: the change is only propagated from another resource; when its turn comes it may turn
 	// out that nothing is different, and no call is made.
 	Speculative bool `json:"speculative,omitempty"`
-	// Retain: the resource leaves the record and stays in AWS (DeletionPolicy, UpdateReplacePolicy).
+	// Retain: the resource leaves the state and stays in AWS (DeletionPolicy, UpdateReplacePolicy).
 	Retain bool `json:"retain,omitempty"`
-	// Adopted is true if the stack takes back a resource that a rollback or an earlier replacement left in AWS.
+	// Adopted is true if the stack adopts a resource that a rollback or an earlier replacement left in AWS.
 	Adopted bool `json:"adopted,omitempty"`
 	// Leftover is the physical ID of a resource that the stack no longer uses and that this change deletes or retains: the old resource
 	// of an earlier replacement, what a failed create left, or an orphan. The logical ID may have another change too.
@@ -45,7 +45,7 @@ type Change struct {
 	// RebuiltIndexes names the global secondary indexes that the update of a DynamoDB table deletes and creates again. The planner
 	// asks for consent to that.
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
-	// DeleteFirst: a replacement whose two halves can't coexist: the old one goes before the new one comes.
+	// DeleteFirst: the old resource and its replacement can't coexist, so the old one is deleted first.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
 	// TakesOver names the resource that occupied the same slot until now, such as the policy of a queue under its previous logical ID.
 	// SharedWith names one that goes on holding the same slot, such as an identical security group rule. Nothing is created in either case.
@@ -53,7 +53,7 @@ type Change struct {
 	SharedWith string `json:"sharedWith,omitempty"`
 	// HeldBy names the resource that holds the slot of the removed or replaced one from now on. Nothing is deleted, and Retain is true.
 	HeldBy string `json:"heldBy,omitempty"`
-	// DeletionPolicy and UpdateReplacePolicy are those that apply: the record's for a deletion, the template's
+	// DeletionPolicy and UpdateReplacePolicy are those that apply: the state's for a deletion, the template's
 	// for everything else. "" when none is stated.
 	DeletionPolicy      string `json:"deletionPolicy,omitempty"`
 	UpdateReplacePolicy string `json:"updateReplacePolicy,omitempty"`

@@ -65,7 +65,7 @@ func (x *examination) sharedStorage(ctx context.Context, name string, cfg aws.Co
 	next += "Or run " + cmp.Or(strings.Join(commands, " and "), "`slipway bootstrap --bucket-only --assets --region "+region+"`") + ", and deploy each stack again."
 	bucket := assetstore.CDKNames(x.Qualifier, account, region).Bucket
 	if err != nil {
-		x.say(name, Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would tell, but failed: "+err.Error(), next)
+		x.say(name, Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)
 		return
 	}
 	x.say(name, Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)

@@ -20,7 +20,7 @@ type Outline struct {
 
 // Basis has digests of all that decides the plan of a stack.
 type Basis struct {
-	// Record is that of what is deployed, empty for nothing.
+	// Record is that of the deployed state, empty for nothing.
 	Record string `json:"record"`
 	// Template is that of the template after its macros, and of the stack's tags and settings.
 	Template string `json:"template"`

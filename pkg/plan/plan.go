@@ -47,9 +47,9 @@ const (
 
 // Operation is one step of a plan.
 type Operation struct {
-	// ID is unique in the run: the logical id; "{logicalId}.old" for the cleanup of a replaced half;
+	// ID is unique in the run: the logical id; "{logicalId}.old" for the cleanup of a replaced resource;
 	// "{logicalId}.undo" for a rollback, "{logicalId}.{n}.undo" for the n-th of one that replays several runs,
-	// "{logicalId}.undo.old" for the removal of a new half; "asset.{hash}", "stack.{name}" in a deployment.
+	// "{logicalId}.undo.old" for the removal of a replacement; "asset.{hash}", "stack.{name}" in a deployment.
 	ID        string        `json:"id"`
 	Kind      OperationKind `json:"kind"`
 	Action    Action        `json:"action"`
@@ -64,17 +64,17 @@ type Operation struct {
 	Speculative bool `json:"speculative,omitempty"`
 	// Await is true if the operation is followed until its resource is stable, as with --full-wait.
 	Await bool `json:"await,omitempty"`
-	// Retain: a replaced half, or a resource that a rollback drops from the record, stays in AWS.
+	// Retain: a replaced resource, or one that a rollback removes from the state, stays in AWS.
 	Retain bool `json:"retain,omitempty"`
-	// DeleteFirst: a replacement whose halves can't coexist. The operation itself deletes the old resource
+	// DeleteFirst: the old resource and its replacement can't coexist. The operation itself deletes the old resource
 	// before it creates the new one, and there is no cleanup operation for it.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
-	// Policy is the policy under which the operation, or one that undoes it, removes the resource: Delete,
+	// Policy is the policy under which the operation, or one that reverts it, removes the resource: Delete,
 	// Retain, Snapshot or RetainExceptOnCreate; "" when none is stated.
 	Policy string `json:"policy,omitempty"`
-	// PhysicalID names the resource that a cleanup or an undo works on, where the plan knows it.
+	// PhysicalID names the resource that a cleanup or a rollback works on, where the plan knows it.
 	PhysicalID string `json:"physicalId,omitempty"`
-	// Undoes is the id of the operation that this one takes back.
+	// Undoes is the id of the operation that this one reverts.
 	Undoes string `json:"undoes,omitempty"`
 	// ChildRun is the run that a stack operation starts.
 	ChildRun string `json:"childRun,omitempty"`
@@ -117,9 +117,9 @@ type StackView struct {
 	Unchanged int `json:"unchanged"`
 	// Undecided says why the stack can't be compared before another one is deployed; there are no changes in the view then.
 	Undecided string `json:"undecided,omitempty"`
-	// Replay tells, for a rollback, what becomes of every entry of the stack's rollback journal.
+	// Replay says, for a rollback, what becomes of every entry of the stack's rollback journal.
 	Replay []Entry `json:"replay,omitempty"`
-	// Nested is set for a nested stack, which stands behind its parent.
+	// Nested is set for a nested stack, which follows its parent.
 	Nested *NestedView `json:"nested,omitempty"`
 	// Outline is there where it was asked for.
 	Outline *Outline `json:"outline,omitempty"`
@@ -131,7 +131,7 @@ type NestedView struct {
 	// Parent is the StackView.Stack of the stack that it is a resource of, LogicalID that resource.
 	Parent    string `json:"parent"`
 	LogicalID string `json:"logicalId"`
-	// Gone: the parent has it in its record and no longer in its template.
+	// Gone: the parent has it in its state and no longer in its template.
 	Gone bool `json:"gone,omitempty"`
 	// Undecided says why it can't be compared before the deploy; there are no changes in the view then.
 	Undecided string `json:"undecided,omitempty"`

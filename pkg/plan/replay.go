@@ -77,9 +77,9 @@ type Entry struct {
 	// Failed: the operation had failed.
 	Failed bool `json:"failed,omitempty"`
 	Fate   Fate `json:"fate"`
-	// Reason says why nothing is undone, or what is lost by undoing it.
+	// Reason says why nothing is reverted, or what is lost by reverting it.
 	Reason string `json:"reason,omitempty"`
-	// Operations are the ids of the operations that undo it.
+	// Operations are the ids of the operations that revert it.
 	Operations []string `json:"operations,omitempty"`
 }
 

@@ -87,6 +87,6 @@ func (r rollouts) send(ctx context.Context, m order.Message, secrets order.Secre
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the control plane has not responded", Detail: fmt.Sprintf("its execution message-%s was started %s ago", id, beginWithin),
-		Next: "Run `slipway doctor`. It may still be done: `slipway rollout show " + m.Rollout + "` tells.",
+		Next: "Run `slipway doctor`. The request may still succeed: `slipway rollout show " + m.Rollout + "` shows whether it has.",
 	}}
 }

@@ -26,7 +26,7 @@ type Waiting struct{ Call Call }
 
 // Error implements error.
 func (w *Waiting) Error() string {
-	return fmt.Sprintf("call %d (%s) has no answer yet", w.Call.Seq, w.Call.Kind)
+	return fmt.Sprintf("call %d (%s) has no response yet", w.Call.Seq, w.Call.Kind)
 }
 
 // Replay answers the calls that were answered before, in the same order.

@@ -17,7 +17,7 @@ func (s *Sandbox) sts(w http.ResponseWriter, caller Caller, requestID, body stri
 	if err != nil || action != "GetCallerIdentity" {
 		w.WriteHeader(http.StatusBadRequest)
 		_, _ = fmt.Fprintf(w, `<ErrorResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><Error><Type>Sender</Type><Code>InvalidAction</Code>`+
-			`<Message>the sandbox's STS answers GetCallerIdentity only</Message></Error><RequestId>%s</RequestId></ErrorResponse>`, requestID)
+			`<Message>the sandbox's STS supports only GetCallerIdentity</Message></Error><RequestId>%s</RequestId></ErrorResponse>`, requestID)
 		return
 	}
 	part, _ := partition(caller.Region)

@@ -23,7 +23,7 @@ type Asset struct {
 	// Store is the bucket or the repository, Name the key or the tag in it.
 	Store string `json:"store"`
 	Name  string `json:"name"`
-	// Image tells a container image from a file.
+	// Image is true for a container image, and false for a file.
 	Image    bool      `json:"image,omitempty"`
 	Size     int64     `json:"size"`
 	Modified time.Time `json:"modified"`

@@ -34,8 +34,8 @@ type Report struct {
 
 	steps []*step
 	byID  map[[2]string]*step
-	// told are the problems, by stack and logical ID.
-	told map[[2]string][]diag.Diagnostic
+	// reported are the problems, by stack and logical ID.
+	reported map[[2]string][]diag.Diagnostic
 }
 
 // step is one operation on a resource or an asset. Its event is that of its end, or of its start while it has none.
@@ -59,10 +59,10 @@ func (r *Report) Events(list []runlog.Event) {
 			s := r.step(e)
 			s.Event, s.ended = e, true
 		case runlog.Warned:
-			told := func(d diag.Diagnostic) bool {
+			same := func(d diag.Diagnostic) bool {
 				return strings.Contains(e.Message, d.Summary) && (d.Account == "" || e.Account == "" || d.Account == e.Account)
 			}
-			if !slices.ContainsFunc(r.told[[2]string{e.Stack, e.LogicalID}], told) { // a run repeats the warnings of its plan
+			if !slices.ContainsFunc(r.reported[[2]string{e.Stack, e.LogicalID}], same) { // a run repeats the warnings of its plan
 				account := r.stacks().Account(addrs.OfEvent(e))
 				r.Problem(diag.Diagnostic{Severity: diag.Warning, Summary: e.Message, Stack: e.Stack, Account: account, LogicalID: e.LogicalID, Origin: e.Origin})
 			}
@@ -78,11 +78,11 @@ func (r *Report) Finish() {}
 
 // Problem adds one.
 func (r *Report) Problem(d diag.Diagnostic) {
-	if r.told == nil {
-		r.told = map[[2]string][]diag.Diagnostic{}
+	if r.reported == nil {
+		r.reported = map[[2]string][]diag.Diagnostic{}
 	}
 	where := [2]string{d.Stack, d.LogicalID}
-	r.Problems, r.told[where] = append(r.Problems, d), append(r.told[where], d)
+	r.Problems, r.reported[where] = append(r.Problems, d), append(r.reported[where], d)
 }
 
 // stacks returns the stacks that were planned or have run.

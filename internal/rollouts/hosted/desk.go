@@ -67,7 +67,7 @@ func (d Desk) admit(ctx context.Context, key string) error {
 			err = d.Engine.Cancel(ctx, m.Rollout, grant.Caller(m.Caller))
 		}
 	default:
-		err = unreadable("it asks for nothing")
+		err = unreadable("it contains no request")
 	}
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ func TestPoliciesJudge(t *testing.T) {
 	} {
 		t.Run(language, func(t *testing.T) {
 			if _, err := exec.LookPath("opa"); err != nil && language == order.Rego {
-				t.Skip("Rego need the program opa, which is not installed")
+				t.Skip("Rego needs the program opa, which is not installed")
 			}
 			example, err := os.ReadFile("../../../examples/rollout/staging-first." + language)
 			if err != nil {

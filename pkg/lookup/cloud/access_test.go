@@ -51,7 +51,7 @@ func TestTheCallerLooksInItsOwnAccount(t *testing.T) {
 func TestAnotherAccountNeedsARole(t *testing.T) {
 	w := newWorld(t, map[string]func(call) (string, error){})
 	got, err := w.askIn(t, foreign, "availability-zones", `{}`)
-	refuses(t, got, err, "account "+foreign+" is asked", "are of account "+own)
+	refuses(t, got, err, "is for account "+foreign, "are of account "+own)
 	if calls := w.actions(); len(calls) != 1 {
 		t.Errorf("called were %v", calls)
 	}

@@ -89,7 +89,7 @@ type AccountError struct{ Account, Own string }
 
 // Error implements error.
 func (e *AccountError) Error() string {
-	return fmt.Sprintf("account %s is asked, but the AWS credentials here are of account %s and the app names no lookup role", e.Account, e.Own)
+	return fmt.Sprintf("the lookup is for account %s, but the AWS credentials here are of account %s and the app names no lookup role", e.Account, e.Own)
 }
 
 // Next says what to do.

@@ -15,9 +15,9 @@ type Options struct {
 	Concurrency int `json:"concurrency,omitempty"`
 	// NoRollback keeps what a failed deploy has done.
 	NoRollback bool `json:"noRollback,omitempty"`
-	// ForceStatefulRecreation allows the replacement of a resource that holds data.
+	// ForceStatefulRecreation allows the replacement of a stateful resource.
 	ForceStatefulRecreation bool `json:"forceStatefulRecreation,omitempty"`
-	// Replace allows a replacement that keeps a fixed name: the old resource is deleted first.
+	// Replace allows a replacement that keeps a custom name: the old resource is deleted first.
 	Replace bool `json:"replace,omitempty"`
 	// DisableValidation leaves it to AWS what values a property may have: enumerations, patterns and ranges of the schemas
 	// are warnings.
@@ -33,7 +33,7 @@ type Options struct {
 	Wait provider.WaitMode `json:"wait,omitempty"`
 	// SkipFinalSnapshot deletes without the final snapshot that a policy of Snapshot asks for.
 	SkipFinalSnapshot bool `json:"skipFinalSnapshot,omitempty"`
-	// RevertFailed makes a rollback undo what has failed, too; Force give up what can't be undone, for good; Orphans
+	// RevertFailed makes a rollback revert what has failed, too; Force give up what can't be reverted, for good; Orphans
 	// leave these resources as they are: see plan.ReplayInput.
 	RevertFailed bool     `json:"revertFailed,omitempty"`
 	Force        bool     `json:"force,omitempty"`
@@ -47,7 +47,7 @@ type Options struct {
 	WaitForLock int `json:"waitForLock,omitempty"`
 	// Task is what a command is asked that works on records.
 	Task *Task `json:"task,omitempty"`
-	// Lenient is for a plan that is only looked at (diff): a damaged record is repaired, and what a deploy
+	// Lenient is for a plan that is only looked at (diff): a damaged state is repaired, and what a deploy
 	// would refuse for the sake of data is a warning.
 	Lenient bool `json:"lenient,omitempty"`
 	// Recursive is what older callers ask for nested stacks with, which every plan has.
@@ -60,16 +60,16 @@ type Options struct {
 	AssetsOnly bool `json:"assetsOnly,omitempty"`
 	// Tags are more tags of all stacks; they win over the app's.
 	Tags map[string]string `json:"tags,omitempty"`
-	// NoCloudFormation refuses an export or output that no record has, without asking CloudFormation for it.
+	// NoCloudFormation refuses an export or output that no stack's state has, without looking in CloudFormation.
 	NoCloudFormation bool `json:"noCfnFallback,omitempty"`
 	// Policies judge the plan of every stack.
 	Policies []plan.Policy `json:"policies,omitempty"`
-	// Outline has a plan tell its operations and what it was made from. Rehearse has it look for what is in their way, too.
+	// Outline has a plan report its operations and what it was made from. Rehearse has it look for what is in their way, too.
 	Outline  bool `json:"outline,omitempty"`
 	Rehearse bool `json:"rehearse,omitempty"`
 	// Stacks caps the stacks that are worked on at once. 0 means StacksAtOnce.
 	Stacks int `json:"stacks,omitempty"`
-	// StateFormat is the version that the record of a new stack gets. 0 leaves it to the engine.
+	// StateFormat is the version that the state of a new stack gets. 0 leaves it to the engine.
 	StateFormat int `json:"stateFormat,omitempty"`
 	// StateAccount is the account of existing state that names none. Without it a stack outside the bucket's own account is refused if
 	// such state has its name and region.

@@ -12,7 +12,7 @@ type Task struct {
 	Templates bool `json:"templates,omitempty"`
 	// DryRun takes no lock and saves nothing.
 	DryRun bool `json:"dryRun,omitempty"`
-	// Seen is that of the report of a dry run: a stack whose record has changed since is refused.
+	// Seen is that of the report of a dry run: a stack whose state has changed since is refused.
 	Seen map[string]string `json:"seen,omitempty"`
 }
 

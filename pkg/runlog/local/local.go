@@ -32,7 +32,7 @@ var _ runlog.Store = (*Store)(nil)
 // What errors call the documents in the tables. The rest of an error names the run.
 const (
 	headerEntry = "the run's header"
-	opEntry     = "the operation's record"
+	opEntry     = "the operation's entry"
 	eventEntry  = "the event"
 )
 

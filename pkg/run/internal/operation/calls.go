@@ -206,7 +206,7 @@ func settle(ctx context.Context, p provider.Provider, req provider.Request, acti
 	read.Previous = before.Properties
 	live, err := p.Read(ctx, read)
 	if err != nil && ctx.Err() != nil {
-		return req, fmt.Errorf("reading %s ahead of its update: %w", req.LogicalID, ctx.Err())
+		return req, fmt.Errorf("reading %s before its update: %w", req.LogicalID, ctx.Err())
 	}
 	req.Previous = maps.Clone(req.Previous)
 	for _, name := range before.UnsettledProperties {
