@@ -81,7 +81,16 @@ func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
 		if winner.h.Result != runlog.ResultSucceeded || winner.h.Counts.Created != 3 {
 			t.Errorf("round %d: the one that runs is %s with %+v: %s", round, winner.h.Result, winner.h.Counts, story(t, winner.plane, winner.h))
 		}
-		refusedByLock(t, loser.h, winner.name+"@host", "`slipway cancel "+winner.h.RunID+"`")
+		refusedByLock(t, loser.h, winner.name+"@host (run ")
+		var advice []string
+		for _, h := range must(loser.plane.Log().ListRuns(t.Context(), runlog.Filter{Root: loser.h.RunID}))(t) {
+			for _, d := range h.Diagnostics {
+				advice = append(advice, d.Detail, d.Next)
+			}
+		}
+		if text := strings.Join(advice, " "); !strings.Contains(text, "`slipway cancel "+winner.h.RunID+"`") || strings.Contains(text, "force-unlock") {
+			t.Errorf("round %d: the advice is not to cancel %s: %s", round, winner.h.RunID, text)
+		}
 		if loser.h.Counts != (runlog.Counts{}) {
 			t.Errorf("round %d: the refused run counts %+v", round, loser.h.Counts)
 		}
@@ -121,7 +130,7 @@ func refusedByLock(t *testing.T, h runlog.Header, says ...string) {
 		t.Errorf("the run is %s %s with %+v, want it refused", h.Status, h.Result, h.Failure)
 		return
 	}
-	text := h.Failure.Summary + ": " + h.Failure.Detail + fmt.Sprintf(" %#v", h.Diagnostics)
+	text := h.Failure.Summary + ": " + h.Failure.Detail
 	for _, want := range append(says, "is locked") {
 		if !strings.Contains(text, want) {
 			t.Errorf("the refusal does not say %q: %s", want, text)
@@ -168,7 +177,7 @@ func TestTwoProcessesExcludeEachOther(t *testing.T) {
 	if h := winner.result.Header; h.Result != runlog.ResultSucceeded || h.Counts.Created != 3 {
 		t.Errorf("the one that runs is %s with %+v", h.Result, h.Counts)
 	}
-	refusedByLock(t, loser.result.Header, "child@host", "`slipway cancel ")
+	refusedByLock(t, loser.result.Header, "child@host (run ")
 	p := openPlane(t, Options{Dir: dir})
 	sound(t, p, asm, "after both")
 	unchanged(t, p, asm, "third process")
