@@ -185,7 +185,7 @@ func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err
 				continue
 			}
 			if parts[2] == "lock.json" {
-				return nil, nil, m.refusal("its nested stack "+parts[0]+" is locked", "Wait for the run that holds the lock, or run `slipway force-unlock`.")
+				return nil, nil, m.refusal("its nested stack "+parts[0]+" is locked", "Wait for the run that holds the lock to end, then run the command again.")
 			}
 			object, err := from.store.Objects.Get(ctx, info.Key)
 			if errors.Is(err, objectstore.ErrNotFound) {

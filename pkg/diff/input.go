@@ -135,7 +135,7 @@ func place(path string) string {
 	return path
 }
 
-// recordedDependencies is what the record says of a resource's dependencies (docs/state-format.md#record).
+// recordedDependencies is what the record says of a resource's dependencies (docs/state-format.md#state-file).
 func (in *Input) recordedDependencies(id string) []string {
 	var deps []string
 	seen := map[string]bool{id: true}

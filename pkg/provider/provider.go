@@ -14,7 +14,7 @@ import (
 )
 
 // Route names the layer that owns a resource, as the state record's provisionedBy does
-// (docs/state-format.md#record): "sdk" for a direct provider, "cc-api" for Cloud Control. It is sticky.
+// (docs/state-format.md#state-file): "sdk" for a direct provider, "cc-api" for Cloud Control. It is sticky.
 type Route string
 
 // The two routes of the state format.

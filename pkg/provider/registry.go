@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Registry chooses the provider of a resource (docs/state-format.md#record): custom resources have one of their own; a
+// Registry chooses the provider of a resource (docs/state-format.md#state-file): custom resources have one of their own; a
 // resource that is already there stays with the layer that made it; otherwise a direct provider comes first
 // and Cloud Control takes the rest. What a direct provider made that this release does not have goes to Cloud Control,
 // too, where that can provision the type: most physical ids are the same for both.

@@ -60,7 +60,7 @@ type orphanJSON struct {
 	State      *Resource `json:"state"`
 }
 
-// Encode renders state.json (docs/state-format.md#record): two spaces of indent, no trailing newline, no HTML escaping.
+// Encode renders state.json (docs/state-format.md#state-file): two spaces of indent, no trailing newline, no HTML escaping.
 // Empty resources, outputs, properties and attributes are written as {}; every other empty member is left
 // out. It writes Version as it stands; Save sets it.
 func (r *Record) Encode() ([]byte, error) {

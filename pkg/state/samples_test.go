@@ -94,7 +94,7 @@ func TestEverySampleComesBackAsItWas(t *testing.T) {
 				if err != nil {
 					t.Fatalf("%s: %v", path, err)
 				}
-				// cdkd's "orphan" writes it, nothing else does; absent means the same (docs/state-format.md#record).
+				// cdkd's "orphan" writes it, nothing else does; absent means the same (docs/state-format.md#state-file).
 				data = noDependencies.ReplaceAll(data, nil)
 				sameFile(t, path, data, got)
 			}

@@ -37,7 +37,7 @@ type Ref struct {
 
 // Load returns the record of a stack and its ETag, or ErrNotFound. A damaged record is a *DamagedError, one
 // of a newer format a *VersionError. Where only a version 1 record stands, and it is of this region, that is
-// returned with the ETag "" and its LegacyETag set (docs/state-format.md#record).
+// returned with the ETag "" and its LegacyETag set (docs/state-format.md#state-file).
 func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string, error) {
 	data, etag, legacy, err := s.read(ctx, stack, region)
 	if err != nil {

@@ -23,7 +23,7 @@ type Coverage map[string][]string
 var Load = sync.OnceValue(func() Coverage {
 	var c Coverage
 	if err := json.Unmarshal(data, &c); err != nil {
-		panic(fmt.Sprintf("the coverage of direct providers: %v", err)) // it is part of the program
+		panic(fmt.Sprintf("the coverage of SDK providers: %v", err)) // it is part of the program
 	}
 	return c
 })
