@@ -310,7 +310,15 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 		if err := bootstrap.Remember(ctx, plane.States(), own.Name, in.region, env.clock.Now()); err != nil {
 			return err
 		}
-		return env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDestroy, options: run.Options{Concurrency: defaultConcurrency}})
+		err := env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDestroy, options: run.Options{Concurrency: defaultConcurrency}})
+		if err != nil || in.f.change.DryRun {
+			return err
+		}
+		retained, err := bootstrap.Retained(ctx, plane.States(), own.Name, in.region)
+		for _, o := range retained {
+			env.streams.Notice("%s remains: %s %s", o.LogicalID, o.Resource.ResourceType, o.Resource.PhysicalID)
+		}
+		return err
 	}
 	if err := bootstrap.CheckRegion(ctx, plane.States(), in.name, in.region); err != nil {
 		return err

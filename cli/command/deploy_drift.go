@@ -63,7 +63,7 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 	switch {
 	case left > 0:
 		return usage(fmt.Sprintf("nothing was deployed: there is drift in %d of the resources", left),
-			"For modified resources, run `slipway drift` with --revert or --accept. To recreate deleted ones, run `slipway state rm` and deploy again.")
+			"For modified resources, run `slipway drift STACK` with --revert or --accept. To recreate deleted ones, run `slipway state rm STACK LOGICALID` and deploy again.")
 	case !sure:
 		return usage("nothing was deployed: it is not known whether there is drift", "Run the command again, or with --on-drift warn.")
 	}

@@ -19,7 +19,7 @@ type diffFlags struct {
 	values    parameterFlags
 
 	Fail              bool
-	FailOn            string
+	FailOn            []string
 	Quiet             bool
 	SecurityOnly      bool
 	Recursive         bool
@@ -28,21 +28,27 @@ type diffFlags struct {
 	JSON              bool
 }
 
-// failLevel returns the kind of change that makes diff exit with 1.
-func (f *diffFlags) failLevel(fs *pflag.FlagSet) (string, error) {
-	level := f.FailOn
+// failLevels returns the kinds of change that make diff exit with 1.
+func (f *diffFlags) failLevels(fs *pflag.FlagSet) ([]string, error) {
+	levels := slices.Clone(f.FailOn)
 	switch {
-	case fs.Changed("fail-on") && level == "":
+	case slices.Contains(levels, ""):
 		// An unset variable in a pipeline must not turn the check off.
-		return "", usage("--fail-on needs a value", "Choose any-change, broadening, destructive or never.")
-	case level != "" && fs.Changed("fail"):
-		return "", usage("--fail and --fail-on exclude each other", "Leave out --fail. It is short for --fail-on any-change.")
-	case level == "" && !f.Fail:
-		return approveNever, nil
-	case f.SecurityOnly && (level == "" || level == approveAnyChange):
-		return approveBroadening, nil // only the differences that are shown count
+		return nil, usage("--fail-on needs a value", "Choose any-change, broadening, destructive or never.")
+	case len(levels) > 0 && fs.Changed("fail"):
+		return nil, usage("--fail and --fail-on exclude each other", "Leave out --fail. It is short for --fail-on any-change.")
+	case f.Fail:
+		levels = []string{approveAnyChange}
 	}
-	return level, checkLevel("--fail-on", level)
+	for i, level := range levels {
+		if err := checkLevel("--fail-on", level); err != nil {
+			return nil, err
+		}
+		if f.SecurityOnly && level == approveAnyChange {
+			levels[i] = approveBroadening // only the differences that are shown count
+		}
+	}
+	return levels, nil
 }
 
 func newDiff(env *environment, global *globalFlags) *cobra.Command {
@@ -66,7 +72,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			level, err := f.failLevel(cmd.Flags())
+			levels, err := f.failLevels(cmd.Flags())
 			if err != nil {
 				return err
 			}
@@ -83,7 +89,8 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				if err != nil {
 					return err
 				}
-				risks, fails := views.RisksOf(p.views), reachesLevel(level, p.views)
+				risks := views.RisksOf(p.views)
+				reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, p.views) })
 				if f.Quiet && !f.JSON && !f.SecurityOnly {
 					p.views = slices.DeleteFunc(p.views, views.Unchanged)
 				}
@@ -102,10 +109,10 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				default:
 					env.streams.Plan(env.streams.Out, p.views, views.Detail)
 				}
-				if !fails {
+				if len(reached) == 0 {
 					return nil
 				}
-				if level == approveDestructive {
+				if slices.Contains(reached, approveDestructive) {
 					env.streams.Destructive(env.streams.Err, risks)
 				}
 				return exitError{exitFailed}
@@ -115,7 +122,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 	f.selection.register(cmd.Flags(), "their dependencies")
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when there are differences")
-		fs.StringVar(&f.FailOn, "fail-on", "", "exit with 1 on `WHAT`: any-change, broadening, destructive, never")
+		fs.StringArrayVar(&f.FailOn, "fail-on", nil, "exit with 1 on `WHAT`: any-change, broadening, destructive, never; may be repeated")
 		fs.BoolVar(&f.SecurityOnly, "security-only", false, "show only IAM and security group changes")
 		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)

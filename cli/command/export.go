@@ -22,11 +22,11 @@ missing meanwhile. A failed import is rolled back. If the command is interrupted
   slipway export Data --parameters-file values.json --yes`,
 		Args: argumentsBetween(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			question := "Migrate these to CloudFormation?"
+			question, outcome := "Migrate these to CloudFormation?", "CloudFormation now manages the stack, and Slipway's state of it is deleted."
 			if in.Abort {
-				question = "Keep these with Slipway?"
+				question, outcome = "Keep these with Slipway?", ""
 			}
-			return env.changeOwners(cmd.Context(), global, args, *f, taskCall{command: tasks.Export, input: in}, question, nil)
+			return env.changeOwners(cmd.Context(), global, args, *f, taskCall{command: tasks.Export, input: in, outcome: outcome}, question, nil)
 		},
 	}
 	handoverFlags(cmd, in)

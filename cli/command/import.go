@@ -74,7 +74,8 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 	case f.Migrate && f.handover.Abort:
 		return taskCall{command: tasks.Migrate, input: f.handover}, "Leave these with CloudFormation?", nil
 	case f.Migrate:
-		return taskCall{command: tasks.Migrate, input: f.handover}, "Migrate these, and delete the stack in CloudFormation?", nil
+		const outcome = "Slipway now manages the stack, and its CloudFormation stack is deleted."
+		return taskCall{command: tasks.Migrate, input: f.handover, outcome: outcome}, "Migrate these, and delete the stack in CloudFormation?", nil
 	case f.handover != tasks.HandoverInput{}:
 		return t, "", usage("--abort and --cfn-stack-name belong to --migrate-from-cloudformation", "Add that flag.")
 	}

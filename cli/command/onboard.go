@@ -184,7 +184,8 @@ func (env *environment) printOnboarded(doc views.OnboardDocument, role *onboardi
 		return nil
 	}
 	env.streams.Notice("Add this rule to \"rules\" in %s, in the state bucket of account %s. It admits every caller of the control plane, "+
-		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private.", admission.PolicyKey, role.PlaneAccount)
+		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private. Edit the file with that account's credentials: "+
+		"docs/admission.md has the commands.", admission.PolicyKey, role.PlaneAccount)
 	return views.WriteJSON(env.streams.Out, doc.Rule)
 }
 

@@ -60,7 +60,7 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 		}
 		stacks = slices.DeleteFunc(list, func(c runlog.Header) bool { return c.RunID == h.RunID })
 	}
-	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}, Next: nextStep(h)}
+	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}, Next: nextStep(h, stacks)}
 	if h.Cancelled() {
 		doc.Next = strings.Join(waysOn(h, stacks, home), "\n")
 	}
@@ -79,8 +79,8 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 	return doc, nil
 }
 
-// nextStep says how to go on from where a run stands.
-func nextStep(h runlog.Header) string {
+// nextStep returns the advice for a run. stacks are the runs of its stacks.
+func nextStep(h runlog.Header, stacks []runlog.Header) string {
 	command := string(h.Command)
 	switch {
 	case h.Status != runlog.StatusClosed:
@@ -89,6 +89,8 @@ func nextStep(h runlog.Header) string {
 		return ""
 	case h.Result == runlog.ResultPartial:
 		return "Run `slipway " + command + "` again to finish what was left behind."
+	case h.Command == runlog.CommandDeploy && h.Kind == runlog.KindDeployment && h.Waves == 0 && len(stacks) == 0:
+		return "Nothing was deployed. Fix the cause, then run `slipway deploy` again, or repeat the upload if an inbox started the run."
 	}
 	return "Run `slipway " + command + "` again after you have fixed the cause. It continues from the saved state."
 }

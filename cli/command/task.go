@@ -56,6 +56,8 @@ type taskCall struct {
 	options    run.Options
 	dryRun     bool
 	seen       map[string]string
+	// outcome is printed after the task has changed something.
+	outcome string
 }
 
 // taskOutcome is how a task has ended. Report is nil where it has made none.
@@ -165,6 +167,9 @@ func changeRecords[R any](ctx context.Context, env *environment, plane Plane, t 
 		env.streams.Notice("Nothing was changed.")
 	case anything && out.Header.Result == runlog.ResultSucceeded:
 		env.streams.Notice("Done in run %s.", out.Header.RunID)
+		if t.outcome != "" {
+			env.streams.Notice("%s", t.outcome)
+		}
 	}
 	return out.end(env, f.JSON)
 }

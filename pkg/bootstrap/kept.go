@@ -47,6 +47,18 @@ func Remember(ctx context.Context, states *state.Store, stack, region string, no
 	return nil
 }
 
+// Retained returns the resources that Remember has noted for a stack.
+func Retained(ctx context.Context, states *state.Store, stack, region string) ([]state.Orphan, error) {
+	note, _, err := kept(states).Load(ctx, stack, region)
+	if state.IsNotFound(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return note.Orphans, nil
+}
+
 // Recall gives a stack that has no record back what an earlier one has left, as orphans, which its next deploy adopts.
 func Recall(ctx context.Context, states *state.Store, stack, region string) error {
 	if _, _, err := states.Load(ctx, stack, region); !state.IsNotFound(err) {

@@ -108,6 +108,7 @@ func TestAPolicyIsJudgedByWhatItLetsStacksBeMadeOf(t *testing.T) {
 		{"everything", `{"Effect":"Allow","Action":"*","Resource":"*"}`, nil},
 		{"nothing but queues, without tags", general + `,{"Effect":"Allow","Action":["sqs:Create*","sqs:Get*","sqs:List*","sqs:Set*","sqs:Delete*"],"Resource":"arn:aws:sqs:*:*:web-*"}`,
 			[]string{"AWS::SQS::Queue sqs:TagQueue"}},
+		{"the actions that every deploy needs of CloudFormation", strings.Replace(general, `"cloudformation:*"`, `"cloudformation:*Resource*","cloudformation:DescribeStacks"`, 1), nil},
 		{"queues alone", `{"Effect":"Allow","Action":"sqs:*","Resource":"*"}`, []string{
 			"Fn::GetAZs ec2:DescribeAvailabilityZones", "custom resources lambda:InvokeFunction",
 			"files of assets s3:PutObject", "files of assets s3:GetObject", "files of assets s3:ListBucket",

@@ -84,7 +84,6 @@ func newReader(t *testing.T) *reader {
 	}
 	// The other guides refer to the execution policy of installGuide.
 	r.Save("stacks.json", guidetest.Saved(t, r.page(installGuide), "stacks.json"))
-	r.Save("boundary.json", `{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "NotAction": "organizations:*", "Resource": "*"}]}`)
 	return r
 }
 

@@ -51,7 +51,7 @@ func compute() map[string]map[string]string {
 			"CertificateTransparencyLoggingPreference": "UpdateCertificateOptions", "DomainValidationOptions": "~route53:ChangeResourceRecordSets",
 			"Tags": "RemoveTagsFromCertificate",
 		}),
-		"AWS::CloudFormation::WaitCondition":       of("cloudformation", by{"": "~DescribeStacks ~GetTemplate ~UpdateStack ~DescribeStackEvents"}),
+		"AWS::CloudFormation::WaitCondition":       of("cloudformation", by{"": "~UpdateStack ~DescribeStacks ~GetTemplate ~DescribeStackEvents"}),
 		"AWS::CloudFormation::WaitConditionHandle": of("cloudformation", by{"": "~CreateStack ~DescribeStacks ~DeleteStack"}),
 		"AWS::CloudFront::CachePolicy":             of("cloudfront", by{"": "~CreateCachePolicy GetCachePolicy UpdateCachePolicy DeleteCachePolicy", seldom: "~ListCachePolicies"}),
 		"AWS::CloudFront::Distribution": of("cloudfront", by{

@@ -133,7 +133,8 @@ func (im importer) rest(ctx context.Context, root *drafting.Draft) error {
 			if f, err := q.selected(ctx, selector); err != nil {
 				return err
 			} else if f.PhysicalID != recorded.PhysicalID {
-				refused = append(refused, d.Refusal(id, id+" is "+recorded.PhysicalID+" already", "Let go of that one first, with `slipway orphan`.")...)
+				refused = append(refused, d.Refusal(id, id+" is "+recorded.PhysicalID+" already",
+					"Remove that resource from the stack with `slipway orphan "+root.Name+" "+drafting.Address(d.Name, id)+"`, which leaves it in AWS. Then import the other one.")...)
 			}
 		}
 	}

@@ -87,7 +87,7 @@ func (a *Adopter) own(ctx context.Context, d *drafting.Draft, id string, r *stat
 	here := state.Ref{Stack: d.Name, Region: state.Region(d.Region)}
 	for _, key := range physical.Keys(d.Region, r) {
 		for _, o := range a.owners[key] {
-			next := "Name another resource, move this one with `slipway refactor`, or let go of it there with `slipway orphan`."
+			next := "Name another resource, move this one with `slipway refactor`, or remove it from that stack with `slipway orphan`."
 			if o.Left {
 				next = "Release it with `slipway state rm " + o.Stack + " " + r.PhysicalID + "`, then import it."
 			}

@@ -139,7 +139,7 @@ func (from deployed) check(ctx context.Context, d *drafting.Draft, old *cfn.Stac
 			return err
 		}
 		if len(importers) > 0 {
-			return d.Refusal("", "CloudFormation's stack "+importers[0]+" imports "+export, "Take over those that import first: a stack can't be retired before.")
+			return d.Refusal("", "CloudFormation's stack "+importers[0]+" imports "+export, "Migrate "+importers[0]+" first. CloudFormation can't delete a stack while its exports are in use.")
 		}
 	}
 	return nil

@@ -1,0 +1,19 @@
+package command
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func TestARefusedDeployIsNotSaidToContinue(t *testing.T) {
+	h := runlog.Header{Kind: runlog.KindDeployment, Command: runlog.CommandDeploy, Status: runlog.StatusClosed, Result: runlog.ResultFailed}
+	if next := nextStep(h, nil); !strings.HasPrefix(next, "Nothing was deployed.") {
+		t.Errorf("the advice for a deploy without stack runs is %q", next)
+	}
+	h.Waves = 1 // the list of its stacks' runs may lag
+	if next := nextStep(h, nil); !strings.Contains(next, "continues from the saved state") {
+		t.Errorf("the advice for a deploy that has begun is %q", next)
+	}
+}
