@@ -56,7 +56,8 @@ The control plane deploys stacks under an execution role with the IAM policies t
 Bootstrap warns of missing permissions before it creates anything.
 
 --destroy removes the control plane. It keeps the state bucket, the run log, the uploads, the key for secrets and the
-asset storage. A bucket that has only the functions of control planes is deleted with the last of them.`,
+asset storage. A bucket that has only the functions of control planes is deleted with the last of them. Detach the
+caller policy from its users, groups and roles first.`,
 		Example: `  # Install or upgrade
   slipway bootstrap --execution-policy arn:aws:iam::111122223333:policy/deploy
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // generatedOutput matches the outputs that the CDK adds for references between stacks.
@@ -17,6 +18,9 @@ func (s *Streams) Outputs(outputs map[string]any, indent string) {
 		if !s.Verbose && generatedOutput.MatchString(name) {
 			hidden++
 			continue
+		}
+		if _, output, _ := strings.Cut(name, ":"); !s.Verbose && generatedOutput.MatchString(output) && outputs[output] != nil {
+			continue // The state has a generated output once more, under its export name.
 		}
 		text := value(outputs[name], 0)
 		if v, ok := outputs[name].(string); ok {

@@ -239,20 +239,25 @@ func moved(before map[string]string) map[string]string {
 	return after
 }
 
+var errCrash = errors.New("the process died")
+
+// crashingAfter returns the bucket of a process that dies after some calls.
+func (f fixture) crashingAfter(calls int) stackstate.Bucket {
+	return f.Through(func(objects objectstore.Store) objectstore.Store {
+		return intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
+			if calls--; calls < 0 {
+				return errCrash
+			}
+			return do(objects)
+		})
+	})
+}
+
 func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
-	errCrash := errors.New("the process died")
 	for crashAt, done := 0, false; !done; crashAt++ {
 		f, h := occupied(t)
-		before, calls := f.contents(), 0
-		crashing := f.Through(func(objects objectstore.Store) objectstore.Store {
-			return intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
-				if calls++; calls > crashAt {
-					return errCrash
-				}
-				return do(objects)
-			})
-		})
-		h, err := stackstate.Mover{Bucket: crashing, Log: f.log}.MakeRoom(t.Context(), h, web(own), dev)
+		before := f.contents()
+		h, err := stackstate.Mover{Bucket: f.crashingAfter(crashAt), Log: f.log}.MakeRoom(t.Context(), h, web(own), dev)
 		if done = err == nil; !done && !errors.Is(err, errCrash) {
 			t.Fatalf("crash at call %d: %v", crashAt, err)
 		}
@@ -277,7 +282,6 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 
 // A nested stack with orphans keeps its state after its parent has gone.
 func TestANestedStackWithoutItsParentIsMovedToo(t *testing.T) {
-	errCrash := errors.New("the process died")
 	for crashAt, done := 1, false; !done; crashAt++ {
 		f := newFixture(t)
 		f.save(f.store, "web~Kept", &state.Generation{Account: dev})
@@ -287,16 +291,8 @@ func TestANestedStackWithoutItsParentIsMovedToo(t *testing.T) {
 		if occupant, err := f.Of(h.State()).Occupant(t.Context(), nil, nil, ""); occupant != dev || err != nil {
 			t.Fatalf("the occupant is %q: %v", occupant, err)
 		}
-		before, calls := f.contents(), 0
-		crashing := f.Through(func(objects objectstore.Store) objectstore.Store {
-			return intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
-				if calls++; calls > crashAt {
-					return errCrash
-				}
-				return do(objects)
-			})
-		})
-		h, err := stackstate.Mover{Bucket: crashing, Log: f.log}.MakeRoom(t.Context(), h, web(own), dev)
+		before := f.contents()
+		h, err := stackstate.Mover{Bucket: f.crashingAfter(crashAt), Log: f.log}.MakeRoom(t.Context(), h, web(own), dev)
 		done = err == nil
 		f.check(stackstate.Mover{Bucket: f.Bucket, Log: f.log}.Finish(t.Context(), h))
 		if got := f.contents(); !maps.Equal(got, moved(before)) {

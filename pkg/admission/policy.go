@@ -280,8 +280,8 @@ func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
 		{func(r Rule) bool { return matches(r.Stacks, a.Stack.Name) }, "none of your rules is for stack " + a.Stack.Name},
 		{func(r Rule) bool { return matches(r.Stacks, a.migrated()) }, "none of your rules for it is also for the CloudFormation stack " + clip(a.migrated())},
 		{func(r Rule) bool { return r.allowsCommand(a) }, "none of your rules for the stack allows " + doing(a)},
-		{func(r Rule) bool { return r.allowsAccount(a) }, "none of your rules for it allows account " + a.Stack.Account},
-		{func(r Rule) bool { return len(r.Regions) == 0 || matches(r.Regions, a.Stack.Region) }, "none of your rules for it allows region " + a.Stack.Region},
+		{func(r Rule) bool { return r.allowsAccount(a) }, "none of your rules for the stack allows " + doing(a) + " in account " + a.Stack.Account},
+		{func(r Rule) bool { return len(r.Regions) == 0 || matches(r.Regions, a.Stack.Region) }, "none of your rules for the stack allows " + doing(a) + " in region " + a.Stack.Region},
 		{func(r Rule) bool { return a.Role == "" || r.role(a) != nil }, "none of your rules for it allows role " + a.Role},
 		{func(r Rule) bool { return len(r.Roles) == 0 || r.role(a) != nil }, "none of your rules for it has a role of account " + a.Stack.Account},
 	} {

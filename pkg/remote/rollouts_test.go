@@ -148,7 +148,7 @@ func TestARolloutMayDoWhatItsCallerMayAtThatMoment(t *testing.T) {
 	s.stands("WAITING", 1)
 	s.policy(strings.Replace(rules, `,"222222222222"`, "", 1))
 	s.must(s.approve(boss))
-	s.stands("allows account 222222222222", 1)
+	s.stands("in account 222222222222", 1)
 }
 
 func TestWhoHasBegunARolloutMayCancelIt(t *testing.T) {
