@@ -39,6 +39,9 @@ func flagValues(f *pflag.Flag) []string {
 	if roles, ok := f.Value.(roleFlag); ok {
 		return roles.g.roleARNs()
 	}
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		return list.GetSlice()
+	}
 	return []string{f.Value.String()}
 }
 

@@ -19,7 +19,7 @@ func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 	if cmd.Name() == "onboard" {
 		return nil // it runs with the credentials of another account than the commands that it suggests
 	}
-	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
+	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix", "context"} {
 		switch f := cmd.Flags().Lookup(name); {
 		case f == nil || !f.Changed:
 		case f.NoOptDefVal != "" && f.Value.String() == f.NoOptDefVal:
@@ -65,6 +65,9 @@ func takesFlag(words []string, name string) bool {
 	switch {
 	case has(name) || has("help") || slices.Contains([]string{"onboard", "schema", "show", "version"}, words[0]):
 		return false
+	case name == "context":
+		// With other context, these commands would compare the state with another app, and find nothing to do.
+		return slices.Contains([]string{"import", "orphan", "refactor"}, words[0])
 	case name == "local" && has("direct"), name == "direct" && has("local"):
 		return false
 	case words[0] == "sandbox":

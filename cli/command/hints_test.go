@@ -33,6 +33,20 @@ func TestASuggestedCommandGetsTheModeFlags(t *testing.T) {
 	}
 }
 
+func TestASuggestedRefactorGetsTheContext(t *testing.T) {
+	diff, _, err := newRoot(commandTree(func(string) string { return "" })).Find([]string{"diff"})
+	if err == nil {
+		err = diff.ParseFlags([]string{"-c", "queue=orders"})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "Run `slipway refactor --context=queue=orders`, or `slipway runs list`."
+	if got := modeFlagsOf(diff).complete("Run `slipway refactor`, or `slipway runs list`."); got != want {
+		t.Errorf("the hint is %s", got)
+	}
+}
+
 func TestHintsStayInTheSandbox(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
