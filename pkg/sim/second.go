@@ -86,6 +86,9 @@ func (w *world) second(s *stack) {
 			if err != nil || len(rec.Resources) == 0 {
 				return
 			}
+			if w.storeOf(s).OwnPrefix() != prefix {
+				return // another account's first deploy, whose lock it has taken over, has saved this state since
+			}
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
 			w.s.mu.Lock()
 			if !forget(rec, removed) {
