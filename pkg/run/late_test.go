@@ -235,3 +235,18 @@ func TestNoCallOutlivesItsLease(t *testing.T) {
 		}
 	})
 }
+
+// The next stack under the same keys would continue such a journal, although it may be the stack of another account.
+func TestRecoveryLeavesNoJournalForADestroyedStack(t *testing.T) {
+	w, m := stages()[1].world(t)
+	m.until(m.atItem("Reader"))
+	m.stop()
+	w.unlock("App")
+	w.strays = true // the destroy does not know the resources that the run has not saved yet
+	w.destroy()
+	clear(w.cloud.live)
+	w.settle(w.process("janitor"), m.runID)
+	if rec, journal := w.record("App"), w.journal(); rec != nil || journal != nil {
+		t.Errorf("the state is %+v, and the journal is %+v", rec, journal)
+	}
+}

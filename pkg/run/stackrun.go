@@ -225,7 +225,8 @@ func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planning.F
 			return Settled{}, err
 		}
 	}
-	if h.Command == runlog.CommandDeploy {
+	// A stack without state has nothing to roll back. It was destroyed after the run had lost its lock, or nothing was created.
+	if h.Command == runlog.CommandDeploy && l.Stands != nil {
 		if err := (planning.Pending{Objects: e.Objects, Runs: e.runs(), Journal: e.journal()}).Leave(ctx, ops); err != nil {
 			return Settled{}, err
 		}
