@@ -141,6 +141,9 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 	if !f.JSON && !(env.streams.Quiet && f.Yes && !f.DryRun) {
 		env.streams.Plan(env.streams.Out, p.views, views.Summary)
 	}
+	if c.command == runlog.CommandDestroy && !views.CountPlan(p.views).Any() {
+		env.warnDeployedElsewhere(ctx, plane, stacks)
+	}
 	if env.settings.requireApproval != "" && f.keepsStateful != "watch" {
 		env.streams.Notice("Using %s.", env.settings.requireApproval)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -95,14 +96,9 @@ func (env *environment) deployedStack(ctx context.Context, plane Plane, address 
 		}
 		return s, nil
 	}
-	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: fmt.Sprintf("stack %q is not deployed in %s", name, describePlace(ref)),
-		Next: "`slipway state list` shows the stacks that have been deployed.",
-	}
+	d := notDeployed(diag.Error, ref, deployed)
 	switch {
 	case len(deployed) > 0:
-		d.Detail = "a stack with that name is deployed in " + describePlace(deployed[0])
-		d.Next = "To destroy that one, add --account " + deployed[0].Account + " --region " + deployed[0].Region + "."
 	case unmatched != nil:
 		return nil, unmatched
 	case onlyLog:
@@ -110,6 +106,42 @@ func (env *environment) deployedStack(ctx context.Context, plane Plane, address 
 		d.Next = "Check the name. If the stack's last deploy is older than the run log, add --from-state."
 	}
 	return nil, diag.Diagnostics{d}
+}
+
+// notDeployed says that there is no stack to destroy at ref. namesakes are the deployed stacks with the same name.
+func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog.StackRef) diag.Diagnostic {
+	d := diag.Diagnostic{
+		Severity: severity, Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, describePlace(ref)),
+		Next: "`slipway state list` shows the stacks that have been deployed.",
+	}
+	if len(namesakes) > 0 {
+		d.Detail = "a stack with that name is deployed in " + describePlace(namesakes[0])
+		d.Next = "To destroy that one, add --account " + namesakes[0].Account + " --region " + namesakes[0].Region + "."
+	}
+	return d
+}
+
+// warnDeployedElsewhere explains a destroy without changes, if it has looked in the caller's own account only because neither the app
+// nor the command names one.
+func (env *environment) warnDeployedElsewhere(ctx context.Context, plane Plane, stacks []*assembly.Stack) {
+	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return s.Account != "" })
+	if len(stacks) == 0 || env.scope.account != "" {
+		return
+	}
+	deployed, err := env.deployedWithNames(ctx, plane, stacks)
+	if err != nil {
+		env.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Summary: "it is not known whether the stacks are deployed in another account", Detail: err.Error(),
+		}})
+		return
+	}
+	for _, s := range stacks {
+		ref := targetOf(s, env.home)
+		namesakes := slices.DeleteFunc(slices.Clone(deployed), func(at runlog.StackRef) bool { return at.Name != s.Name })
+		if len(namesakes) > 0 && !isAmong(namesakes, ref) {
+			env.streams.Diagnostics(diag.Diagnostics{notDeployed(diag.Warning, ref, namesakes)})
+		}
+	}
 }
 
 // orderByState puts stacks of one account and region in dependency order, by the exports and outputs that their state says they read.
