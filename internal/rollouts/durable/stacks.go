@@ -125,7 +125,11 @@ func (t *turn) checkDependencies(ctx context.Context, target order.Target, ids [
 // cause is why a run has not succeeded.
 func cause(h runlog.Header) string {
 	if f := h.Failure; f != nil {
-		return diag.Diagnostic{Summary: f.Summary, Detail: f.Detail, LogicalID: f.LogicalID}.Error()
+		d := diag.Diagnostic{Summary: f.Summary, Detail: f.Detail}
+		if !slices.Contains(strings.Fields(f.Summary), f.LogicalID) {
+			d.LogicalID = f.LogicalID
+		}
+		return d.Error()
 	}
 	return "the run has ended as " + string(h.Result)
 }
