@@ -69,7 +69,7 @@ test-kill: ## kill 50 deploys at random moments, and go on as people would; KILL
 	SLIPWAY_KILLS=$(KILLS) SLIPWAY_KILL_SEED=$(SEED) $(GO) test -count=1 -timeout 30m -v -run 'KilledAtAnyMoment|AfterAKill' ./pkg/local
 
 sim: ## play SEEDS whole deployments with faults, from SEED on (a random one); pkg/sim/README.md
-	nice -n 19 $(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(or $(SIM_SEED),$(SEED))
+	$(GO) test ./pkg/sim -run '^TestHistories$$' -count 1 -timeout 120m -v -args -seeds $(SEEDS) -seed $(or $(SIM_SEED),$(SEED))
 
 walks: ## take WALKS random walks over edits and commands with --local, from SEED on; WALKS=1 prints its steps
 	$(GO_TEST) ./cli/command -run '^TestRandomWalks$$' -count 1 -timeout 180m $(if $(filter 1,$(WALKS)),-v) -args -walks $(WALKS) -walk-seed $(SEED)
@@ -94,7 +94,7 @@ vuln: $(GOVULNCHECK) ## check the dependencies for known vulnerabilities; needs 
 	$(GOVULNCHECK) ./...
 
 # Each tool has a directory for its version, so that a new version is installed when it is named here.
-install_tool = GOBIN='$(@D)' GOFLAGS= $(GO) install $(1)@$(notdir $(@D))
+install_tool = GOBIN='$(@D)' GOFLAGS=-gcflags=all=-dwarf=false $(GO) install $(1)@$(notdir $(@D))
 $(GOLANGCI):
 	$(call install_tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint)
 $(ACTIONLINT):
