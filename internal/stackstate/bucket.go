@@ -63,6 +63,13 @@ func (b Bucket) Of(at runlog.StateAddress) Files {
 
 func (b Bucket) isOwn(account string) bool { return b.Account() == "" || account == b.Account() }
 
+// keyBase returns the part of a kind of key that precedes the stack's name.
+func keyBase(store *state.Store, key func(store *state.Store, stack, region string) string) string {
+	const placeholder = "\x00"
+	base, _, _ := strings.Cut(key(store, placeholder, ""), placeholder)
+	return base
+}
+
 // List returns the addresses of all stacks that have state, ordered by name, account and region. State that names no account is listed
 // for the own account.
 func (b Bucket) List(ctx context.Context) ([]runlog.StateAddress, error) {

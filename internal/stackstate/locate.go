@@ -193,7 +193,7 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 // nestedAccount returns the account of the nested stacks that a stack without state has left under the shared keys. A nested stack with
 // orphans keeps its state when its parent is destroyed or its parent's first deploy is rolled back.
 func (b Bucket) nestedAccount(ctx context.Context, name, region string) (string, error) {
-	base, _, _ := strings.Cut(b.shared.SidecarKey("\x00", region), "\x00")
+	base := keyBase(b.shared, (*state.Store).SidecarKey)
 	infos, err := b.shared.Objects.List(ctx, base+name+"~")
 	if err != nil {
 		return "", fmt.Errorf("listing the nested stacks of stack %s: %w", name, err)

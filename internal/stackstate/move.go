@@ -171,8 +171,7 @@ func (m move) transfer(ctx context.Context) error {
 func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err error) {
 	from, to := m.ends()
 	for _, key := range []func(*state.Store, string, string) string{(*state.Store).StateKey, (*state.Store).SidecarKey} {
-		oldBase, _, _ := strings.Cut(key(from.store, "\x00", from.Region), "\x00")
-		newBase, _, _ := strings.Cut(key(to.store, "\x00", to.Region), "\x00")
+		oldBase, newBase := keyBase(from.store, key), keyBase(to.store, key)
 		infos, err := from.store.Objects.List(ctx, oldBase+from.Name)
 		if err != nil {
 			return nil, nil, fmt.Errorf("listing the files of stack %s: %w", from.Name, err)
