@@ -99,7 +99,7 @@ func parameters(t *template.Template) map[string]string {
 		case strings.Contains(p.Type, "Number"):
 			value = "1"
 		case strings.Contains(p.Type, "AWS::EC2::"):
-			value = "id-0123456789abcdef0"
+			value = ec2Value(p.Type)
 		case strings.Contains(strings.ToLower(name), "cidr"):
 			value = "10.0.0.0/16"
 		case strings.Contains(strings.ToLower(name), "arn"):
@@ -116,6 +116,16 @@ func parameters(t *template.Template) map[string]string {
 		values[name] = value
 	}
 	return values
+}
+
+// ec2Value returns a value that a parameter of one of EC2's types accepts.
+func ec2Value(typ string) string {
+	for kind, prefix := range map[string]string{"Subnet": "subnet", "VPC": "vpc", "SecurityGroup": "sg", "Image": "ami", "Instance": "i", "Volume": "vol"} {
+		if strings.Contains(typ, "::"+kind+"::Id") {
+			return prefix + "-0123456789abcdef0"
+		}
+	}
+	return "eu-west-1a" // a zone, and a valid name for a key pair or a group
 }
 
 func physicalID(id, typ string) string {
