@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -78,5 +79,31 @@ func TestAReplayWarnsOfSecretsThatItWouldHaveToSend(t *testing.T) {
 	diags := replayWarnings(replay)
 	if len(diags) != 1 || diags[0].LogicalID != "A" || diags[0].Path != "Properties.P" {
 		t.Errorf("%v", diags)
+	}
+}
+
+// The first deploy has replaced a topic. The second has added UpdateReplacePolicy: Retain, and has replaced it again.
+func TestEachReplacementOfARollbackIsShownFromTheStateBeforeIt(t *testing.T) {
+	topic := func(name, policy string) *state.Resource {
+		return &state.Resource{PhysicalID: name, ResourceType: "AWS::SNS::Topic", Properties: object{"TopicName": name}, UpdateReplacePolicy: policy}
+	}
+	replacement := func(from, to *state.Resource) state.Segment {
+		return state.Segment{Operations: []state.CompletedOperation{{
+			LogicalID: "R", ChangeType: state.ChangeUpdate, ResourceType: to.ResourceType, PhysicalID: to.PhysicalID, PreviousState: from,
+		}}}
+	}
+	first, second, third := topic("first", ""), topic("second", ""), topic("third", "Retain")
+	rec := &state.Record{Resources: map[string]*state.Resource{"R": third}}
+	replay := plan.BuildReplay(plan.ReplayInput{
+		Journal: &state.Journal{Segments: []state.Segment{replacement(first, second), replacement(second, third)}},
+		Record:  rec, Lives: func(*state.Resource) bool { return true },
+	})
+	var got []string
+	for _, c := range Changes(nil, replay, rec) {
+		got = append(got, fmt.Sprintf("%s %v to %v, retained: %t", c.Action, c.Changes[0].Old, c.Changes[0].New, c.Retain))
+	}
+	want := []string{"replace third to second, retained: true", "replace second to first, retained: false"}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Error(d)
 	}
 }

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -13,6 +14,7 @@ import (
 // Changes shows a replay as a plan is shown: what becomes of the resources, not of the journal's entries.
 func Changes(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Change {
 	var out []diff.Change
+	reverted := revertedBefore(r)
 	for _, op := range r.Plan.Operations {
 		if plan.RoleOf(op.ID) == (plan.Role{Old: true, Undo: true}) && op.Undoes == "" && slices.ContainsFunc(r.Plan.Operations, func(first plan.Operation) bool {
 			return first.ID+plan.OldSuffix == op.ID
@@ -24,7 +26,7 @@ func Changes(types schema.Registered, r plan.Replay, rec *state.Record) []diff.C
 			c.Leftover = op.PhysicalID
 		}
 		undone := r.Undone[op.Undoes]
-		current := ledger.Recorded(rec, op.LogicalID)
+		current := cmp.Or(reverted[op.ID], ledger.Recorded(rec, op.LogicalID))
 		c.Stateful = op.Action == plan.ActionDelete && current != nil && diff.Stateful(current)
 		switch {
 		case undone.Action == plan.ActionReplace:
@@ -48,6 +50,26 @@ func Changes(types schema.Registered, r plan.Replay, rec *state.Record) []diff.C
 		out = append(out, c)
 	}
 	return out
+}
+
+// revertedBefore returns, by operation, the state to which the rollback of a later deploy has returned the operation's resource.
+// That state, and not the stored one, has the properties and policies that the operation starts from.
+func revertedBefore(r plan.Replay) map[string]*state.Resource {
+	undoes := map[string]string{}
+	for _, op := range r.Plan.Operations {
+		undoes[op.ID] = op.Undoes
+	}
+	byOperation, byResource := map[string]*state.Resource{}, map[string]*state.Resource{}
+	for _, entry := range r.Entries {
+		from := byResource[entry.LogicalID]
+		for _, id := range entry.Operations {
+			byOperation[id] = from
+			if undone, ok := r.Undone[undoes[id]]; ok {
+				byResource[entry.LogicalID] = undone.Before
+			}
+		}
+	}
+	return byOperation
 }
 
 func propertyChanges(types schema.Registered, from, to *state.Resource) []diff.PropertyChange {
