@@ -132,9 +132,9 @@ func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (d
 	why, isUnusable := errors.AsType[unusable](err)
 	switch {
 	case isUnusable:
-		pos.Warning = "cfn-init and cfn-signal are not answered: " + string(why)
+		pos.Warning = "cfn-init and cfn-signal will not work: " + string(why)
 	case provider.IsAccessDenied(failure):
-		pos.Warning = "cfn-init and cfn-signal are not answered, because the signal receiver can't be changed: " + failure.Error()
+		pos.Warning = "cfn-init and cfn-signal will not work, because the signal receiver can't be changed: " + failure.Error()
 	case err != nil && !provider.Retryable(failure):
 		return false, failure
 	case !done && p.Clock.Now().Sub(pos.Since) > turnTimeout:
