@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -136,4 +137,29 @@ func TestANestedStackHasMacrosAConditionAndADeletionPolicy(t *testing.T) {
 		w.succeeded(w.deployAll(parent("no")), recorded("Own"), lives(left))
 		w.clean()
 	}
+}
+
+func TestThePlanOfARollbackShowsANestedStackThatIsRevertedAndThenDeleted(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deployAll(taker(object{"Own": showing("own")})))
+	for _, inner := range []object{
+		{"Old": showing("old")},
+		{"Old": with(showing("old"), object{"DeletionPolicy": "Retain"}), "New": with(showing("new"), object{"DeletionPolicy": "RetainExceptOnCreate"})},
+	} {
+		r := object{"Own": showing("own"), "Bad": with(showing("bad"), object{"DependsOn": "Kid"})}
+		s := taker(r)
+		r["Kid"], s.nested = w.nesting(resources(inner), nil, nil)
+		w.cloud.script("create Bad", script{fails: failsFirst()})
+		w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}})))
+	}
+	stacks := []appStack{taker(object{"Own": showing("own")})}
+	h := w.finish(w.submitApp(app{command: runlog.CommandPlan, of: runlog.CommandRollback, stacks: stacks}))
+	var deleted []string
+	for _, c := range must(w.engine.PlanViews(t.Context(), h.RunID))(t)[1].Changes {
+		if c.Action == diff.ActionDelete && !c.Retain {
+			deleted = append(deleted, c.LogicalID)
+		}
+	}
+	same(w, "the deletes in the plan", []string{"New", "Old"}, deleted)
+	w.succeeded(w.finish(w.submitApp(app{command: runlog.CommandRollback, stacks: stacks})), lives(1))
 }

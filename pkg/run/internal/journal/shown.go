@@ -14,7 +14,7 @@ import (
 // Changes shows a replay as a plan is shown: what becomes of the resources, not of the journal's entries.
 func Changes(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Change {
 	var out []diff.Change
-	reverted := revertedBefore(r)
+	reverted, _ := statesOf(r)
 	for _, op := range r.Plan.Operations {
 		if plan.RoleOf(op.ID) == (plan.Role{Old: true, Undo: true}) && op.Undoes == "" && slices.ContainsFunc(r.Plan.Operations, func(first plan.Operation) bool {
 			return first.ID+plan.OldSuffix == op.ID
@@ -52,14 +52,20 @@ func Changes(types schema.Registered, r plan.Replay, rec *state.Record) []diff.C
 	return out
 }
 
-// revertedBefore returns, by operation, the state to which the rollback of a later deploy has returned the operation's resource.
-// That state, and not the stored one, has the properties and policies that the operation starts from.
-func revertedBefore(r plan.Replay) map[string]*state.Resource {
+// Restored returns the state of each resource that a replay reverts, by logical ID. It is nil for a resource whose creation is reverted.
+func Restored(r plan.Replay) map[string]*state.Resource {
+	_, byResource := statesOf(r)
+	return byResource
+}
+
+// statesOf follows the states through a replay. byOperation has the state to which the rollback of a later deploy has returned an
+// operation's resource. That state, and not the stored one, has the properties and policies that the operation starts from.
+func statesOf(r plan.Replay) (byOperation, byResource map[string]*state.Resource) {
 	undoes := map[string]string{}
 	for _, op := range r.Plan.Operations {
 		undoes[op.ID] = op.Undoes
 	}
-	byOperation, byResource := map[string]*state.Resource{}, map[string]*state.Resource{}
+	byOperation, byResource = map[string]*state.Resource{}, map[string]*state.Resource{}
 	for _, entry := range r.Entries {
 		from := byResource[entry.LogicalID]
 		for _, id := range entry.Operations {
@@ -69,7 +75,7 @@ func revertedBefore(r plan.Replay) map[string]*state.Resource {
 			}
 		}
 	}
-	return byOperation
+	return byOperation, byResource
 }
 
 func propertyChanges(types schema.Registered, from, to *state.Resource) []diff.PropertyChange {

@@ -276,10 +276,12 @@ func unreadable(parent, id string, attributes []string, outputs diff.OutputSet, 
 }
 
 func (planner Planner) planOneNested(ctx context.Context, req request.Request, child request.Stack, n nestedStack, earlier *facts.Earlier) (*Stack, diag.Diagnostics, error) {
-	if n.gone {
-		return planner.planGone(ctx, req, child, n)
-	}
-	if n.reverts != nil {
+	switch {
+	case n.gone && n.reverts != nil:
+		return planner.planRevertedAndGone(ctx, req, child, n, earlier)
+	case n.gone:
+		return planner.planGone(ctx, req, child, n, nil)
+	case n.reverts != nil:
 		return planner.planReverted(ctx, req, child, n, earlier)
 	}
 	why := n.undecided
@@ -328,12 +330,15 @@ func viewOf(s request.Stack) plan.StackView {
 }
 
 // planGone plans a nested stack that its parent does not have any more: everything goes, unless the parent's
-// DeletionPolicy keeps the nested stack.
-func (planner Planner) planGone(ctx context.Context, req request.Request, child request.Stack, n nestedStack) (*Stack, diag.Diagnostics, error) {
+// DeletionPolicy keeps the nested stack. after is the rollback that precedes the deletion, or nil.
+func (planner Planner) planGone(ctx context.Context, req request.Request, child request.Stack, n nestedStack, after *plan.Replay) (*Stack, diag.Diagnostics, error) {
 	l, warnings, err := planner.ledger(ctx, child.State(), req.Options.Lenient)
 	if err != nil {
 		diags, err := stored.Refusal(err)
 		return nil, diags.InStack(child.Name), err
+	}
+	if after != nil {
+		assumeReverted(l, *after)
 	}
 	cp := &Stack{View: viewOf(child)}
 	if command := cmp.Or(req.Of, req.Command); command == runlog.CommandDestroy || command == runlog.CommandRollback {
