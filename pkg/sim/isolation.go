@@ -77,9 +77,15 @@ func (w *world) sidecarNamesAccount(p *process, f stackFile) bool {
 	return err == nil && namesAccount(sidecar.Body) && p.id > w.access.named[sidecar.Key]
 }
 
-func namesAccount(sidecar []byte) bool {
+func namesAccount(sidecar []byte) bool { return accountIn(sidecar) != "" }
+
+// accountIn returns the account that a sidecar names, or "".
+func accountIn(sidecar []byte) string {
 	var s struct{ Next struct{ Account string } }
-	return json.Unmarshal(sidecar, &s) == nil && s.Next.Account != ""
+	if json.Unmarshal(sidecar, &s) != nil {
+		return ""
+	}
+	return s.Next.Account
 }
 
 // usesSharedKeys reports whether a process acts for one of the two identities that can have the shared keys of the file's stack.
@@ -161,7 +167,7 @@ func (w *world) watchWrite(p *process, c intercept.Call, was, body []byte) {
 // writeShared judges a write to a stack's file under the shared keys, and records who has created the file.
 func (w *world) writeShared(p *process, r rights, f stackFile, was, body []byte) bool {
 	creator, tenant := w.creator(f.key), w.tenant(f.stack, f.region)
-	writer, newest := w.writerOf(p, r, f), w.newestProcess()
+	writer, newest := w.writerOf(p, r, f, body), w.newestProcess()
 	w.access.mu.Lock()
 	if w.access.creators[f.key] = writer; body == nil {
 		delete(w.access.creators, f.key)
@@ -204,11 +210,13 @@ func (w *world) newestProcess() int {
 }
 
 // writerOf returns the account for which a process writes a file under the shared keys, or "" if it acts for no stack that may be there.
-// A process that recovers a run can act for both accounts.
-func (w *world) writerOf(p *process, r rights, f stackFile) string {
+// A process that recovers runs can act for both accounts. The first sidecar that it writes then says whose run it is recovering.
+func (w *world) writerOf(p *process, r rights, f stackFile, body []byte) string {
 	legacy := f.in(second.account)
 	forOwn, forLegacy := slices.Contains(r.writes, f.in(account)), w.isLegacy(legacy) && slices.Contains(r.writes, legacy)
 	switch owner := cmp.Or(w.tenant(f.stack, f.region), w.creator(f.key)); {
+	case forOwn && owner == "" && f.name == sidecarName && accountIn(body) == account:
+		return account
 	case forLegacy && (!forOwn || owner == second.account || owner == "" && w.recovers(p, legacy)):
 		return second.account
 	case forOwn:
