@@ -220,11 +220,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 			s.unguard(run, key)
 		}
 	case Guarded:
-		delete(s.glanced, key)
-		s.changed = s.wall()
-		if g := s.guardOf(run); g != nil {
-			delete(g.files, key)
-		}
+		s.forget(key)
 	case Note, Own, Last:
 		behind = cond == (objectstore.Condition{}) && !s.lost[run] && (run == "" || !s.carried[run].IsZero())
 	}

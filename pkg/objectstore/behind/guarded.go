@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -53,12 +54,21 @@ func (s *writer) guardOf(group string) *guard {
 	if g := s.guards[group]; g != nil || strings.Contains(group, "/") {
 		return g
 	}
-	for of, g := range s.guards {
+	for _, of := range slices.Sorted(maps.Keys(s.guards)) {
 		if strings.HasPrefix(of, group+"/") {
-			return g
+			return s.guards[of]
 		}
 	}
 	return nil
+}
+
+// forget drops every cached copy of a guarded file that this process changes. Several guards can have one.
+func (s *writer) forget(key string) {
+	delete(s.glanced, key)
+	s.changed = s.wall()
+	for _, g := range s.guards {
+		delete(g.files, key)
+	}
 }
 
 // knows returns what a read of an object would, where this process knows. A glance at a file counts up to an age.
@@ -161,8 +171,7 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	etag, err := s.Store.Put(ctx, key, body, cond)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.glanced, key)
-	s.changed = s.wall()
+	s.forget(key)
 	written := known{object: objectstore.Object{Info: objectstore.Info{Key: key, ETag: etag, Size: int64(len(body))}, Body: bytes.Clone(body)}}
 	switch g := s.guardOf(of); {
 	case kind == Lock && err == nil:

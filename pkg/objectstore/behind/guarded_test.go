@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 )
@@ -211,5 +213,35 @@ func TestALockThatWasFoundIsFreedAfterAll(t *testing.T) {
 		if got := strings.Join(order, " "); got != "r/head r/head App/lock" {
 			t.Errorf("written in the order %s", got)
 		}
+	})
+}
+
+// The state of a stack without a region in its key is guarded by the stack's lock in any region.
+func TestAFileUnderSeveralLocksIsReadAsItWasLastWritten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := behind.New(&memory.Objects{}, clock.Real{}, func(key string) (behind.Kind, string) {
+			if group, ok := strings.CutSuffix(key, "/lock"); ok {
+				return behind.Lock, group
+			}
+			return behind.Guarded, "App"
+		})
+		put(t, s, "App/west/lock")
+		read(t, s, "App/file", "")
+		east, err := s.Put(t.Context(), "App/east/lock", nil, onlyNew)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 20 {
+			if err := s.Delete(t.Context(), "App/file", objectstore.Condition{}); err != nil {
+				t.Fatal(err)
+			}
+			read(t, s, "App/file", "")
+			put(t, s, "App/file")
+			read(t, s, "App/file", "App/file")
+		}
+		if err := errors.Join(s.Delete(t.Context(), "App/east/lock", objectstore.Condition{IfMatch: east}), s.Wait(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		read(t, s, "App/file", "App/file")
 	})
 }
