@@ -1,7 +1,6 @@
 package operation
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +56,7 @@ func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runl
 	if req, err = settle(ctx, p, req, input.Operation.Action, before); err != nil {
 		return op, err
 	}
-	req.Release = cmp.Or(o.released, w.AtWork.released(o.RunID))
+	req.Release = w.released(o)
 	if req.Release != nil && op.Status == runlog.OpRunning {
 		// It may have been taken along in this wave, to be polled when that is due.
 		if left, err := w.rest(ctx, req.Release, op.NotBefore.Sub(w.Clock.Now())); left || err != nil {

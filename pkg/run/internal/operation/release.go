@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -55,6 +56,14 @@ func (a *AtWork) released(runID string) <-chan struct{} {
 	return nil
 }
 
+// released is closed when an operation that only waits is to return. That is never during recovery, because no other wave follows.
+func (w Worker) released(o Order) <-chan struct{} {
+	if o.In == runlog.StatusSettling {
+		return nil
+	}
+	return cmp.Or(o.released, w.AtWork.released(o.RunID))
+}
+
 // ended takes an operation out of the groups. When that lets something begin, for the first time in the wave, it returns the channel to
 // close, and in how long.
 func (a *AtWork) ended(runID, opID string) (release chan struct{}, in time.Duration) {
@@ -103,8 +112,12 @@ func (w Worker) release(runID string, op runlog.Op) {
 	}()
 }
 
-// rest waits, but no longer than until the wave is to end: then the operation is left to the next one.
+// rest waits, but no longer than until the wave is to end: then the operation is left to the next one. An operation that has
+// nothing to wait for is never left.
 func (w Worker) rest(ctx context.Context, released <-chan struct{}, pause time.Duration) (left bool, err error) {
+	if pause <= 0 {
+		return false, ctx.Err()
+	}
 	resting, leave := context.WithCancel(ctx)
 	defer leave()
 	if released != nil {
@@ -116,7 +129,7 @@ func (w Worker) rest(ctx context.Context, released <-chan struct{}, pause time.D
 			}
 		}()
 	}
-	err = w.Clock.Sleep(resting, max(pause, 0))
+	err = w.Clock.Sleep(resting, pause)
 	if err != nil && ctx.Err() == nil {
 		return true, nil
 	}

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -47,4 +48,37 @@ func TestWhoWaitsReturnsWhenSomethingCanBegin(t *testing.T) {
 			})
 		})
 	}
+}
+
+// yieldingClock lets all other goroutines run before it sleeps.
+type yieldingClock struct{ clock.Real }
+
+func (c yieldingClock) Sleep(ctx context.Context, d time.Duration) error {
+	synctest.Wait()
+	return c.Real.Sleep(ctx, d)
+}
+
+func TestAPollThatIsDueIsMadeAlthoughTheWaveIsEnding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		released := make(chan struct{})
+		close(released)
+		for pause, want := range map[time.Duration]bool{-time.Second: false, 0: false, time.Second: true} {
+			if left, err := (Worker{Clock: yieldingClock{}}).rest(t.Context(), released, pause); err != nil || left != want {
+				t.Errorf("with a pause of %s the operation is left: %v, %v; want %v", pause, left, err, want)
+			}
+		}
+	})
+}
+
+func TestRecoveryWaitsAlthoughTheLastWaveOfTheRunHasEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := Worker{Clock: clock.Real{}, AtWork: &AtWork{}}
+		w.AtWork.Await("run", [][]string{{"fast"}}, 0)
+		w.release("run", runlog.Op{OpID: "fast", Status: runlog.OpSucceeded})
+		for status, want := range map[runlog.Status]bool{runlog.StatusOpen: true, runlog.StatusSettling: false} {
+			if left, err := w.rest(t.Context(), w.released(Order{RunID: "run", In: status}), time.Minute); err != nil || left != want {
+				t.Errorf("in a run that is %s the operation is left: %v, %v; want %v", status, left, err, want)
+			}
+		}
+	})
 }
