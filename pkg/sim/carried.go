@@ -19,8 +19,9 @@ func (pl *plane) engine(p *process) *run.Engine {
 	e := pl.w.engine(p, pl.p.name)
 	e.Work, e.Together = &pl.work, pl.local
 	if pl.far != nil {
-		files := ahead.Store{Store: once.New(pl.w.access.requestedBy(p, pl.far.For(pl.w.objectsOf(p))), 1<<20, run.WrittenOnce)}
-		e.Objects, e.States.Objects, e.Log = files, files, pl.log
+		shared := p.yieldingObjects(pl.w.access.requestedBy(p, pl.far.For(pl.w.objectsOf(p))))
+		files := ahead.Store{Store: once.New(shared, 1<<20, run.WrittenOnce)}
+		e.Objects, e.States.Objects, e.Log = files, files, p.yieldingLog(pl.log)
 	}
 	if pl.carried != nil {
 		e.Log = &carried.Log{Store: e.Log, Memory: pl.carried, Clock: p}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"regexp"
 	"sync"
 	"time"
 
@@ -132,9 +133,12 @@ func (w *world) engine(p *process, holder string) *run.Engine {
 	}
 }
 
+// requestID is in the cause of a service's error. The items of a Map state draw theirs in any order, so a history leaves it out.
+var requestID = regexp.MustCompile(` Request ID: [0-9a-f-]+;`)
+
 // Invoke implements asl.Functions.
 func (pl *plane) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
-	v := pl.p.s.park(&gate{p: pl.p, method: "invoke." + function, detail: string(payload), kind: invokes})
+	v := pl.p.s.park(&gate{p: pl.p, method: "invoke." + function, detail: requestID.ReplaceAllString(string(payload), ""), kind: invokes})
 	if v.fault == Throttled {
 		pl.p.s.told(v.step, "throttled")
 		return nil, &asl.FunctionError{Type: "Lambda.TooManyRequestsException", Message: "Rate exceeded"}

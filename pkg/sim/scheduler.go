@@ -20,7 +20,10 @@ type scheduler struct {
 	// followed is where the clock of the bubble is.
 	followed time.Time
 	// choose picks who goes on and how much time passes.
-	choose   *rand.Rand
+	choose *rand.Rand
+	// order picks which of the goroutines that have yielded runs next.
+	order    *rand.Rand
+	yielded  []yielded
 	faults   *faults
 	parked   []*gate
 	sleepers []*sleeper
@@ -90,7 +93,7 @@ type step struct {
 // play runs until end is true while everything stands still, or nothing can happen any more.
 func (s *scheduler) play(ended func() bool) error {
 	for {
-		synctest.Wait()
+		s.runYielded()
 		if ended() {
 			return nil
 		}
@@ -99,11 +102,12 @@ func (s *scheduler) play(ended func() bool) error {
 		}
 		if s.between != nil {
 			s.between()
-			synctest.Wait() // it may have woken somebody
+			s.runYielded() // it may have woken somebody
 		}
 		if !s.step() {
 			return fmt.Errorf("nothing can happen any more and the history has not ended")
 		}
+		s.runYielded()
 		s.follow()
 	}
 }
@@ -185,7 +189,7 @@ func (s *scheduler) ready() []*gate {
 			out = append(out, g)
 		}
 	}
-	slices.SortFunc(out, func(a, b *gate) int {
+	slices.SortStableFunc(out, func(a, b *gate) int {
 		return cmp.Or(cmp.Compare(a.p.id, b.p.id), cmp.Compare(a.method, b.method), cmp.Compare(a.detail, b.detail), a.until.Compare(b.until), cmp.Compare(a.phase, b.phase))
 	})
 	// Calls that nothing tells apart are one choice.
@@ -224,7 +228,7 @@ func (s *scheduler) wakeAt(due time.Time) {
 		if w.due.After(due) {
 			return false
 		}
-		close(w.wake)
+		s.yielded = append(s.yielded, yielded{p: w.p, resume: func() { close(w.wake) }})
 		return true
 	})
 }
@@ -270,7 +274,7 @@ func (s *scheduler) release(chosen *gate) {
 			return false
 		}
 		g.p.began = true
-		g.verdict <- v
+		s.yielded = append(s.yielded, yielded{p: g.p, resume: func() { g.verdict <- v }})
 		return true
 	})
 }

@@ -168,7 +168,7 @@ func Run(seed uint64, opts Options) Result {
 	}
 	w.s = &scheduler{
 		met: map[string]bool{}, now: start, followed: start, choose: rand.New(rand.NewPCG(seed, 2)), coverage: opts.Coverage,
-		faults: newFaults(rand.New(rand.NewPCG(seed, 3)), limit, opts.Skip),
+		order: rand.New(rand.NewPCG(seed, 7)), faults: newFaults(rand.New(rand.NewPCG(seed, 3)), limit, opts.Skip),
 	}
 	w.s.between = w.meanwhile
 	w.s.punctual = hashed(seed, "punctual")%punctual == 0

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
-	"math/rand/v2"
 	"runtime"
 	"slices"
 	"sync"
@@ -260,7 +260,9 @@ func (d *desk) write(ctx context.Context, batch []*handed) {
 		}
 		d.etag = ""
 		wait := firstWait << min(n, waitSteps)
-		if err := d.store.clock().Sleep(ctx, wait/2+rand.N(wait/2)); err != nil {
+		// The body has this write's random mark, so competing writers wait for different times.
+		jitter := time.Duration(crc32.ChecksumIEEE(body)) % (wait / 2)
+		if err := d.store.clock().Sleep(ctx, wait/2+jitter); err != nil {
 			answer(batch, err)
 			return
 		}

@@ -1,0 +1,76 @@
+package sim
+
+import (
+	"cmp"
+	"slices"
+	"testing/synctest"
+
+	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// yielded is a goroutine that can run and waits for the scheduler to resume it.
+//
+// One step can wake several goroutines: a finished write wakes all that wait for it, and a prefetch starts new ones. They share their
+// process's memory, so the order in which they run would depend on the Go runtime. They yield instead, and run one at a time.
+type yielded struct {
+	p      *process
+	at     string
+	resume func()
+}
+
+// yield waits until the scheduler resumes the goroutine. That is not a step: no time passes and no fault is injected.
+func (s *scheduler) yield(p *process, at string) {
+	s.mu.Lock()
+	if s.ending {
+		s.mu.Unlock()
+		return
+	}
+	resumed := make(chan struct{})
+	s.yielded = append(s.yielded, yielded{p, at, func() { close(resumed) }})
+	s.mu.Unlock()
+	<-resumed
+}
+
+// runYielded returns when every goroutine waits at a gate or sleeps. It resumes those that yield in an order that the seed decides.
+func (s *scheduler) runYielded() {
+	synctest.Wait()
+	for s.resumeOne() {
+		synctest.Wait()
+	}
+}
+
+func (s *scheduler) resumeOne() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.yielded) == 0 {
+		return false
+	}
+	slices.SortStableFunc(s.yielded, func(a, b yielded) int { return cmp.Or(cmp.Compare(a.p.id, b.p.id), cmp.Compare(a.at, b.at)) })
+	i := s.order.IntN(len(s.yielded))
+	s.yielded[i].resume()
+	s.yielded = slices.Delete(s.yielded, i, i+1)
+	return true
+}
+
+// yieldAround yields before and after a call of a store that the goroutines of a process share.
+func (p *process) yieldAround(c intercept.Call, do func() error) error {
+	at := c.Name + " " + c.Run + " " + c.Of
+	p.s.yield(p, at)
+	err := do()
+	p.s.yield(p, at)
+	return err
+}
+
+func (p *process) yieldingObjects(store objectstore.Store) objectstore.Store {
+	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
+		return p.yieldAround(c, func() error { return do(store) })
+	})
+}
+
+func (p *process) yieldingLog(log runlog.Store) runlog.Store {
+	return intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
+		return p.yieldAround(c, func() error { return do(log) })
+	})
+}
