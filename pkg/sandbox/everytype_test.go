@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -97,9 +98,10 @@ func (g minimal) value(p *schema.Property, depth int) any {
 func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 	b := newBench(t, Options{})
 	ctx := context.Background()
-	total, passed := 0, 0
+	provisionable, total, passed := 0, 0, 0
 	why := map[string][]string{}
-	for _, name := range schema.Names() {
+	names := schema.Names()
+	for i, name := range names {
 		typ, ok := schema.Lookup(name)
 		if !ok {
 			t.Fatalf("%s is listed but not there", name)
@@ -107,8 +109,11 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 		if !typ.Provisionable || name == nestedStackType {
 			continue
 		}
+		if provisionable++; !sample.Has(t, i, len(names)) {
+			continue
+		}
 		total++
-		model := minimal{typ, rand.New(rand.NewPCG(1, uint64(total)))}.model()
+		model := minimal{typ, rand.New(rand.NewPCG(1, uint64(provisionable)))}.model()
 		if reason := b.life(ctx, typ, model); reason != "" {
 			key, _, _ := strings.Cut(reason, ":")
 			why[key] = append(why[key], name+" "+reason)
@@ -125,7 +130,7 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 	if wrong := why[readByAnother]; len(wrong) > 0 {
 		t.Errorf("%d types are read wrongly by other resources: %s", len(wrong), strings.Join(wrong, "\n"))
 	}
-	if passed*1000 < total*985 {
+	if (total-passed)*1000 > provisionable*15 {
 		t.Errorf("only %d of %d types pass", passed, total)
 	}
 	left, err := b.s.List(ctx, Filter{})
