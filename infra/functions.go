@@ -89,7 +89,9 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
 			// What is too large for the journal's table is an object of the run.
 			s.stateObjects("Run", readWriteDelete, runObjects), s.stateBucketListing(), s.readResponses(),
-			journal(kept, writeJournal), vault(kept, "kms:Decrypt"), cloudControl(), s.executionRolesMay()),
+			// A secret attribute, such as the secret of an access key, goes into the run's vault, and its digest into the journal.
+			s.stateObjects("DigestKey", []string{"s3:GetObject", "s3:PutObject"}, digestKeyObject), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),
+			journal(kept, writeJournal), cloudControl(), s.executionRolesMay()),
 		publisher: newFunction(s, kept, found, size{
 			"Publisher", "publisher", "Publishes one asset", 1024,
 			// An asset may have gigabytes, and is put together on the disk: 10,240 is the most that Lambda has.

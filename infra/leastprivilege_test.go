@@ -150,6 +150,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"janitor", "s3:*", "*/_cdkd-registry/*", "closes a dead run that has destroyed a stack"},
 	{"janitor", "s3:DeleteObject", "*/slipway/*", "sweeps the vaults, and the places in the line, that closed runs have left"},
 	{"provisioner", "s3:DeleteObject", "*/slipway/runs/*", "takes back what was too large for the table, when its item is refused"},
+	{"planner", "s3:ListBucket", "*:cdk-*-assets-*", "checks the asset bucket of a stack without an execution role; in the recording it has already found the bucket under a role"},
 	{"planner", "ecr:DescribeRepositories", "*", "checks the repository of a container image; the recording has no images"},
 	{"*", "s3:GetObject", "*/cdkd-bootstrap/*", "finds Slipway's own asset storage; the recorded control plane uses the CDK's"},
 	{"*", "s3:*", "*:cdkd-assets-*", "uses Slipway's own asset storage as the recording uses the CDK's"},

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -77,6 +78,7 @@ func live(t *testing.T, shared *world) {
 	}
 
 	w.guestbook(runlog.ResultSucceeded, "destroy", changed...)
+	w.nestedAccessKey()
 	if d := difference(before, w.inventory()); len(d) > 0 {
 		t.Errorf("the destroy leaves (-before +after):\n%s", strings.Join(d, "\n"))
 	}
@@ -92,5 +94,21 @@ func live(t *testing.T, shared *world) {
 	}
 	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installing(t, plane), "--destroy")...); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// nestedAccessKey deploys and destroys a nested stack with a secret attribute, which the provisioner has to encrypt under its own role.
+func (w *world) nestedAccessKey() {
+	w.Helper()
+	dir := assemblyDir(w.T, "Keys"+randomHex(3), `{"Resources":{"Inner":{"Type":"AWS::CloudFormation::Stack",
+		"Properties":{"TemplateURL":"https://example.com/inner.json"},"Metadata":{"aws:asset:path":"inner.json","aws:asset:property":"TemplateURL"}}}}`)
+	inner := `{"Resources":{"User":{"Type":"AWS::IAM::User"},"Key":{"Type":"AWS::IAM::AccessKey","Properties":{"UserName":{"Ref":"User"}}}}}`
+	if err := os.WriteFile(filepath.Join(dir, "inner.json"), []byte(inner), 0o600); err != nil {
+		w.Fatal(err)
+	}
+	for _, command := range []string{"deploy", "destroy"} {
+		if _, err := changes(w.T, w.prefix, runlog.ResultSucceeded, command, "--all", "--app", dir); err != nil {
+			w.Fatal(err)
+		}
 	}
 }

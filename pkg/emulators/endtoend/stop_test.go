@@ -38,6 +38,16 @@ func chains(t *testing.T, stack string, length, width int) *assembly.Assembly {
 // written is an assembly of one stack with a template.
 func written(t *testing.T, stack, template string) *assembly.Assembly {
 	t.Helper()
+	asm, err := assembly.Read(assemblyDir(t, stack, template))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return asm
+}
+
+// assemblyDir writes an assembly of one stack, and returns its directory.
+func assemblyDir(t *testing.T, stack, template string) string {
+	t.Helper()
 	dir := t.TempDir()
 	for name, body := range map[string]string{
 		"manifest.json": `{"version":"38.0.0","artifacts":{"` + stack + `":{"type":"aws:cloudformation:stack","environment":"aws://unknown-account/unknown-region","properties":{"templateFile":"template.json"}}}}`,
@@ -47,11 +57,7 @@ func written(t *testing.T, stack, template string) *assembly.Assembly {
 			t.Fatal(err)
 		}
 	}
-	asm, err := assembly.Read(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return asm
+	return dir
 }
 
 func TestAnExecutionThatIsStoppedInAWaveIsSettledAndNothingIsLost(t *testing.T) {

@@ -18,6 +18,9 @@ const handlerFunction = "arn:aws:lambda:" + region + ":" + account + ":function:
 // then has as the one who makes the call.
 type handler struct{ w *world }
 
+// secretResource is the logical ID of the resource for which the handler responds with a secret.
+const secretResource = "Token"
+
 func (h handler) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Method == http.MethodGet {
 		return answer(req, http.StatusOK, `{"State":"Active","LastUpdateStatus":"Successful"}`), nil
@@ -29,9 +32,13 @@ func (h handler) RoundTrip(req *http.Request) (*http.Response, error) {
 	if event.ResponseURL == "" {
 		return answer(req, http.StatusOK, "null"), nil // a rollout's smoke test
 	}
-	body, err := json.Marshal(map[string]any{
+	response := map[string]any{
 		"Status": "SUCCESS", "RequestId": event.RequestId, "StackId": event.StackId, "LogicalResourceId": event.LogicalResourceId, "PhysicalResourceId": "thing",
-	})
+	}
+	if event.LogicalResourceId == secretResource {
+		response["NoEcho"], response["Data"] = true, map[string]string{"Token": "battery-staple"}
+	}
+	body, err := json.Marshal(response)
 	if err != nil {
 		return nil, err
 	}

@@ -133,6 +133,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 		return // it has neither the conditions of S3 nor every service that is called
 	}
 	w := newWorld(t)
+	w.secretAttribute()
 	secret := func(s *run.Submission) {
 		s.Parameters = map[string]map[string]string{"web": {"Secret": "correct-horse"}}
 	}
@@ -164,6 +165,18 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 	w.compare()
 	// What comes after is counted, and not recorded.
 	w.count()
+}
+
+// secretAttribute deploys a custom resource that responds with NoEcho. It comes first, so that the provisioner has to create the digest key.
+func (w *world) secretAttribute() {
+	w.Helper()
+	w.rules(`,"roles":[{"arn":"` + role + `","externalId":"acme"}]`)
+	asm := w.synthesized(map[string]string{
+		"manifest.json": `{"version":"48.0.0","artifacts":{"web":{"type":"aws:cloudformation:stack","properties":{"templateFile":"web.json"}}}}`,
+		"web.json":      `{"Resources":{"` + secretResource + `":` + thing(0) + `}}`,
+	})
+	w.want(w.byCaller(runlog.CommandDeploy, "", asm, nil), runlog.ResultSucceeded, "the deploy of a secret attribute")
+	w.want(w.byCaller(runlog.CommandDestroy, "", asm, nil), runlog.ResultSucceeded, "the destroy of a secret attribute")
 }
 
 // inbox puts an archive into an inbox; its deployment is told of twice.
