@@ -78,6 +78,30 @@ func TestANewResourceBesideAForeignOneIsNotLost(t *testing.T) {
 	empty(t, w.pending("App"), "pending %v")
 }
 
+func TestARollbackLeavesAForeignResourceAlone(t *testing.T) {
+	for _, c := range []struct{ id, policy string }{{"New", "Delete"}, {"New", "Retain"}, {"Replaced", "Delete"}} {
+		w := newWorld(t, c)
+		w.deploy(before())
+		next := after()
+		declared := next["Resources"].(object)
+		declared["Bad"] = with(topic(object{}), object{"DependsOn": []any{"New", "Replaced"}})
+		typ := with(declared[c.id].(object), object{"DeletionPolicy": c.policy})["Type"].(string)
+		m := w.submitDeploy(next)
+		m.until(m.atItem(c.id))
+		m.step()
+		w.cloud.live["theirs"] = thing{Type: typ}
+		w.edit(func(rec *state.Record) {
+			rec.Resources[c.id] = &state.Resource{PhysicalID: "theirs", ResourceType: typ, Properties: map[string]any{}}
+		})
+		w.failed(w.finish(m), because("Bad", ""))
+		rec := w.record("App")
+		if _, exists := w.cloud.live["theirs"]; !exists || rec.Resources[c.id] == nil || rec.Resources[c.id].PhysicalID != "theirs" {
+			t.Errorf("%+v: the other tool's resource exists: %t, and the state has %+v", c, exists, rec.Resources[c.id])
+		}
+		same(w, "resources that exist", len(rec.Resources)+len(rec.Orphans)+len(w.pending("App")), len(w.cloud.exists()))
+	}
+}
+
 func TestAResourceThatAnotherToolHasTakenOutOfTheRecordComesBack(t *testing.T) {
 	w, h := during(t, "Changed", func(w *world) {
 		w.edit(func(rec *state.Record) { delete(rec.Resources, "Changed") })

@@ -37,7 +37,11 @@ func (s *Turn) before(planned plan.Operation) *state.Resource {
 		}
 		return nil
 	}
-	return s.ledger.Record.Resources[planned.LogicalID]
+	current := s.ledger.Record.Resources[planned.LogicalID]
+	if s.createdAnother(planned, current) {
+		return nil
+	}
+	return current
 }
 
 // pollInput is the input of an operation that has begun. What is in flight goes on with the very request that

@@ -93,6 +93,17 @@ func (s *Turn) undoInput(ctx context.Context, planned plan.Operation, in *wave.O
 	return nil
 }
 
+// createdAnother reports whether an operation rolls back a create or replacement whose result is not the resource in the state. Another
+// process has then saved its own resource under the logical ID, and the rollback must not remove that one.
+func (s *Turn) createdAnother(planned plan.Operation, current *state.Resource) bool {
+	undone := s.Ops[planned.Undoes]
+	if undone.Status != runlog.OpSucceeded || undone.Action != string(plan.ActionCreate) && undone.Action != string(plan.ActionReplace) {
+		return false
+	}
+	created, err := ledger.Decode(undone.After)
+	return err != nil || created != nil && !ledger.Same(created, current)
+}
+
 // mayRollBack reports whether a failure of this run is to be undone.
 func (s *Turn) mayRollBack() bool {
 	return s.Header.Command == runlog.CommandDeploy && s.Undo == nil && !s.Request.Options.NoRollback && s.forwardFailed()
