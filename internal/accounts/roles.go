@@ -36,6 +36,8 @@ type RoleError struct {
 	Own     string // the control plane's
 	// ExternalID says that the role was assumed with an external ID.
 	ExternalID bool
+	// SourceIdentity says that the role was assumed with a source identity.
+	SourceIdentity bool
 	// Foreign: the role is of another account than the stack.
 	Foreign bool
 	// Direct: it was to be used by the caller's own process.
@@ -71,6 +73,9 @@ func (e *RoleError) Next() string {
 		return "Name a role of account " + e.Account + " for the stack in the control plane's policy."
 	}
 	next := "Check that the role exists, that its trust policy lets this control plane's function roles assume it (sts:AssumeRole and sts:TagSession"
+	if e.SourceIdentity {
+		next += ", and sts:SetSourceIdentity because the admission policy has sourceIdentity for it"
+	}
 	if e.ExternalID {
 		next += ", with the external ID of the control plane's policy"
 	}
@@ -132,7 +137,7 @@ type session struct {
 func (s *sessions) retrieve(ctx context.Context, a run.Acting) (aws.Credentials, error) {
 	c, err := s.session(a).retrieve(ctx, s.clock)
 	if isDenied(err) {
-		return c, &RoleError{Direct: s.direct, Role: a.Role.ARN, Account: a.Stack.Account, ExternalID: a.Role.ExternalID != "", Err: err}
+		return c, &RoleError{Direct: s.direct, Role: a.Role.ARN, Account: a.Stack.Account, ExternalID: a.Role.ExternalID != "", SourceIdentity: a.Role.SourceIdentity != "", Err: err}
 	}
 	if err != nil {
 		return c, fmt.Errorf("assuming role %s: %w", a.Role.ARN, err)
@@ -159,6 +164,9 @@ func (s *sessions) session(a run.Acting) *session {
 		o.Duration = time.Hour
 		if a.Role.ExternalID != "" {
 			o.ExternalID = &a.Role.ExternalID
+		}
+		if a.Role.SourceIdentity != "" {
+			o.SourceIdentity = &a.Role.SourceIdentity
 		}
 	})
 	// For its own providers the SDK's cache remembers a denial, and keeps using expired credentials when a refresh fails.

@@ -5,6 +5,7 @@
 package descriptor
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -56,6 +57,23 @@ type Descriptor struct {
 	Janitor string `json:"janitor"`
 	// AssetStorage says where the control plane publishes assets: "slipway" or "cdk". "" means "cdk".
 	AssetStorage string `json:"assetStorage,omitempty"`
+	// Protocol says which submissions the control plane understands. It is 0 up to release 0.2.0.
+	Protocol int `json:"protocol,omitempty"`
+	// AccountConcurrency and ConcurrencyLimit are the stack parameters of these names. They are 0 up to release 0.2.0.
+	AccountConcurrency int `json:"accountConcurrency,omitempty,string"`
+	ConcurrencyLimit   int `json:"concurrencyLimit,omitempty,string"`
+}
+
+// Protocol is the Descriptor.Protocol of this release. Protocol 1 adds commits, approvals and queries to submissions.
+const Protocol = 1
+
+// Limit returns how many operations the control plane runs at once, or 0 if it has no limit. Unless ConcurrencyLimit is set, half
+// of the account's concurrency remains for planners, recovery and the account's other functions.
+func (d Descriptor) Limit() int {
+	if d.AccountConcurrency == 0 && d.ConcurrencyLimit == 0 {
+		return 0
+	}
+	return max(cmp.Or(d.ConcurrencyLimit, d.AccountConcurrency/2), 2)
 }
 
 // planeName is what the template allows for its NamePrefix.

@@ -86,7 +86,7 @@ func (g *Grant) Origin(origin string) error {
 func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 	for _, r := range g.a.policy.Rules {
 		if found := r.role(Ask{Stack: runlog.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
-			return run.Role{ARN: found.ARN, ExternalID: found.ExternalID}, nil
+			return *found.assumedBy(g.a.place.who), nil
 		}
 	}
 	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")

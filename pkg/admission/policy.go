@@ -26,8 +26,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/cfn"
-	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -79,12 +77,17 @@ type Rule struct {
 	// rollouts may send events and probes: "https://*.example.com".
 	Functions []string `json:"functions,omitempty"`
 	Origins   []string `json:"origins,omitempty"`
+	// Approval makes the runs that this rule allows wait until another principal has approved their plan.
+	Approval *Approval `json:"approval,omitempty"`
 }
 
 // Role is an execution role; in JSON its ARN alone will do.
 type Role struct {
 	ARN        string `json:"arn"`
 	ExternalID string `json:"externalId,omitempty"`
+	// SourceIdentity makes the role's sessions carry the caller as their source identity. The role's trust policy must allow
+	// sts:SetSourceIdentity.
+	SourceIdentity bool `json:"sourceIdentity,omitempty"`
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -187,10 +190,8 @@ func ParsePolicy(b []byte) (Policy, error) {
 
 func (r Rule) check() error {
 	for _, list := range [][]string{r.Principals, r.Inboxes, r.Stacks, r.Accounts, r.Regions, r.Functions, r.Origins} {
-		for _, pattern := range list {
-			if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-				return fmt.Errorf("%q is not a pattern", pattern)
-			}
+		if err := checkPatterns(list); err != nil {
+			return err
 		}
 	}
 	for _, c := range r.Commands {
@@ -207,6 +208,11 @@ func (r Rule) check() error {
 	for _, role := range r.Roles {
 		if a := role.account(); len(a) != 12 || !strings.Contains(role.ARN, ":iam::") || !strings.Contains(role.ARN, ":role/") {
 			return fmt.Errorf("%q is not the ARN of a role", role.ARN)
+		}
+	}
+	if r.Approval != nil {
+		if err := r.Approval.check(); err != nil {
+			return fmt.Errorf("approval: %w", err)
 		}
 	}
 	return nil
@@ -231,148 +237,11 @@ func (p Policy) RolesFor(stack, region string) []string {
 	return roles
 }
 
-// Who is a caller: a principal, or an inbox.
-type Who struct{ Principal, Inbox string }
-
-func (w Who) String() string {
-	if w.Inbox != "" {
-		return "inbox/" + w.Inbox
-	}
-	return w.Principal
-}
-
-// Ask is one stack that somebody wants something done to.
-type Ask struct {
-	Who     Who
-	Command runlog.Command
-	// Of is the command whose plan, or whose cancellation, is wanted.
-	Of      runlog.Command
-	Stack   runlog.StackRef
-	Options run.Options
-	// Role is the ARN of the role that the upload names, "" for the policy's choice.
-	Role string
-	// Own is the control plane's account.
-	Own string
-}
-
-// migrated returns the name of the CloudFormation stack that a migration would take over and delete. For other commands it returns the
-// stack's own name.
-func (a Ask) migrated() string {
-	var in tasks.HandoverInput
-	// The run refuses input that can't be decoded.
-	if a.Command != tasks.Migrate || a.Options.Task == nil || strictly(a.Options.Task.Input, &in) != nil || in.Name == "" {
-		return a.Stack.Name
-	}
-	return cfn.Name(in.Name)
-}
-
-// Decide returns the role under which an ask is granted, nil for the control plane's own permissions, or what refuses
-// it. The refusal names what is missing, and nothing of rules that are for others.
-func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
-	rules := slices.DeleteFunc(slices.Clone(p.Rules), func(r Rule) bool { return !r.concerns(a.Who) })
-	if len(rules) == 0 {
-		return nil, denied(a, "no rule of this control plane's policy is for "+a.Who.String())
-	}
-	for _, step := range []struct {
-		allows func(Rule) bool
-		lacks  string
-	}{
-		{func(r Rule) bool { return matches(r.Stacks, a.Stack.Name) }, "none of your rules is for stack " + a.Stack.Name},
-		{func(r Rule) bool { return matches(r.Stacks, a.migrated()) }, "none of your rules for it is also for the CloudFormation stack " + clip(a.migrated())},
-		{func(r Rule) bool { return r.allowsCommand(a) }, "none of your rules for the stack allows " + doing(a)},
-		{func(r Rule) bool { return r.allowsAccount(a) }, "none of your rules for the stack allows " + doing(a) + " in account " + a.Stack.Account},
-		{func(r Rule) bool { return len(r.Regions) == 0 || matches(r.Regions, a.Stack.Region) }, "none of your rules for the stack allows " + doing(a) + " in region " + a.Stack.Region},
-		{func(r Rule) bool { return a.Role == "" || r.role(a) != nil }, "none of your rules for it allows role " + a.Role},
-		{func(r Rule) bool { return len(r.Roles) == 0 || r.role(a) != nil }, "none of your rules for it has a role of account " + a.Stack.Account},
-	} {
-		if rules = slices.DeleteFunc(rules, func(r Rule) bool { return !step.allows(r) }); len(rules) == 0 {
-			return nil, denied(a, step.lacks)
-		}
-	}
-	missing := ""
-	for _, r := range rules {
-		option := r.missingOption(a.Options)
-		if option == "" {
-			if role := r.role(a); role != nil {
-				return &run.Role{ARN: role.ARN, ExternalID: role.ExternalID}, nil
-			}
-			return nil, nil
-		}
-		missing = option
-	}
-	return nil, denied(a, "none of your rules for it allows the option "+missing)
-}
-
-func (r Rule) concerns(w Who) bool {
-	if w.Inbox != "" {
-		return matches(r.Inboxes, w.Inbox)
-	}
-	return w.Principal != "" && matches(r.Principals, w.Principal)
-}
-
-func (r Rule) allowsCommand(a Ask) bool {
-	commands := r.Commands
-	if len(commands) == 0 {
-		commands = []string{string(runlog.CommandDeploy), string(runlog.CommandPlan), string(runlog.CommandCancel)}
-	}
-	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel // no other command is one of another
-	return slices.Contains(commands, string(a.Command)) || about && slices.Contains(commands, string(a.Of))
-}
-
-func (r Rule) allowsAccount(a Ask) bool {
-	if len(r.Accounts) == 0 {
-		return a.Stack.Account == a.Own
-	}
-	return matches(r.Accounts, a.Stack.Account)
-}
-
-// role chooses the role for an ask, nil when the rule has none that fits.
-func (r Rule) role(a Ask) *Role {
-	for _, role := range r.Roles {
-		if role.account() == a.Stack.Account && (a.Role == "" || a.Role == role.ARN) {
-			return &role
+func checkPatterns(patterns []string) error {
+	for _, pattern := range patterns {
+		if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
+			return fmt.Errorf("%q is not a valid pattern", pattern)
 		}
 	}
 	return nil
-}
-
-// missingOption is an option that a request has and the rule does not allow.
-func (r Rule) missingOption(o run.Options) string {
-	if slices.Contains(r.Options, "*") {
-		return ""
-	}
-	var missing []string
-	for name, set := range guarded(o) {
-		if set && !slices.Contains(r.Options, name) {
-			missing = append(missing, name)
-		}
-	}
-	if len(missing) == 0 {
-		return ""
-	}
-	return slices.Min(missing)
-}
-
-func matches(patterns []string, s string) bool {
-	return slices.ContainsFunc(patterns, func(p string) bool {
-		ok, err := path.Match(p, s)
-		return err == nil && ok
-	})
-}
-
-func doing(a Ask) string {
-	switch {
-	case a.Of != "" && a.Command == runlog.CommandPlan:
-		return string(runlog.CommandPlan) + " (of " + string(a.Of) + ")"
-	case a.Of != "":
-		return string(a.Command) + " (of a " + string(a.Of) + ")"
-	}
-	return string(a.Command)
-}
-
-func denied(a Ask, why string) *diag.Diagnostic {
-	return &diag.Diagnostic{
-		Severity: diag.Error, Stack: a.Stack.Name, Summary: "the control plane does not allow this", Detail: why,
-		Next: "An administrator of the control plane can add a rule to " + PolicyKey + "; you are " + a.Who.String() + " to it.",
-	}
 }

@@ -59,7 +59,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 		RunID: in.RunID, Kind: runlog.KindDeployment, Command: in.Command, Root: in.RunID,
 		Owner: state.Owner(caller, in.RunID), Status: runlog.StatusNew, CreatedAt: e.Clock.Now().UTC(),
 	}
-	if h.Execution = names.Execution(h); in.Execution != h.Execution {
+	if h.Execution, h.SecretNames = names.Execution(h, "", 0), e.runs().Shared; in.Execution != h.Execution {
 		// Whether a run goes on is asked by this name.
 		return refuse("run %s: its execution must have the name %s", in.RunID, h.Execution)
 	}

@@ -4,19 +4,15 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Close ends a run whose work is done: outputs, state, exports index, journal, terminal event, header, and
 // last the lock.
 func (e *Engine) Close(ctx context.Context, in PlannerInput) (Ended, error) {
-	h, err := e.runs().Header(ctx, in.RunID)
+	h, err := e.ownHeader(ctx, in)
 	if err != nil {
 		return Ended{}, err
-	}
-	if !names.Carried(h, in.Execution) {
-		return Ended{}, stranger(h, in.Execution)
 	}
 	if h.Kind == runlog.KindStack && h.Result == "" {
 		ctx = e.states().Of(h.State()).AheadOfWork(ctx)

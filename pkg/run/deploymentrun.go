@@ -85,7 +85,7 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	making.SetLimit(abreast)
 	for i, s := range order.Stacks {
 		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle() && s.Displaces == ""
-		id := names.ChildRun(h.RunID, s.Name, s.StackRef)
+		id := names.ChildRun(req.SaltedRoot(), s.Name, s.StackRef)
 		children[names.Stack(s.StackRef)] = id
 		own := req
 		own.RunID, own.Root, own.Stacks, own.Assets, own.After = id, h.Root, []request.Stack{s}, nil, ""
@@ -123,14 +123,14 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 	if req.DeferCleanup {
 		s, second := req.Stacks[0], req
 		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
-		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = deployment.CleanupRun(req.Root, s.StackRef), []request.Stack{s}, false, true
+		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = deployment.CleanupRun(req.SaltedRoot(), s.StackRef), []request.Stack{s}, false, true
 		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", req.PlanRun, planned.Unfinished(), nil
 		second = second.Versioned()
 		if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(second.RunID), &second); err != nil {
 			return err
 		}
 	}
-	_, err := deployment.CreateRun(ctx, e.Log, req, e.Clock.Now())
+	_, err := deployment.CreateRun(ctx, e.runs(), req, e.Clock.Now())
 	return err
 }
 
@@ -235,9 +235,9 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 	}
 	var children []string
 	for _, s := range req.Stacks {
-		children = append(children, names.ChildRun(h.RunID, s.Name, s.StackRef))
+		children = append(children, names.ChildRun(req.SaltedRoot(), s.Name, s.StackRef))
 		if h.Status == runlog.StatusSettling && h.Command == runlog.CommandDeploy { // a live deployment starts a cleanup as it creates it
-			children = append(children, deployment.CleanupRun(h.RunID, s.StackRef))
+			children = append(children, deployment.CleanupRun(req.SaltedRoot(), s.StackRef))
 		}
 	}
 	for _, id := range children {

@@ -123,22 +123,34 @@ func (e *Engine) Submit(ctx context.Context, req request.Request) (runlog.Header
 	if err != nil {
 		return runlog.Header{}, err
 	}
+	if e.runs().Shared {
+		secret, err := e.runs().Secret(ctx, req.RunID)
+		if err != nil {
+			return runlog.Header{}, err
+		}
+		req.Salt = names.Digest(secret, "salt")[:32]
+	}
 	if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(req.RunID), &req); err != nil {
 		return runlog.Header{}, err
 	}
-	h := runlog.Header{
+	h, err := e.Log.CreateRun(ctx, e.runs().Named(runlog.Header{
 		RunID: req.RunID, Kind: runlog.KindDeployment, Command: req.Command, Root: req.RunID,
-		Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: req.CreatedAt,
-	}
-	h.Execution = names.Execution(h)
-	created, err := e.Log.CreateRun(ctx, h)
+		Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: req.CreatedAt, Audit: req.Audit,
+	}))
 	if errors.Is(err, runlog.ErrExists) {
-		return e.runs().Header(ctx, req.RunID)
+		h, err = e.runs().Header(ctx, req.RunID)
 	}
 	if err != nil {
 		return h, fmt.Errorf("creating run %s: %w", req.RunID, err)
 	}
-	return created, nil
+	h.Execution, err = e.ExecutionOf(ctx, h)
+	return h, err
+}
+
+// ExecutionOf returns the name under which a run's execution is started. In a control plane the stored header does not have it
+// before that.
+func (e *Engine) ExecutionOf(ctx context.Context, h runlog.Header) (string, error) {
+	return e.runs().Execution(ctx, h)
 }
 
 // Request returns what a run was asked to do.

@@ -86,6 +86,8 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 			return e.Unstarted(ctx, in)
 		case ActionAwait:
 			return struct{}{}, bellOf(e).Await(ctx, in.RunID, in.Decision, in.Token)
+		case ActionPark:
+			return struct{}{}, e.park(ctx, in)
 		case ActionClose:
 			return e.Close(ctx, in)
 		}
@@ -114,9 +116,4 @@ func (e *Engine) HandleJanitor(ctx context.Context, payload []byte) ([]byte, err
 		}
 		return nil, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("the janitor has no action %q", in.Action)}
 	})
-}
-
-// stranger refuses an execution that a run does not know.
-func stranger(h runlog.Header, execution string) error {
-	return &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("run %s is not carried by execution %s", h.RunID, execution)}
 }

@@ -26,6 +26,23 @@ type headers struct{ *Engine }
 // header moves headers.
 func (e *Engine) header() headers { return headers{e} }
 
+// ownHeader returns the header of the run that a call is about. It refuses an execution that does not belong to that run.
+func (e *Engine) ownHeader(ctx context.Context, in PlannerInput) (runlog.Header, error) {
+	h, err := e.runs().Header(ctx, in.RunID)
+	if err != nil {
+		return h, err
+	}
+	owns, err := e.runs().Owns(ctx, h, in.Execution)
+	switch {
+	case err != nil:
+	case !owns:
+		err = &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("run %s is not carried by execution %s", h.RunID, in.Execution)}
+	case h.SecretNames && in.Execution != "":
+		h.Execution, err = e.runs().Execution(ctx, h) // it has started, so the header's next write may publish its name
+	}
+	return h, err
+}
+
 // opened moves the header to OPEN and tells how much there is to do.
 func (e headers) opened(ctx context.Context, h runlog.Header, file planning.File) (step.Step, error) {
 	h.Status, h.Epoch, h.Diagnostics = runlog.StatusOpen, 1, file.Warnings

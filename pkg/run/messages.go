@@ -9,6 +9,7 @@ const (
 	ActionNext      = "next"
 	ActionUnstarted = "unstarted"
 	ActionAwait     = "await"
+	ActionPark      = "park"
 	ActionClose     = "close"
 	ActionSettle    = "settle"
 	ActionSweep     = "sweep"
@@ -29,7 +30,7 @@ type PlannerInput struct {
 	Op      string   `json:"op,omitempty"`
 	Epoch   int      `json:"epoch,omitempty"`
 	Refusal *Refusal `json:"refusal,omitempty"`
-	// Token is that of the task that waits for stacks, before Decision (await).
+	// Token is that of the task that waits for stacks, before Decision (await), or for an approval or the queue (park).
 	Token string `json:"token,omitempty"`
 }
 
@@ -87,6 +88,8 @@ type SettleOrder struct {
 	RunID string `json:"runId,omitempty"`
 	// Dead is the name of the execution that has died, "" when it is not one execution that has told of itself.
 	Dead string `json:"dead,omitempty"`
+	// Error is what that execution has caught, if anything.
+	Error *Refusal `json:"error,omitempty"`
 }
 
 // Settled is the janitor's answer: settled, or how long to wait before asking again.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
@@ -23,12 +22,9 @@ const defaultHistory = 14000
 // Next folds what the last wave has done and decides what comes now. Decision n is made once: asked again,
 // Next answers what it has answered before.
 func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
-	h, err := e.runs().Header(ctx, in.RunID)
+	h, err := e.ownHeader(ctx, in)
 	if err != nil {
 		return step.Step{}, err
-	}
-	if !names.Carried(h, in.Execution) {
-		return step.Step{}, stranger(h, in.Execution)
 	}
 	ctx = ahead.Read(ctx, e.Objects, append(turn.CancelKeys(h), stored.DecisionKey(in.RunID, in.Decision))...)
 	if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen && in.Decision == h.Decision+1 {
@@ -90,10 +86,11 @@ func (e headers) commit(ctx context.Context, t *turn.Turn, answer step.Step) (st
 	if t.Decision.History > cmp.Or(e.History, defaultHistory) && t.Last.History > 0 && (answer.Kind == step.Wave || answer.Kind == step.Wait) {
 		// The work of this decision is done by the next one, in the successor. A step that alone is too much for the
 		// budget would be too much for the successor, too: it is done.
-		answer = step.Step{
-			RunID: t.Header.RunID, Kind: step.Continue, Decision: t.Number + 1, Epoch: t.Header.Epoch,
-			Successor: names.Successor(t.Header, t.Number),
+		successor, err := e.runs().Successor(ctx, t.Header, t.Number)
+		if err != nil {
+			return step.Step{}, err
 		}
+		answer = step.Step{RunID: t.Header.RunID, Kind: step.Continue, Decision: t.Number + 1, Epoch: t.Header.Epoch, Successor: successor}
 		t.Decision.History = 0
 	}
 	if answer.Kind == step.Wave {

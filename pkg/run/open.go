@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
@@ -24,13 +23,11 @@ import (
 // repeated: each step looks for what an earlier try has left. Where it has to wait for a predecessor, or for the
 // macros of a template, it answers WAIT, and is asked again.
 func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
-	h, err := e.runs().Header(ctx, in.RunID)
+	h, err := e.ownHeader(ctx, in)
 	if err != nil {
 		return step.Step{}, err
 	}
 	switch {
-	case !names.Carried(h, in.Execution):
-		return step.Step{}, stranger(h, in.Execution)
 	case h.Result != "":
 		return e.header().closed(ctx, h)
 	case h.Status == runlog.StatusSettling:

@@ -36,7 +36,7 @@ func (e *Engine) states() stackstate.Bucket { return stackstate.New(e.States, e.
 
 // runs reads runs and their executions.
 func (e *Engine) runs() runs.Log {
-	l := runs.Log{Store: e.Log, Executions: e.Executions}
+	l := runs.Log{Store: e.Log, Executions: e.Executions, Shared: e.Admission != nil && e.Vault != nil, Vault: e.Vault}
 	if e.Wake != nil {
 		l.Locks = new(e.states()) // who is woken may come before the execution has ended
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -90,10 +89,17 @@ func (e *Engine) settleAsked(ctx context.Context, in SettleInput) (Settled, erro
 		return e.Settle(ctx, in.RunID)
 	}
 	h, err := e.runs().Header(ctx, in.RunID)
-	if err != nil && !errors.Is(err, runlog.ErrNotFound) {
+	if errors.Is(err, runlog.ErrNotFound) {
+		return Settled{RunID: in.RunID, Settled: true}, nil
+	}
+	if err != nil {
 		return Settled{}, err
 	}
-	if err == nil && !names.Carried(h, in.Asked.Dead) {
+	owns, err := e.runs().Owns(ctx, h, in.Asked.Dead)
+	if err != nil {
+		return Settled{}, err
+	}
+	if !owns {
 		e.logger().LogAttrs(ctx, slog.LevelWarn, "an execution has died that does not carry the run which it names",
 			slog.String("run", in.RunID), slog.String("execution", in.Asked.Dead))
 		return Settled{RunID: in.RunID, Settled: true}, nil

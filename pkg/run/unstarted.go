@@ -7,7 +7,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -18,12 +17,9 @@ func (e *Engine) Unstarted(ctx context.Context, in PlannerInput) (OperationStatu
 	if in.Op == "" || in.Refusal == nil {
 		return none, &HandlerError{Name: ErrorBadRequest, Err: errors.New("the input does not say what could not be started, or why")}
 	}
-	h, err := e.runs().Header(ctx, in.RunID)
+	h, err := e.ownHeader(ctx, in)
 	if err != nil {
 		return none, err
-	}
-	if !names.Carried(h, in.Execution) {
-		return none, stranger(h, in.Execution)
 	}
 	op, err := e.Log.Op(ctx, in.RunID, in.Op)
 	if err != nil {

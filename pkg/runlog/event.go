@@ -38,6 +38,9 @@ const (
 	StackFinished  EventType = "STACK_FINISHED"
 	// WaitingForLock: somebody else works on the stack; Message says who, and at which place this run waits.
 	WaitingForLock EventType = "WAITING_FOR_LOCK"
+	// ApprovalRequested and Queued report that a deployment waits for an approval, or in the control plane's queue. Message has the details.
+	ApprovalRequested EventType = "APPROVAL_REQUESTED"
+	Queued            EventType = "QUEUED"
 	// RunningMacros: the stack is planned once the macros of its template have run.
 	RunningMacros   EventType = "RUNNING_MACROS"
 	RollbackStarted EventType = "ROLLBACK_STARTED"
@@ -110,7 +113,7 @@ func rank(e Event) int {
 	switch e.Type {
 	case RunStarted:
 		return 0
-	case WaitingForLock, RunningMacros, Planned, PlannedMore:
+	case WaitingForLock, ApprovalRequested, Queued, RunningMacros, Planned, PlannedMore:
 		return 1
 	case WaveStarted:
 		return 2

@@ -122,7 +122,14 @@ type Header struct {
 	Decision int `json:"decision"`
 	Waves    int `json:"waves"`
 	// Execution is the name of the state machine execution that carries the run now.
+	// If SecretNames is set, it is empty until that execution has started.
 	Execution string `json:"execution,omitempty"`
+	// SecretNames is true if callers can't compute the names of the executions that the control plane starts for the run.
+	SecretNames bool `json:"secretNames,omitempty"`
+	// Audit says who requested a deployment, and what for. It is nil for the run of a stack, and up to release 0.2.0.
+	Audit *Audit `json:"audit,omitempty"`
+	// Waiting says what a NEW run waits for. It is nil for a run that waits for neither an approval nor the queue.
+	Waiting *Waiting `json:"waiting,omitempty"`
 	// StateETag and SidecarETag are those of the last save by this run.
 	StateETag   string `json:"stateEtag,omitempty"`
 	SidecarETag string `json:"sidecarEtag,omitempty"`

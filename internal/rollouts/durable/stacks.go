@@ -33,7 +33,11 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 	case err != nil:
 		return nil, err
 	case h.Status == runlog.StatusNew:
-		return nil, &step{Kind: kindRun, RunID: h.RunID, Execution: h.Execution}
+		execution, err := t.Runs.ExecutionOf(ctx, h)
+		if err != nil {
+			return nil, err
+		}
+		return nil, &step{Kind: kindRun, RunID: h.RunID, Execution: execution}
 	case h.Status != runlog.StatusClosed:
 		return nil, pause(kindWait, lookAgain) // it is being settled
 	case h.Result != runlog.ResultSucceeded && stop != nil:
@@ -96,6 +100,9 @@ func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog
 		if err := t.checkDependencies(ctx, w.Target, req.Stacks[0].DependsOn); err != nil {
 			return runlog.Header{}, err
 		}
+	}
+	if req.Audit != nil {
+		req.Audit.Rollout = t.order.ID
 	}
 	return t.Runs.Submit(ctx, req)
 }

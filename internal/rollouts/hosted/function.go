@@ -42,6 +42,7 @@ func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) De
 	uploads := &admission.Desk{
 		Engine: p.Engine, Bucket: s3.NewClient(cfg, ""), Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
 	}
+	p.Engine.Admission = uploads
 	clients := &controlplane.Accounts{Base: cfg, Own: env.Account()}
 	p.Engine.AssetTargets = accounts.NewAssetStorage(clients, env.OwnStorage)
 	return Desk{Admission: uploads, Engine: &durable.Engine{

@@ -16,6 +16,8 @@ type Role struct {
 	// ExternalID is what the role's trust policy asks for, "" for nothing. It keeps others from having this control
 	// plane use a role that trusts it (https://docs.aws.amazon.com/IAM/latest/UserGuide/confused-deputy.html).
 	ExternalID string `json:"externalId,omitempty"`
+	// SourceIdentity names the caller in the role's sessions, and so in the CloudTrail of its account. It may be empty.
+	SourceIdentity string `json:"sourceIdentity,omitempty"`
 }
 
 // Acting is of which stack, in which run and under which role a call is made.

@@ -67,6 +67,25 @@ type Request struct {
 	// Holder is the process that submits the run, where it can be known that it is gone (--local, --direct): a
 	// run whose execution it has not come to start is then closed by the next process.
 	Holder string `json:"holder,omitempty"`
+	// Audit says who requested a deployment, and what for. The runs of its stacks have none.
+	Audit *runlog.Audit `json:"audit,omitempty"`
+	// OldClient is true if the caller's program, such as release 0.2.0, knows neither approvals nor the queue.
+	OldClient bool `json:"oldClient,omitempty"`
+	// NotBefore delays the start of a scheduled run.
+	NotBefore time.Time `json:"notBefore,omitzero"`
+	// Salt keeps callers from computing the IDs of the deployment's other runs, and so from submitting runs under them first.
+	Salt string `json:"salt,omitempty"`
+	// Width is how many provisioners a wave of a stack's run may have. 0 is no limit.
+	Width int `json:"width,omitempty"`
+}
+
+// Approval is the approval that an admission rule demands for a stack.
+type Approval struct {
+	// Destructive and Broadening limit it to plans of these kinds. If both are false, every plan needs it.
+	Destructive bool `json:"destructive,omitempty"`
+	Broadening  bool `json:"broadening,omitempty"`
+	// Seconds is how long the run waits for it.
+	Seconds int `json:"seconds"`
 }
 
 // Missing names the first member that no request can be without and that this one has not, "" when it has all.
@@ -87,6 +106,9 @@ func (r Request) Versioned() Request {
 	}
 	return r
 }
+
+// SaltedRoot returns the text from which the IDs of the deployment's other runs are derived.
+func (r Request) SaltedRoot() string { return r.VaultRun() + r.Salt }
 
 // VaultRun is the run whose vault holds the request's secrets.
 func (r Request) VaultRun() string { return cmp.Or(r.Root, r.RunID) }
@@ -129,6 +151,8 @@ type Stack struct {
 
 	// Unchanged: its deployment has found nothing to do. The stack's own run looks again, at first without the lock.
 	Unchanged bool `json:"unchanged,omitempty"`
+	// Approval is nil unless the stack's admission rule demands one.
+	Approval *Approval `json:"approval,omitempty"`
 }
 
 // ID tells the stack from the others of its deployment.

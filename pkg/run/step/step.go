@@ -33,6 +33,8 @@ type Step struct {
 	Seconds int `json:"seconds,omitempty"`
 	// Stacks are runs whose end cuts the wait short.
 	Stacks []string `json:"stacks,omitempty"`
+	// Park is true if the run waits for an approval or in the queue. Either can end the wait early.
+	Park bool `json:"park,omitempty"`
 	// Successor is the name of the execution to continue in.
 	Successor string `json:"successor,omitempty"`
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
@@ -122,7 +122,10 @@ func (t *Turn) startStack(ctx context.Context, planned plan.Operation, it *step.
 	if err != nil {
 		return err
 	}
-	it.ChildRun, it.Execution = child.RunID, names.Execution(child)
+	it.ChildRun = child.RunID
+	if it.Execution, err = t.Runs.Execution(ctx, child); err != nil {
+		return err
+	}
 	if _, known := t.Ops[planned.ID]; known {
 		return nil
 	}
@@ -148,13 +151,13 @@ func (t *Turn) createCleanup(ctx context.Context, runID string) (runlog.Header, 
 }
 
 // CreateRun creates the header of a stack's run from its stored request, unless it exists.
-func CreateRun(ctx context.Context, log runlog.Store, req request.Request, now time.Time) (runlog.Header, error) {
+func CreateRun(ctx context.Context, log runs.Log, req request.Request, now time.Time) (runlog.Header, error) {
 	s := req.Stacks[0]
 	h := runlog.Header{
 		RunID: req.RunID, Kind: runlog.KindStack, Command: req.Command, Stack: s.StackRef, AccountPrefix: s.AccountPrefix,
 		Root: req.Root, Parent: req.Root, Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: now.UTC(),
 	}
-	h.Execution = names.Execution(h)
+	h = log.Named(h)
 	if _, err := log.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
 		return h, fmt.Errorf("creating the run of stack %s: %w", s.Name, err)
 	}

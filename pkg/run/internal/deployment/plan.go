@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// CleanupRun returns the ID of the run that does the deferred cleanup of a stack.
+// CleanupRun returns the ID of the run that does the deferred cleanup of a stack. root is request.Request.SaltedRoot.
 func CleanupRun(root string, stack runlog.StackRef) string {
 	return names.ChildRun(root, stack.Name+plan.OldSuffix, stack)
 }
@@ -34,7 +34,7 @@ func Plan(req request.Request, command runlog.Command, children map[string]strin
 	for i, s := range req.Stacks {
 		if readers, deferred := cleanups[s.ID()]; deferred {
 			op := stacks[i]
-			op.ID, op.ChildRun, op.DependsOn = op.ID+plan.OldSuffix, CleanupRun(req.RunID, s.StackRef), []string{op.ID}
+			op.ID, op.ChildRun, op.DependsOn = op.ID+plan.OldSuffix, CleanupRun(req.SaltedRoot(), s.StackRef), []string{op.ID}
 			for _, id := range readers {
 				op.DependsOn = append(op.DependsOn, operationOf[id])
 			}

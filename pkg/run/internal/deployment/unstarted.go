@@ -5,7 +5,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -18,7 +17,7 @@ const NotStarted = "NotStarted"
 func Because(h runlog.Header, why *runlog.OpError) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Stack: h.Stack.Name, Summary: "the run of stack " + h.Stack.Name + " could not be started; nothing of it was touched",
-		Detail: "its execution " + names.Execution(h) + " was requested several times, and never started",
+		Detail: "its execution was requested several times, and never started",
 		Next:   "Look at the execution of the deployment, run `slipway doctor`, then deploy again.",
 	}
 	if why == nil || why.Code != NotStarted {

@@ -35,12 +35,18 @@ func Token(runID, opID, action string, attempt int) string {
 	return "slipway-" + Digest(runID, opID, action, fmt.Sprint(attempt))[:48]
 }
 
-// Execution is the name of the first execution of a run. It lasts as long as its successors do.
-func Execution(h runlog.Header) string { return execution.Name(subject(h), h.Command, h.RunID) }
-
-// Successor is the name of the execution in which a run goes on after a decision.
-func Successor(h runlog.Header, decision int) string {
-	return execution.Name(subject(h)+"-"+strconv.Itoa(decision), h.Command, h.RunID)
+// Execution returns the name of a run's first execution, or of the successor that continues after a decision. secret is empty for a
+// name that anybody may know. The first execution lasts as long as its successors do.
+func Execution(h runlog.Header, secret string, decision int) string {
+	name, command := subject(h), string(h.Command)
+	if secret != "" {
+		// execution.Name may shorten the subject, but never the command.
+		command = Digest(secret, h.RunID, strconv.Itoa(decision))[:12] + "-" + command
+	}
+	if decision > 0 {
+		name += "-" + strconv.Itoa(decision)
+	}
+	return execution.Name(name, runlog.Command(command), h.RunID)
 }
 
 func subject(h runlog.Header) string {

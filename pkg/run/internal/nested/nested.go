@@ -37,7 +37,9 @@ func Finishes(op plan.Operation) bool {
 }
 
 // RunOf is the run that a step of an operation of another run is, by the step's token.
-func RunOf(parent, token string) string { return names.ChildRun(parent, token, runlog.StackRef{}) }
+func RunOf(parent, salt, token string) string {
+	return names.ChildRun(parent+salt, token, runlog.StackRef{})
+}
 
 // PhysicalID is what the record of the stack around it calls a nested stack (docs/state-format.md#nested-stacks).
 func PhysicalID(parent runlog.StackRef, logicalID string) string {

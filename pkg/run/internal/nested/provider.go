@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
@@ -74,7 +73,7 @@ func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Pro
 		Root: child.Root, Parent: a.RunID, Owner: state.Owner(child.Caller, child.RunID),
 		Status: runlog.StatusNew, CreatedAt: p.Clock.Now().UTC(),
 	}
-	h.Execution = names.Execution(h)
+	h = p.Runs.Named(h)
 	if _, err := p.Runs.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
 		return provider.Progress{}, passing(fmt.Errorf("creating the run of nested stack %s: %w", h.Stack.Name, err))
 	}

@@ -27,7 +27,10 @@ import (
 func (p Provider) request(ctx context.Context, around request.Request, in wave.Operation, step provider.Request) (request.Request, error) {
 	a, parent := acting.Of(ctx), around.Stacks[0]
 	req := around
-	req.RunID, req.Root = RunOf(a.RunID, step.Token), around.VaultRun()
+	req.RunID, req.Root = RunOf(a.RunID, in.Salt, step.Token), around.VaultRun()
+	if around.Width > 0 {
+		req.Width = max(around.Width/max(len(parent.Nested), 1), 1) // the nested stacks may all run at once
+	}
 	req.Assets, req.After, req.PlanRun, req.ShownIn = nil, "", "", cmp.Or(around.PlanRun, around.ShownIn)
 	req.Options.RecreateVia, req.Options.Orphans = nil, nil // they name resources of the stacks that were asked for
 	if in.Operation.Await {

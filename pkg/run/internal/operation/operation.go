@@ -173,7 +173,7 @@ func intent(runID string, input wave.Operation, last runlog.Op, now time.Time) r
 		Before: input.Before, StartedAt: now, Version: last.Version,
 	}
 	if input.Nested() {
-		op.ChildRun = nested.RunOf(runID, op.Token)
+		op.ChildRun = nested.RunOf(runID, input.Salt, op.Token)
 	}
 	if last.Stage == retry.StageDeleted {
 		op.Stage, op.Before = last.Stage, last.Before

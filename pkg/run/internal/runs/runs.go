@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/internal/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -20,6 +20,9 @@ type Log struct {
 	}
 	// Locks, when set, tells that the closed run of a stack is over before its execution is: it has freed its lock.
 	Locks *stackstate.Bucket
+	// Shared is true if callers can start executions too. New runs then get secret execution names, which are derived with Vault's key.
+	Shared bool
+	Vault  *secret.Vault
 }
 
 // Header returns the header of a run.
@@ -56,7 +59,11 @@ func (l Log) Journal(ctx context.Context, runID string) (map[string]runlog.Op, e
 
 // Running reports whether the execution of a run may still be at work.
 func (l Log) Running(ctx context.Context, h runlog.Header) (bool, error) {
-	running, err := l.Executions.Running(ctx, names.Execution(h))
+	name, err := l.Execution(ctx, h)
+	if err != nil {
+		return false, err
+	}
+	running, err := l.Executions.Running(ctx, name)
 	if err != nil {
 		return false, fmt.Errorf("describing the execution of run %s: %w", h.RunID, err)
 	}

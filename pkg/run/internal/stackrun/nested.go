@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
@@ -68,7 +67,11 @@ func (s *Turn) followNested(ctx context.Context) (again []step.Item, err error) 
 				return nil, err
 			}
 			if lost {
-				again = append(again, itemOf(s.byID[id], h))
+				it, err := s.itemOf(ctx, id, h)
+				if err != nil {
+					return nil, err
+				}
+				again = append(again, it)
 			}
 		}
 		s.followed++
@@ -105,7 +108,9 @@ func (s *Turn) startNested(ctx context.Context, items []step.Item) ([]step.Item,
 		case err != nil:
 			return nil, err
 		default:
-			items[i] = itemOf(s.byID[it.Op], h)
+			if items[i], err = s.itemOf(ctx, it.Op, h); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return slices.DeleteFunc(items, func(it step.Item) bool { return it.Op == "" }), nil
@@ -137,10 +142,11 @@ func (s *Turn) idle(ctx context.Context, planned plan.Operation) (bool, error) {
 }
 
 // itemOf has the execution of a nested stack's run started.
-func itemOf(planned plan.Operation, child runlog.Header) step.Item {
-	it := turn.ItemOf(planned)
-	it.Kind, it.ChildRun, it.Execution = string(plan.KindStack), child.RunID, names.Execution(child)
-	return it
+func (s *Turn) itemOf(ctx context.Context, id string, child runlog.Header) (it step.Item, err error) {
+	it = turn.ItemOf(s.byID[id])
+	it.Kind, it.ChildRun = string(plan.KindStack), child.RunID
+	it.Execution, err = s.Runs.Execution(ctx, child)
+	return it, err
 }
 
 func (s *Turn) carryOut(ctx context.Context, wave int, id string) (runlog.Op, error) {

@@ -25,7 +25,7 @@ type story struct {
 func (s *Session) headerOf(ref runlog.StateAddress) runlog.Header {
 	root := s.header
 	return runlog.Header{
-		RunID: names.ChildRun(root.RunID, ref.Name, ref.StackRef), Kind: runlog.KindStack, Command: root.Command, Stack: ref.StackRef, AccountPrefix: ref.AccountPrefix,
+		RunID: names.ChildRun(root.RunID+s.Request.Salt, ref.Name, ref.StackRef), Kind: runlog.KindStack, Command: root.Command, Stack: ref.StackRef, AccountPrefix: ref.AccountPrefix,
 		Root: root.RunID, Parent: root.RunID,
 		Owner: root.Owner, Status: runlog.StatusNew, CreatedAt: root.CreatedAt, StartedAt: cmp.Or(root.StartedAt, root.CreatedAt), Execution: root.Execution,
 	}

@@ -221,7 +221,7 @@ func (t *Turn) Ended(planned plan.Operation, status runlog.OpStatus, reason stri
 func (t *Turn) About() wave.Operation {
 	in := wave.Operation{
 		Stack: t.Header.Stack.Name, Region: t.Header.Stack.Region, Account: t.Header.Stack.Account, AccountPrefix: t.Header.AccountPrefix,
-		Root: t.Header.Root, Command: t.Header.Command, Mask: t.File.Facts.NoEcho.Handle,
+		Root: t.Header.Root, Command: t.Header.Command, Mask: t.File.Facts.NoEcho.Handle, Salt: t.Request.Salt,
 	}
 	if t.Header.Kind == runlog.KindStack && len(t.Request.Stacks) == 1 {
 		in.Role = t.Request.Stacks[0].Role

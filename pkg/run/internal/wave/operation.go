@@ -44,6 +44,8 @@ type Operation struct {
 	Stack     string         `json:"stack"`
 	// AccountPrefix is that of the stack's runlog.StateAddress.
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
+	// Salt is that of the run's request.
+	Salt string `json:"salt,omitempty"`
 	// Role is what the calls are made under; nil for the credentials of the process.
 	Role *acting.Role `json:"role,omitempty"`
 	// Properties are the resolved desired properties.

@@ -1,0 +1,79 @@
+package admission
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+)
+
+// The kinds of plans that Approval.When can name.
+const (
+	WhenDestructive = "destructive"
+	WhenBroadening  = "broadening"
+)
+
+const (
+	defaultApprovalLife = 24 * time.Hour
+	// maxApprovalLife keeps the history of the waiting execution within its quota.
+	maxApprovalLife = 7 * 24 * time.Hour
+)
+
+// Approval says who must approve the runs that a rule allows, and when.
+type Approval struct {
+	// By are the principals who may approve, by their aws:userid, as in Rule.Principals. The requester never may.
+	By []string `json:"by"`
+	// When limits the approval to "destructive" plans, "broadening" plans or both. Without it every change needs approval.
+	When []string `json:"when,omitempty"`
+	// Expires is how long a run waits for the approval, such as "4h". The default is 24 hours, and the maximum 168.
+	Expires string `json:"expires,omitempty"`
+	// TrustSessionNames makes two sessions of one role two principals. Set it only if the role's users can't choose their session names.
+	TrustSessionNames bool `json:"trustSessionNames,omitempty"`
+}
+
+func (a Approval) check() error {
+	if len(a.By) == 0 {
+		return errors.New(`"by" names no principal, so nobody could approve`)
+	}
+	for _, when := range a.When {
+		if when != WhenDestructive && when != WhenBroadening {
+			return fmt.Errorf(`"when" can't have %q: use %q or %q, or leave it out to approve every change`, when, WhenDestructive, WhenBroadening)
+		}
+	}
+	if life := a.life(); life < time.Minute || life > maxApprovalLife {
+		return fmt.Errorf(`"expires" is %q, and must be a duration from 1m to 168h`, a.Expires)
+	}
+	return checkPatterns(a.By)
+}
+
+// life returns Expires, or 0 if it is not a valid duration.
+func (a Approval) life() time.Duration {
+	if a.Expires == "" {
+		return defaultApprovalLife
+	}
+	life, _ := time.ParseDuration(a.Expires) // it returns 0 with its errors
+	return life
+}
+
+// demand returns the approval as a request stores it. a may be nil.
+func (a *Approval) demand() *request.Approval {
+	if a == nil {
+		return nil
+	}
+	return &request.Approval{
+		Destructive: slices.Contains(a.When, WhenDestructive), Broadening: slices.Contains(a.When, WhenBroadening), Seconds: int(a.life().Seconds()),
+	}
+}
+
+// isRequester reports whether an approver counts as the principal who requested the run. The part of an ID after the colon is a
+// session name, which the caller usually chooses.
+func (a Approval) isRequester(approver, requester string) bool {
+	if !a.TrustSessionNames {
+		approver, _, _ = strings.Cut(approver, ":")
+		requester, _, _ = strings.Cut(requester, ":")
+	}
+	return strings.EqualFold(approver, requester)
+}

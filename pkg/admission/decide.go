@@ -1,0 +1,213 @@
+package admission
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/cfn"
+	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Who is a caller: a principal, or an inbox.
+type Who struct{ Principal, Inbox string }
+
+func (w Who) String() string {
+	if w.Inbox != "" {
+		return "inbox/" + w.Inbox
+	}
+	return w.Principal
+}
+
+// Ask is one stack that somebody wants something done to.
+type Ask struct {
+	Who     Who
+	Command runlog.Command
+	// Of is the command whose plan, or whose cancellation, is wanted.
+	Of      runlog.Command
+	Stack   runlog.StackRef
+	Options run.Options
+	// Role is the ARN of the role that the upload names, "" for the policy's choice.
+	Role string
+	// Own is the control plane's account.
+	Own string
+}
+
+// migrated returns the name of the CloudFormation stack that a migration would take over and delete. For other commands it returns the
+// stack's own name.
+func (a Ask) migrated() string {
+	var in tasks.HandoverInput
+	// The run refuses input that can't be decoded.
+	if a.Command != tasks.Migrate || a.Options.Task == nil || strictly(a.Options.Task.Input, &in) != nil || in.Name == "" {
+		return a.Stack.Name
+	}
+	return cfn.Name(in.Name)
+}
+
+// condition is one thing that a rule must allow. lacking describes a rule that does not, and refusal a caller who has no such rule.
+type condition struct {
+	holds            func(Rule) bool
+	lacking, refusal string
+}
+
+// conditions returns what a rule must allow for a request, in the order in which it is checked.
+func (a Ask) conditions() []condition {
+	const none, forStack, forIt = "none of your rules ", "for the stack ", "for it "
+	allowing := func(holds func(Rule) bool, scope, what string) condition {
+		return condition{holds, "it does not allow " + what, none + scope + "allows " + what}
+	}
+	migrated := "the CloudFormation stack " + clip(a.migrated())
+	list := []condition{
+		{func(r Rule) bool { return r.concerns(a.Who) }, "it is not for " + a.Who.String(), "no rule of this control plane's policy is for " + a.Who.String()},
+		{func(r Rule) bool { return matches(r.Stacks, a.Stack.Name) }, "it is not for stack " + a.Stack.Name, none + "is for stack " + a.Stack.Name},
+		{func(r Rule) bool { return matches(r.Stacks, a.migrated()) }, "it is not for " + migrated, none + forIt + "is also for " + migrated},
+		allowing(func(r Rule) bool { return r.allowsCommand(a) }, forStack, doing(a)),
+		allowing(func(r Rule) bool { return r.allowsAccount(a) }, forStack, doing(a)+" in account "+a.Stack.Account),
+		allowing(func(r Rule) bool { return r.allowsRegion(a) }, forStack, doing(a)+" in region "+a.Stack.Region),
+		allowing(func(r Rule) bool { return a.Role == "" || r.role(a) != nil }, forIt, "role "+clip(a.Role)),
+		{func(r Rule) bool { return len(r.Roles) == 0 || r.role(a) != nil }, "it has no role of account " + a.Stack.Account, none + forIt + "has a role of account " + a.Stack.Account},
+	}
+	set := guarded(a.Options)
+	for _, option := range slices.Sorted(maps.Keys(set)) {
+		if set[option] {
+			allows := func(r Rule) bool { return slices.Contains(r.Options, "*") || slices.Contains(r.Options, option) }
+			list = append(list, allowing(allows, forIt, "the option "+option))
+		}
+	}
+	return list
+}
+
+// Explain returns, for each rule, the first reason why it does not allow a request, or "" if it does. The first rule that allows a
+// request decides its role and its approval.
+func (p Policy) Explain(a Ask) []string {
+	reasons, conditions := make([]string, len(p.Rules)), a.conditions()
+	for i, r := range p.Rules {
+		if at := slices.IndexFunc(conditions, func(c condition) bool { return !c.holds(r) }); at >= 0 {
+			reasons[i] = conditions[at].lacking
+		}
+	}
+	return reasons
+}
+
+// Decide returns the role under which a request is allowed, which is nil for the control plane's own permissions, or its refusal.
+// The refusal names what is missing, and nothing of the rules for other callers.
+func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
+	r, no := p.ruleFor(a)
+	if no != nil {
+		return nil, no
+	}
+	return r.role(a).assumedBy(a.Who), nil
+}
+
+// ruleFor returns the first rule that allows a request.
+func (p Policy) ruleFor(a Ask) (Rule, *diag.Diagnostic) {
+	rules := slices.Clone(p.Rules)
+	for _, c := range a.conditions() {
+		if rules = slices.DeleteFunc(rules, func(r Rule) bool { return !c.holds(r) }); len(rules) == 0 {
+			return Rule{}, denied(a, c.refusal)
+		}
+	}
+	return rules[0], nil
+}
+
+// covers reports whether the caller has any rule for a stack, whichever commands that allows.
+func (p Policy) covers(a Ask) bool {
+	return slices.ContainsFunc(p.Rules, func(r Rule) bool {
+		return r.concerns(a.Who) && matches(r.Stacks, a.Stack.Name) && r.allowsAccount(a) && r.allowsRegion(a)
+	})
+}
+
+// assumedBy returns the role as the engine assumes it for a caller. r may be nil.
+func (r *Role) assumedBy(who Who) *run.Role {
+	if r == nil {
+		return nil
+	}
+	role := &run.Role{ARN: r.ARN, ExternalID: r.ExternalID}
+	if r.SourceIdentity {
+		role.SourceIdentity = sourceIdentity(who.String())
+	}
+	return role
+}
+
+// STS allows 2 to 64 of these characters in a source identity (https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html).
+var notInSourceIdentity = lazy.Regexp(`[^\w+=,.@-]`)
+
+const maxSourceIdentity = 64
+
+// sourceIdentity turns "AROA…:ann" into "AROA….ann", and "inbox/web" into "inbox.web". A name that is too long ends in a hash.
+func sourceIdentity(who string) string {
+	name := notInSourceIdentity().ReplaceAllString(who, ".")
+	if len(name) >= 2 && len(name) <= maxSourceIdentity {
+		return name
+	}
+	sum := sha256.Sum256([]byte(who))
+	suffix := "-" + hex.EncodeToString(sum[:4])
+	return name[:min(len(name), maxSourceIdentity-len(suffix))] + suffix
+}
+
+func (r Rule) allowsRegion(a Ask) bool {
+	return len(r.Regions) == 0 || matches(r.Regions, a.Stack.Region)
+}
+
+func (r Rule) concerns(w Who) bool {
+	if w.Inbox != "" {
+		return matches(r.Inboxes, w.Inbox)
+	}
+	return w.Principal != "" && matches(r.Principals, w.Principal)
+}
+
+func (r Rule) allowsCommand(a Ask) bool {
+	commands := r.Commands
+	if len(commands) == 0 {
+		commands = []string{string(runlog.CommandDeploy), string(runlog.CommandPlan), string(runlog.CommandCancel)}
+	}
+	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel // no other command is one of another
+	return slices.Contains(commands, string(a.Command)) || about && slices.Contains(commands, string(a.Of))
+}
+
+func (r Rule) allowsAccount(a Ask) bool {
+	if len(r.Accounts) == 0 {
+		return a.Stack.Account == a.Own
+	}
+	return matches(r.Accounts, a.Stack.Account)
+}
+
+// role chooses the role for an ask, nil when the rule has none that fits.
+func (r Rule) role(a Ask) *Role {
+	for _, role := range r.Roles {
+		if role.account() == a.Stack.Account && (a.Role == "" || a.Role == role.ARN) {
+			return &role
+		}
+	}
+	return nil
+}
+
+func matches(patterns []string, s string) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool {
+		ok, err := path.Match(p, s)
+		return err == nil && ok
+	})
+}
+
+func doing(a Ask) string {
+	switch {
+	case a.Of != "" && a.Command == runlog.CommandPlan:
+		return string(runlog.CommandPlan) + " (of " + string(a.Of) + ")"
+	case a.Of != "":
+		return string(a.Command) + " (of a " + string(a.Of) + ")"
+	}
+	return string(a.Command)
+}
+
+func denied(a Ask, why string) *diag.Diagnostic {
+	return &diag.Diagnostic{
+		Severity: diag.Error, Stack: a.Stack.Name, Summary: "the control plane does not allow this", Detail: why,
+		Next: "An administrator of the control plane can add a rule to " + PolicyKey + ". Your ID in that file is " + a.Who.String() + ".",
+	}
+}

@@ -1,0 +1,5 @@
+package run
+
+import "context"
+
+func (e *Engine) park(context.Context, PlannerInput) error { return nil }

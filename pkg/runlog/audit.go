@@ -1,0 +1,59 @@
+package runlog
+
+import "time"
+
+// Audit says who requested a run, and what for. All callers of a control plane can read it, so it has names and never values.
+type Audit struct {
+	// Principal is the proven requester: an aws:userid, "inbox/NAME" or "schedule". It is empty with --direct and --local.
+	Principal string `json:"principal,omitempty"`
+	// Name is what the requester calls itself, such as user@host. It is not proven.
+	Name string `json:"name,omitempty"`
+	// Uploader is set for an inbox.
+	Uploader *Uploader `json:"uploader,omitempty"`
+	// Rollout is the ID of the rollout that started the run.
+	Rollout string `json:"rollout,omitempty"`
+	// Stacks are the requested stacks.
+	Stacks []AuditedStack `json:"stacks,omitempty"`
+	// Options are the names of the options that were set.
+	Options []string `json:"options,omitempty"`
+	// Assembly is the SHA-256 digest of the uploaded assembly. Without an upload it is that of the stacks' templates.
+	Assembly string `json:"assembly,omitempty"`
+	// Commit is the git commit that the requester reported. It ends in "-dirty" if the work tree had changes.
+	Commit string `json:"commit,omitempty"`
+	// Reviews are the approvals and the rejection that the run has received.
+	Reviews []Review `json:"reviews,omitempty"`
+}
+
+// AuditedStack is a requested stack and the ARN of the role that it is worked on under, if any.
+type AuditedStack struct {
+	StackRef
+	Role string `json:"role,omitempty"`
+}
+
+// Uploader is what S3 reports about the request that put an archive into an inbox.
+type Uploader struct {
+	// Requester is an account ID or a service principal. CloudTrail has the full identity under RequestID.
+	Requester string `json:"requester,omitempty"`
+	SourceIP  string `json:"sourceIp,omitempty"`
+	RequestID string `json:"requestId,omitempty"`
+}
+
+// Review is one principal's decision on a run that needs approval.
+type Review struct {
+	Approved bool `json:"approved"`
+	// Principal and Name are as in Audit.
+	Principal string    `json:"principal"`
+	Name      string    `json:"name,omitempty"`
+	At        time.Time `json:"at"`
+	Comment   string    `json:"comment,omitempty"`
+	// Stacks are the stacks that the decision is for.
+	Stacks []StackRef `json:"stacks"`
+}
+
+// Waiting says why a run has not begun.
+type Waiting struct {
+	// ApprovalUntil is when the run's request for approval expires. It is zero for a run in the queue.
+	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
+	// Place is the run's place in the queue, counted from 1.
+	Place int `json:"place,omitempty"`
+}
