@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsssm"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/internal/version"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
@@ -23,7 +24,8 @@ func newDescriptor(s settings, kept stores, fns functions, m machines) {
 			"region": awscdk.Aws_REGION(), "account": awscdk.Aws_ACCOUNT_ID(),
 			"stateBucket": s.stateBucket, "stateBucketRegion": s.stateBucketRegion,
 			"vaultKey": kept.vault.AttrArn(), "janitor": fns.janitor.AttrArn(), "rolloutStateMachineArn": m.rollout.AttrArn(),
-			"assetStorage": s.assetStorage,
+			"assetStorage": s.assetStorage, "protocol": descriptor.Protocol,
+			"accountConcurrency": s.accountConcurrency, "concurrencyLimit": s.limit,
 		}, nil),
 	})
 }

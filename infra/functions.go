@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
@@ -71,7 +72,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 		cloudControl(), s.executionRolesMay(), s.notify(),
 	}
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
-	return functions{
+	fns := functions{
 		planner: newFunction(s, kept, found, size{
 			"Planner", "planner", "Admits uploads, and opens, schedules and closes runs", 1769,
 			// It may plan a deployment of thousands of resources, or settle a dead run for four minutes.
@@ -109,11 +110,20 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()}, withAll(append(listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), tellFailure(undelivered))...)...),
 		trigger: newFunction(s, kept, found, size{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
-			// It makes two calls, and is told again.
+			// It makes three calls, and is invoked again if they fail.
 			60, 0,
-		}, []condition{s.uploadsKeyUse("kms:Decrypt")}, readUploads(kept, controlplane.InboxPrefix), findUploads(kept), s.startRuns(), tellFailure(undelivered)),
+		}, []condition{s.stateKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
+			s.stateObjects("Announce", []string{"s3:PutObject"}, inboxnotice.Prefix+"*"), readUploads(kept, controlplane.InboxPrefix), findUploads(kept), s.startRuns(), tellFailure(undelivered)),
 		rollout: newRolloutFunction(s, kept, undelivered, found),
 	}
+	// An upgrade replaces the functions one by one, while runs are open. A function that reads what another one writes is replaced first:
+	// the janitor must know the planner's execution names, and the planner those of the rollout function. The planner needs the
+	// trigger's notices.
+	for _, first := range []function{fns.janitor, fns.trigger, fns.provisioner, fns.publisher} {
+		fns.planner.AddDependency(first.CfnFunction)
+	}
+	fns.rollout.AddDependency(fns.planner.CfnFunction)
+	return fns
 }
 
 // longest is the longest that Lambda lets an invocation run, in seconds.
@@ -137,17 +147,19 @@ func newFunction(s settings, kept stores, found archives, of size, under []condi
 		Code: &awslambda.CfnFunction_CodeProperty{S3Bucket: code.S3BucketName(), S3Key: code.S3ObjectKey()},
 		Role: role.AttrArn(), MemorySize: jsii.Number(of.memory), Timeout: jsii.Number(of.timeout),
 		Environment: &awslambda.CfnFunction_EnvironmentProperty{Variables: map[string]any{
-			controlplane.PlaneNameVariable:         s.prefix,
-			controlplane.EventBusVariable:          s.eventBus,
-			controlplane.StateBucketVariable:       s.stateBucket,
-			controlplane.StateBucketRegionVariable: s.stateBucketRegion,
-			controlplane.UploadsBucketVariable:     kept.uploads.Ref(),
-			controlplane.TableNameVariable:         kept.table.Ref(),
-			controlplane.RunStateMachineVariable:   s.runMachineARN(),
-			controlplane.JournalDaysVariable:       s.journalDays,
-			controlplane.StateFormatVariable:       s.stateFormat,
-			controlplane.AssetStorageVariable:      s.assetStorage,
-			controlplane.VaultKeyVariable:          kept.vault.AttrArn(),
+			controlplane.PlaneNameVariable:          s.prefix,
+			controlplane.EventBusVariable:           s.eventBus,
+			controlplane.StateBucketVariable:        s.stateBucket,
+			controlplane.StateBucketRegionVariable:  s.stateBucketRegion,
+			controlplane.UploadsBucketVariable:      kept.uploads.Ref(),
+			controlplane.TableNameVariable:          kept.table.Ref(),
+			controlplane.RunStateMachineVariable:    s.runMachineARN(),
+			controlplane.JournalDaysVariable:        s.journalDays,
+			controlplane.StateFormatVariable:        s.stateFormat,
+			controlplane.AssetStorageVariable:       s.assetStorage,
+			controlplane.AccountConcurrencyVariable: s.accountConcurrency,
+			controlplane.ConcurrencyLimitVariable:   s.limit,
+			controlplane.VaultKeyVariable:           kept.vault.AttrArn(),
 		}},
 		LoggingConfig: &awslambda.CfnFunction_LoggingConfigProperty{LogGroup: log.Ref(), LogFormat: jsii.String("JSON")},
 		TracingConfig: &awslambda.CfnFunction_TracingConfigProperty{Mode: jsii.String("Active")},

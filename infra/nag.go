@@ -34,8 +34,8 @@ func check(app awscdk.App) {
 	}{
 		{`^Resource::\*$`, "X-Ray, ECR authorization tokens, task token responses, the delivery of state machine logs, availability zones and Cloud Control's actions support no narrower resource; docs/control-plane.md lists each with its source.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RunMachineRole", "SettleMachineRole", "DiedMachineRole", "RolloutRole", "RolloutMachineRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|stacks|templates)|custom-resource-responses)/\*$`, "The keys of state files, runs and responses contain the names of stacks, runs and requests.",
-			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "ResponsesRole", "RolloutRole"}},
+		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|stacks|templates|inbox/notices)|custom-resource-responses)/\*$`, "The keys of state files, runs and responses contain the names of stacks, runs and requests.",
+			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "ResponsesRole", "RolloutRole"}},
 		{`^Resource::arn:<AWS::Partition>:states:<AWS::Region>:<AWS::AccountId>:execution:<NamePrefix>-(run|rollout):\*$`, "Execution names contain the names of stacks and runs. The wildcard covers one state machine.",
 			[]string{"PlannerRole", "JanitorRole", "RunMachineRole", "RolloutRole", "RolloutMachineRole"}},
 		{`^Resource::arn:<AWS::Partition>:iam::\*:role/<ExecutionRoleNames>$`, "The execution roles in any account. They must match the name pattern of the installation, and trust this control plane.",

@@ -182,7 +182,7 @@ func cloudControl() statement {
 // account, with the tags that tell of stack and run. Which role that is the policy says; here is only how it may be
 // called. The role's own trust policy must agree.
 func (s settings) executionRolesMay() statement {
-	return statement{Sid: "ExecutionRoles", Action: []string{"sts:AssumeRole", "sts:TagSession"}, Resource: []any{
+	return statement{Sid: "ExecutionRoles", Action: []string{"sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"}, Resource: []any{
 		"arn:" + *awscdk.Aws_PARTITION() + ":iam::*:role/" + *s.executionRoles,
 	}}
 }

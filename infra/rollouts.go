@@ -29,6 +29,8 @@ func newRolloutFunction(s settings, kept stores, undelivered awssqs.CfnQueue, fo
 		s.stateObjects("Rollouts", readWriteDelete, "slipway/rollouts/*"),
 		s.stateObjects("AskForRuns", []string{"s3:GetObject", "s3:PutObject"}, runObjects), s.stateObjects("Templates", []string{"s3:PutObject"}, "slipway/templates/*"),
 		s.stateObjects("Read", []string{"s3:GetObject"}, recordObjects, sidecarObjects, admission.PolicyKey), s.stateBucketListing(), s.readStorageMarkers(),
+		// The names of the executions that it starts are derived from this key.
+		s.stateObjects("DigestKey", []string{"s3:GetObject", "s3:PutObject"}, digestKeyObject),
 		journal(kept, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),
 		readUploads(kept, controlplane.UploadsPrefix), readNewest(kept), findUploads(kept), s.executionRolesMay(), tellFailure(undelivered),
 		statement{Sid: "Carry", Action: []string{"states:StartExecution"}, Resource: []any{s.rolloutMachineARN()}},

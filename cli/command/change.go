@@ -164,6 +164,9 @@ func (env *environment) carryOut(ctx context.Context, plane Plane, asm *assembly
 		return err
 	}
 	sub := run.Submission{Command: c.command, Options: c.options, Parameters: c.parameters, PlanRun: p.runID, Detach: f.Detach, Caller: caller(env.getenv)}
+	if c.command == runlog.CommandDeploy {
+		sub.Commit = gitCommit(ctx)
+	}
 	if f.Yes && f.WaitForLock > 0 && c.holds == nil && f.keepsStateful == "" {
 		// The run that it waits for will change the record, and nobody has approved this very plan.
 		sub.PlanRun = ""

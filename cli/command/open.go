@@ -57,6 +57,9 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 	if env.home, err = homeOf(ctx, plane, g); err != nil {
 		return err
 	}
+	if can.WatchDelays != nil {
+		can.WatchDelays(func(message string) { env.streams.Notice("%s", message) })
+	}
 	if can.WatchUploads != nil {
 		can.WatchUploads(func() (func(done, total int64), func()) { return env.streams.Upload(env.clock.Now) })
 	}

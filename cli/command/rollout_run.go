@@ -108,6 +108,7 @@ func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, 
 		return err
 	}
 	o.CreatedAt = cmp.Or(p.Capabilities().Clock, env.clock).Now().UTC()
+	o.Origin.Commit = gitCommit(ctx)
 	o.ID, secrets.Token = order.NewID(o.CreatedAt), token
 	if err := rollouts.Begin(ctx, o, secrets, asm); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/addrs"
+	"github.com/slipway-cdk/slipway/internal/approval"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -21,14 +22,15 @@ import (
 func newRuns(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "runs",
-		Short: "List, show, follow and cancel runs",
+		Short: "List, show, follow, approve and cancel runs",
 		Long: `Runs shows current and past deploys, destroys and other commands. A deploy is one run, and each of its stacks has a
 run of its own.`,
 		Example: `  slipway runs list --local
   slipway runs watch guestbook-web --local`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newRunsList(env, global), newRunsShow(env, global), newRunsWatch(env, global), newCancel(env, global, "runs cancel"), newRunsCarry(env, global))
+	cmd.AddCommand(newRunsList(env, global), newRunsShow(env, global), newRunsWatch(env, global), newRunsReview(env, global, approval.Approve), newRunsReview(env, global, approval.Reject),
+		newCancel(env, global, "runs cancel"), newRunsCarry(env, global))
 	return cmd
 }
 
@@ -38,12 +40,16 @@ const listedRuns = 500
 // withRun opens the plane for f, with the run that a word means there.
 func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
-		h, err := byRunOrStack(ctx, env, plane, word, func(s scope, word string) (runlog.Header, error) { return s.resolveRun(ctx, plane.Log(), word) })
+		h, err := env.findRun(ctx, plane, word)
 		if err != nil {
 			return err
 		}
 		return f(plane, h)
 	})
+}
+
+func (env *environment) findRun(ctx context.Context, plane Plane, word string) (runlog.Header, error) {
+	return byRunOrStack(ctx, env, plane, word, func(s scope, word string) (runlog.Header, error) { return s.resolveRun(ctx, plane.Log(), word) })
 }
 
 // resolveRun finds the run that a word means: its id, the beginning or the end of it, or the name of a stack for the
@@ -113,10 +119,12 @@ func changes(list []runlog.Header) []runlog.Header {
 	return slices.DeleteFunc(slices.Clone(list), changesNothing)
 }
 
-// changesNothing: a run that only plans or looks, or only cancels another one.
-func changesNothing(h runlog.Header) bool {
-	return h.Command == runlog.CommandPlan || h.Command == runlog.CommandCancel || h.Command == tasks.Drift || h.Command == tasks.StatePull
+// readingCommands are the commands whose runs only plan or read, or act on another run.
+var readingCommands = []runlog.Command{
+	runlog.CommandPlan, runlog.CommandCancel, tasks.Drift, tasks.StatePull, "state-versions", "approve", "state-list", "audit",
 }
+
+func changesNothing(h runlog.Header) bool { return slices.Contains(readingCommands, h.Command) }
 
 // newestFirst sorts runs by when they were asked for.
 func newestFirst(list []runlog.Header) {
@@ -184,6 +192,11 @@ func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 	firstBegunFirst(children)
 	for _, c := range children {
 		e.AddStack(c.Stack)
+	}
+	if len(children) == 0 && h.Audit != nil { // it has not begun, or its stacks' runs have expired
+		for _, s := range h.Audit.Stacks {
+			e.AddStack(s.StackRef)
+		}
 	}
 	if h.Status != runlog.StatusClosed {
 		e.Counts = runlog.Counts{}

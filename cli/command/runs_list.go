@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -17,6 +18,7 @@ type runsListFlags struct {
 	All   bool
 	Limit int
 	JSON  bool
+	audit auditFlags
 }
 
 func newRunsList(env *environment, global *globalFlags) *cobra.Command {
@@ -26,9 +28,14 @@ func newRunsList(env *environment, global *globalFlags) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List the runs, newest first",
 		Long: `List shows deploys, destroys and other changes with their stacks, newest first. With --stack it shows the runs of one
-stack. With --all it also shows the runs of single stacks, and runs that only plan, read or cancel.`,
+stack. With --all it also shows the runs of single stacks, and runs that only plan, read, approve or cancel.
+
+--by, --approved-by, --with-role, --with-option, --commit, --assembly, --since and --until search the audit trail, which also
+has the runs that have expired from the run log.`,
 		Example: `  slipway runs list --local
-  slipway runs list --stack guestbook-web --limit 5 --json --local`,
+  slipway runs list --stack guestbook-web --limit 5 --json --local
+  # What ann has deployed in the last year
+  slipway runs list --by ann --since 365d --local`,
 		Args:              noArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -46,35 +53,13 @@ stack. With --all it also shows the runs of single stacks, and runs that only pl
 					}
 					env.scope, stack = within, runlog.StackRef{Region: within.region, Name: name}
 				}
-				filter := runlog.Filter{Stack: stack, Limit: max(listedRuns, f.Limit)}
-				all, err := plane.Log().ListRuns(ctx, filter)
+				list := env.loggedRuns
+				if f.audit.given() {
+					list = env.auditedRuns
+				}
+				entries, err := list(ctx, plane, f, stack)
 				if err != nil {
-					return fmt.Errorf("listing the runs: %w", err)
-				}
-				newestFirst(all)
-				children := map[string][]runlog.Header{}
-				for _, h := range all {
-					if h.Kind == runlog.KindStack {
-						children[h.Root] = append(children[h.Root], h)
-					}
-				}
-				entries := []views.RunEntry{}
-				for _, h := range all {
-					if !f.All && (changesNothing(h) || f.Stack == "" && h.Root != h.RunID) {
-						continue
-					}
-					if len(entries) == f.Limit {
-						break
-					}
-					of := children[h.RunID]
-					if h.Kind == runlog.KindStack {
-						of = []runlog.Header{h}
-					}
-					inAccount := func(h runlog.Header) bool { return h.Stack.Account == env.scope.account }
-					if env.scope.account != "" && !slices.ContainsFunc(of, inAccount) {
-						continue
-					}
-					entries = append(entries, runEntry(h, of))
+					return err
 				}
 				if f.JSON {
 					return views.WriteJSON(env.streams.Out, entries)
@@ -88,7 +73,41 @@ stack. With --all it also shows the runs of single stacks, and runs that only pl
 		fs.StringVar(&f.Stack, "stack", "", "show only the runs of the stack with this `NAME` or path")
 		fs.BoolVar(&f.All, "all", false, "include the runs of single stacks, and runs that only plan")
 		fs.IntVar(&f.Limit, "limit", 20, "at most `N` runs")
+		f.audit.register(fs)
 	})
 	jsonFlag(cmd, &f.JSON, "print the runs as one JSON document")
 	return cmd
+}
+
+// loggedRuns returns the newest runs of the run log.
+func (env *environment) loggedRuns(ctx context.Context, plane Plane, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+	filter := runlog.Filter{Stack: stack, Limit: max(listedRuns, f.Limit)}
+	all, err := plane.Log().ListRuns(ctx, filter)
+	if err != nil {
+		return nil, fmt.Errorf("listing the runs: %w", err)
+	}
+	newestFirst(all)
+	children := map[string][]runlog.Header{}
+	for _, h := range all {
+		if h.Kind == runlog.KindStack {
+			children[h.Root] = append(children[h.Root], h)
+		}
+	}
+	entries := []views.RunEntry{}
+	for _, h := range all {
+		if !f.All && (changesNothing(h) || f.Stack == "" && h.Root != h.RunID) {
+			continue
+		}
+		if len(entries) == f.Limit {
+			break
+		}
+		of := children[h.RunID]
+		if h.Kind == runlog.KindStack {
+			of = []runlog.Header{h}
+		}
+		if e := runEntry(h, of); env.scope.account == "" || slices.Contains(e.Accounts, env.scope.account) {
+			entries = append(entries, e)
+		}
+	}
+	return entries, withRequesters(ctx, plane.Log(), entries, all)
 }

@@ -2,9 +2,11 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +20,7 @@ func newRunsShow(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show RUN",
 		Short: "Show a run's stacks, operations and result",
-		Long: `Show prints the progress or the result of a run: every stack with its operations and failures, and how to continue.
+		Long: `Show prints who requested and approved a run, and its progress or result: every stack with its operations and failures.
 For the root cause of a failure, use "slipway diagnose". To follow a run in progress, use "slipway runs watch".
 
 RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest run.`,
@@ -28,7 +30,14 @@ RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest r
 		ValidArgsFunction: completeRuns(env, global),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			return env.withRun(ctx, global, args[0], func(plane Plane, h runlog.Header) error {
+			return env.withPlane(ctx, global, func(plane Plane) error {
+				h, err := env.findRun(ctx, plane, args[0])
+				if errors.Is(err, errNoRun) {
+					h, err = env.expiredRun(ctx, plane, args[0], err)
+				}
+				if err != nil {
+					return err
+				}
 				doc, err := describeRun(ctx, plane.Log(), h, env.home)
 				if err != nil {
 					return err
@@ -61,6 +70,11 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 		stacks = slices.DeleteFunc(list, func(c runlog.Header) bool { return c.RunID == h.RunID })
 	}
 	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}, Next: nextStep(h, stacks)}
+	entry := []views.RunEntry{doc.RunEntry}
+	if err := withRequesters(ctx, log, entry, []runlog.Header{h}); err != nil {
+		return doc, err
+	}
+	doc.RunEntry = entry[0]
 	if h.Cancelled() {
 		doc.Next = strings.Join(waysOn(h, stacks, home), "\n")
 	}
@@ -83,6 +97,8 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 func nextStep(h runlog.Header, stacks []runlog.Header) string {
 	command := string(h.Command)
 	switch {
+	case h.Waiting != nil && h.Waiting.Place == 0:
+		return "An approver can run `slipway runs approve " + h.RunID + "` until " + h.Waiting.ApprovalUntil.Format(time.RFC3339) + "."
 	case h.Status != runlog.StatusClosed:
 		return "`slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."
 	case h.Command == runlog.CommandPlan || h.Result == runlog.ResultSucceeded:

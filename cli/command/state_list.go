@@ -1,13 +1,14 @@
 package command
 
 import (
-	"errors"
-	"time"
+	"cmp"
+	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/internal/stacklist"
 )
 
 func newStateList(env *environment, global *globalFlags) *cobra.Command {
@@ -16,46 +17,20 @@ func newStateList(env *environment, global *globalFlags) *cobra.Command {
 		Use:     "list",
 		Aliases: []string{"ls"},
 		Short:   "List the deployed stacks",
+		Long:    "List shows the deployed stacks. A control plane lists the stacks for which its admission policy has a rule for you.",
 		Example: `  slipway state list --local
   slipway state list --json --local`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				states := statesOf(plane)
-				refs, err := scope{account: env.scope.account, stateAccount: env.scope.stateAccount}.list(ctx, states, states.List, "")
+				list, err := env.listStacks(ctx, plane)
 				if err != nil {
 					return err
 				}
 				entries := []views.StateEntry{}
-				for _, ref := range refs {
-					files := states.Of(ref)
-					e := views.StateEntry{Stack: ref.Name, Account: ref.Account, Region: ref.Region, StatePrefix: files.Prefix()}
-					rec, _, err := files.Load(ctx)
-					var newer *state.VersionError
-					switch {
-					case err == nil:
-						e.Resources = len(rec.Resources)
-						e.LastModified = time.UnixMilli(rec.LastModified).UTC()
-					case state.IsNotFound(err):
-						continue // destroyed between the two reads
-					case errors.As(err, &newer) && newer.Newer():
-						e.Newer = true
-					case state.IsDamaged(err), newer != nil:
-						e.Damaged = true
-					default:
-						return err
-					}
-					lock, err := files.ReadLock(ctx)
-					switch {
-					case err == nil && lock.Unreadable:
-						e.LockedBy = "an unreadable lock"
-					case err == nil:
-						e.LockedBy = lock.Owner
-					case !state.IsNotFound(err):
-						return err
-					}
-					entries = append(entries, e)
+				for _, e := range list {
+					entries = append(entries, views.StateEntry(e))
 				}
 				if asJSON {
 					return views.WriteJSON(env.streams.Out, entries)
@@ -67,4 +42,17 @@ func newStateList(env *environment, global *globalFlags) *cobra.Command {
 	}
 	jsonFlag(cmd, &asJSON, "print the list as one JSON document")
 	return cmd
+}
+
+func (env *environment) listStacks(ctx context.Context, plane Plane) ([]stacklist.Entry, error) {
+	if queries := plane.Capabilities().Queries; queries != nil {
+		list, err := queries.Stacks(ctx)
+		return slices.DeleteFunc(list, func(e stacklist.Entry) bool { return cmp.Or(env.scope.account, e.Account) != e.Account }), err
+	}
+	states := statesOf(plane)
+	refs, err := scope{account: env.scope.account, stateAccount: env.scope.stateAccount}.list(ctx, states, states.List, "")
+	if err != nil {
+		return nil, err
+	}
+	return stacklist.Describe(ctx, states, refs)
 }

@@ -118,6 +118,9 @@ func (env *environment) awaitOrCancel(ctx context.Context, plane Plane, runID st
 	listening.Go(func() {
 		env.cancelOnInterrupt(ctx, plane, runID, done, func(text string) { env.streams.Notice("%s", text) }, leave)
 	})
+	if plane.Capabilities().Queries != nil {
+		listening.Go(func() { env.noticeApproval(ctx, plane.Log(), runID, done) })
+	}
 	defer listening.Wait()
 	defer close(done)
 	return plane.Wait(waiting, runID)

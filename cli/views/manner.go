@@ -2,6 +2,7 @@ package views
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/addrs"
@@ -54,7 +55,7 @@ type manner struct {
 
 // tells reports whether an event's line is wanted. Failures are left out of a quiet story because the end repeats them.
 func (m *manner) tells(e runlog.Event) bool {
-	return !m.quiet || e.Type == runlog.Warned || e.Type == runlog.WaitingForLock || e.Type == runlog.RollbackStarted
+	return !m.quiet || slices.Contains([]runlog.EventType{runlog.Warned, runlog.WaitingForLock, runlog.ApprovalRequested, runlog.Queued, runlog.RollbackStarted}, e.Type)
 }
 
 // timeLeft is "about 3 min left", or "" where nothing is known.

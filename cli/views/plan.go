@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slipway-cdk/slipway/internal/addrs"
+	"github.com/slipway-cdk/slipway/internal/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -78,7 +79,7 @@ func (p planPrinter) stack(v plan.StackView) {
 		where = Clean(v.Account) + ", " + where
 	}
 	p.line(p.bold("Stack "+title(v)) + p.dim(" ("+where+")"))
-	if why := undecided(v); why != "" {
+	if why := planrisk.Undecided(v); why != "" {
 		p.line("  not compared: " + Clean(why))
 		p.line("")
 		return

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -27,7 +28,7 @@ func CountPlan(list []plan.StackView) PlanCounts {
 		switch {
 		case v.Undecided != "":
 			c.Later++
-		case undecided(v) != "":
+		case planrisk.Undecided(v) != "":
 			c.Undecided++
 		}
 		resources := 0
@@ -60,14 +61,6 @@ func CountPlan(list []plan.StackView) PlanCounts {
 		}
 	}
 	return c
-}
-
-// undecided says why a stack can't be compared, "" where it can.
-func undecided(v plan.StackView) string {
-	if v.Nested != nil && v.Nested.Undecided != "" {
-		return v.Nested.Undecided
-	}
-	return v.Undecided
 }
 
 // outputDiffers: an output that can't be computed before the deploy differs for certain only when some

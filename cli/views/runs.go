@@ -31,6 +31,10 @@ type RunEntry struct {
 	Error      *ErrorDocument `json:"error,omitempty"`
 	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
+	// Waiting is set while the run waits for an approval or in the queue.
+	Waiting *runlog.Waiting `json:"waiting,omitempty"`
+	// Audit says who requested the run. The run of a stack has that of its deployment in a list.
+	Audit *runlog.Audit `json:"audit,omitempty"`
 
 	stacks []runlog.StackRef
 }
@@ -62,6 +66,7 @@ func NewRunEntry(h runlog.Header) RunEntry {
 	e := RunEntry{
 		RunID: h.RunID, Command: h.Command, Stacks: []string{}, Region: h.Stack.Region, Status: h.Status, Result: h.Result,
 		CreatedAt: h.CreatedAt, StartedAt: h.StartedAt, FinishedAt: h.FinishedAt, Counts: h.Counts, Cancelled: h.Cancelled(),
+		Waiting: h.Waiting, Audit: h.Audit,
 	}
 	if h.Result != "" && h.Result != runlog.ResultSucceeded {
 		e.Error = failureOf(h)
@@ -163,7 +168,13 @@ func stateOf(e RunEntry) string {
 	case runlog.StatusClosed:
 		return runlog.Ending(e.Result, e.ended().Failure)
 	case runlog.StatusNew:
-		return "WAITING"
+		switch {
+		case e.Waiting == nil:
+			return "WAITING"
+		case e.Waiting.Place > 0:
+			return fmt.Sprintf("QUEUED (%d)", e.Waiting.Place)
+		}
+		return "NEEDS APPROVAL"
 	case runlog.StatusSettling:
 		return "SETTLING"
 	default:
@@ -188,15 +199,20 @@ func (s *Streams) RunTable(list []RunEntry) {
 		if !e.FinishedAt.IsZero() && !e.StartedAt.IsZero() {
 			took = Elapsed(e.FinishedAt.Sub(e.StartedAt))
 		}
-		rows = append(rows, []string{e.RunID, string(e.Command), e.labels(among), moment(e.CreatedAt), took, stateOf(e), CountsLine(e.Counts)})
+		changes := CountsLine(e.Counts)
+		if e.Counts == (runlog.Counts{}) && (e.Status != runlog.StatusClosed || e.Command == runlog.CommandPlan) {
+			changes = "-"
+		}
+		rows = append(rows, []string{e.RunID, string(e.Command), e.labels(among), moment(e.CreatedAt), requester(e.Audit), took, stateOf(e), changes})
 	}
-	s.table([]string{"run", "command", "stacks", "requested", "took", "state", "changes"}, rows)
+	s.table([]string{"run", "command", "stacks", "requested", "by", "took", "state", "changes"}, rows)
 }
 
 // RunDetail prints one run with its stacks and operations.
 func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
 	s.Out.say(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, moment(d.CreatedAt), s.state(d.RunEntry)), 2)
+	printAudit(s.Out, d.Audit)
 	s.cause(d.RunEntry, "")
 	among := addrs.Of(d.stacks...)
 	for _, r := range d.Runs {

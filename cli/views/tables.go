@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -75,21 +76,7 @@ func orAny(s string) string {
 }
 
 // StateEntry is one stack record in the output of state list.
-type StateEntry struct {
-	Stack   string `json:"stack"`
-	Account string `json:"account,omitempty"`
-	Region  string `json:"region"`
-	// StatePrefix is the first part of the state's key, which cdkd takes as --state-prefix.
-	StatePrefix  string    `json:"statePrefix,omitempty"`
-	Resources    int       `json:"resources"`
-	LastModified time.Time `json:"lastModified"`
-	// LockedBy is the owner of the stack's lock, or "" if it is not locked.
-	LockedBy string `json:"lockedBy,omitempty"`
-	// Damaged is true if the state file is not valid.
-	Damaged bool `json:"damaged,omitempty"`
-	// Newer is true if a newer Slipway wrote the state, and this one can't read it.
-	Newer bool `json:"newer,omitempty"`
-}
+type StateEntry stacklist.Entry
 
 // StateTable prints the stacks that have a record.
 func (s *Streams) StateTable(list []StateEntry) {

@@ -15,10 +15,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/submit"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -29,6 +30,9 @@ import (
 // submissionLife is for how long after it was uploaded a submission can be admitted: nobody finds one years later and
 // has it carried out.
 const submissionLife = 24 * time.Hour
+
+// maxAuditedStacks keeps a header within an item of DynamoDB, where callers can read it. The runs of further stacks still name them.
+const maxAuditedStacks = 500
 
 // Desk admits the uploads of one bucket.
 type Desk struct {
@@ -42,6 +46,8 @@ type Desk struct {
 	Limits upload.Limits
 	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
 	OwnStorage bool
+	// Reports take the responses to queries. Answer needs them.
+	Reports *Reports
 }
 
 var _ run.Admission = (*Desk)(nil)
@@ -56,7 +62,7 @@ func (d *Desk) Caller(ref run.UploadRef) (string, error) {
 	return p.who.String(), nil
 }
 
-// Request implements run.Admission.
+// Request implements run.Admission. With a refusal it returns a request that has only the audit record, as far as that is known.
 func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (run.Request, error) {
 	p, ok := placeOf(ref.Key)
 	if !ok {
@@ -74,43 +80,10 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 	} else {
 		req, err = a.submission(ctx)
 	}
-	return req, asRefusal(err)
-}
-
-// Cancellation implements run.Admission.
-func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef) (target, by string, err error) {
-	p, ok := placeOf(ref.Key)
-	if !ok || p.who.Principal == "" {
-		return "", "", refusal("the upload can't cancel a run", "it is not under a caller's prefix", "")
-	}
-	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
-		return "", "", err
+		return run.Request{Audit: a.audit}, asRefusal(err)
 	}
-	a := &admitting{desk: d, policy: policy, ref: ref, place: p, runID: runID, command: runlog.CommandCancel}
-	sub, err := a.read(ctx)
-	if err != nil {
-		return "", "", asRefusal(err)
-	}
-	unknown := refusal("there is no run "+clip(sub.Run)+" that you may cancel", "the run does not exist, or your rules do not allow it", "`slipway runs list` shows the runs.")
-	if !run.ValidRunID(sub.Run) {
-		return "", "", unknown
-	}
-	of, err := d.Engine.Request(ctx, sub.Run)
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return "", "", unknown
-	}
-	if err != nil {
-		return "", "", err
-	}
-	for _, s := range of.Stacks {
-		// Who may not do it is not told whether there is such a run.
-		ask := Ask{Who: p.who, Command: runlog.CommandCancel, Of: of.Command, Stack: s.StackRef, Own: d.Account}
-		if _, no := policy.Decide(ask); no != nil {
-			return "", "", unknown
-		}
-	}
-	return sub.Run, a.caller(sub.Caller), nil
+	return req, nil
 }
 
 // admitting is one upload on its way to a request.
@@ -123,6 +96,13 @@ type admitting struct {
 	command runlog.Command
 	// account is where environment-agnostic stacks go; "" is the control plane's own.
 	account string
+	// audit is nil until the upload has been read, which proves whose it is.
+	audit *runlog.Audit
+}
+
+// record begins the audit record. name is what the caller calls itself.
+func (a *admitting) record(name string, sub run.Submission) {
+	a.audit = &runlog.Audit{Principal: a.place.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
 }
 
 // caller is who asks, for locks and logs: what is proven, and how it calls itself.
@@ -181,13 +161,16 @@ func (a *admitting) submission(ctx context.Context) (run.Request, error) {
 		return run.Request{}, err
 	}
 	sub := run.Submission{
-		Command: s.Command, Of: s.Of, Options: s.Options, PlanRun: s.PlanRun, Caller: a.caller(s.Caller), Parameters: s.Parameters,
+		Command: s.Command, Of: s.Of, Options: s.Options, PlanRun: s.PlanRun, Caller: a.caller(s.Caller), Parameters: s.Parameters, Commit: s.Commit,
 	}
+	a.record(s.Caller, sub)
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
 		return run.Request{}, refusal("the submission does not say what to plan", "", "")
 	}
 	a.account = s.Account
-	return a.submitted(ctx, s, sub)
+	req, err := a.submitted(ctx, s, sub)
+	req.OldClient = s.Protocol == 0
+	return req, err
 }
 
 // submitted makes the request for the stacks of a submission.
@@ -304,6 +287,7 @@ func readable(stacks []*assembly.Stack, parameters map[string]map[string]string)
 
 // deploy is request for stacks of an archive.
 func (a *admitting) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (run.Request, error) {
+	a.audit.Assembly = arch.reader.Digest()
 	if sub.Command == runlog.CommandDeploy && !sub.Options.SkipAssets {
 		if diags := arch.lacking(stacks, images); diags.HasErrors() {
 			return run.Request{}, diags
@@ -333,14 +317,19 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 		Accounts: &submit.Accounts{ByStack: roles}, OwnStorage: d.OwnStorage,
 	}
 	var denied diag.Diagnostics
-	for _, s := range stacks {
+	approvals := make([]*request.Approval, len(stacks))
+	for i, s := range stacks {
 		if why := illegal(desk.Place(s)); why != "" {
 			return run.Request{}, refusal("the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
 		}
-		var no *diag.Diagnostic
 		ask := Ask{Who: a.place.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
-		if roles[s.ID], no = a.policy.Decide(ask); no != nil {
+		rule, no := a.policy.ruleFor(ask)
+		if no != nil {
 			denied = append(denied, *no)
+		}
+		roles[s.ID], approvals[i] = rule.role(ask).assumedBy(ask.Who), rule.Approval.demand()
+		if i < maxAuditedStacks {
+			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: ask.Stack, Role: cmp.Or(roles[s.ID], &run.Role{}).ARN})
 		}
 	}
 	if denied.HasErrors() {
@@ -352,6 +341,9 @@ func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks 
 	if err != nil {
 		return req, err
 	}
-	req.From = a.ref.Key
+	req.From, req.Audit, req.RoleAsked = a.ref.Key, a.audit, role
+	for i := range req.Stacks {
+		req.Stacks[i].Approval = approvals[i]
+	}
 	return req, nil
 }

@@ -11,6 +11,7 @@ import (
 )
 
 // CommandApprove is what a rule has to name for its principals to approve and reject in rollouts of its stacks.
+// It is also the command of a submission that reviews a run, for which Approval.By decides.
 const CommandApprove runlog.Command = "approve"
 
 const rolloutsPrefix = "rollouts/"
@@ -97,6 +98,8 @@ func (g *Grant) Function(arn, account, role string) (run.Role, error) {
 func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
 	a := g.a
 	a.runID, a.account = s.RunID, account
+	sub.Commit = s.Commit
+	a.record(s.Caller, sub)
 	req, err := a.submitted(ctx, s, sub)
 	return req, asRefusal(err)
 }

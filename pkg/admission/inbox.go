@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -38,11 +39,15 @@ func (a *admitting) inbox(ctx context.Context) (run.Request, error) {
 	if err != nil {
 		return run.Request{}, err
 	}
+	if o.Commit != "" && audit.Commit(o.Commit) == "" {
+		return run.Request{}, refusal(upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit", "Use the output of `git rev-parse HEAD`.")
+	}
 	stacks, _, err := assembly.Select(asm, o.Stacks, assembly.SelectOptions{All: len(o.Stacks) == 0, Exclusively: o.Exclusively})
 	if err != nil {
 		return run.Request{}, err
 	}
-	sub := run.Submission{Command: runlog.CommandDeploy, Options: o.Options, Caller: a.caller(""), Parameters: o.Parameters}
+	sub := run.Submission{Command: runlog.CommandDeploy, Options: o.Options, Caller: a.caller(""), Parameters: o.Parameters, Commit: o.Commit}
+	a.record("", sub)
 	if err := readable(stacks, o.Parameters); err != nil {
 		return run.Request{}, err
 	}

@@ -16,7 +16,7 @@ func (p Policy) Scheduled(stack runlog.StackRef, own string) (role *run.Role, ok
 		anybody.Rules[i].Principals = []string{"*"}
 	}
 	for _, command := range []runlog.Command{tasks.Drift, runlog.CommandDeploy} {
-		if role, no := anybody.Decide(Ask{Who: Who{Principal: "schedule"}, Command: command, Stack: stack, Own: own}); no == nil {
+		if role, no := anybody.Decide(Ask{Who: Who{Principal: run.Schedule}, Command: command, Stack: stack, Own: own}); no == nil {
 			return role, true
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -77,8 +79,17 @@ type Submission struct {
 	// same as JSON, encrypted with the vault key of the control plane for the key of this very submission.
 	Parameters map[string]map[string]string `json:"parameters,omitempty"`
 	Sealed     []byte                       `json:"sealed,omitempty"`
-	// Run is the run to cancel.
+	// Run is the run to cancel or to review.
 	Run string `json:"run,omitempty"`
+
+	// Protocol is the descriptor.Protocol that the caller and the control plane both know. The fields below need protocol 1, because a
+	// control plane of release 0.2.0 refuses unknown keys.
+	Protocol int `json:"protocol,omitempty"`
+	// Commit is the git commit of the app, for the audit trail.
+	Commit string `json:"commit,omitempty"`
+	// Decision belongs to CommandApprove, and Search to CommandAudit.
+	Decision *approval.Decision `json:"decision,omitempty"`
+	Search   *audit.Filter      `json:"search,omitempty"`
 }
 
 // Stack is one stack of a submission.
@@ -120,6 +131,8 @@ type Options struct {
 	Region      string                       `json:"region,omitempty"`
 	Role        string                       `json:"role,omitempty"`
 	Parameters  map[string]map[string]string `json:"parameters,omitempty"`
+	// Commit is the git commit that the archive was built from, for the audit trail.
+	Commit string `json:"commit,omitempty"`
 }
 
 // strictly decodes one JSON document. What is not known is an error: it might be an option that an older control plane

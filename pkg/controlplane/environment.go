@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -41,6 +42,9 @@ const (
 	ResponsesRoleVariable = "RESPONSES_ROLE_ARN"
 	// AssetStorageVariable is "slipway" if assets go to Slipway's own storage. Otherwise they go to that of the CDK's bootstrap.
 	AssetStorageVariable = "ASSET_STORAGE"
+	// AccountConcurrencyVariable and ConcurrencyLimitVariable are the stack parameters of these names. Without both there is no limit.
+	AccountConcurrencyVariable = "ACCOUNT_CONCURRENCY"
+	ConcurrencyLimitVariable   = "CONCURRENCY_LIMIT"
 	// StateFormatVariable is the version that the records of new stacks get, where a deploy names none.
 	StateFormatVariable = state.FormatVariable
 )
@@ -66,6 +70,8 @@ type Environment struct {
 	StateFormat int
 	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
 	OwnStorage bool
+	// Limit is how many operations the control plane runs at once; 0 is no limit.
+	Limit int
 	// FunctionName and LogStream are set by Lambda. The log stream has the name of nobody else's.
 	FunctionName string
 	LogStream    string
@@ -100,6 +106,14 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 		}
 		e.JournalRetention = time.Duration(days) * 24 * time.Hour
 	}
+	number := func(name string) int {
+		n, err := strconv.Atoi(cmp.Or(get(name), "0"))
+		if err != nil || n < 0 {
+			errs = append(errs, fmt.Errorf("the environment variable %s is not a valid number", name))
+		}
+		return n
+	}
+	e.Limit = descriptor.Descriptor{AccountConcurrency: number(AccountConcurrencyVariable), ConcurrencyLimit: number(ConcurrencyLimitVariable)}.Limit()
 	format, err := state.ParseFormat(get(StateFormatVariable))
 	if err != nil {
 		errs = append(errs, err)

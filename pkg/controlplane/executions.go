@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,32 @@ func (e executions) Running(ctx context.Context, name string) (bool, error) {
 		return false, fmt.Errorf("describing execution %s: %w", name, err)
 	}
 	return out.Status == types.ExecutionStatusRunning || out.Status == types.ExecutionStatusPendingRedrive, nil
+}
+
+// ending returns how an execution has ended. It returns nil for one that has not failed.
+func (e executions) ending(ctx context.Context, name string) (*run.Refusal, error) {
+	out, err := e.client.DescribeExecution(ctx, &sfn.DescribeExecutionInput{ExecutionArn: aws.String(e.env.executionARN(name))})
+	var absent *types.ExecutionDoesNotExist
+	switch {
+	case errors.As(err, &absent):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("describing execution %s: %w", name, err)
+	case out.Status == types.ExecutionStatusRunning || out.Status == types.ExecutionStatusSucceeded:
+		return nil, nil
+	}
+	return &run.Refusal{Error: cmp.Or(aws.ToString(out.Error), "the status "+string(out.Status)), Cause: aws.ToString(out.Cause)}, nil
+}
+
+// start starts an execution of the run state machine, unless it exists.
+func (e executions) start(ctx context.Context, name string, input []byte) error {
+	_, err := e.client.StartExecution(ctx, &sfn.StartExecutionInput{
+		StateMachineArn: aws.String(e.env.RunStateMachine.String()), Name: &name, Input: aws.String(string(input)),
+	})
+	if err != nil && awscall.Code(err) != "ExecutionAlreadyExists" {
+		return fmt.Errorf("starting an execution: %w", err)
+	}
+	return nil
 }
 
 // HolderAlive implements run.Executions: Lambda does not tell whether an execution environment still works,

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 
+	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
@@ -23,7 +24,9 @@ const (
 	noticeTries = 3
 )
 
-var noticeTypes = map[runlog.EventType]string{runlog.RunStarted: "Run Started", runlog.RunFinished: "Run Finished"}
+var noticeTypes = map[runlog.EventType]string{
+	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
+}
 
 // notifying is a run log that tells a bus when runs begin and end. The last event of a run is appended until the run is closed, so no
 // crash loses its notice, and one may repeat it.
@@ -56,10 +59,10 @@ func (p *Plane) notifyOfRuns(cfg aws.Config) {
 	}
 }
 
-// notify passes on the first and last events of runs that may change something. A bus that is away keeps no lock from being freed.
+// notify passes on the first and last events, and the requests for approval, of runs that may change something. A bus that is away keeps no lock from being freed.
 func (b bus) notify(ctx context.Context, events []runlog.Event) {
 	for _, e := range events {
-		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan {
+		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan || e.Command == admission.CommandStateList || e.Command == admission.CommandAudit {
 			continue
 		}
 		if err := b.send(ctx, e); err != nil && b.logger != nil {

@@ -80,6 +80,10 @@ func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 			Vault:       vault,
 			Executions:  machine,
 			Wake:        machine.wake,
+			Ending:      machine.ending,
+			Start:       machine.start,
+			Limit:       env.Limit,
+			Plane:       env.RunStateMachine.String(),
 		},
 	}
 }

@@ -5,22 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/sfn"
-
-	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/internal/retention"
-	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/schedule"
 	"github.com/slipway-cdk/slipway/internal/tasks"
-	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -31,8 +24,6 @@ const (
 )
 
 const (
-	// driftPeriod: whoever asks twice within one of these gets the same runs. EventBridge delivers at least once.
-	driftPeriod = time.Hour
 	// collectTime leaves the rest of a collection to the next one, before Lambda ends the invocation.
 	collectTime = 12 * time.Minute
 )
@@ -43,55 +34,18 @@ type scheduled struct {
 	Runs    int      `json:"runs,omitempty"`
 }
 
-// checkDrift starts a run for each stack that has a record and that the policy has a rule for. One that fails does not keep it from the rest.
+// checkDrift starts the scheduled drift checks.
 func (p *Plane) checkDrift(ctx context.Context) ([]byte, error) {
-	policy, err := admission.ReadPolicy(ctx, p.Engine.Objects)
-	if err != nil {
-		return nil, err
-	}
-	refs, err := stackstate.New(p.Engine.States, p.Engine.Log).List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var answer scheduled
-	var failures []error
-	for _, ref := range refs {
-		if state.OutermostStack(ref.Name) != ref.Name || ref.Region == "" {
-			continue
-		}
-		stack := run.StackRequest{StackRef: ref.StackRef, DisplayName: ref.Name}
-		var allowed bool
-		if stack.Role, allowed = policy.Scheduled(stack.StackRef, p.env.Account()); allowed {
-			id, err := p.startDrift(ctx, stack)
-			answer.Started, failures = append(answer.Started, id), append(failures, err)
-		}
-	}
-	out, err := json.Marshal(answer)
-	return out, errors.Join(append(failures, err)...)
-}
-
-func (p *Plane) startDrift(ctx context.Context, stack run.StackRequest) (string, error) {
-	now := p.clock.Now().UTC()
-	id := state.DeploymentRunID(now.Truncate(driftPeriod), crc32.ChecksumIEEE([]byte(p.env.RunStateMachine.String()+"/"+stack.String())))
-	h, err := p.Engine.Submit(ctx, run.Request{
-		Version: run.RequestVersion, RunID: id, Command: tasks.Drift, Caller: "schedule", Region: stack.Region, CreatedAt: now, Stacks: []run.StackRequest{stack},
-	})
-	if err == nil && h.Status == runlog.StatusNew {
-		_, err = p.machine.client.StartExecution(ctx, &sfn.StartExecutionInput{
-			StateMachineArn: aws.String(p.env.RunStateMachine.String()), Name: &h.Execution, Input: aws.String(`{"runId":"` + id + `"}`),
-		})
-	}
-	if err != nil && awscall.Code(err) != "ExecutionAlreadyExists" {
-		return id, fmt.Errorf("starting the drift check of stack %s: %w", stack.Name, err)
-	}
-	return id, nil
+	started, failed := schedule.Drift(ctx, p.Engine, p.env.Account())
+	out, err := json.Marshal(scheduled{Started: started})
+	return out, errors.Join(failed, err)
 }
 
 // withDrift adds to the planner's last answer for a scheduled run how many resources have drifted, which becomes a metric. The runs of
 // callers report to those, and leave nothing here.
 func (p *Plane) withDrift(ctx context.Context, payload, answer []byte) ([]byte, error) {
 	var asked run.PlannerInput
-	if json.Unmarshal(payload, &asked) != nil || asked.Action != run.ActionClose || asked.Execution != (run.UploadExecution{RunID: asked.RunID, Command: tasks.Drift}).Name() {
+	if json.Unmarshal(payload, &asked) != nil || asked.Action != run.ActionClose || !strings.HasSuffix(asked.Execution, "-"+string(tasks.Drift)+"-"+asked.RunID) {
 		return answer, nil
 	}
 	report, err := run.TaskReport(ctx, p.Engine, asked.RunID)

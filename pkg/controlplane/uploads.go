@@ -17,7 +17,7 @@ func (p *Plane) admitUploads(cfg aws.Config, accounts *Accounts) {
 	desk := &admission.Desk{
 		Engine: p.Engine, Bucket: bucket, Name: p.env.UploadsBucket, Account: p.env.Account(), Region: cfg.Region, OwnStorage: p.env.OwnStorage,
 	}
-	p.Engine.Admission = desk
+	desk.Reports = &admission.Reports{API: bucket, Bucket: p.env.UploadsBucket, Account: p.env.Account()}
+	p.Engine.Admission, p.Engine.Queries, p.Engine.Reports = desk, desk, desk.Reports
 	p.Engine.Uploads = &admission.Publisher{Desk: desk, Bucket: accounts.AssetBuckets(), Registry: accounts.Registry()}
-	p.Engine.Reports = &admission.Reports{API: bucket, Bucket: p.env.UploadsBucket, Account: p.env.Account()}
 }

@@ -60,7 +60,7 @@ func rests(why error) error {
 // Begin implements plane.Rollouts.
 func (r rollouts) Begin(ctx context.Context, o *order.Order, secrets order.Secrets, asm *assembly.Assembly) error {
 	p := r.plane
-	o.Origin = order.Origin{Account: p.Account, Region: p.Region, Roles: p.Roles, OwnStorage: p.OwnStorage}
+	o.Origin = order.Origin{Account: p.Account, Region: p.Region, Roles: p.Roles, OwnStorage: p.OwnStorage, Commit: o.Origin.Commit}
 	if p.Role != nil {
 		o.Origin.Role = p.Role.ARN
 	}

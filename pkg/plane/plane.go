@@ -6,6 +6,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -46,6 +49,10 @@ type Plane interface {
 type Capabilities struct {
 	// Reports stand in for the records of a plane whose records are out of reach, as a control plane's are.
 	Reports Reports
+	// Queries are answered by a control plane that is newer than release 0.2.0.
+	Queries Queries
+	// WatchDelays has the plane report that it is waiting for a throttled control plane.
+	WatchDelays func(notice func(message string))
 	// Simulation is what the plane deploys to, where that is simulated.
 	Simulation *Simulation
 	// Carry carries a detached run to its end, in a plane whose runs end with the process that carries them. SettleDead ends
@@ -82,6 +89,16 @@ type Reports interface {
 	Outputs(ctx context.Context, runID string) (map[string]any, error)
 	// Link is where the run can be looked at in AWS's own console, "" where that is not known.
 	Link(runID string, command runlog.Command) string
+}
+
+// Queries are what a control plane answers without running a stack. A refusal is diag.Diagnostics.
+type Queries interface {
+	// Review stores a decision on a run that waits for approval, and returns the request with the plans that the caller may see.
+	Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error)
+	// Stacks lists the deployed stacks that the caller is admitted for.
+	Stacks(ctx context.Context) ([]stacklist.Entry, error)
+	// Audit searches the audit trail.
+	Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error)
 }
 
 // Simulation is a simulated AWS that can be looked into.

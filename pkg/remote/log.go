@@ -14,7 +14,37 @@ import (
 
 // followed is the run log as a caller may read it: headers and events. The operation journal holds the records of
 // resources, so what is shown of operations is put together from the events; nothing is written.
-type followed struct{ runlog.Store }
+type followed struct {
+	runlog.Store
+	plane *Plane
+}
+
+// Header implements runlog.Store. Like Events and ListRuns, it waits while DynamoDB is throttled.
+func (f followed) Header(ctx context.Context, runID string) (h runlog.Header, err error) {
+	err = f.plane.unthrottled(ctx, func() (err error) {
+		h, err = f.Store.Header(ctx, runID)
+		return err
+	})
+	return h, err
+}
+
+// Events implements runlog.Store.
+func (f followed) Events(ctx context.Context, runID, after string) (events []runlog.Event, err error) {
+	err = f.plane.unthrottled(ctx, func() (err error) {
+		events, err = f.Store.Events(ctx, runID, after)
+		return err
+	})
+	return events, err
+}
+
+// ListRuns implements runlog.Store.
+func (f followed) ListRuns(ctx context.Context, filter runlog.Filter) (list []runlog.Header, err error) {
+	err = f.plane.unthrottled(ctx, func() (err error) {
+		list, err = f.Store.ListRuns(ctx, filter)
+		return err
+	})
+	return list, err
+}
 
 // Ops implements runlog.Store from the events of a run.
 func (f followed) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {

@@ -53,7 +53,7 @@ func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	clk := clock.Real{}
 	bucket := s3.NewClient(cfg, d.Region)
 	p := &Plane{
-		Account: d.Account, Region: region, Who: who, Clock: clk, Reports: bucket,
+		Account: d.Account, Region: region, Who: who, Protocol: d.Protocol, Clock: clk, Reports: bucket,
 		Uploads: &upload.Client{API: bucket, Bucket: d.UploadsBucket, Owner: d.Account, Notes: notes()},
 		Runs:    &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: d.Table, Objects: unreachable{}, Clock: clk},
 		Start:   &machine{client: sfn.NewFromConfig(cfg), arn: d.StateMachine},
@@ -85,6 +85,12 @@ type machine struct {
 
 // StartExecution implements Starter.
 func (m *machine) StartExecution(ctx context.Context, name string, input []byte) error {
+	_, err := m.Running(ctx, name, input)
+	return err
+}
+
+// Running implements Prober by starting the execution again, because callers may not describe executions.
+func (m *machine) Running(ctx context.Context, name string, input []byte) (bool, error) {
 	_, err := m.client.StartExecution(ctx, &sfn.StartExecutionInput{
 		StateMachineArn: &m.arn, Name: &name, Input: aws.String(string(input)),
 	})
@@ -92,9 +98,9 @@ func (m *machine) StartExecution(ctx context.Context, name string, input []byte)
 	// (https://docs.aws.amazon.com/step-functions/latest/apireference/API_StartExecution.html).
 	var there *sfntypes.ExecutionAlreadyExists
 	if err != nil && !errors.As(err, &there) {
-		return fmt.Errorf("starting execution %s: %w", name, err)
+		return false, fmt.Errorf("starting execution %s: %w", name, err)
 	}
-	return nil
+	return err == nil, nil
 }
 
 // consoleLink is where an execution is in the console of AWS, which has another address in each partition

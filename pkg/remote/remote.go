@@ -19,6 +19,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -58,6 +59,8 @@ type Plane struct {
 	// Runs is the run log. Only what callers may read is read.
 	Runs  runlog.Store
 	Start Starter
+	// Protocol is the descriptor.Protocol of the control plane.
+	Protocol int
 	// StartRollout starts executions of the rollout state machine; nil where the control plane has none.
 	StartRollout Starter
 	// Sealer seals the values of NoEcho parameters with the control plane's vault key; nil where it has none.
@@ -70,6 +73,9 @@ type Plane struct {
 
 	// watch shows an upload to whoever waits for it; nil shows nothing.
 	watch func() (sent func(done, total int64), end func())
+
+	// notice tells the user of a delay; nil tells nothing.
+	notice func(message string)
 
 	mu     sync.Mutex
 	packed map[*assembly.Assembly]packed
@@ -84,8 +90,6 @@ type packed struct {
 }
 
 const (
-	// beginWithin is for how long the control plane may take to begin a run: it is normally there within seconds.
-	beginWithin = 3 * time.Minute
 	// beginEvery and waitEvery are how often it is looked for the beginning and for the end of a run.
 	beginEvery = 500 * time.Millisecond
 	waitEvery  = 2 * time.Second
@@ -97,7 +101,7 @@ func (p *Plane) Identity(context.Context) (account, region string, err error) {
 }
 
 // Log is the run log.
-func (p *Plane) Log() runlog.Store { return followed{p.Runs} }
+func (p *Plane) Log() runlog.Store { return followed{Store: p.Runs, plane: p} }
 
 // States refuses every use: callers of a control plane can't read the state bucket.
 func (p *Plane) States() *state.Store { return &state.Store{Objects: unreachable{}, Clock: p.Clock} }
@@ -105,6 +109,10 @@ func (p *Plane) States() *state.Store { return &state.Store{Objects: unreachable
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
 	c := plane.Capabilities{Reports: p, WatchUploads: p.WatchUploads, FollowEvery: p.FollowEvery(), TaskReport: p.taskReport}
+	c.WatchDelays = func(notice func(string)) { p.notice = notice }
+	if p.Protocol > 0 {
+		c.Queries = queries{p}
+	}
 	if p.StartRollout != nil && p.Sealer != nil {
 		c.Rollouts = rollouts{p}
 	}
@@ -136,6 +144,9 @@ func (p *Plane) Link(runID string, command runlog.Command) string {
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
 	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), sub.Command)
 	s.Of, s.Options, s.PlanRun, s.Caller, s.Region = sub.Of, sub.Options, sub.PlanRun, sub.Caller, p.Region
+	if s.Protocol = min(p.Protocol, descriptor.Protocol); s.Protocol > 0 {
+		s.Commit = sub.Commit
+	}
 	for _, stack := range stacks {
 		d := admission.Stack{ID: stack.ID}
 		if !sub.Deploys() {
@@ -262,32 +273,23 @@ func (p *Plane) begin(ctx context.Context, s admission.Submission) error {
 	if err != nil {
 		return fmt.Errorf("encoding the input of run %s: %w", s.RunID, err)
 	}
-	// From here on the run may be there: who is interrupted must learn its id, to cancel it.
-	ctx = context.WithoutCancel(ctx)
-	if err := p.Start.StartExecution(ctx, x.Name(), input); err != nil {
-		return err
-	}
-	for began := p.Clock.Now(); ; {
+	late := diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the control plane has not started run " + s.RunID,
+		Next: "Look at its execution " + p.Link(s.RunID, s.Command) + " and run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
+	}}
+	return p.start(ctx, p.Start, x.Name(), input, late, func(ctx context.Context) (bool, error) {
 		_, err := p.Runs.Header(ctx, s.RunID)
-		if !errors.Is(err, runlog.ErrNotFound) {
-			return err
+		if errors.Is(err, runlog.ErrNotFound) {
+			return false, nil
 		}
-		if p.Clock.Now().Sub(began) > beginWithin {
-			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: "the control plane has not started the run", Detail: fmt.Sprintf("run %s was submitted %s ago", s.RunID, beginWithin),
-				Next: "Look at its execution " + p.Link(s.RunID, s.Command) + " and run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
-			}}
-		}
-		if err := p.Clock.Sleep(ctx, beginEvery); err != nil {
-			return err
-		}
-	}
+		return err == nil, err
+	})
 }
 
 // Wait returns the header of a run once it is CLOSED.
 func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	for {
-		h, err := p.Runs.Header(ctx, runID)
+		h, err := p.Log().Header(ctx, runID)
 		if err != nil {
 			return h, fmt.Errorf("reading the header of run %s: %w", runID, err)
 		}

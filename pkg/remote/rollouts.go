@@ -23,7 +23,10 @@ var _ plane.Rollouts = rollouts{}
 // Begin implements plane.Rollouts.
 func (r rollouts) Begin(ctx context.Context, o *order.Order, secrets order.Secrets, asm *assembly.Assembly) (err error) {
 	p := r.plane
-	o.Origin = order.Origin{Account: p.Account, Region: p.Region}
+	o.Origin = order.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit}
+	if p.Protocol == 0 {
+		o.Origin.Commit = ""
+	}
 	if asm != nil {
 		stacks := order.Among(asm, o.Targets()...)
 		// It refuses an assembly that has secret values in it.
@@ -73,20 +76,17 @@ func (r rollouts) send(ctx context.Context, m order.Message, secrets order.Secre
 		return err
 	}
 	input, _ := format.Marshal(map[string]string{"upload": key}) // it is made of texts
-	// From here on it may be done: who is interrupted must learn that.
-	ctx = context.WithoutCancel(ctx)
-	if err := p.StartRollout.StartExecution(ctx, "message-"+id, input); err != nil {
-		return err
-	}
-	for began := p.Clock.Now(); err == nil && p.Clock.Now().Sub(began) < beginWithin; err = p.Clock.Sleep(ctx, beginEvery) {
-		if receipt, err := (story.Log{Store: p.Runs}).Receipt(ctx, key); err != nil {
-			return err
-		} else if receipt != nil {
-			return receipt.Refusal.Err()
-		}
-	}
-	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the control plane has not responded", Detail: fmt.Sprintf("its execution message-%s was started %s ago", id, beginWithin),
+	late := diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
 		Next: "Run `slipway doctor`. The request may still succeed: `slipway rollout show " + m.Rollout + "` shows whether it has.",
 	}}
+	var receipt *story.Receipt
+	err = p.start(ctx, p.StartRollout, "message-"+id, input, late, func(ctx context.Context) (_ bool, err error) {
+		receipt, err = (story.Log{Store: p.Runs}).Receipt(ctx, key)
+		return receipt != nil, err
+	})
+	if err != nil {
+		return err
+	}
+	return receipt.Refusal.Err()
 }

@@ -1,11 +1,14 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/inboxnotice"
 	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
@@ -31,6 +34,14 @@ type Admission interface {
 	Cancellation(ctx context.Context, runID string, ref UploadRef) (target, by string, err error)
 }
 
+// Queries answers the uploads that the control plane handles while it admits them, such as approvals. Refusals are diag.Diagnostics.
+type Queries interface {
+	// Handles reports whether a command is a query.
+	Handles(command runlog.Command) bool
+	// Answer reports the response to the caller. It is idempotent, and returns the run that the query has changed, if any.
+	Answer(ctx context.Context, runID string, command runlog.Command, ref UploadRef) (changed string, err error)
+}
+
 // runIDPattern is what every run id matches; see NewRunID.
 var runIDPattern = lazy.Regexp(`^[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}$`)
 
@@ -44,20 +55,24 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	refuse := func(format string, args ...any) (step.Step, error) {
 		return step.Step{}, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf(format, args...)}
 	}
+	query := e.Queries != nil && e.Queries.Handles(in.Command)
 	switch {
 	case e.Admission == nil:
 		return refuse("nothing is admitted here")
 	case !runIDPattern().MatchString(in.RunID):
 		return refuse("the run ID is not valid")
-	case !slices.Contains(admitted, in.Command) && !kinds.Has(in.Command):
+	case !slices.Contains(admitted, in.Command) && !kinds.Has(in.Command) && !query:
 		return refuse("run %s: there is no such command", in.RunID)
 	case in.Upload == nil:
 		return refuse("run %s: there is no upload", in.RunID)
 	}
-	caller, unknown := e.Admission.Caller(*in.Upload)
+	upload, err := admission{e}.prove(ctx, in)
+	if err != nil {
+		return step.Step{}, err
+	}
 	h := runlog.Header{
 		RunID: in.RunID, Kind: runlog.KindDeployment, Command: in.Command, Root: in.RunID,
-		Owner: state.Owner(caller, in.RunID), Status: runlog.StatusNew, CreatedAt: e.Clock.Now().UTC(),
+		Owner: state.Owner(upload.caller, in.RunID), Status: runlog.StatusNew, CreatedAt: e.Clock.Now().UTC(),
 	}
 	if h.Execution, h.SecretNames = names.Execution(h, "", 0), e.runs().Shared; in.Execution != h.Execution {
 		// Whether a run goes on is asked by this name.
@@ -73,43 +88,83 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	switch {
 	case stands.Owner != h.Owner || stands.Command != h.Command:
 		return refuse("another run has the ID %s", in.RunID)
-	case stands.Result != "" && in.Command == runlog.CommandCancel && stands.Result == runlog.ResultSucceeded:
+	case stands.Result != "" && (query || in.Command == runlog.CommandCancel) && stands.Result == runlog.ResultSucceeded:
 		return step.Step{RunID: in.RunID, Kind: step.Ended}, nil
 	case stands.Result != "":
 		return e.header().closed(ctx, stands)
-	case unknown != nil:
-		return admission{e}.refuseUpload(ctx, stands, unknown)
+	case upload.refusal != nil:
+		return admission{e}.refuseUpload(ctx, stands, upload.refusal)
 	case in.Command == runlog.CommandCancel:
-		return admission{e}.admitCancel(ctx, stands, *in.Upload)
+		return admission{e}.admitCancel(ctx, stands, upload)
+	case query:
+		return admission{e}.answer(ctx, stands, upload)
 	}
-	open := step.Step{RunID: in.RunID, Kind: step.Open}
-	if _, err := e.Request(ctx, in.RunID); err == nil {
-		return open, nil // it was admitted
-	} else if !stored.IsAbsent(err) {
-		return step.Step{}, err
-	}
-	after := ""
-	if in.Upload.Sequencer != "" {
-		instead := ""
-		if after, instead, err = inbox.TakeTurn(ctx, e.Objects, in.RunID, in.Upload.Key, in.Upload.Sequencer); err != nil {
-			return step.Step{}, err
-		}
-		if instead != "" {
-			return admission{e}.superseded(ctx, stands, *in.Upload, instead)
-		}
-	}
-	req, err := e.Admission.Request(ctx, in.RunID, in.Command, *in.Upload)
-	if err != nil {
-		return admission{e}.refuseUpload(ctx, stands, err)
-	}
-	req.After = after
-	if _, err := e.Submit(ctx, req); err != nil {
-		return admission{e}.refuseUpload(ctx, stands, err)
-	}
-	return open, nil
+	return admission{e}.admitRequest(ctx, stands, upload)
 }
 
-// admission ends the runs of uploads that become none.
+// provenUpload is what is known of an upload without trusting the execution's input.
+type provenUpload struct {
+	UploadRef
+	caller   string
+	uploader *runlog.Uploader
+	// refusal is set if the upload has no known caller.
+	refusal error
+}
+
+// prove finds out whose upload an execution names. A caller's key proves the caller. An inbox's upload needs the trigger's notice.
+func (e admission) prove(ctx context.Context, in PlannerInput) (provenUpload, error) {
+	u := provenUpload{UploadRef: UploadRef{Key: in.Upload.Key}}
+	if strings.HasPrefix(u.Key, "inbox/") {
+		notice, err := inboxnotice.Read(ctx, e.Objects, in.RunID)
+		if err != nil {
+			return u, err
+		}
+		if notice == nil || notice.Execution.Upload.Key != u.Key || notice.Execution.Command != in.Command {
+			u.refusal = diag.Diagnostics{{
+				Severity: diag.Error, Summary: "the upload was not announced by the trigger", Detail: "only the trigger starts the runs of an inbox",
+				Next: "Upload the archive to the inbox again.",
+			}}
+			return u, nil
+		}
+		u.UploadRef, u.uploader = notice.Execution.Upload, &notice.Uploader
+	}
+	u.caller, u.refusal = e.Admission.Caller(u.UploadRef)
+	return u, nil
+}
+
+// admitRequest stores the request of an upload, and puts its audit record into the header.
+func (e admission) admitRequest(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
+	req, err := e.Request(ctx, h.RunID)
+	if stored.IsAbsent(err) {
+		var after, instead string
+		if upload.Sequencer != "" {
+			if after, instead, err = inbox.TakeTurn(ctx, e.Objects, h.RunID, upload.Key, upload.Sequencer); err != nil {
+				return step.Step{}, err
+			}
+		}
+		if instead != "" {
+			h.Audit = &runlog.Audit{Principal: upload.caller, Uploader: upload.uploader}
+			return e.superseded(ctx, h, upload.UploadRef, instead)
+		}
+		if req, err = e.Admission.Request(ctx, h.RunID, h.Command, upload.UploadRef); req.Audit != nil {
+			req.Audit.Uploader = upload.uploader
+		}
+		if req.After = after; err == nil {
+			_, err = e.Submit(ctx, req)
+		}
+	}
+	recorded := h.Audit != nil || req.Audit == nil
+	h.Audit = cmp.Or(h.Audit, req.Audit)
+	if err == nil && !recorded && h.Status == runlog.StatusNew {
+		_, err = e.Log.UpdateHeader(ctx, h)
+	}
+	if err != nil {
+		return e.refuseUpload(ctx, h, err)
+	}
+	return step.Step{RunID: h.RunID, Kind: step.Open}, nil
+}
+
+// admission turns uploads into runs, and ends the runs of those that become none.
 type admission struct{ *Engine }
 
 // refuseUpload closes a run whose upload was refused; a failure leaves it for the next try.
@@ -138,8 +193,8 @@ func (e admission) superseded(ctx context.Context, h runlog.Header, ref UploadRe
 }
 
 // admitCancel cancels another run for the caller of this one, which has nothing else to do.
-func (e admission) admitCancel(ctx context.Context, h runlog.Header, ref UploadRef) (step.Step, error) {
-	target, by, err := e.Admission.Cancellation(ctx, h.RunID, ref)
+func (e admission) admitCancel(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
+	target, by, err := e.Admission.Cancellation(ctx, h.RunID, upload.UploadRef)
 	if err != nil {
 		return e.refuseUpload(ctx, h, err)
 	}
@@ -153,6 +208,24 @@ func (e admission) admitCancel(ctx context.Context, h runlog.Header, ref UploadR
 	if err != nil {
 		return step.Step{}, err
 	}
+	return e.answered(ctx, h, upload)
+}
+
+// answer responds to a query, and wakes the run that it has changed.
+func (e admission) answer(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
+	changed, err := e.Queries.Answer(ctx, h.RunID, h.Command, upload.UploadRef)
+	if err != nil {
+		return e.refuseUpload(ctx, h, err)
+	}
+	if changed != "" {
+		e.gate().wake(ctx, changed)
+	}
+	return e.answered(ctx, h, upload)
+}
+
+// answered closes a run that had nothing to do after its admission.
+func (e admission) answered(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
+	h.Audit = &runlog.Audit{Principal: upload.caller}
 	e.events().Write(ctx, events.OfRun(h, 0, runlog.RunStarted))
 	if _, err := e.header().closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {
 		return step.Step{}, err

@@ -34,7 +34,11 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 		}
 		return fmt.Errorf("cancelling run %s: its work is done, and it is about to end: %w", runID, ErrEnded)
 	}
-	return stored.PutOnce(ctx, e.Objects, stored.CancelKey(runID), &turn.Cancellation{By: state.Printable(by), At: e.Clock.Now().UTC()})
+	err = stored.PutOnce(ctx, e.Objects, stored.CancelKey(runID), &turn.Cancellation{By: state.Printable(by), At: e.Clock.Now().UTC()})
+	if err == nil && h.Status == runlog.StatusNew && h.Kind == runlog.KindDeployment {
+		e.gate().wake(ctx, runID)
+	}
+	return err
 }
 
 // Cancellation returns who has cancelled a run or the deployment that it belongs to, nil when nobody has.

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,17 +36,16 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	if h.Command == runlog.CommandPlan {
 		return e.openPlan(ctx, h, req)
 	}
-	order := req
-	if req.Options.AssetsOnly {
-		order.Stacks = nil
-		file := planning.File{Version: stored.Version, Plan: deployment.Plan(order, h.Command, nil, nil)}
-		if err := stored.PutOnce(ctx, e.Objects, stored.PlanKey(h.RunID), &file); err != nil {
-			return step.Step{}, err
-		}
-		return e.header().opened(ctx, h, file)
+	if held, err := e.gate().resume(ctx, &h, req); held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
 	}
+	order, planned := req, req
+	if req.Options.AssetsOnly {
+		order.Stacks, planned.Stacks = nil, nil
+	}
+	planned.Options.Outline = req.Options.Outline || demandsApproval(req) // an outline tells whether an approved plan is stale
 	// Every stack is looked at before any of them is touched: also a destroy meets damaged records first.
-	plans, diags, err := e.planner().All(ctx, req)
+	plans, diags, err := e.planner().All(ctx, planned)
 	if err != nil {
 		return step.Step{}, err
 	}
@@ -56,9 +56,9 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	var cleanups map[string][]string
 	if h.Command == runlog.CommandDeploy {
 		req.Again = planning.Again(plans)
-		order.Stacks, cleanups = exports.Order(req.Stacks, planning.Exchanges(plans))
+		order.Stacks, cleanups = exports.Order(order.Stacks, planning.Exchanges(plans))
 	}
-	if h.Command == runlog.CommandDestroy || h.Command == runlog.CommandRollback {
+	if h.Command != runlog.CommandDeploy && !req.Options.AssetsOnly {
 		// Both look at the records of the whole bucket.
 		var both errgroup.Group
 		both.Go(func() (err error) {
@@ -76,6 +76,11 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 			return e.header().refuse(ctx, h, diags)
 		}
 	}
+	shown := req.PlanRun != ""
+	held, slots, err := e.gate().pass(ctx, &h, &req, plans)
+	if held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
+	}
 	order.Stacks = deployment.ShareKeys(order.Stacks, h.Command, planning.Occupants(plans))
 	children, readers := map[string]string{}, map[string]bool{}
 	for _, id := range slices.Concat(slices.Collect(maps.Values(cleanups))...) {
@@ -88,7 +93,7 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 		id := names.ChildRun(req.SaltedRoot(), s.Name, s.StackRef)
 		children[names.Stack(s.StackRef)] = id
 		own := req
-		own.RunID, own.Root, own.Stacks, own.Assets, own.After = id, h.Root, []request.Stack{s}, nil, ""
+		own.RunID, own.Root, own.Stacks, own.Assets, own.After, own.Audit = id, h.Root, []request.Stack{s}, nil, "", nil
 		_, own.DeferCleanup = cleanups[s.ID()]
 		if readers[s.ID()] && own.Options.Wait == provider.WaitDefault {
 			own.Options.Wait = provider.WaitFull // its services may use something that a deferred cleanup deletes
@@ -100,8 +105,8 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	if err := making.Wait(); err != nil {
 		return step.Step{}, err
 	}
-	file := planning.File{Version: stored.Version, Plan: deployment.Plan(order, h.Command, children, cleanups)}
-	if req.PlanRun == "" { // otherwise the plan has shown them
+	file := planning.File{Version: stored.Version, Plan: deployment.Plan(order, h.Command, children, cleanups), Limit: slots}
+	if !shown {
 		file.Warnings = planning.InCloudFormation(plans)
 	}
 	planning.AwaitDestinations(ctx, file.Plan.Operations, req, plans, children)

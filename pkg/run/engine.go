@@ -52,8 +52,18 @@ type Engine struct {
 	Admission Admission
 	Uploads   UploadPublisher
 	Reports   Reports
+	// Queries answers the uploads that need no stack's run; nil where there are none.
+	Queries Queries
+	// Limit is how many operations the engine's runs may have at once, together. 0 is no limit. Plane is the ARN of the run state
+	// machine, which tells apart the control planes that share a state bucket.
+	Limit int
+	Plane string
 	// Executions tells which executions still run.
 	Executions Executions
+	// Start, when set, starts an execution of the run state machine unless it exists.
+	Start func(ctx context.Context, execution string, input []byte) error
+	// Ending, when set, returns how an execution has ended, or nil if that is not known.
+	Ending func(ctx context.Context, execution string) (*Refusal, error)
 	// Outside, when set, tells and waits real time where Clock is scaled.
 	Outside clock.Clock
 	// Holder names this process in leases.

@@ -1,5 +1,196 @@
 package run
 
-import "context"
+import (
+	"context"
+	"fmt"
+	"time"
 
-func (e *Engine) park(context.Context, PlannerInput) error { return nil }
+	"github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/internal/runqueue"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// gate holds a NEW deployment back until it has its approval and its slots in the queue. While it waits, the run has no lock and uses
+// no function: its execution waits for a task token, which a review, a free slot or a cancellation sends.
+//
+// Open checks resume first, which is cheap. Then it plans, and passes the plan to pass. A run that has waited is planned again.
+type gate struct{ *Engine }
+
+func (e *Engine) gate() gate { return gate{e} }
+
+// A waiting run checks its situation after a twentieth of the time that it has waited, within these bounds. That updates its place, and
+// makes up for a lost task token.
+const (
+	minLook = 10 * time.Second
+	maxLook = 10 * time.Minute
+)
+
+// resume returns the step of a run that must keep waiting or that ends here. It returns nil if the run may be planned.
+func (e gate) resume(ctx context.Context, h *runlog.Header, req request.Request) (*step.Step, error) {
+	if early := req.NotBefore.Sub(e.Clock.Now()); early > 0 {
+		return &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int(early/time.Second) + 1}, nil
+	}
+	switch {
+	case h.Waiting == nil:
+		return nil, nil
+	case h.Waiting.Place > 0:
+		at, err := e.runQueue().Position(ctx, h.RunID)
+		if err != nil || at.Place == 0 {
+			return nil, err
+		}
+		return e.awaitSlots(ctx, *h, req, at.Place)
+	}
+	asked, err := approval.Read(ctx, e.Objects, h.RunID)
+	if err != nil {
+		return nil, err
+	}
+	return e.awaitApproval(ctx, h, req, asked)
+}
+
+// pass returns the step of a planned deployment that has to wait or that ends here. Otherwise it returns the run's slots, which are 0
+// without a limit, and binds the request to the plan that was approved.
+func (e gate) pass(ctx context.Context, h *runlog.Header, req *request.Request, plans []*planning.Stack) (held *step.Step, slots int, err error) {
+	if demandsApproval(*req) {
+		if held, err = e.approvePlans(ctx, h, *req, plans); held != nil || err != nil {
+			return held, 0, err
+		}
+		req.PlanRun = h.RunID
+	}
+	held, slots, err = e.join(ctx, *h, *req, entryOf(*req, plans))
+	if slots > 0 {
+		req.Width = slots / stacksAtOnce(*req, plans, slots)
+	}
+	return held, slots, err
+}
+
+// passTask is resume and pass for a task. It returns the ETags of the state that was approved, if any was.
+func (e gate) passTask(ctx context.Context, h *runlog.Header) (held *step.Step, seen map[string]string, err error) {
+	req, err := e.Request(ctx, h.RunID)
+	if stored.IsAbsent(err) {
+		return nil, nil, nil // the task reports an upload that was not admitted
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	needsApproval := demandsApproval(req) && !kinds.Of(h.Command).ReadOnly && (req.Options.Task == nil || !req.Options.Task.DryRun)
+	if h.Status != runlog.StatusNew {
+		if !needsApproval {
+			return nil, nil, nil
+		}
+		asked, err := approval.Read(ctx, e.Objects, h.RunID)
+		return nil, asked.Task.Seen, err
+	}
+	if h.Waiting != nil {
+		stop, err := e.Cancellation(ctx, *h)
+		if err != nil {
+			return nil, nil, err
+		}
+		if stop != nil {
+			held, err = e.refuse(ctx, *h, stop.Refusal(""))
+			return held, nil, err
+		}
+	}
+	if held, err = e.resume(ctx, h, req); held != nil || err != nil {
+		return held, nil, err
+	}
+	if needsApproval {
+		return e.approveTask(ctx, h, req)
+	}
+	if req.Audit != nil && req.Audit.Principal == Schedule {
+		held, _, err = e.join(ctx, *h, req, &runqueue.Entry{RunID: h.RunID, Caller: Schedule, Class: runqueue.Scheduled})
+	}
+	return held, nil, err
+}
+
+// Schedule is the principal of the runs that a control plane starts by itself.
+const Schedule = "schedule"
+
+func (e gate) refuse(ctx context.Context, h runlog.Header, why diag.Diagnostics) (*step.Step, error) {
+	s, err := e.header().refuse(ctx, h, why)
+	return &s, err
+}
+
+// wait returns the step that waits for at most the given time. If the reason is new, it reports an event and stores the reason.
+func (e gate) wait(ctx context.Context, h runlog.Header, req request.Request, why runlog.Waiting, ev runlog.Event, atMost time.Duration) (*step.Step, error) {
+	if h.Waiting == nil || h.Waiting.Place != why.Place || !h.Waiting.ApprovalUntil.Equal(why.ApprovalUntil) {
+		ev.ID = runlog.EventID(0, "wait."+names.Digest(ev.Message)[:8], ev.Type, 0)
+		list := []runlog.Event{events.OfRun(h, 0, runlog.RunStarted), ev}
+		if req.OldClient { // it shows warnings, and skips the events that it does not know
+			ev.Type, ev.ID = runlog.Warned, ev.ID+"w"
+			list = append(list, ev)
+		}
+		if h.Waiting != nil || !kinds.Has(h.Command) {
+			list = list[1:] // the start has been reported
+		}
+		e.events().Write(ctx, list...)
+		h.Waiting = &why
+		if _, err := e.Log.UpdateHeader(ctx, h); err != nil {
+			return nil, fmt.Errorf("recording what run %s waits for: %w", h.RunID, err)
+		}
+	}
+	pause := min(max(e.Clock.Now().Sub(h.CreatedAt)/20, minLook), maxLook, atMost)
+	s := &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int(pause/time.Second) + 1, Park: e.Wake != nil}
+	return s, e.linger(ctx, time.Second/4)
+}
+
+// parked is slipway/runs/{id}/parked.json, the task token of a run's latest wait.
+type parked struct {
+	Token string `json:"token"`
+}
+
+// park stores the token of a waiting run, and then checks whether the wait is already over. Whoever ends the wait does these two things
+// in the opposite order, so one of the two always wakes the run.
+func (e gate) park(ctx context.Context, in PlannerInput) error {
+	h, err := e.ownHeader(ctx, in)
+	if err != nil {
+		return err
+	}
+	key := stored.ParkedKey(h.RunID)
+	body, err := stored.Encode(key, &parked{in.Token})
+	if err == nil {
+		_, err = e.Objects.Put(ctx, key, body, objectstore.Condition{})
+	}
+	if err != nil {
+		return fmt.Errorf("storing the task token of run %s: %w", h.RunID, err)
+	}
+	if waits, err := e.stillWaits(ctx, h); err != nil || waits {
+		return err
+	}
+	return e.Wake(ctx, in.Token)
+}
+
+func (e gate) stillWaits(ctx context.Context, h runlog.Header) (bool, error) {
+	if stop, err := e.Cancellation(ctx, h); err != nil || stop != nil || h.Waiting == nil {
+		return false, err
+	}
+	if h.Waiting.Place > 0 {
+		at, err := e.runQueue().Position(ctx, h.RunID)
+		return at.Place > 0, err
+	}
+	asked, err := approval.Read(ctx, e.Objects, h.RunID)
+	return asked.Pending(e.Clock.Now()), err
+}
+
+// wake ends the wait of a run, if it has one. A failure only delays the run until its next check.
+func (e gate) wake(ctx context.Context, runID string) {
+	if e.Wake == nil {
+		return
+	}
+	var p parked
+	err := stored.Get(ctx, e.Objects, stored.ParkedKey(runID), &p)
+	if err == nil {
+		err = e.Wake(ctx, p.Token)
+	}
+	if err != nil && !stored.IsAbsent(err) {
+		e.logger().WarnContext(ctx, "a waiting run could not be woken", "run", runID, "error", err)
+	}
+}

@@ -87,7 +87,7 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 		case ActionAwait:
 			return struct{}{}, bellOf(e).Await(ctx, in.RunID, in.Decision, in.Token)
 		case ActionPark:
-			return struct{}{}, e.park(ctx, in)
+			return struct{}{}, e.gate().park(ctx, in)
 		case ActionClose:
 			return e.Close(ctx, in)
 		}

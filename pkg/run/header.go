@@ -8,6 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
@@ -45,7 +47,7 @@ func (e *Engine) ownHeader(ctx context.Context, in PlannerInput) (runlog.Header,
 
 // opened moves the header to OPEN and tells how much there is to do.
 func (e headers) opened(ctx context.Context, h runlog.Header, file planning.File) (step.Step, error) {
-	h.Status, h.Epoch, h.Diagnostics = runlog.StatusOpen, 1, file.Warnings
+	h.Status, h.Epoch, h.Diagnostics, h.Waiting = runlog.StatusOpen, 1, file.Warnings, nil
 	h.StartedAt = e.Clock.Now().UTC()
 	stored, err := e.Log.UpdateHeader(ctx, h)
 	if errors.Is(err, runlog.ErrConflict) {
@@ -123,7 +125,7 @@ func firstFailure(diags diag.Diagnostics) *runlog.Failure {
 // setResult stores the result in the header. From here on it stands: of two processes that would decide differently
 // one is refused, and takes the other's word.
 func (e headers) setResult(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
-	h.Result = result
+	h.Result, h.Waiting = result, nil
 	h.FinishedAt = e.Clock.Now().UTC()
 	if h.StartedAt.IsZero() {
 		h.StartedAt = h.FinishedAt
@@ -156,11 +158,11 @@ func (e headers) closeHeader(ctx context.Context, h runlog.Header, result runlog
 	if h.Status == runlog.StatusClosed {
 		return h, nil // all the rest was done before
 	}
-	var emptying errgroup.Group
-	defer emptying.Wait() //nolint:errcheck // its error is looked at before the run is closed
+	var cleaning errgroup.Group
+	defer cleaning.Wait() //nolint:errcheck // its error is looked at before the run is closed
 	if h.RunID == h.Root {
-		root := h.Root
-		emptying.Go(func() error { return e.empty(ctx, root) })
+		root := h
+		cleaning.Go(func() error { return e.cleanUp(ctx, root) })
 	}
 	for range 5 {
 		if h.Status == runlog.StatusClosed {
@@ -170,7 +172,7 @@ func (e headers) closeHeader(ctx context.Context, h runlog.Header, result runlog
 			return h, err
 		}
 		e.events().Export(ctx, h, events.End(h))
-		if err := emptying.Wait(); err != nil {
+		if err := cleaning.Wait(); err != nil {
 			return h, err
 		}
 		h.Status = runlog.StatusClosed
@@ -188,15 +190,30 @@ func (e headers) closeHeader(ctx context.Context, h runlog.Header, result runlog
 	return h, fmt.Errorf("closing run %s: %w", h.RunID, runlog.ErrConflict)
 }
 
-// empty removes what a deployment has kept for its steps: none of them needs a secret any more, and a closed run has none.
-func (e headers) empty(ctx context.Context, root string) error {
-	var both errgroup.Group
+// cleanUp removes the secrets and macro stacks that a deployment has kept for its steps, frees its slots and writes its audit record.
+func (e headers) cleanUp(ctx context.Context, h runlog.Header) error {
+	root := h.RunID
+	var steps errgroup.Group
+	if h.Audit != nil && h.Command != runlog.CommandPlan && h.Audit.Principal != Schedule {
+		steps.Go(func() error { return e.audit(ctx, h) })
+	}
+	defer e.gate().leave(ctx, h)
 	if e.Vault != nil {
 		e.resolvers.Forget(root)
-		both.Go(func() error { return e.Vault.Purge(ctx, root) })
+		steps.Go(func() error { return e.Vault.Purge(ctx, root) })
 	}
-	both.Go(func() error { return e.macros().Discard(ctx, root) })
-	return both.Wait()
+	steps.Go(func() error { return e.macros().Discard(ctx, root) })
+	return steps.Wait()
+}
+
+// audit writes a run's audit record. A user of --direct whose permissions are older than the audit trail gets a warning instead.
+func (e headers) audit(ctx context.Context, h runlog.Header) error {
+	err := audit.Write(ctx, e.Objects, h)
+	if e.Admission == nil && awscall.Code(err) == "AccessDenied" {
+		e.logger().WarnContext(ctx, "the run has no audit record, because s3:PutObject is denied for slipway/audit/*", "run", h.RunID)
+		return nil
+	}
+	return err
 }
 
 // reportEnd writes the terminal event of a run. Unlike other events it must not be lost.

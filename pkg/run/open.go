@@ -33,7 +33,7 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 	case h.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 	case kinds.Has(h.Command):
-		return tasksOf(e).Turn(ctx, h, kinds.Of(h.Command))
+		return e.taskTurn(ctx, h)
 	}
 	ctx = ahead.Read(ctx, e.Objects, append(turn.CancelKeys(h), stored.PlanKey(h.RunID), stored.RequestKey(h.RunID))...)
 	var file planning.File
@@ -46,7 +46,9 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 		e.header().reportPlan(ctx, h, file)
 		return nextStep(h), nil
 	}
-	e.events().Write(ctx, events.OfRun(h, 0, runlog.RunStarted))
+	if h.Waiting == nil {
+		e.events().Write(ctx, events.OfRun(h, 0, runlog.RunStarted))
+	}
 	if planned {
 		// The plan was made under the lock that this run still has.
 		return e.header().opened(ctx, h, file)

@@ -152,7 +152,9 @@ func (e queue) awaitEarlier(ctx context.Context, h runlog.Header, after string) 
 	if ended, wait, err := e.settleDead(ctx, earlier); err != nil || ended || wait > 0 {
 		return wait, err
 	}
-	seconds := lock.Pause(e.Clock.Now().Sub(h.CreatedAt))
+	// The earlier run may wait for days, for an approval. Growing pauses keep this run's history short.
+	waited := e.Clock.Now().Sub(h.CreatedAt)
+	seconds := max(lock.Pause(waited), int(waited.Seconds())/100)
 	return seconds, e.linger(ctx, time.Duration(seconds)*time.Second/3)
 }
 

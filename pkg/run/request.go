@@ -12,6 +12,8 @@ type Submission struct {
 	Options request.Options
 	PlanRun string
 	Caller  string
+	// Commit is the git commit of the app, where it is known.
+	Commit string
 	// Detach: the run is to go on when the process that submits it has ended.
 	Detach bool
 	// Parameters are values for the parameters of templates, by assembly.Stack.ID and parameter name. Those of

@@ -15,6 +15,11 @@ import (
 // rollback journal; closes the run and frees its lock. It may be repeated, and run beside itself or beside
 // the live run: the fence decides who goes on.
 func (e *Engine) Settle(ctx context.Context, runID string) (Settled, error) {
+	return e.settle(ctx, runID, nil)
+}
+
+// settle is Settle with the error that the run's execution has caught, which may be nil.
+func (e *Engine) settle(ctx context.Context, runID string, caught *Refusal) (Settled, error) {
 	h, err := e.runs().Header(ctx, runID)
 	if errors.Is(err, runlog.ErrNotFound) {
 		// An execution whose input was refused: it has made no run, so there is nothing to settle.
@@ -26,7 +31,8 @@ func (e *Engine) Settle(ctx context.Context, runID string) (Settled, error) {
 	if h.AccountPrefix, err = e.accountPrefix(ctx, h); err != nil {
 		return Settled{}, err
 	}
-	if h.Result == "" {
+	if h.Result == "" && h.Status != runlog.StatusSettling {
+		h.Cause = e.causeOf(ctx, h, caught)
 		if h, err = e.header().fence(ctx, h); err != nil {
 			return Settled{}, err
 		}
@@ -70,7 +76,7 @@ func (e headers) interrupted(ctx context.Context, h runlog.Header) (Settled, err
 	if h.Failure == nil {
 		h.Failure = &runlog.Failure{
 			Summary: "the run was interrupted",
-			Detail:  "its execution ended before its work did; what it had done was saved",
+			Detail:  h.Interruption() + "; what it had done was saved",
 		}
 		stop, err := e.Cancellation(ctx, h)
 		if err != nil {
@@ -104,5 +110,5 @@ func (e *Engine) settleAsked(ctx context.Context, in SettleInput) (Settled, erro
 			slog.String("run", in.RunID), slog.String("execution", in.Asked.Dead))
 		return Settled{RunID: in.RunID, Settled: true}, nil
 	}
-	return e.Settle(ctx, in.RunID)
+	return e.settle(ctx, in.RunID, in.Asked.Error)
 }

@@ -34,6 +34,8 @@ type Swept struct {
 	Waiting []string `json:"waiting,omitempty"`
 	// Emptied are the runs whose vault had been left full.
 	Emptied []string `json:"emptied,omitempty"`
+	// Queued is how many runs wait in the queue.
+	Queued int `json:"queued,omitempty"`
 }
 
 // Dead lists the runs that are not closed and that nobody carries on, deployments before the runs of their stacks, then
@@ -142,6 +144,9 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 	left := sweeping.Sweeper{States: e.states(), Runs: e.runs(), Clock: e.Clock, Desk: e.queue().desk(), Vault: e.Vault, Unlock: e.header().unlock}
 	failed(left.Locks(ctx))
 	out.Emptied, err = left.Vaults(ctx)
+	failed(err)
+	failed(sweep{e}.notices(ctx))
+	out.Queued, err = e.gate().prune(ctx)
 	failed(err)
 	return out, errors.Join(errs...)
 }

@@ -1,11 +1,13 @@
 package run
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -24,4 +26,17 @@ func tasksOf(e *Engine) task.Runner {
 		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Desk: e.queue().desk(), Mover: e.mover(),
 		Reports: reports, Linger: e.linger, Close: e.header().closeHeader,
 	}
+}
+
+// taskTurn takes a turn of a task, unless it waits for an approval or in the queue.
+func (e *Engine) taskTurn(ctx context.Context, h runlog.Header) (step.Step, error) {
+	runner := tasksOf(e)
+	if e.Admission != nil {
+		held, seen, err := e.gate().passTask(ctx, &h)
+		if held != nil || err != nil {
+			return *cmp.Or(held, &step.Step{}), err
+		}
+		runner.Approved, h.Waiting = seen, nil
+	}
+	return runner.Turn(ctx, h, kinds.Of(h.Command))
 }

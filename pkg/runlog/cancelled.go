@@ -30,3 +30,11 @@ func Ending(r Result, f *Failure) string {
 	}
 	return string(r)
 }
+
+// Interruption says why an interrupted run has ended.
+func (h Header) Interruption() string {
+	if h.Cause == "" {
+		return "its execution ended before its work did"
+	}
+	return "its execution ended with " + h.Cause
+}

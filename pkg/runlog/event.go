@@ -87,6 +87,8 @@ type Event struct {
 	SettlingMs int64 `json:"settlingMs,omitempty"`
 	// Outline is what is going to be done (on PLANNED, ROLLBACK_STARTED and PLANNED_MORE).
 	Outline *Outline `json:"outline,omitempty"`
+	// Audit says who requested the run (on a deployment's RUN_STARTED, APPROVAL_REQUESTED and RUN_FINISHED).
+	Audit *Audit `json:"audit,omitempty"`
 }
 
 // EventID builds a deterministic id: events sort by the wave they belong to, and one operation's event of

@@ -128,6 +128,8 @@ type Header struct {
 	SecretNames bool `json:"secretNames,omitempty"`
 	// Audit says who requested a deployment, and what for. It is nil for the run of a stack, and up to release 0.2.0.
 	Audit *Audit `json:"audit,omitempty"`
+	// Cause is the error that ended the run's execution early, if that is known.
+	Cause string `json:"cause,omitempty"`
 	// Waiting says what a NEW run waits for. It is nil for a run that waits for neither an approval nor the queue.
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// StateETag and SidecarETag are those of the last save by this run.

@@ -12,16 +12,19 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/config"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
 // The variables of the function's environment: those of the other functions that it needs.
 const (
-	UploadsBucketVariable   = "UPLOADS_BUCKET"
-	RunStateMachineVariable = "RUN_STATE_MACHINE_ARN"
+	UploadsBucketVariable     = "UPLOADS_BUCKET"
+	stateBucketVariable       = "STATE_BUCKET"
+	stateBucketRegionVariable = "STATE_BUCKET_REGION"
+	RunStateMachineVariable   = "RUN_STATE_MACHINE_ARN"
 )
 
 // Serve returns the handler of the function. get is os.Getenv. What it needs is made by the first invocation; a failure
@@ -57,15 +60,15 @@ func New(cfg aws.Config, get func(string) string, logger *slog.Logger) (*Trigger
 	if err != nil || machine.Service != "states" || machine.AccountID == "" || !strings.HasPrefix(machine.Resource, "stateMachine:") {
 		return nil, errors.New("the environment variable " + RunStateMachineVariable + " is not the ARN of a state machine")
 	}
-	bucket := get(UploadsBucketVariable)
-	if bucket == "" {
-		return nil, errors.New("the environment variable " + UploadsBucketVariable + " is not set")
+	for _, name := range []string{UploadsBucketVariable, stateBucketVariable} {
+		if get(name) == "" {
+			return nil, errors.New("the environment variable " + name + " is not set")
+		}
 	}
 	return &Trigger{
-		Objects: s3.NewFromConfig(cfg, func(o *s3.Options) {
-			o.UsePathStyle = o.BaseEndpoint != nil || cfg.BaseEndpoint != nil // an emulator's host names no buckets
-		}),
-		Executions: sfn.NewFromConfig(cfg), Bucket: bucket, Account: machine.AccountID, Machine: machine.String(),
+		Objects:    s3.NewClient(cfg, ""),
+		Notices:    &s3.Store{Client: s3.NewClient(cfg, get(stateBucketRegionVariable)), Bucket: get(stateBucketVariable), Owner: machine.AccountID},
+		Executions: sfn.NewFromConfig(cfg), Bucket: get(UploadsBucketVariable), Account: machine.AccountID, Machine: machine.String(),
 		Clock: clock.Real{}, Logger: logger,
 	}, nil
 }

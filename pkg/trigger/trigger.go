@@ -22,7 +22,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/internal/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -78,6 +80,8 @@ type Executions interface {
 type Trigger struct {
 	Objects    Objects
 	Executions Executions
+	// Notices is the state bucket. The planner admits an upload to an inbox only if the trigger has announced it there.
+	Notices objectstore.Store
 	// Bucket is the uploads bucket, Account whose it is, Machine the ARN of the run state machine.
 	Bucket, Account, Machine string
 	Clock                    clock.Clock
@@ -107,6 +111,9 @@ func (t *Trigger) Handle(ctx context.Context, payload []byte) (Started, error) {
 	if err != nil {
 		return Started{}, fmt.Errorf("encoding the input of run %s: %w", x.RunID, err)
 	}
+	if err := t.announce(ctx, x, payload); err != nil {
+		return Started{}, err
+	}
 	name := x.Name()
 	_, err = t.Executions.StartExecution(ctx, &sfn.StartExecutionInput{
 		StateMachineArn: &t.Machine, Name: &name, Input: aws.String(string(input)),
@@ -117,6 +124,17 @@ func (t *Trigger) Handle(ctx context.Context, payload []byte) (Started, error) {
 	}
 	t.Logger.InfoContext(ctx, "deployment started", "runId", x.RunID, "execution", name, "key", clip(x.Upload.Key), "again", there != nil)
 	return Started{RunID: x.RunID, Execution: name}, nil
+}
+
+// announce stores the notice of an upload to an inbox.
+func (t *Trigger) announce(ctx context.Context, x execution.Upload, payload []byte) error {
+	var e Event
+	if t.Notices == nil || !strings.HasPrefix(x.Upload.Key, inbox) || json.Unmarshal(payload, &e) != nil {
+		return nil //nolint:nilerr // the run reports an event that can't be read
+	}
+	return inboxnotice.Write(ctx, t.Notices, inboxnotice.Notice{Plane: t.Machine, Execution: x, Uploader: runlog.Uploader{
+		Requester: clip(e.Detail.Requester), SourceIP: clip(e.Detail.SourceIP), RequestID: clip(e.Detail.RequestID),
+	}})
 }
 
 // execution is what an event is to start.

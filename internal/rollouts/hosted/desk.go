@@ -94,6 +94,7 @@ func (d Desk) begin(ctx context.Context, grant *admission.Grant, key string, m o
 	o.ID, o.Caller = m.Rollout, grant.Caller(m.Caller)
 	o.Origin = order.Origin{
 		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,
+		Commit: o.Origin.Commit,
 	}
 	return d.Engine.Begin(ctx, o, secrets)
 }

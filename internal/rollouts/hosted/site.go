@@ -2,6 +2,7 @@ package hosted
 
 import (
 	"context"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
@@ -37,6 +38,7 @@ func (s Site) Request(ctx context.Context, o *order.Order, w builtin.Work, runID
 	}
 	return grant.Request(ctx, admission.Submission{
 		RunID: runID, Assembly: o.Origin.Assembly, Images: o.Origin.Images, Region: w.Place.Region, Role: w.Role,
+		Caller: strings.TrimSuffix(o.Caller, " as "+grant.Principal()), Commit: o.Origin.Commit,
 		Stacks: []admission.Stack{{ID: w.Stack.ID, Name: w.Stack.Name, DisplayName: w.Stack.Path, TerminationProtection: w.Stack.TerminationProtection}},
 	}, w.Submission, w.Place.Account)
 }

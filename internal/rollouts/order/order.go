@@ -55,6 +55,8 @@ type Origin struct {
 	Role    string `json:"role,omitempty"`
 	// Roles take the place of Role in single accounts, as in submit.Desk.
 	Roles map[string]string `json:"roles,omitempty"`
+	// Commit is the git commit of the app, for the audit trail.
+	Commit string `json:"commit,omitempty"`
 	// OwnStorage is as submit.Desk has it.
 	OwnStorage bool `json:"ownStorage,omitempty"`
 	// Upload is the key that the order has come under, which proves whose it is. Assembly and Images are digests, as

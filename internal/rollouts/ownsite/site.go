@@ -49,6 +49,7 @@ func (s Site) Request(ctx context.Context, o *order.Order, w builtin.Work, runID
 	if err != nil {
 		return run.Request{}, diag.From(err)
 	}
+	w.Commit = o.Origin.Commit
 	desk := submit.Desk{
 		Engine: s.Runs, Account: w.Place.Account, Region: w.Place.Region, Holder: s.Runs.Holder, RunID: runID,
 		OwnStorage: o.Origin.OwnStorage,

@@ -69,6 +69,8 @@ type Request struct {
 	Holder string `json:"holder,omitempty"`
 	// Audit says who requested a deployment, and what for. The runs of its stacks have none.
 	Audit *runlog.Audit `json:"audit,omitempty"`
+	// RoleAsked is the role that the caller has named. It is needed to find the caller's admission rule again.
+	RoleAsked string `json:"roleAsked,omitempty"`
 	// OldClient is true if the caller's program, such as release 0.2.0, knows neither approvals nor the queue.
 	OldClient bool `json:"oldClient,omitempty"`
 	// NotBefore delays the start of a scheduled run.

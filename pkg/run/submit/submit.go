@@ -4,14 +4,17 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -51,11 +54,19 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		return run.Request{}, err
 	}
 	req, err := d.request(ctx, stacks, sub)
-	if err != nil || !sub.Deploys() {
+	if err != nil {
 		return req, err
+	}
+	req.Audit = &runlog.Audit{Name: sub.Caller, Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
+	for _, s := range req.Stacks {
+		req.Audit.Stacks = append(req.Audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &run.Role{}).ARN})
+	}
+	if !sub.Deploys() {
+		return req, nil
 	}
 	defer d.prefetchDestinations(ctx, req)()
 	app := d.appAssets(asm, stacks)
+	var templates []string
 	for i, s := range stacks {
 		req.Stacks[i].AssetNames = d.usableAssets(s, req.Stacks[i].Parameters, app)
 		if req.Stacks[i].TemplateKey, req.Stacks[i].Defaults, err = d.Engine.KeepSealed(ctx, req.RunID, s.Template, "template of stack "+s.Name); err != nil {
@@ -64,7 +75,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		if req.Stacks[i].Nested, err = d.nestedTemplates(ctx, req.RunID, asm, s, redirects[i], app); err != nil {
 			return req, err
 		}
+		templates = append(templates, req.Stacks[i].TemplateKey) // the key has the digest of the template without its secrets
 	}
+	req.Audit.Assembly = names.Digest(templates...)
 	return req, nil
 }
 

@@ -67,6 +67,8 @@ func (t *Turn) Decide(ctx context.Context) (step.Step, error) {
 		planned := byID[id]
 		it := turn.ItemOf(planned)
 		switch {
+		case planned.Kind != plan.KindStack && t.File.Limit > 0 && len(inputs) >= max(t.File.Limit-t.followed, 1):
+			continue // a later wave publishes it
 		case planned.Kind != plan.KindStack:
 			env, in := t.environmentOf(planned), t.About()
 			in.Role = env.Role
@@ -104,6 +106,9 @@ func (t *Turn) Decide(ctx context.Context) (step.Step, error) {
 // begun leaves out the stacks that are one too many at once. They are begun when others have ended.
 func (t *Turn) begun(start []string, byID map[string]plan.Operation) []string {
 	most, now := cmp.Or(t.Request.Options.Stacks, request.StacksAtOnce), t.followed
+	if t.File.Limit > 0 {
+		most = min(most, t.File.Limit)
+	}
 	return slices.DeleteFunc(slices.Clone(start), func(id string) bool {
 		if byID[id].Kind == plan.KindStack {
 			now++

@@ -67,8 +67,12 @@ func (w Writer) Operation(ctx context.Context, runID string, in wave.Operation, 
 
 // OfRun starts an event about a whole run.
 func OfRun(h runlog.Header, wave int, t runlog.EventType) runlog.Event {
+	var audit *runlog.Audit
+	if t == runlog.RunStarted || t == runlog.ApprovalRequested || t == runlog.RunFinished {
+		audit = h.Audit
+	}
 	return runlog.Event{
-		ID: runlog.EventID(wave, "run", t, 0), Type: t,
+		ID: runlog.EventID(wave, "run", t, 0), Type: t, Audit: audit,
 		RunID: h.RunID, Root: h.Root, Stack: h.Stack.Name, Account: h.Stack.Account, Region: h.Stack.Region, Command: h.Command,
 	}
 }

@@ -29,11 +29,11 @@ func newestKey(key string) string {
 	return "slipway/inbox/" + hex.EncodeToString(sum[:]) + ".json"
 }
 
-// later reports whether a was put after b, by their sequencers: hexadecimal numbers that are compared from their start, the
-// shorter one filled up with zeros (https://docs.aws.amazon.com/AmazonS3/latest/userguide/notification-content-structure.html).
+// later reports whether a was put after b, by their sequencers: hexadecimal numbers, of which the shorter one is
+// padded with zeros on the left (https://docs.aws.amazon.com/AmazonS3/latest/userguide/notification-content-structure.html).
 func later(a, b string) bool {
 	n := max(len(a), len(b))
-	fill := func(s string) string { return strings.ToUpper(s) + strings.Repeat("0", n-len(s)) }
+	fill := func(s string) string { return strings.Repeat("0", n-len(s)) + strings.ToUpper(s) }
 	return fill(a) > fill(b)
 }
 

@@ -27,6 +27,8 @@ type File struct {
 	Plan        plan.Plan `json:"plan"`
 	TemplateKey string    `json:"templateKey,omitempty"`
 	Facts       facts.Set `json:"facts"`
+	// Limit is how many slots the control plane's queue has given a deployment. 0 is no limit.
+	Limit int `json:"limit,omitempty"`
 	// Dependencies are what each resource's record will list; Attributes what the template reads of it.
 	Dependencies map[string][]string `json:"dependencies,omitempty"`
 	Attributes   map[string][]string `json:"attributes,omitempty"`

@@ -68,23 +68,15 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	if planRun == "" || s.Passed != nil && h.Command != runlog.CommandDeploy { // the parent's run has checked the nested stack's removal
 		return nil, nil
 	}
-	refusal := func(logicalID, summary, detail string) diag.Diagnostics {
-		next := "Run the command again and look at the new plan."
-		if req.Options.WaitForLock > 0 {
-			next += " With --yes, a run that has waited for the lock plans again, whatever the run before it has done."
-		}
-		return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, LogicalID: logicalID, Summary: summary, Detail: detail, Next: next}}
-	}
 	var views shown.Views
 	if err := stored.Get(ctx, planner.Objects, stored.ViewsKey(planRun), &views); stored.IsAbsent(err) {
-		return refusal("", "run "+planRun+" has no plan", "it ended without a plan, or it is not a plan run"), nil
+		return notShown(req, s, "", "run "+planRun+" has no plan", "it ended without a plan, or it is not a plan run"), nil
 	} else if err != nil {
 		return nil, err
 	}
 	key := names.Stack(s.StackRef)
 	if was, ok := views.Bindings[key]; ok && req.PlanRun != "" && was != p.Binding {
-		return refusal("", "stack "+s.Name+" has changed since its plan was shown",
-			"another run has written its state, or the template or its parameters have changed"), nil
+		return changedSince(req, s), nil
 	}
 	approved, listed := views.Deletions[key]
 	known := make(map[shown.Deletion]bool, len(approved))
@@ -93,9 +85,49 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	}
 	for _, d := range p.deletions() {
 		if listed && !known[d] {
-			return refusal(d.LogicalID, "the run would delete "+cmp.Or(d.PhysicalID, d.LogicalID)+", and the plan that was shown does not",
+			return notShown(req, s, d.LogicalID, "the run would delete "+cmp.Or(d.PhysicalID, d.LogicalID)+", and the plan that was shown does not",
 				"a value that the stack reads has changed since, or another run has left the resource"), nil
 		}
 	}
 	return nil, nil
+}
+
+// CheckBases refuses a deployment whose plans start from other state, templates or parameters than those that its caller was shown.
+func (planner Planner) CheckBases(ctx context.Context, req request.Request, now shown.Views) (diag.Diagnostics, error) {
+	if req.PlanRun == "" {
+		return nil, nil
+	}
+	var views shown.Views
+	if err := stored.Get(ctx, planner.Objects, stored.ViewsKey(req.PlanRun), &views); err != nil && !stored.IsAbsent(err) {
+		return nil, err
+	}
+	for _, s := range req.Stacks {
+		if key := names.Stack(s.StackRef); views.Bindings[key] != now.Bindings[key] {
+			return changedSince(req, s), nil
+		}
+	}
+	return nil, nil
+}
+
+func changedSince(req request.Request, s request.Stack) diag.Diagnostics {
+	return notShown(req, s, "", "stack "+s.Name+" has changed since its plan was shown",
+		"another run has written its state, or the template or its parameters have changed")
+}
+
+// notShown refuses a run that would do something other than the plan that was shown.
+func notShown(req request.Request, s request.Stack, logicalID, summary, detail string) diag.Diagnostics {
+	next := "Run the command again and look at the new plan."
+	if req.Options.WaitForLock > 0 && s.Approval == nil {
+		next += " With --yes, a run that has waited for the lock plans again, whatever the run before it has done."
+	}
+	return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, LogicalID: logicalID, Summary: summary, Detail: detail, Next: next}}
+}
+
+// Operations returns how many operations the plans of a stack and of its nested stacks have.
+func (p *Stack) Operations() int {
+	n := len(p.file.Plan.Operations)
+	for _, child := range p.Children {
+		n += len(child.file.Plan.Operations)
+	}
+	return n
 }

@@ -26,6 +26,12 @@ func WaveEndKey(runID string, n int) string {
 // FetchedKey says which template a deployment has read from a TemplateURL.
 func FetchedKey(runID, digest string) string { return ofRun(runID, "fetched/"+digest+".json") }
 
+// ParkedKey has the task token of a run that waits for an approval or in the queue. It is written again for each wait.
+func ParkedKey(runID string) string { return ofRun(runID, "parked.json") }
+
+// PreviewKey is TaskKey for a dry run that is made for an approval.
+func PreviewKey(runID, name string) string { return ofRun(runID, "previews/"+name+".json") }
+
 // TaskKey says where a task stands. Unlike the others it is written again.
 func TaskKey(runID string) string { return ofRun(runID, "task.json") }
 

@@ -35,8 +35,8 @@ type file struct {
 }
 
 // readFile reads the file of a run, an empty one where there is none.
-func readFile(ctx context.Context, objects objectstore.Store, runID string) (*file, error) {
-	f := &file{key: stored.TaskKey(runID)}
+func readFile(ctx context.Context, objects objectstore.Store, key string) (*file, error) {
+	f := &file{key: key}
 	obj, err := objects.Get(ctx, f.key)
 	if stored.IsAbsent(err) {
 		return f, nil
@@ -75,7 +75,7 @@ func (f *file) result() runlog.Result {
 
 // ReportOf returns the report of a run, which is empty where it has made none.
 func ReportOf(ctx context.Context, objects objectstore.Store, runID string) (request.TaskReport, error) {
-	f, err := readFile(ctx, objects, runID)
+	f, err := readFile(ctx, objects, stored.TaskKey(runID))
 	if err != nil {
 		return request.TaskReport{}, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -115,7 +116,7 @@ func (s *Session) renew(ctx context.Context, ref runlog.StateAddress) error {
 
 // Unlock frees the locks of a closed run: a turn that came late may have taken one.
 func (r Runner) Unlock(ctx context.Context, h runlog.Header) error {
-	f, err := readFile(ctx, r.Objects, h.RunID)
+	f, err := readFile(ctx, r.Objects, stored.TaskKey(h.RunID))
 	if err != nil {
 		return err
 	}

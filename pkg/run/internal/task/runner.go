@@ -55,6 +55,8 @@ type Runner struct {
 	Desk    lock.Desk
 	Mover   stackstate.Mover
 	Reports Reports // nil where nobody is reported to
+	// Approved has the ETags of the state that an approver has seen. It takes the place of request.Task.Seen.
+	Approved map[string]string
 	// Linger waits in real time where the clock is scaled.
 	Linger func(context.Context, time.Duration) error
 	// Close closes a run with a result.
@@ -70,9 +72,14 @@ const (
 
 // Turn takes one turn of a run that has no result yet.
 func (r Runner) Turn(ctx context.Context, h runlog.Header, kind Kind) (step.Step, error) {
-	s, err := r.resume(ctx, h)
+	s, err := r.resume(ctx, h, stored.TaskKey(h.RunID))
 	if err != nil {
 		return step.Step{}, err
+	}
+	if r.Approved != nil {
+		asked := s.asked()
+		asked.Seen = r.Approved
+		s.Request.Options.Task = &asked
 	}
 	s.DryRun = kind.ReadOnly || s.asked().DryRun
 	s.creates = kind.Creates && !s.DryRun
@@ -85,21 +92,56 @@ func (r Runner) Turn(ctx context.Context, h runlog.Header, kind Kind) (step.Step
 		if err := s.unlockOwners(ctx); err != nil {
 			return step.Step{}, err
 		}
-		wait := min(max(s.again, s.age()/waitShare, time.Second), longestWait)
-		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int((wait + time.Second - 1) / time.Second)}, nil
+		return s.nextTurn(), nil
 	}
 	return step.Step{RunID: h.RunID, Kind: step.Done, Decision: h.Decision + 1}, s.end(ctx)
 }
 
+// nextTurn returns the step that waits for the next turn.
+func (s *Session) nextTurn() step.Step {
+	wait := min(max(s.again, s.age()/waitShare, time.Second), longestWait)
+	return step.Step{RunID: s.header.RunID, Kind: step.Wait, Decision: s.header.Decision + 1, Seconds: int((wait + time.Second - 1) / time.Second)}
+}
+
+// Preview is the outcome of one turn of Runner.Preview.
+type Preview struct {
+	// Again is set if the dry run needs another turn.
+	Again    *step.Step
+	Report   request.TaskReport
+	Problems diag.Diagnostics
+}
+
+// Preview takes a turn of a dry run of a task that has not begun. It leaves the run NEW, and reports nothing to the caller.
+// Once the dry run of a name has ended, later calls return its outcome.
+func (r Runner) Preview(ctx context.Context, h runlog.Header, kind Kind, name string) (Preview, error) {
+	r.Reports = nil
+	s, err := r.resume(ctx, h, stored.PreviewKey(h.RunID, name))
+	if err != nil {
+		return Preview{}, err
+	}
+	asked := s.asked()
+	asked.DryRun = true
+	s.DryRun, s.Request.Options.Task = true, &asked
+	if s.file.Result == "" {
+		if err := s.conclude(ctx, kind.Turn(ctx, s)); err != nil {
+			return Preview{}, err
+		}
+	}
+	if s.file.Result == "" {
+		return Preview{Again: new(s.nextTurn())}, nil
+	}
+	return Preview{Report: s.file.Report, Problems: s.file.Diagnostics}, nil
+}
+
 // Settle ends a run whose execution has died, after its header was fenced.
 func (r Runner) Settle(ctx context.Context, h runlog.Header) error {
-	s, err := r.resume(ctx, h)
+	s, err := r.resume(ctx, h, stored.TaskKey(h.RunID))
 	if err != nil {
 		return err
 	}
 	if s.file.Result == "" {
 		err := s.fail(ctx, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the run was interrupted", Detail: "its execution ended before its work did; no state is partly changed",
+			Severity: diag.Error, Summary: "the run was interrupted", Detail: h.Interruption() + "; no state is partly changed",
 			Next: "Run the command again.",
 		}})
 		if err != nil {
@@ -110,14 +152,14 @@ func (r Runner) Settle(ctx context.Context, h runlog.Header) error {
 }
 
 // resume reads where a run stands, and finishes its last save.
-func (r Runner) resume(ctx context.Context, h runlog.Header) (*Session, error) {
+func (r Runner) resume(ctx context.Context, h runlog.Header, key string) (*Session, error) {
 	s := &Session{Planner: r.Planner, Clock: r.Clock, runner: r, header: h}
 	// An upload that was never admitted has no request.
 	err := stored.Get(ctx, r.Objects, stored.RequestKey(h.RunID), &s.Request)
 	if err != nil && !stored.IsAbsent(err) {
 		return nil, err
 	}
-	if s.file, err = readFile(ctx, r.Objects, h.RunID); err != nil {
+	if s.file, err = readFile(ctx, r.Objects, key); err != nil {
 		return nil, err
 	}
 	return s, s.apply(ctx)

@@ -49,7 +49,10 @@ const mostNotes = 100
 
 func (s *Session) asked() request.Task { return *cmp.Or(s.Request.Options.Task, &request.Task{}) }
 
-func (s *Session) age() time.Duration { return max(s.Clock.Now().Sub(s.header.CreatedAt), 0) }
+// age is the time since the task began, which does not include a wait for approval.
+func (s *Session) age() time.Duration {
+	return max(s.Clock.Now().Sub(cmp.Or(s.header.StartedAt, s.header.CreatedAt)), 0)
+}
 
 // Input reads what the command was given. A member that is not known is refused: it may have been meant to narrow.
 func (s *Session) Input(into any) error {

@@ -1,0 +1,124 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// defaultAuditPeriod is how far back a search of the audit trail goes without --since.
+const defaultAuditPeriod = 30 * oneDay
+
+// auditFlags are the flags that make runs list search the audit trail.
+type auditFlags struct {
+	filter       audit.Filter
+	since, until time.Duration
+}
+
+func (f *auditFlags) register(fs *pflag.FlagSet) {
+	fs.StringVar(&f.filter.By, "by", "", "show only the runs whose requester has `TEXT` in its ID or name")
+	fs.StringVar(&f.filter.ApprovedBy, "approved-by", "", "show only the runs with an approver who has `TEXT` in its ID or name")
+	fs.StringVar(&f.filter.Role, "with-role", "", "show only the runs under an execution role that has `TEXT` in its ARN")
+	fs.StringVar(&f.filter.Option, "with-option", "", "show only the runs with the option `NAME`, such as removeProtection")
+	fs.StringVar(&f.filter.Commit, "commit", "", "show only the runs of the git commit that begins with `HASH`")
+	fs.StringVar(&f.filter.Assembly, "assembly", "", "show only the runs of the assembly whose digest begins with `HASH`")
+	durationFlag(fs, &f.since, "since", 0, "search the audit trail back to `TIME` ago (default with these filters: 30d)")
+	durationFlag(fs, &f.until, "until", 0, "search the audit trail up to `TIME` ago")
+}
+
+func (f *auditFlags) given() bool {
+	return f.since != 0 || f.until != 0 || !reflect.ValueOf(f.filter).IsZero()
+}
+
+// auditedRuns returns the open runs and the records of the audit trail that match the flags of runs list.
+func (env *environment) auditedRuns(ctx context.Context, plane Plane, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+	if f.audit.until < 0 || f.audit.since < 0 || f.audit.since != 0 && f.audit.since <= f.audit.until {
+		return nil, usage("--since must be longer ago than --until, and neither can be negative", "")
+	}
+	filter, now := f.audit.filter, env.clock.Now()
+	filter.Since = now.Add(-cmp.Or(f.audit.since, f.audit.until+defaultAuditPeriod))
+	if f.audit.until > 0 {
+		filter.Until = now.Add(-f.audit.until)
+	}
+	filter.Stack, filter.Limit = stack, f.Limit
+	filter.Stack.Account = env.scope.account
+	if !f.All {
+		filter.Except = readingCommands
+	}
+	// The open runs come first, so that a run which ends meanwhile is in one of the two lists.
+	open, err := plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
+	if err != nil {
+		return nil, fmt.Errorf("listing the open runs: %w", err)
+	}
+	list, err := env.searchAudit(ctx, plane, filter)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range open {
+		if filter.Matches(h) && !slices.ContainsFunc(list, func(ended runlog.Header) bool { return ended.RunID == h.RunID }) {
+			list = append(list, h)
+		}
+	}
+	newestFirst(list)
+	entries := []views.RunEntry{}
+	for _, h := range list[:min(len(list), f.Limit)] {
+		entries = append(entries, runEntry(h, nil))
+	}
+	return entries, nil
+}
+
+func (env *environment) searchAudit(ctx context.Context, plane Plane, filter audit.Filter) ([]runlog.Header, error) {
+	switch can := plane.Capabilities(); {
+	case can.Queries != nil:
+		return can.Queries.Audit(ctx, filter)
+	case can.Reports != nil:
+		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "this control plane keeps no audit trail", Next: "`slipway bootstrap` upgrades it."}}
+	}
+	return audit.Search(ctx, plane.States().Objects, filter, env.clock.Now())
+}
+
+// expiredRun returns the audit record of a run that the run log no longer has. notFound is returned if there is none.
+func (env *environment) expiredRun(ctx context.Context, plane Plane, word string, notFound error) (runlog.Header, error) {
+	if can := plane.Capabilities(); !run.ValidRunID(word) || can.Reports != nil && can.Queries == nil {
+		return runlog.Header{}, notFound
+	}
+	found, err := env.searchAudit(ctx, plane, audit.Filter{RunID: word, Limit: 1})
+	if len(found) == 0 {
+		return runlog.Header{}, cmp.Or(err, notFound)
+	}
+	env.streams.Notice("The run's operations and events have expired. This is its record in the audit trail.")
+	return found[0], nil
+}
+
+// withRequesters gives the runs of stacks the audit records of their deployments.
+func withRequesters(ctx context.Context, log runlog.Store, entries []views.RunEntry, listed []runlog.Header) error {
+	byID := map[string]runlog.Header{}
+	for _, h := range listed {
+		byID[h.RunID] = h
+	}
+	for i, e := range entries {
+		id := byID[e.RunID].Root
+		root, known := byID[id]
+		if !known && id != "" {
+			var err error
+			if root, err = log.Header(ctx, id); err != nil && !errors.Is(err, runlog.ErrNotFound) {
+				return fmt.Errorf("reading the header of run %s: %w", id, err)
+			}
+			byID[id] = root
+		}
+		entries[i].Audit = cmp.Or(e.Audit, root.Audit)
+	}
+	return nil
+}

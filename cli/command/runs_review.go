@@ -1,0 +1,111 @@
+package command
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// newRunsReview is `slipway runs approve` and `slipway runs reject`.
+func newRunsReview(env *environment, global *globalFlags, verdict string) *cobra.Command {
+	f, decision := &taskFlags{}, approval.Decision{Verdict: verdict}
+	cmd := &cobra.Command{
+		Use:   "reject RUN",
+		Short: "Reject a run that waits for approval",
+		Long: `Reject shows the plan of a run that waits for the approval which an admission rule demands, and ends the run without a
+change. Only the rule's approvers may do that. To withdraw your own run, use "slipway cancel".`,
+		Example:           `  slipway runs reject 20261129T213124236Z-9d519276 --comment "this replaces the database"`,
+		Args:              oneArgument("a RUN"),
+		ValidArgsFunction: completeRuns(env, global),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			return env.withRun(ctx, global, args[0], func(plane Plane, h runlog.Header) error { return env.review(ctx, plane, h, *f, decision) })
+		},
+	}
+	if verdict == approval.Approve {
+		cmd.Use, cmd.Short = "approve RUN", "Approve a run that waits for approval"
+		cmd.Long = `Approve shows the plan of a run that waits for the approval which an admission rule demands, and approves it. The control
+plane then deploys exactly that plan, or refuses the run as stale. Only the rule's approvers may approve, and never the
+principal who requested the run. For the approval step of a rollout's flow, use "slipway rollout approve".`
+		cmd.Example = `  # Read the plan, then decide
+  slipway runs approve 20261129T213124236Z-9d519276
+  # Only read it
+  slipway runs approve 20261129T213124236Z-9d519276 --dry-run`
+	}
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
+		fs.BoolVar(&f.DryRun, "dry-run", false, "show the plan and stop")
+		fs.StringVar(&decision.Comment, "comment", "", "`TEXT` to record with the decision; all callers can read it")
+	})
+	f.registerReading(cmd)
+	return cmd
+}
+
+// review shows the plan of a waiting run, asks, and submits the decision.
+func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header, f taskFlags, decision approval.Decision) error {
+	queries := plane.Capabilities().Queries
+	if queries == nil {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: "run " + h.RunID + " is not waiting for approval", Detail: "only a control plane newer than 0.2.0 demands approvals",
+			Next: "For the approval step of a rollout's flow, use `slipway rollout approve`.",
+		}}
+	}
+	first := decision
+	if f.DryRun || !f.Yes {
+		first = approval.Decision{}
+	}
+	asked, err := queries.Review(ctx, h.RunID, caller(env.getenv), first)
+	if err != nil {
+		return err
+	}
+	w := env.streams.Out
+	if f.JSON {
+		w = env.streams.Err
+	}
+	if err := env.streams.Review(w, h, asked); err != nil {
+		return err
+	}
+	if !f.DryRun && !f.Yes {
+		if err := env.confirm(ctx, strings.ToUpper(decision.Verdict[:1])+decision.Verdict[1:]+" this run?"); err != nil {
+			return err
+		}
+		if asked, err = queries.Review(ctx, h.RunID, caller(env.getenv), decision); err != nil {
+			return err
+		}
+	}
+	doc := views.NewReviewDocument(h, asked)
+	env.streams.ReviewOutcome(doc)
+	if f.JSON {
+		return views.WriteJSON(env.streams.Out, doc)
+	}
+	return nil
+}
+
+// noticeApproval tells the user if a task has to wait for approval. It returns once the task has begun, or done is closed.
+func (env *environment) noticeApproval(ctx context.Context, log runlog.Store, runID string, done <-chan struct{}) {
+	every := time.NewTicker(2 * time.Second)
+	defer every.Stop()
+	for {
+		h, err := log.Header(ctx, runID)
+		if err != nil || h.Status != runlog.StatusNew {
+			return // the wait for the run reports errors
+		}
+		if h.Waiting != nil {
+			env.streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`. Ctrl-C cancels the run.", runID, runID)
+			return
+		}
+		select {
+		case <-done:
+			return
+		case <-every.C:
+		}
+	}
+}

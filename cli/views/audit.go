@@ -1,0 +1,64 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// requester names who requested a run, for a table. A proven principal wins over the name that the requester gave itself.
+func requester(a *runlog.Audit) string {
+	if a == nil {
+		return "-"
+	}
+	return cmp.Or(a.Principal, a.Name, "-")
+}
+
+func principalAndName(principal, name string) string {
+	if principal == "" || name == "" {
+		return principal + name
+	}
+	return principal + " (" + name + ")"
+}
+
+// printAudit prints an audit record, one fact a line. a may be nil.
+func printAudit(w io.Writer, a *runlog.Audit) {
+	if a == nil {
+		return
+	}
+	fact := func(label, value string) {
+		if value != "" {
+			_, _ = fmt.Fprintf(w, "  %-13s %s\n", label, Clean(value))
+		}
+	}
+	fact("requested by", principalAndName(a.Principal, a.Name))
+	if u := a.Uploader; u != nil && *u != (runlog.Uploader{}) {
+		fact("uploaded by", fmt.Sprintf("%s from %s, S3 request %s", u.Requester, u.SourceIP, u.RequestID))
+	}
+	fact("rollout", a.Rollout)
+	for _, r := range a.Reviews {
+		label := "rejected by"
+		if r.Approved {
+			label = "approved by"
+		}
+		fact(label, strings.TrimSuffix(fmt.Sprintf("%s at %s for %s: %s", principalAndName(r.Principal, r.Name), moment(r.At), stackNames(r.Stacks), r.Comment), ": "))
+	}
+	var accounts, roles []string
+	for _, s := range a.Stacks {
+		if accounts = append(accounts, s.Account); s.Role != "" {
+			roles = append(roles, s.Role)
+		}
+	}
+	distinct := func(list []string) string {
+		return strings.Join(slices.Compact(slices.Sorted(slices.Values(list))), ", ")
+	}
+	fact("account", distinct(accounts))
+	fact("role", distinct(roles))
+	fact("options", strings.Join(a.Options, ", "))
+	fact("commit", a.Commit)
+	fact("assembly", a.Assembly)
+}

@@ -1,0 +1,93 @@
+package views
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/addrs"
+	"github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// ReviewDocument is what runs approve and runs reject print with --json.
+type ReviewDocument struct {
+	RunID   string         `json:"runId"`
+	Command runlog.Command `json:"command"`
+	// Status is WAITING, APPROVED or REJECTED.
+	Status  string        `json:"status"`
+	Expires time.Time     `json:"expires"`
+	Audit   *runlog.Audit `json:"audit,omitempty"`
+	// Unreviewed are the stacks that still need an approval.
+	Unreviewed []runlog.StackRef `json:"unreviewed,omitempty"`
+	// Plan belongs to a deploy, destroy or rollback. Report is the dry run of any other command, as its own --json prints it.
+	Plan   []plan.StackView `json:"plan,omitempty"`
+	Report json.RawMessage  `json:"report,omitempty"`
+}
+
+// NewReviewDocument describes a run's request for approval.
+func NewReviewDocument(h runlog.Header, asked approval.Request) ReviewDocument {
+	audit := *cmp.Or(h.Audit, &runlog.Audit{})
+	audit.Reviews = asked.Reviews
+	d := ReviewDocument{
+		RunID: h.RunID, Command: h.Command, Status: "WAITING", Expires: asked.Expires, Audit: &audit,
+		Unreviewed: asked.Unreviewed(), Plan: asked.Plans, Report: asked.Task.Body,
+	}
+	if asked.Rejection() != nil {
+		d.Status = "REJECTED"
+	} else if len(d.Unreviewed) == 0 {
+		d.Status = "APPROVED"
+	}
+	return d
+}
+
+// Review prints who requested a run, and the plan that is to be approved.
+func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) error {
+	w.say(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(string(h.Command)), moment(h.CreatedAt)), 2)
+	printAudit(w, h.Audit)
+	_, _ = fmt.Fprintln(w)
+	switch {
+	case len(asked.Task.Body) == 0:
+		s.Plan(w, asked.Plans, Detail)
+		return nil
+	case h.Command == tasks.DriftAccept:
+		return printReport(asked, func(r tasks.DriftReport) { s.DriftToAccept(w, r) })
+	case h.Command == tasks.DriftRevert:
+		return printReport(asked, func(r tasks.DriftReport) { s.Drift(w, r) })
+	case h.Command == tasks.EventsPrune:
+		return printReport(asked, func(r tasks.PruneReport) { Pruned(w, r) })
+	}
+	return printReport(asked, func(r tasks.EditReport) { Edits(w, r) })
+}
+
+func printReport[R any](asked approval.Request, show func(R)) error {
+	var report R
+	if err := format.Unmarshal(asked.Task.Body, &report); err != nil {
+		return fmt.Errorf("reading the dry run that is to be approved: %w", err)
+	}
+	show(report)
+	return nil
+}
+
+// ReviewOutcome says what becomes of a run after a review.
+func (s *Streams) ReviewOutcome(d ReviewDocument) {
+	if d.Status != "WAITING" {
+		s.Notice("Run %s is %s. `slipway runs watch %s` shows its result.", d.RunID, strings.ToLower(d.Status), d.RunID)
+		return
+	}
+	s.Notice("Run %s waits for the approval of %s until %s.", d.RunID, stackNames(d.Unreviewed), moment(d.Expires))
+}
+
+func stackNames(stacks []runlog.StackRef) string {
+	among := addrs.Of(stacks...)
+	var labels []string
+	for _, stack := range stacks {
+		labels = append(labels, among.Label(stack))
+	}
+	return Clean(strings.Join(labels, ", "))
+}

@@ -1,0 +1,124 @@
+// Package approval stores the approval that an admission rule demands for a run: the plan that is to be approved, and the reviews
+// that it has received. The engine writes the request and waits. Package admission decides who may review it.
+package approval
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Request is slipway/runs/{id}/approval.json. Only its reviews change after it is stored.
+type Request struct {
+	// Stacks are the stacks that need approval. There are none if the plan has no change of the kind that their rules name.
+	Stacks  []runlog.StackRef `json:"stacks"`
+	Expires time.Time         `json:"expires"`
+	// Plans are the redacted plans of a deploy, destroy or rollback. Task is the dry run of any other command.
+	Plans   []plan.StackView   `json:"plans,omitempty"`
+	Task    request.TaskReport `json:"task,omitzero"`
+	Reviews []runlog.Review    `json:"reviews,omitempty"`
+}
+
+// The values of Decision.Verdict.
+const (
+	Approve = "approve"
+	Reject  = "reject"
+)
+
+// Decision is what a reviewer submits. Without a verdict it only asks for the plan.
+type Decision struct {
+	Verdict string `json:"verdict,omitempty"`
+	Comment string `json:"comment,omitempty"`
+}
+
+// ErrAbsent is returned for a run that has not requested an approval.
+var ErrAbsent = errors.New("the run has not requested an approval")
+
+var document = format.Document{Member: "version", Newest: 1}
+
+func key(runID string) string { return "slipway/runs/" + runID + "/approval.json" }
+
+// Rejection returns the review that has rejected the run, or nil.
+func (r Request) Rejection() *runlog.Review {
+	if i := slices.IndexFunc(r.Reviews, func(v runlog.Review) bool { return !v.Approved }); i >= 0 {
+		return &r.Reviews[i]
+	}
+	return nil
+}
+
+// Unreviewed returns the stacks that nobody has reviewed yet.
+func (r Request) Unreviewed() []runlog.StackRef {
+	return slices.DeleteFunc(slices.Clone(r.Stacks), func(s runlog.StackRef) bool {
+		return slices.ContainsFunc(r.Reviews, func(v runlog.Review) bool { return slices.Contains(v.Stacks, s) })
+	})
+}
+
+// Pending reports whether the request still accepts reviews.
+func (r Request) Pending(now time.Time) bool {
+	return r.Rejection() == nil && len(r.Unreviewed()) > 0 && now.Before(r.Expires)
+}
+
+// Read returns the request of a run, or ErrAbsent.
+func Read(ctx context.Context, objects objectstore.Store, runID string) (Request, error) {
+	r, _, err := read(ctx, objects, runID)
+	return r, err
+}
+
+func read(ctx context.Context, objects objectstore.Store, runID string) (r Request, etag string, err error) {
+	obj, err := objects.Get(ctx, key(runID))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return r, "", ErrAbsent
+	}
+	if err != nil {
+		return r, "", fmt.Errorf("reading the approval of run %s: %w", runID, err)
+	}
+	err = document.Decode(key(runID), obj.Body, &r)
+	return r, obj.ETag, err
+}
+
+// Create stores a request unless the run has one, and returns the one that is stored.
+func Create(ctx context.Context, objects objectstore.Store, runID string, r Request) (Request, error) {
+	err := write(ctx, objects, runID, r, objectstore.Condition{IfNoneMatch: true})
+	if errors.Is(err, objectstore.ErrPrecondition) {
+		return Read(ctx, objects, runID)
+	}
+	return r, err
+}
+
+// Update stores the reviews that add returns, and returns the result. It calls add again if another review was stored first.
+func Update(ctx context.Context, objects objectstore.Store, runID string, add func(Request) ([]runlog.Review, error)) (Request, error) {
+	for {
+		r, etag, err := read(ctx, objects, runID)
+		if err != nil {
+			return r, err
+		}
+		reviews, err := add(r)
+		if err != nil || len(reviews) == 0 {
+			return r, err
+		}
+		r.Reviews = append(r.Reviews, reviews...)
+		// Each conflict means one more reviewed stack, so the loop ends.
+		if err := write(ctx, objects, runID, r, objectstore.Condition{IfMatch: etag}); !errors.Is(err, objectstore.ErrPrecondition) {
+			return r, err
+		}
+	}
+}
+
+func write(ctx context.Context, objects objectstore.Store, runID string, r Request, only objectstore.Condition) error {
+	body, err := document.Encode(r)
+	if err == nil {
+		_, err = objects.Put(ctx, key(runID), body, only)
+	}
+	if err != nil {
+		return fmt.Errorf("writing the approval of run %s: %w", runID, err)
+	}
+	return nil
+}

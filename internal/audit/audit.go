@@ -1,0 +1,90 @@
+// Package audit keeps the audit trail: one record for each finished run, in the state bucket. A record is the run's header without its
+// diagnostics. It is written once, nothing deletes it, and the callers of a control plane can't reach it.
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const (
+	prefix = "slipway/audit/"
+	// keyTime sorts the records by the time at which their runs were admitted. A caller chooses a run's ID, but not that time.
+	keyTime   = "2006/01/02/150405.000"
+	monthTime = "2006/01/"
+	dayTime   = "2006/01/02/"
+	// batch is how many records are read at once, and maxRead how many one search reads.
+	batch   = 32
+	maxRead = 20000
+)
+
+var document = format.Document{Member: "version", Newest: 1}
+
+// Write stores the record of a finished run. It is idempotent.
+func Write(ctx context.Context, objects objectstore.Store, h runlog.Header) error {
+	h.Status, h.Diagnostics = runlog.StatusClosed, nil
+	body, err := document.Encode(h)
+	if err == nil {
+		key := prefix + h.CreatedAt.UTC().Format(keyTime) + "-" + h.RunID + ".json"
+		_, err = objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+		return fmt.Errorf("writing the audit record of run %s: %w", h.RunID, err)
+	}
+	return nil
+}
+
+// Search returns the records that match a filter, newest first.
+func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.Time) ([]runlog.Header, error) {
+	found, read := []runlog.Header{}, 0
+	for _, folder := range f.folders(now) {
+		infos, err := objects.List(ctx, folder)
+		if err != nil {
+			return nil, fmt.Errorf("listing the audit trail: %w", err)
+		}
+		infos = slices.DeleteFunc(infos, func(info objectstore.Info) bool { return !f.matchesKey(info.Key) })
+		slices.Reverse(infos)
+		for some := range slices.Chunk(infos, batch) {
+			if read += len(some); read > maxRead {
+				return nil, diag.Diagnostics{{
+					Severity: diag.Error, Summary: "the period has too many runs to search", Detail: fmt.Sprintf("a search reads at most %d records", maxRead),
+					Next: "Narrow it with --since and --until.",
+				}}
+			}
+			records, err := readAll(ctx, objects, some)
+			if err != nil {
+				return nil, err
+			}
+			found = append(found, slices.DeleteFunc(records, func(h runlog.Header) bool { return !f.Matches(h) })...)
+			if f.Limit > 0 && len(found) >= f.Limit {
+				return found[:f.Limit], nil
+			}
+		}
+	}
+	return found, nil
+}
+
+func readAll(ctx context.Context, objects objectstore.Store, infos []objectstore.Info) ([]runlog.Header, error) {
+	records := make([]runlog.Header, len(infos))
+	var group errgroup.Group
+	for i, info := range infos {
+		group.Go(func() error {
+			obj, err := objects.Get(ctx, info.Key)
+			if err != nil {
+				return fmt.Errorf("reading the audit trail: %w", err)
+			}
+			return document.Decode(info.Key, obj.Body, &records[i])
+		})
+	}
+	return records, group.Wait()
+}

@@ -1,0 +1,88 @@
+package audit
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Filter selects runs. An empty field selects all.
+type Filter struct {
+	// RunID selects one run, and then Since is not needed.
+	RunID string    `json:"runId,omitempty"`
+	Since time.Time `json:"since,omitzero"`
+	Until time.Time `json:"until,omitzero"`
+	// By, ApprovedBy and Role match a part of a principal, a name or a role's ARN, in any letter case.
+	By         string `json:"by,omitempty"`
+	ApprovedBy string `json:"approvedBy,omitempty"`
+	Role       string `json:"role,omitempty"`
+	// Commit and Assembly match the beginning of a hash.
+	Commit   string `json:"commit,omitempty"`
+	Assembly string `json:"assembly,omitempty"`
+	Option   string `json:"option,omitempty"`
+	// Stack is matched by the fields that it has.
+	Stack runlog.StackRef `json:"stack,omitzero"`
+	// Except are the commands to leave out.
+	Except []runlog.Command `json:"except,omitempty"`
+	Limit  int              `json:"limit,omitempty"`
+}
+
+// Matches reports whether the filter selects a run.
+func (f Filter) Matches(h runlog.Header) bool {
+	a := h.Audit
+	if a == nil || h.CreatedAt.Before(f.Since) || !f.Until.IsZero() && h.CreatedAt.After(f.Until) || slices.Contains(f.Except, h.Command) {
+		return false
+	}
+	has := func(text, part string) bool { return strings.Contains(strings.ToLower(text), strings.ToLower(part)) }
+	begins := func(hash, start string) bool { return strings.HasPrefix(hash, strings.ToLower(start)) }
+	approved := func(r runlog.Review) bool {
+		return r.Approved && (has(r.Principal, f.ApprovedBy) || has(r.Name, f.ApprovedBy))
+	}
+	stack := func(s runlog.AuditedStack) bool {
+		want := runlog.StackRef{Account: cmp.Or(f.Stack.Account, s.Account), Region: cmp.Or(f.Stack.Region, s.Region), Name: cmp.Or(f.Stack.Name, s.Name)}
+		return s.StackRef == want && has(s.Role, f.Role)
+	}
+	return (f.RunID == "" || f.RunID == h.RunID) &&
+		(has(a.Principal, f.By) || has(a.Name, f.By)) &&
+		(f.ApprovedBy == "" || slices.ContainsFunc(a.Reviews, approved)) &&
+		(f.Role == "" && f.Stack == runlog.StackRef{} || slices.ContainsFunc(a.Stacks, stack)) &&
+		(f.Option == "" || slices.ContainsFunc(a.Options, func(o string) bool { return strings.EqualFold(o, f.Option) })) &&
+		begins(a.Commit, f.Commit) && begins(a.Assembly, f.Assembly)
+}
+
+// firstRecord is a time before every record.
+var firstRecord = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// folders returns the prefixes that can have matching records, newest first.
+func (f Filter) folders(now time.Time) (list []string) {
+	if f.RunID != "" {
+		// A run is admitted within a day of the time in its ID.
+		day, err := time.Parse("20060102", f.RunID[:min(len(f.RunID), 8)])
+		if err != nil {
+			return nil
+		}
+		for offset := 1; offset >= -1; offset-- {
+			list = append(list, prefix+day.AddDate(0, 0, offset).Format(dayTime))
+		}
+		return list
+	}
+	last := now.UTC()
+	if !f.Until.IsZero() && f.Until.Before(now) {
+		last = f.Until.UTC()
+	}
+	for month := time.Date(last.Year(), last.Month(), 1, 0, 0, 0, 0, time.UTC); ; month = month.AddDate(0, -1, 0) {
+		if list = append(list, prefix+month.Format(monthTime)); !month.After(f.Since) || !month.After(firstRecord) {
+			return list
+		}
+	}
+}
+
+// matchesKey reports whether a record can match, so that the others need not be read.
+func (f Filter) matchesKey(key string) bool {
+	stamp, runID, _ := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(key, prefix), ".json"), "-")
+	at, err := time.Parse(keyTime, stamp)
+	return err == nil && (f.RunID == "" || f.RunID == runID) && !at.Before(f.Since.Truncate(time.Millisecond)) && (f.Until.IsZero() || !at.After(f.Until))
+}

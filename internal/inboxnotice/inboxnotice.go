@@ -1,0 +1,82 @@
+// Package inboxnotice passes the uploads to inboxes from the trigger to the planner. Every caller can write an execution's input, so the
+// planner believes only the notice that the trigger has stored in the state bucket. A notice stays until its run has ended, so that the
+// janitor finds an upload whose execution was never started.
+package inboxnotice
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/execution"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Prefix is where the notices are stored.
+const Prefix = "slipway/inbox/notices/"
+
+// Notice is one upload to an inbox.
+type Notice struct {
+	// Plane is the ARN of the run state machine. Several control planes can share a state bucket.
+	Plane     string           `json:"plane"`
+	Execution execution.Upload `json:"execution"`
+	Uploader  runlog.Uploader  `json:"uploader"`
+}
+
+var document = format.Document{Member: "version", Newest: 1}
+
+func key(runID string) string { return Prefix + runID + ".json" }
+
+// Write stores a notice. It is idempotent.
+func Write(ctx context.Context, objects objectstore.Store, n Notice) error {
+	body, err := document.Encode(n)
+	if err == nil {
+		_, err = objects.Put(ctx, key(n.Execution.RunID), body, objectstore.Condition{IfNoneMatch: true})
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+		return fmt.Errorf("storing the notice of run %s: %w", n.Execution.RunID, err)
+	}
+	return nil
+}
+
+// Read returns the notice of a run, or nil if there is none.
+func Read(ctx context.Context, objects objectstore.Store, runID string) (*Notice, error) {
+	obj, err := objects.Get(ctx, key(runID))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the notice of run %s: %w", runID, err)
+	}
+	var n Notice
+	if err := document.Decode(key(runID), obj.Body, &n); err != nil {
+		return nil, err
+	}
+	return &n, nil
+}
+
+// Before returns the IDs of the runs whose notices were stored before a time.
+func Before(ctx context.Context, objects objectstore.Store, t time.Time) (runIDs []string, err error) {
+	infos, err := objects.List(ctx, Prefix)
+	if err != nil {
+		return nil, fmt.Errorf("listing the notices of uploads: %w", err)
+	}
+	for _, info := range infos {
+		if info.LastModified.Before(t) {
+			runIDs = append(runIDs, strings.TrimSuffix(strings.TrimPrefix(info.Key, Prefix), ".json"))
+		}
+	}
+	return runIDs, nil
+}
+
+// Delete removes the notice of a run.
+func Delete(ctx context.Context, objects objectstore.Store, runID string) error {
+	if err := objects.Delete(ctx, key(runID), objectstore.Condition{}); err != nil {
+		return fmt.Errorf("deleting the notice of run %s: %w", runID, err)
+	}
+	return nil
+}

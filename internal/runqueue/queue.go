@@ -1,0 +1,159 @@
+package runqueue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// Queue is the queue of one control plane. It is a single object, which is only written conditionally.
+type Queue struct {
+	Objects objectstore.Store
+	Clock   clock.Clock
+	// Name tells apart the control planes that share a state bucket.
+	Name string
+	// Limit is the number of slots, at least 2.
+	Limit int
+	// Granted is called for each waiting run that has been given slots.
+	Granted func(ctx context.Context, runID string)
+}
+
+// Position is where a run is in the queue. Both fields are 0 for a run that is not in it.
+type Position struct {
+	// Slots is 0 while the run waits, and Place is 0 once it has slots.
+	Slots, Place int
+}
+
+// ErrBusy is returned if other runs keep changing the queue. The call can be repeated.
+var ErrBusy = errors.New("other runs keep changing the queue")
+
+const attempts = 8
+
+var document = format.Document{Member: "version", Newest: 1}
+
+type stored struct {
+	Runs entries `json:"runs"`
+}
+
+func (q Queue) key() string { return "slipway/queues/" + q.Name + ".json" }
+
+func (list entries) position(runID string) Position {
+	switch at := list.index(runID); {
+	case at < 0:
+		return Position{}
+	case list[at].Slots > 0:
+		return Position{Slots: list[at].Slots}
+	default:
+		return Position{Place: list.place(at)}
+	}
+}
+
+// Position returns where a run is.
+func (q Queue) Position(ctx context.Context, runID string) (Position, error) {
+	list, _, err := q.read(ctx)
+	return list.position(runID), err
+}
+
+// Join adds a run unless it is in the queue, and returns where it is.
+func (q Queue) Join(ctx context.Context, e Entry) (Position, error) {
+	e.Wants, e.Slots = max(e.Wants, 1), 0
+	list, err := q.update(ctx, e.RunID, func(list entries) entries {
+		if list.index(e.RunID) >= 0 {
+			return list
+		}
+		return append(list, e)
+	})
+	return list.position(e.RunID), err
+}
+
+// Leave removes runs and passes their slots on. It is idempotent.
+func (q Queue) Leave(ctx context.Context, runIDs ...string) error {
+	_, err := q.update(ctx, "", func(list entries) entries {
+		return slices.DeleteFunc(list, func(e Entry) bool { return slices.Contains(runIDs, e.RunID) })
+	})
+	return err
+}
+
+// Prune removes the runs that have ended without leaving, and applies a changed limit. It returns how many runs were waiting.
+func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)) (waiting int, err error) {
+	list, _, err := q.read(ctx)
+	if err != nil || len(list) == 0 {
+		return 0, err
+	}
+	var gone []string
+	for _, e := range list {
+		over, err := ended(e.RunID)
+		switch {
+		case err != nil:
+			return 0, err
+		case over:
+			gone = append(gone, e.RunID)
+		case e.Slots == 0:
+			waiting++
+		}
+	}
+	return waiting, q.Leave(ctx, gone...)
+}
+
+// update changes the queue, grants the free slots and stores the result. It does not call Granted for the run own.
+func (q Queue) update(ctx context.Context, own string, change func(entries) entries) (entries, error) {
+	for attempt := range attempts {
+		before, etag, err := q.read(ctx)
+		if err != nil {
+			return nil, err
+		}
+		list := change(slices.Clone(before))
+		granted := list.grant(q.Limit)
+		if slices.Equal(list, before) {
+			return list, nil
+		}
+		err = q.write(ctx, list, etag)
+		if errors.Is(err, objectstore.ErrPrecondition) {
+			if err := q.Clock.Sleep(ctx, rand.N(20*time.Millisecond<<attempt)); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range granted {
+			if id != own {
+				q.Granted(ctx, id)
+			}
+		}
+		return list, nil
+	}
+	return nil, ErrBusy
+}
+
+func (q Queue) read(ctx context.Context) (list entries, etag string, err error) {
+	obj, err := q.Objects.Get(ctx, q.key())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil, "", nil
+	}
+	if err != nil {
+		return nil, "", fmt.Errorf("reading the queue: %w", err)
+	}
+	var doc stored
+	err = document.Decode(q.key(), obj.Body, &doc)
+	return doc.Runs, obj.ETag, err
+}
+
+func (q Queue) write(ctx context.Context, list entries, etag string) error {
+	body, err := document.Encode(stored{Runs: list})
+	if err == nil {
+		_, err = q.Objects.Put(ctx, q.key(), body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
+	}
+	if err != nil {
+		return fmt.Errorf("writing the queue: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,117 @@
+// Package runqueue limits how many operations a control plane runs at once. A slot is one invocation of a function. A deployment gets
+// its slots before it takes any lock, and keeps them until it ends.
+//
+// Three rules keep the queue fair. Callers take turns, so that one caller's backlog does not delay the others. A quarter of the slots is
+// kept for small runs, which therefore never wait for large ones. Scheduled runs start only while no other run waits.
+package runqueue
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Class says which slots a run may use.
+type Class string
+
+// The classes of runs.
+const (
+	Large     Class = "large"
+	Small     Class = "small"
+	Scheduled Class = "scheduled"
+)
+
+// SmallRun is the most resource operations that a Small run has.
+const SmallRun = 5
+
+// Entry is a run that has slots or waits for them.
+type Entry struct {
+	RunID string `json:"runId"`
+	// Caller groups the runs that share one turn.
+	Caller string `json:"caller"`
+	Class  Class  `json:"class"`
+	// Wants is how many slots the run can use. Slots is how many it has, which is 0 while it waits.
+	Wants int `json:"wants"`
+	Slots int `json:"slots,omitempty"`
+}
+
+// entries are in the order of their arrival.
+type entries []Entry
+
+func (list entries) index(runID string) int {
+	return slices.IndexFunc(list, func(e Entry) bool { return e.RunID == runID })
+}
+
+// waiting returns the indexes of the waiting runs, in the order in which they get slots.
+func (list entries) waiting() []int {
+	ahead := map[string]int{} // by caller
+	for _, e := range list {
+		if e.Slots > 0 {
+			ahead[e.Caller]++
+		}
+	}
+	var order []int
+	turn := make([]int, len(list))
+	for i, e := range list {
+		if e.Slots > 0 {
+			continue
+		}
+		order, turn[i] = append(order, i), ahead[e.Caller]
+		ahead[e.Caller]++
+		if e.Class == Scheduled {
+			turn[i] += len(list)
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(turn[a], turn[b]) })
+	return order
+}
+
+// place returns a waiting run's place, counted from 1. A small run is behind small runs only.
+func (list entries) place(at int) int {
+	place := 1
+	for _, i := range list.waiting() {
+		if i == at {
+			break
+		}
+		if list[at].Class != Small || list[i].Class == Small {
+			place++
+		}
+	}
+	return place
+}
+
+// leastShare is the fewest slots that a large run starts with, if the limit is high enough and the run can use them.
+const leastShare = 16
+
+// grant gives the free slots to waiting runs, and returns their IDs.
+func (list entries) grant(limit int) (granted []string) {
+	used := map[Class]int{}
+	for _, e := range list {
+		used[e.Class] += e.Slots
+	}
+	reserved := max(limit/4, 1)
+	least := min(max((limit-reserved)/3, 1), leastShare)
+	order, blocked := list.waiting(), false
+	for n, i := range order {
+		e := &list[i]
+		free := limit - used[Large] - used[Small] - used[Scheduled]
+		spare := min(free, max(reserved-used[Small], 0)) // the free slots that are kept for small runs
+		// The runs behind this one and those yet to arrive get a share too.
+		share := func(of int) int { return min(e.Wants, max(least, of/(len(order)-n+1))) }
+		switch {
+		case e.Class == Small && blocked:
+			e.Slots = min(share(spare), spare)
+		case e.Class == Small:
+			e.Slots = min(share(free), free)
+		case blocked, e.Class == Scheduled && used[Scheduled] >= max(limit/10, 1):
+		case share(free-spare) <= free-spare:
+			e.Slots = share(free - spare)
+		}
+		if e.Slots == 0 {
+			blocked = blocked || e.Class != Scheduled
+			continue
+		}
+		used[e.Class] += e.Slots
+		granted = append(granted, e.RunID)
+	}
+	return granted
+}

@@ -1,0 +1,122 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/stacklist"
+	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// The queries that need no command in a rule.
+const (
+	// CommandStateList lists the deployed stacks for which the caller has a rule.
+	CommandStateList runlog.Command = "state-list"
+	// CommandAudit searches the audit trail. Its records are run headers, which all callers may read.
+	CommandAudit runlog.Command = "audit"
+)
+
+var _ run.Queries = (*Desk)(nil)
+
+// Handles implements run.Queries.
+func (*Desk) Handles(command runlog.Command) bool {
+	return command == CommandApprove || command == CommandStateList || command == CommandAudit
+}
+
+// Answer implements run.Queries. The response is the task report of the query's run.
+func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (changed string, err error) {
+	a, sub, err := d.query(ctx, runID, command, ref)
+	if err != nil {
+		return "", err
+	}
+	var response any
+	switch command {
+	case CommandApprove:
+		response, err = a.review(ctx, sub)
+		if sub.Decision != nil && sub.Decision.Verdict != "" {
+			changed = sub.Run
+		}
+	case CommandStateList:
+		response, err = a.listStacks(ctx)
+	default:
+		response, err = audit.Search(ctx, d.Engine.Objects, *cmp.Or(sub.Search, &audit.Filter{}), d.Engine.Clock.Now())
+	}
+	if err != nil {
+		return "", err
+	}
+	body, err := format.Marshal(response)
+	if err != nil {
+		return "", fmt.Errorf("encoding the response of run %s: %w", runID, err)
+	}
+	return changed, d.Reports.Finished(ctx, run.Request{RunID: runID, From: ref.Key}, request.TaskReport{Body: body})
+}
+
+// query reads the policy and the submission of a run that is answered during its admission.
+func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (*admitting, Submission, error) {
+	p, ok := placeOf(ref.Key)
+	if !ok || p.who.Principal == "" {
+		return nil, Submission{}, refusal("the upload can't "+string(command)+" a run", "it is not under a caller's prefix", "")
+	}
+	policy, err := ReadPolicy(ctx, d.Engine.Objects)
+	if err != nil {
+		return nil, Submission{}, err
+	}
+	a := &admitting{desk: d, policy: policy, ref: ref, place: p, runID: runID, command: command}
+	sub, err := a.read(ctx)
+	return a, sub, asRefusal(err)
+}
+
+// requestOf returns the request of the run that a submission names, or the error unknown.
+func (d *Desk) requestOf(ctx context.Context, sub Submission, unknown error) (run.Request, error) {
+	if !run.ValidRunID(sub.Run) {
+		return run.Request{}, unknown
+	}
+	req, err := d.Engine.Request(ctx, sub.Run)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return req, unknown
+	}
+	return req, err
+}
+
+// Cancellation implements run.Admission.
+func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef) (target, by string, err error) {
+	a, sub, err := d.query(ctx, runID, runlog.CommandCancel, ref)
+	if err != nil {
+		return "", "", err
+	}
+	unknown := refusal("there is no run "+clip(sub.Run)+" that you may cancel", "the run does not exist, or your rules do not allow it", "`slipway runs list` shows the runs.")
+	of, err := d.requestOf(ctx, sub, unknown)
+	if err != nil {
+		return "", "", err
+	}
+	for _, s := range of.Stacks {
+		ask := Ask{Who: a.place.who, Command: runlog.CommandCancel, Of: of.Command, Stack: s.StackRef, Own: d.Account}
+		if _, no := a.policy.Decide(ask); no != nil {
+			return "", "", unknown
+		}
+	}
+	return sub.Run, a.caller(sub.Caller), nil
+}
+
+// listStacks describes the deployed stacks for which the caller has a rule. The entries have names and counts, and no values.
+func (a *admitting) listStacks(ctx context.Context) ([]stacklist.Entry, error) {
+	states := stackstate.New(a.desk.Engine.States, a.desk.Engine.Log)
+	all, err := states.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return stacklist.Describe(ctx, states, slices.DeleteFunc(all, func(at runlog.StateAddress) bool {
+		outermost := at.Named(state.OutermostStack(at.Name)).StackRef
+		return !a.policy.covers(Ask{Who: a.place.who, Stack: outermost, Own: a.desk.Account})
+	}))
+}

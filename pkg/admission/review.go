@@ -1,0 +1,102 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/internal/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// maxComment is how many bytes of a reviewer's comment are kept.
+const maxComment = 1000
+
+// review stores an approver's decision, if the submission has one. It returns the request for approval with only those stacks and plans
+// that this approver may review.
+func (a *admitting) review(ctx context.Context, sub Submission) (approval.Request, error) {
+	engine, decision := a.desk.Engine, *cmp.Or(sub.Decision, &approval.Decision{})
+	if !slices.Contains([]string{"", approval.Approve, approval.Reject}, decision.Verdict) {
+		return approval.Request{}, refusal("the submission can't be read", "its verdict is neither approve nor reject", "")
+	}
+	if len(decision.Comment) > maxComment {
+		return approval.Request{}, refusal("the comment is too long", fmt.Sprintf("the limit is %d bytes", maxComment), "Shorten it.")
+	}
+	notWaiting := refusal("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
+		"`slipway runs list` shows the runs that wait.")
+	req, err := a.desk.requestOf(ctx, sub, notWaiting)
+	if err != nil {
+		return approval.Request{}, err
+	}
+	h, err := engine.Log.Header(ctx, sub.Run)
+	if err != nil {
+		return approval.Request{}, fmt.Errorf("reading the header of run %s: %w", sub.Run, err)
+	}
+	var mine []runlog.StackRef
+	asked, err := approval.Update(ctx, engine.Objects, sub.Run, func(asked approval.Request) (_ []runlog.Review, err error) {
+		if mine, err = a.reviewable(req, asked); err != nil {
+			return nil, err
+		}
+		review := runlog.Review{
+			Approved: decision.Verdict == approval.Approve, Principal: a.place.who.Principal, Name: clip(sub.Caller),
+			At: engine.Clock.Now().UTC(), Comment: state.Printable(decision.Comment),
+			Stacks: slices.DeleteFunc(asked.Unreviewed(), func(s runlog.StackRef) bool { return !slices.Contains(mine, s) }),
+		}
+		repeated := func(r runlog.Review) bool { return r.Principal == review.Principal && r.Approved == review.Approved }
+		switch {
+		case decision.Verdict != "" && slices.ContainsFunc(asked.Reviews, repeated):
+			return nil, nil
+		case h.Result != "" || !asked.Pending(review.At):
+			return nil, notWaiting
+		case len(review.Stacks) == 0:
+			return nil, refusal("the stacks that you may review have been approved", "run "+sub.Run+" waits for the approvers of its other stacks",
+				"`slipway runs show "+sub.Run+"` shows who has approved it.")
+		case decision.Verdict == "":
+			return nil, nil
+		}
+		return []runlog.Review{review}, nil
+	})
+	if errors.Is(err, approval.ErrAbsent) {
+		err = notWaiting
+	}
+	if err != nil {
+		return approval.Request{}, err
+	}
+	var plans []plan.StackView
+	for _, s := range mine {
+		plans = append(plans, planrisk.Family(asked.Plans, s)...)
+	}
+	asked.Plans, asked.Task.Seen = plans, nil
+	return asked, nil
+}
+
+// reviewable returns the stacks that the caller may review. The current policy decides, so that an approver who has been removed from it
+// can't approve the runs that were already waiting.
+func (a *admitting) reviewable(req run.Request, asked approval.Request) (mine []runlog.StackRef, err error) {
+	from, _ := placeOf(req.From) // without a place, no rule matches
+	me, why := a.place.who.Principal, "it needs no approval"
+	for _, s := range asked.Stacks {
+		rule, no := a.policy.ruleFor(Ask{Who: from.who, Command: req.Command, Stack: s, Options: req.Options, Role: req.RoleAsked, Own: a.desk.Account})
+		switch {
+		case no != nil || rule.Approval == nil:
+			why = "the admission policy has changed since the run was admitted, so the run has to be cancelled and started again"
+		case !matches(rule.Approval.By, me):
+			why = "the admission policy does not name " + me + " as an approver of stack " + s.Name
+		case rule.Approval.isRequester(me, from.who.Principal):
+			why = "you requested it, or another session of your role did"
+		default:
+			mine = append(mine, s)
+		}
+	}
+	// The report of a task can't be divided by stack.
+	if len(mine) == 0 || len(asked.Task.Body) > 0 && len(mine) < len(asked.Stacks) {
+		return nil, refusal("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
+	}
+	return mine, nil
+}

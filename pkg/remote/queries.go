@@ -1,0 +1,64 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
+	"github.com/slipway-cdk/slipway/internal/stacklist"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// queries submits runs that the control plane answers while it admits them.
+type queries struct{ plane *Plane }
+
+var _ plane.Queries = queries{}
+
+// Review implements plane.Queries.
+func (q queries) Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error) {
+	return ask[approval.Request](ctx, q.plane, admission.CommandApprove, func(s *admission.Submission) { s.Run, s.Caller, s.Decision = runID, caller, &d })
+}
+
+// Stacks implements plane.Queries.
+func (q queries) Stacks(ctx context.Context) ([]stacklist.Entry, error) {
+	return ask[[]stacklist.Entry](ctx, q.plane, admission.CommandStateList, func(*admission.Submission) {})
+}
+
+// Audit implements plane.Queries.
+func (q queries) Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error) {
+	return ask[[]runlog.Header](ctx, q.plane, admission.CommandAudit, func(s *admission.Submission) { s.Search = &f })
+}
+
+// ask submits a query, waits for its run, and decodes the response.
+func ask[R any](ctx context.Context, p *Plane, command runlog.Command, fill func(*admission.Submission)) (response R, err error) {
+	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), command)
+	s.Protocol = descriptor.Protocol
+	fill(&s)
+	if err := p.begin(ctx, s); err != nil {
+		return response, err
+	}
+	h, err := p.Wait(ctx, s.RunID)
+	switch {
+	case err != nil:
+		return response, err
+	case h.Diagnostics.HasErrors():
+		return response, h.Diagnostics
+	case h.Result != runlog.ResultSucceeded:
+		return response, diag.Diagnostics{{Severity: diag.Error, Summary: "run " + s.RunID + " was interrupted", Detail: h.Interruption(), Next: "Run the command again."}}
+	}
+	report, err := p.taskReport(ctx, s.RunID)
+	if err == nil {
+		err = format.Unmarshal(report.Body, &response)
+	}
+	if err != nil {
+		return response, fmt.Errorf("reading the response of run %s: %w", s.RunID, err)
+	}
+	return response, nil
+}

@@ -1,0 +1,87 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+)
+
+const (
+	// beginWithin is how long a control plane normally needs, at most, to admit an upload.
+	beginWithin = 3 * time.Minute
+	// throttledFor is how long the command line waits for a control plane that is throttled.
+	throttledFor = 3 * time.Hour
+	// maxPause is the longest pause between two requests to a throttled service.
+	maxPause = 30 * time.Second
+)
+
+// start starts an execution, and waits until done reports that its upload has been admitted. It returns late if that does not happen.
+func (p *Plane) start(ctx context.Context, machine Starter, name string, input []byte, late error, done func(context.Context) (bool, error)) error {
+	// Once the request is sent the run may exist, and a caller who is interrupted must learn its ID to cancel it.
+	steady := context.WithoutCancel(ctx)
+	if err := p.unthrottled(ctx, func() error { return machine.StartExecution(steady, name, input) }); err != nil {
+		return err
+	}
+	began, told := p.Clock.Now(), false
+	for {
+		if ok, err := done(steady); ok || err != nil && !awscall.Throttled(err) {
+			return err
+		}
+		waited := p.Clock.Now().Sub(began)
+		if waited < beginWithin {
+			if err := p.Clock.Sleep(steady, max(beginEvery, waited/20)); err != nil {
+				return err
+			}
+			continue
+		}
+		if runs, err := running(steady, machine, name, input); waited > throttledFor || !runs && !awscall.Throttled(err) {
+			if ok, _ := done(steady); ok {
+				return nil // the execution has ended since the last check
+			}
+			return late
+		}
+		if !told {
+			told = true
+			p.tell("The control plane is delayed, probably because Lambda throttles it. Execution " + name + " is waiting, and so is this command.")
+		}
+		if p.Clock.Sleep(ctx, maxPause) != nil {
+			return late
+		}
+	}
+}
+
+// unthrottled repeats a call while AWS throttles it.
+func (p *Plane) unthrottled(ctx context.Context, call func() error) error {
+	began := p.Clock.Now()
+	for pause := time.Second; ; pause = min(2*pause, maxPause) {
+		err := call()
+		if !awscall.Throttled(err) || p.Clock.Now().Sub(began) > throttledFor {
+			return err
+		}
+		if pause == time.Second {
+			p.tell("AWS throttles the requests to the control plane. This command is waiting.")
+		}
+		if p.Clock.Sleep(ctx, pause/2+rand.N(pause/2)) != nil {
+			return errors.Join(err, ctx.Err())
+		}
+	}
+}
+
+func (p *Plane) tell(message string) {
+	if p.notice != nil {
+		p.notice(message)
+	}
+}
+
+// Prober is a Starter that can tell whether an execution is still running.
+type Prober interface {
+	Running(ctx context.Context, name string, input []byte) (bool, error)
+}
+
+func running(ctx context.Context, machine Starter, name string, input []byte) (bool, error) {
+	if prober, ok := machine.(Prober); ok {
+		return prober.Running(ctx, name, input)
+	}
+	return false, nil
+}

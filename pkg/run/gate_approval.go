@@ -1,0 +1,153 @@
+package run
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/internal/planfile"
+	"github.com/slipway-cdk/slipway/internal/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func demandsApproval(req request.Request) bool {
+	return slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.Approval != nil })
+}
+
+// approvePlans requests the approval of a deployment's plans. Once they are approved, it checks that they are still the same. The runs of
+// the stacks are bound to the stored plans even if those need no approval, because other plans might.
+func (e gate) approvePlans(ctx context.Context, h *runlog.Header, req request.Request, plans []*planning.Stack) (*step.Step, error) {
+	now := planning.Shown(req, plans)
+	if changed, err := e.planner().CheckBases(ctx, req, now); err != nil {
+		return nil, err
+	} else if changed != nil {
+		return e.refuse(ctx, *h, changed)
+	}
+	first := now
+	if err := stored.PutOnce(ctx, e.Objects, stored.ViewsKey(h.RunID), &first); err != nil {
+		return nil, err
+	}
+	asked := e.newApproval(req, func(s request.Stack) bool {
+		risks := planrisk.Of(planrisk.Family(first.Views, s.StackRef))
+		a := s.Approval
+		return !a.Destructive && !a.Broadening || a.Destructive && risks.MayDestroy() || a.Broadening && risks.MayBroaden()
+	})
+	asked.Plans = first.Views
+	if why := (planfile.File{Plan: first.Views}).Holds(now.Views); why != nil {
+		return e.refuse(ctx, *h, stale(diag.From(why)))
+	}
+	if !maps.Equal(first.Bindings, now.Bindings) {
+		return e.refuse(ctx, *h, stale(diag.Errorf("the plan is stale", "the rollback journal or the result of a macro has changed")))
+	}
+	asked, err := approval.Create(ctx, e.Objects, h.RunID, asked)
+	if err != nil {
+		return nil, err
+	}
+	return e.awaitApproval(ctx, h, req, asked)
+}
+
+// approveTask is approvePlans for a task, whose plan is the report of a dry run. No rule can tell whether that is destructive, so every
+// rule with an approval demands it.
+func (e gate) approveTask(ctx context.Context, h *runlog.Header, req request.Request) (held *step.Step, seen map[string]string, err error) {
+	if req.OldClient { // it would wait without showing anything
+		held, err = e.refuse(ctx, *h, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the admission policy demands an approval for " + string(h.Command),
+			Detail: "this release of the command line can't wait for one", Next: "Use the release of Slipway that the control plane has.",
+		}})
+		return held, nil, err
+	}
+	asked, err := approval.Read(ctx, e.Objects, h.RunID)
+	if errors.Is(err, approval.ErrAbsent) {
+		asked = e.newApproval(req, func(request.Stack) bool { return true })
+		if asked.Task, held, err = e.preview(ctx, *h, "requested"); held != nil || err != nil {
+			return held, nil, err
+		}
+		asked, err = approval.Create(ctx, e.Objects, h.RunID, asked)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if held, err = e.awaitApproval(ctx, h, req, asked); held != nil || err != nil {
+		return held, nil, err
+	}
+	now, held, err := e.preview(ctx, *h, "approved")
+	if held == nil && err == nil && (!bytes.Equal(now.Body, asked.Task.Body) || !maps.Equal(now.Seen, asked.Task.Seen)) {
+		held, err = e.refuse(ctx, *h, stale(diag.Errorf("the plan is stale", "the state or a resource has changed since the approval was requested")))
+	}
+	return held, asked.Task.Seen, err
+}
+
+// preview takes a turn of a task's dry run. It returns a step if that needs another turn or has failed.
+func (e gate) preview(ctx context.Context, h runlog.Header, name string) (request.TaskReport, *step.Step, error) {
+	p, err := tasksOf(e.Engine).Preview(ctx, h, kinds.Of(h.Command), name)
+	if err == nil && p.Problems.HasErrors() {
+		p.Again, err = e.refuse(ctx, h, p.Problems)
+	}
+	return p.Report, p.Again, err
+}
+
+// newApproval returns a request for those stacks whose rule demands an approval and that need it.
+func (e gate) newApproval(req request.Request, needs func(request.Stack) bool) approval.Request {
+	var asked approval.Request
+	now := e.Clock.Now().UTC().Truncate(time.Second)
+	for _, s := range req.Stacks {
+		if s.Approval == nil || !needs(s) {
+			continue
+		}
+		asked.Stacks = append(asked.Stacks, s.StackRef)
+		if end := now.Add(time.Duration(s.Approval.Seconds) * time.Second); asked.Expires.IsZero() || end.Before(asked.Expires) {
+			asked.Expires = end
+		}
+	}
+	return asked
+}
+
+// awaitApproval copies the reviews into the header. It returns nil if the run is approved, and otherwise the step that waits or ends it.
+func (e gate) awaitApproval(ctx context.Context, h *runlog.Header, req request.Request, asked approval.Request) (*step.Step, error) {
+	if h.Audit != nil {
+		reviewed := *h.Audit
+		reviewed.Reviews = asked.Reviews
+		h.Audit = &reviewed
+	}
+	const again = "Nothing was changed. Run the command again to request another approval."
+	var names []string
+	for _, s := range asked.Unreviewed() {
+		names = append(names, s.Name)
+	}
+	expires, now := asked.Expires.Format(time.RFC3339), e.Clock.Now()
+	switch no := asked.Rejection(); {
+	case no != nil:
+		return e.refuse(ctx, *h, diag.Diagnostics{{Severity: diag.Error, Summary: "the run was rejected by " + no.Principal, Detail: no.Comment, Next: again}})
+	case len(names) == 0:
+		return nil, nil
+	case !asked.Pending(now):
+		return e.refuse(ctx, *h, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the request for approval has expired", Detail: "nobody approved " + strings.Join(names, ", ") + " by " + expires, Next: again,
+		}})
+	}
+	ev := events.OfRun(*h, 0, runlog.ApprovalRequested)
+	ev.Message = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
+		strings.Join(names, ", "), h.RunID, expires)
+	return e.wait(ctx, *h, req, runlog.Waiting{ApprovalUntil: asked.Expires}, ev, asked.Expires.Sub(now))
+}
+
+// stale gives the reasons why a plan is stale their next step.
+func stale(why diag.Diagnostics) diag.Diagnostics {
+	for i := range why {
+		why[i].Next = "Nothing was changed. Run the command again: a new plan needs a new approval."
+	}
+	return why
+}

@@ -1,0 +1,105 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/runqueue"
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func (e *Engine) runQueue() runqueue.Queue {
+	return runqueue.Queue{Objects: e.Objects, Clock: e.Clock, Name: names.Digest(e.Plane)[:16], Limit: max(e.Limit, 2), Granted: e.gate().wake}
+}
+
+// entryOf returns a deployment's entry in the queue, or nil if it has no operation.
+func entryOf(req request.Request, plans []*planning.Stack) *runqueue.Entry {
+	total, widest := 0, 0
+	for _, p := range plans {
+		n := p.Operations()
+		total, widest = total+n, max(widest, min(n, cmp.Or(req.Options.Concurrency, plan.MapWidth), plan.MapWidth))
+	}
+	if total+len(req.Assets) == 0 {
+		return nil
+	}
+	entry := &runqueue.Entry{
+		RunID: req.RunID, Class: runqueue.Large, Wants: max(widest*stacksAtOnce(req, plans, math.MaxInt), min(len(req.Assets), plan.MapWidth)),
+	}
+	if total <= runqueue.SmallRun {
+		entry.Class = runqueue.Small
+	}
+	if req.Audit != nil {
+		entry.Caller, _, _ = strings.Cut(req.Audit.Principal, ":") // the sessions of a role share one turn
+	}
+	return entry
+}
+
+// stacksAtOnce returns how many of a deployment's stacks can have operations at the same time.
+func stacksAtOnce(req request.Request, plans []*planning.Stack, slots int) int {
+	changing := 0
+	for _, p := range plans {
+		if !p.Idle() {
+			changing++
+		}
+	}
+	return max(min(changing, cmp.Or(req.Options.Stacks, request.StacksAtOnce), slots), 1)
+}
+
+// join puts a run into the queue. It returns the run's slots, or the step that waits for them. entry may be nil.
+func (e gate) join(ctx context.Context, h runlog.Header, req request.Request, entry *runqueue.Entry) (*step.Step, int, error) {
+	if e.Limit == 0 || entry == nil {
+		return nil, 0, nil
+	}
+	at, err := e.runQueue().Join(ctx, *entry)
+	switch {
+	case errors.Is(err, runqueue.ErrBusy):
+		return &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: 2}, 0, nil
+	case err != nil || at.Slots > 0:
+		return nil, at.Slots, err
+	}
+	held, err := e.awaitSlots(ctx, h, req, at.Place)
+	return held, 0, err
+}
+
+func (e gate) awaitSlots(ctx context.Context, h runlog.Header, req request.Request, place int) (*step.Step, error) {
+	ev := events.OfRun(h, 0, runlog.Queued)
+	ev.Message = fmt.Sprintf("the control plane is busy, and this run is number %d in its queue", place)
+	return e.wait(ctx, h, req, runlog.Waiting{Place: place}, ev, maxLook)
+}
+
+// leave frees the slots of a deployment that has ended. If that fails, the next sweep frees them.
+func (e gate) leave(ctx context.Context, h runlog.Header) {
+	mayHaveJoined := []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, tasks.Drift}
+	if e.Limit == 0 || !slices.Contains(mayHaveJoined, h.Command) {
+		return
+	}
+	if err := e.runQueue().Leave(ctx, h.RunID); err != nil {
+		e.logger().WarnContext(ctx, "the run could not leave the queue", "run", h.RunID, "error", err)
+	}
+}
+
+// prune removes the runs that have ended from the queue, and returns how many wait in it.
+func (e gate) prune(ctx context.Context) (int, error) {
+	if e.Limit == 0 {
+		return 0, nil
+	}
+	return e.runQueue().Prune(ctx, func(runID string) (bool, error) {
+		h, err := e.runs().Header(ctx, runID)
+		if errors.Is(err, runlog.ErrNotFound) {
+			return true, nil
+		}
+		return h.Status == runlog.StatusClosed, err
+	})
+}
