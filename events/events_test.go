@@ -29,6 +29,7 @@ var samples = map[string]struct {
 	"planner-open.json":      {func() any { return &run.PlannerInput{} }, statemachine.Run, "Open run"},
 	"planner-next.json":      {func() any { return &run.PlannerInput{} }, statemachine.Run, "Plan next wave"},
 	"planner-unstarted.json": {func() any { return &run.PlannerInput{} }, statemachine.Run, "Note why it did not start"},
+	"planner-park.json":      {func() any { return &run.PlannerInput{} }, statemachine.Run, "Wait for approval or a turn"},
 	"planner-close.json":     {func() any { return &run.PlannerInput{} }, statemachine.Run, "Close run"},
 	"provisioner.json":       {func() any { return &run.ProvisionInput{} }, statemachine.Run, "Provision resource"},
 	"publisher.json":         {func() any { return &run.PublishInput{} }, statemachine.Run, "Publish asset"},

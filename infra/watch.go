@@ -45,7 +45,33 @@ func newWatch(s settings, kept stores, fns functions, m machines, undelivered aw
 		})
 		made.AddPropertyOverride(jsii.String("AlarmActions"), when(s.hasAlarmTopic, []any{s.alarmTopic}))
 	}
+	newThrottlingAlarm(s, fns)
 	newDashboard(s, kept, fns, m, undelivered)
+}
+
+// newThrottlingAlarm reports that Lambda has throttled the planner or the trigger in each of three periods of five minutes.
+func newThrottlingAlarm(s settings, fns functions) {
+	throttles := func(id string, fn function) any {
+		return &awscloudwatch.CfnAlarm_MetricDataQueryProperty{Id: jsii.String(id), ReturnData: false, MetricStat: &awscloudwatch.CfnAlarm_MetricStatProperty{
+			Period: jsii.Number(300), Stat: jsii.String("Sum"),
+			Metric: &awscloudwatch.CfnAlarm_MetricProperty{
+				Namespace: jsii.String("AWS/Lambda"), MetricName: jsii.String("Throttles"),
+				Dimensions: []any{&awscloudwatch.CfnAlarm_DimensionProperty{Name: jsii.String("FunctionName"), Value: fn.Ref()}},
+			},
+		}}
+	}
+	made := awscloudwatch.NewCfnAlarm(s.stack, jsii.String("Throttled"), &awscloudwatch.CfnAlarmProps{
+		AlarmName: s.name("Throttled"),
+		AlarmDescription: jsii.String("Slipway: Lambda has throttled the planner or the trigger for 15 minutes, so runs and inbox uploads are delayed. " +
+			"Request more concurrency for the account."),
+		Metrics: []any{
+			throttles("planner", fns.planner), throttles("trigger", fns.trigger),
+			&awscloudwatch.CfnAlarm_MetricDataQueryProperty{Id: jsii.String("throttles"), Expression: jsii.String("SUM(METRICS())"), ReturnData: true},
+		},
+		EvaluationPeriods: jsii.Number(3), Threshold: jsii.Number(1),
+		ComparisonOperator: jsii.String("GreaterThanOrEqualToThreshold"), TreatMissingData: jsii.String("notBreaching"),
+	})
+	made.AddPropertyOverride(jsii.String("AlarmActions"), when(s.hasAlarmTopic, []any{s.alarmTopic}))
 }
 
 // newDashboard shows executions, invocations and what they take.
@@ -90,13 +116,17 @@ func newDashboard(s settings, kept stores, fns functions, m machines, undelivere
 	graph("Operations by status", "Sum", own(controlplane.OperationsMetric, controlplane.StatusDimension, "SUCCEEDED", "FAILED", "SKIPPED")...)
 	graph("Drifted resources", "Sum", []any{controlplane.MetricsNamespace, controlplane.DriftedMetric, controlplane.PlaneDimension, s.prefix})
 	graph("Interrupted runs recovered", "Sum", []any{controlplane.MetricsNamespace, controlplane.SettledMetric, controlplane.PlaneDimension, s.prefix})
+	graph("Queued runs", "Maximum", []any{controlplane.MetricsNamespace, controlplane.QueuedMetric, controlplane.PlaneDimension, s.prefix})
+	graph("Operations that an account's API throttled", "Sum", []any{controlplane.MetricsNamespace, controlplane.ThrottledMetric, controlplane.PlaneDimension, s.prefix})
 	graph("Executions started", "Sum", perMachine("ExecutionsStarted")...)
 	graph("Executions failed", "Sum", perMachine("ExecutionsFailed")...)
+	graph("Throttled state transitions", "Sum", perMachine("ExecutionThrottled")...)
 	graph("Invocations", "Sum", perFunction("Invocations")...)
 	graph("Failed invocations", "Sum", perFunction("Errors")...)
 	graph("Duration, 95 % of invocations (ms)", "p95", perFunction("Duration")...)
 	graph("Throttled invocations", "Sum", perFunction("Throttles")...)
 	graph("Run log: capacity units", "Sum", perTable("ConsumedReadCapacityUnits", "ConsumedWriteCapacityUnits")...)
+	graph("Run log: throttle events", "Sum", perTable("ReadThrottleEvents", "WriteThrottleEvents")...)
 	graph("Events that could not be delivered", "Maximum", []any{"AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", undelivered.AttrQueueName()})
 	awscloudwatch.NewCfnDashboard(s.stack, jsii.String("Dashboard"), &awscloudwatch.CfnDashboardProps{
 		DashboardName: s.prefix, DashboardBody: s.stack.ToJsonString(map[string]any{"widgets": widgets}, nil),

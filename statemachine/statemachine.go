@@ -4,6 +4,11 @@
 // A task whose role is not yet in effect fails with States.TaskFailed, and as a name to retry that stands for every error
 // but a timeout. Before it stands what another call cannot help, with no attempts: the engine's own refusals, and a function
 // that died or panicked, which the Lambda runtime for Go names by the type of the panic's value.
+//
+// The first retrier of a task is for throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
+// StartExecution as StepFunctions.AWSStepFunctionsException, like every error that the API does not list. The items of a wave give up
+// after three tries, because 200 of them would fill the history and keep the planner from renewing the lock. They report the
+// throttling to the planner, which repeats them in a later wave.
 package statemachine
 
 import _ "embed"

@@ -3,6 +3,8 @@ package asl
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
+	"strings"
 )
 
 // choice is one entry of a Choice state's Choices.
@@ -90,6 +92,13 @@ func comparisonFor(operator string, constant any) (match func(any) bool, known, 
 	case "StringEquals":
 		want, ok := constant.(string)
 		return func(v any) bool { s, is := v.(string); return is && s == want }, true, ok
+	case "StringMatches":
+		pattern, ok := constant.(string)
+		matches := wildcards(pattern)
+		return func(v any) bool { s, is := v.(string); return is && matches.MatchString(s) }, true, ok
+	case "IsString":
+		want, ok := constant.(bool)
+		return func(v any) bool { _, is := v.(string); return is == want }, true, ok
 	case "BooleanEquals":
 		want, ok := constant.(bool)
 		return func(v any) bool { b, is := v.(bool); return is && b == want }, true, ok
@@ -111,6 +120,12 @@ func comparisonFor(operator string, constant any) (match func(any) bool, known, 
 	}
 	want, ok := number(constant)
 	return func(v any) bool { n, is := number(v); return is && compare(n, want) }, true, ok
+}
+
+// wildcards compiles a pattern of StringMatches. An asterisk matches any text, and a backslash escapes an asterisk or itself.
+func wildcards(pattern string) *regexp.Regexp {
+	expression := strings.NewReplacer(`\\\\`, `\\`, `\\\*`, `\*`, `\*`, `.*`).Replace(regexp.QuoteMeta(pattern))
+	return regexp.MustCompile(`(?s)^` + expression + `$`)
 }
 
 func number(v any) (float64, bool) {

@@ -137,7 +137,7 @@ func TestWhatAnotherCallCannotHelpEndsTheRunAtOnce(t *testing.T) {
 		"a nil pointer":             func() error { return errors.New((*planner)(nil).name) },
 	} {
 		p := &planner{action: "open", fail: fail, until: time.Hour}
-		if x := runShipped(t, p, nil, `{"runId":"r-1"}`); x.Error != "Slipway.RunFailed" || p.counts()["open"] != 1 {
+		if x := runShipped(t, p, nil, `{"runId":"r-1"}`); !strings.Contains(x.Cause, `"errorType":"`+x.Error+`"`) || p.counts()["open"] != 1 {
 			t.Errorf("%s: %s after %d calls", what, summary(x), p.counts()["open"])
 		}
 	}

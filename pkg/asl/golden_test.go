@@ -100,12 +100,12 @@ func TestTheRunMachine(t *testing.T) {
 			"planner next":    {wave(1, bucket), "!Slipway.LockLost the lock is gone"},
 			"provisioner o-1": {"!errorString out of luck"},
 			"janitor settle":  {"!errorString once more", `{"runId":"r-1","settled":false,"seconds":30}`, `{"runId":"r-1","settled":true}`},
-		}, "FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.", []string{`settle:GENERATED SUCCEEDED {"runId":"r-1","settled":true}`}},
+		}, `FAILED Slipway.LockLost {"errorMessage":"the lock is gone","errorType":"Slipway.LockLost"}`, []string{`settle:GENERATED SUCCEEDED {"runId":"r-1","settled":true}`}},
 
 		{"a decision that is not known", `{"runId":"r-1"}`, map[string][]string{
 			"planner open":   {`{"kind":"DANCE","runId":"r-1"}`},
 			"janitor settle": {`{"settled":true}`},
-		}, "FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.", []string{`settle:GENERATED SUCCEEDED {"settled":true}`}},
+		}, "FAILED Slipway.UnknownStep The planner returned a step that this state machine does not know. Run slipway doctor to check the control plane's version.", []string{`settle:GENERATED SUCCEEDED {"settled":true}`}},
 
 		{"a deployment of assets and stacks", `{"runId":"r-1"}`, map[string][]string{
 			"planner open": {wave(1, `{"kind":"asset","op":"o-1","logicalId":"Code","type":"asset","action":"PUBLISH"}`),

@@ -205,7 +205,7 @@ func (l *loader) path(state, field, text string, contextAllowed bool) path {
 // (https://docs.aws.amazon.com/step-functions/latest/dg/input-output-contextobject.html).
 var contextMembers = []string{
 	"Execution.Id", "Execution.Name", "Execution.Input", "Execution.StartTime",
-	"State.Name", "State.EnteredTime",
+	"State.Name", "State.EnteredTime", "State.RetryCount",
 	"StateMachine.Id", "StateMachine.Name",
 	"Map.Item.Index", "Map.Item.Value",
 }

@@ -39,7 +39,8 @@ func (l *loader) state(name string, v any) *state {
 	case kindSucceed:
 		s.inputPath, s.outputPath = o.path("InputPath"), o.path("OutputPath")
 	case kindFail:
-		s.failError, s.failCause = o.text("Error"), o.text("Cause")
+		s.failError, s.errorPath = l.textOrPath(s, o, "Error")
+		s.failCause, s.causePath = l.textOrPath(s, o, "Cause")
 	case "":
 		return s
 	default:
@@ -48,6 +49,18 @@ func (l *loader) state(name string, v any) *state {
 	}
 	o.done()
 	return s
+}
+
+// textOrPath reads a field of a Fail state, which is given as text or as a path.
+func (l *loader) textOrPath(s *state, o *object, field string) (string, *path) {
+	text := o.text(field)
+	if !o.has(field + "Path") {
+		return text, nil
+	}
+	if o.has(field) {
+		l.refuse(s.name, "%s and %sPath exclude each other", field, field)
+	}
+	return "", new(l.path(s.name, field+"Path", o.text(field+"Path"), false))
 }
 
 // transition reads Next or End, exactly one of which must be there, and the paths that such states share.

@@ -66,8 +66,9 @@ type state struct {
 	result    any
 	hasResult bool
 
-	// Fail
+	// Fail: a path takes the place of its text.
 	failError, failCause string
+	errorPath, causePath *path
 }
 
 // resource is what a task calls.

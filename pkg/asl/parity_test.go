@@ -50,7 +50,7 @@ func TestAnExecutionEndsAsInStepFunctions(t *testing.T) {
 		{"items of the context object", thenLast(mapOver(`{"T":{"Type":"Succeed"}}`, `"InputPath":null,"ItemsPath":"$$.Execution.Input.list"`)), `{"list":[4,5]}`, nil, `SUCCEEDED [4,5]`},
 		{"a path of ItemSelector to nothing", thenLast(mapOver(failing, `"ItemSelector":{"n.$":"$$.Map.Item.Value.n"}`)), `[{"m":1}]`, nil,
 			inS + `The JSONPath '$$.Map.Item.Value.n' specified for the field 'n.$' could not be found in the input '{"Execution":{"Id":"arn:aws:states:eu-west-1:111122223333:execution:machine:x","Input":[{"m":1}],"Name":"x",` +
-				`"StartTime":"2026-03-01T12:00:00.000Z"},"Map":{"Item":{"Index":0,"Value":{"m":1}}},"State":{"EnteredTime":"2026-03-01T12:00:00.000Z","Name":"S"},"StateMachine":{"Id":"` + machineARN + `","Name":"machine"}}'`},
+				`"StartTime":"2026-03-01T12:00:00.000Z"},"Map":{"Item":{"Index":0,"Value":{"m":1}}},"State":{"EnteredTime":"2026-03-01T12:00:00.000Z","Name":"S","RetryCount":0},"StateMachine":{"Id":"` + machineARN + `","Name":"machine"}}'`},
 		{"a Choice without a match, in a Map that catches all", thenLast(mapOver(`{"T":{"Type":"Choice","Choices":[{"Variable":"$","NumericEquals":1,"Next":"U"}]},"U":{"Type":"Succeed"}}`, `"Catch":[{"ErrorEquals":["States.ALL"],"Next":"Last"}]`)), `[2]`, nil,
 			"FAILED States.Runtime An error occurred while executing the state 'T' (entered at the event id #5). Failed to transition out of the state. The state does not point to a next state."},
 		{"a Choice without a match", `{"StartAt":"S","States":{"S":{"Type":"Choice","Choices":[{"Variable":"$","NumericEquals":1,"Next":"T"}]},"T":{"Type":"Succeed"}}}`, `2`, nil,

@@ -86,3 +86,32 @@ func (v *visit) succeed() (doc, error) {
 	}
 	return v.output(data)
 }
+
+// fail runs a Fail state, and returns its failure.
+func (v *visit) fail() error {
+	name, err := v.textAt(v.state.errorPath, v.state.failError)
+	if err != nil {
+		return err
+	}
+	cause, err := v.textAt(v.state.causePath, v.state.failCause)
+	if err != nil {
+		return err
+	}
+	return &failure{name, cause, v.last}
+}
+
+// textAt reads an ErrorPath or a CausePath. Without a path it returns fixed.
+func (v *visit) textAt(p *path, fixed string) (string, error) {
+	if p == nil {
+		return fixed, nil
+	}
+	found, err := v.filter(p, v.raw.value)
+	if err != nil {
+		return "", err
+	}
+	text, ok := found.(string)
+	if !ok {
+		return "", v.runtime("The value at the path '%s' must be a string", p.text)
+	}
+	return text, nil
+}

@@ -26,6 +26,8 @@ type visit struct {
 	// timeout and token are those of a task's try; zero for none.
 	timeout time.Duration
 	token   string
+	// retries counts the state's retries so far.
+	retries int64
 }
 
 // enter runs the state and returns its output and the name of the next one, "" after an end.
@@ -58,7 +60,7 @@ func (v *visit) enter() (doc, string, error) {
 	case kindSucceed:
 		out, err = v.succeed()
 	default:
-		err = &failure{v.state.failError, v.state.failCause, v.last}
+		err = v.fail()
 	}
 	if err != nil {
 		return doc{}, "", v.aborted(err)
@@ -99,7 +101,7 @@ func (v *visit) context() any {
 	x := v.run.record
 	c := map[string]any{
 		"Execution":    map[string]any{"Id": x.ARN, "Name": x.Name, "Input": v.run.input.value, "StartTime": timestamp(x.StartedAt)},
-		"State":        map[string]any{"Name": v.state.name, "EnteredTime": timestamp(v.since)},
+		"State":        map[string]any{"Name": v.state.name, "EnteredTime": timestamp(v.since), "RetryCount": integer(v.retries)},
 		"StateMachine": map[string]any{"Id": x.Machine, "Name": v.run.arn.machine},
 	}
 	if v.token != "" {
@@ -220,6 +222,7 @@ func (v *visit) handled(work func() (doc, error)) (doc, string, error) {
 			if err := v.sleep(delay); err != nil {
 				return doc{}, "", err
 			}
+			v.retries++
 			continue
 		}
 		return v.catch(f)

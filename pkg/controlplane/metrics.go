@@ -24,6 +24,9 @@ const (
 	OperationsMetric  = "Operations"       // operations on resources and assets that have ended
 	SettledMetric     = "Settled"          // dead runs that were settled
 	DriftedMetric     = "DriftedResources" // those of one stack, at each scheduled look
+
+	ThrottledMetric = "ThrottledOperations" // attempts at operations that the API of a stack's account has throttled
+	QueuedMetric    = "QueuedRuns"          // runs that wait in the control plane's queue, at each sweep
 )
 
 // metrics writes metrics in CloudWatch's embedded format: a line of a function's log that CloudWatch reads numbers from
@@ -82,11 +85,13 @@ func measured(payload, answer []byte, now time.Time) []metric {
 		RunID  string `json:"runId"`
 	}
 	var told struct {
-		Kind    run.StepKind    `json:"kind"`
-		Result  runlog.Result   `json:"result"`
-		Status  runlog.OpStatus `json:"status"`
-		Settled bool            `json:"settled"`
-		Drifted *float64        `json:"drifted"`
+		Kind         run.StepKind    `json:"kind"`
+		Result       runlog.Result   `json:"result"`
+		Status       runlog.OpStatus `json:"status"`
+		Settled      bool            `json:"settled"`
+		Drifted      *float64        `json:"drifted"`
+		Queued       *float64        `json:"queued"`
+		APIThrottled bool            `json:"apiThrottled"`
 	}
 	if json.Unmarshal(payload, &asked) != nil || json.Unmarshal(answer, &told) != nil {
 		return nil
@@ -102,6 +107,12 @@ func measured(payload, answer []byte, now time.Time) []metric {
 	var out []metric
 	if told.Drifted != nil {
 		out = append(out, metric{name: DriftedMetric, unit: "Count", value: *told.Drifted})
+	}
+	if told.Queued != nil && asked.Action == run.ActionSweep {
+		out = append(out, metric{name: QueuedMetric, unit: "Count", value: *told.Queued})
+	}
+	if told.APIThrottled {
+		out = append(out, metric{name: ThrottledMetric, unit: "Count", value: 1})
 	}
 	switch {
 	case asked.Action == run.ActionClose || told.Kind == run.StepRefused || unchanged:

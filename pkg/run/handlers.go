@@ -6,16 +6,19 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The names under which a function's failure reaches the state machine. Its Retry rules repeat Unavailable
-// only; the others end the execution and leave the run to the settle machine.
+// The names under which a function's failure reaches the state machine. Its Retry rules repeat Unavailable for a minute and
+// Throttled for hours; the others end the execution and leave the run to the settle machine.
 const (
 	ErrorUnavailable = "Slipway.Unavailable" // a store or service failed: the same call may succeed later
+	ErrorThrottled   = "Slipway.Throttled"   // AWS has throttled a request of the function
 	ErrorFenced      = "Slipway.Fenced"      // somebody else is settling this run
 	ErrorLockLost    = "Slipway.LockLost"    // the stack's lock is no longer this run's
 	ErrorBadRequest  = "Slipway.BadRequest"  // the payload is not one of ours
@@ -45,6 +48,8 @@ func named(err error) error {
 		return &HandlerError{Name: ErrorFenced, Err: err}
 	case errors.Is(err, state.ErrLockLost):
 		return &HandlerError{Name: ErrorLockLost, Err: err}
+	case awscall.Throttled(err):
+		return &HandlerError{Name: ErrorThrottled, Err: err}
 	case format.IsRefused(err):
 		return &HandlerError{Name: ErrorUnreadable, Err: err}
 	}
@@ -83,7 +88,11 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 		case ActionNext:
 			return e.Next(ctx, in)
 		case ActionUnstarted:
-			return e.Unstarted(ctx, in)
+			status, err := e.Unstarted(ctx, in)
+			if err == nil && deployment.Throttled(in.Refusal.Error, in.Refusal.Cause) {
+				return ItemResult{Throttled: in.Op}, nil
+			}
+			return status, err
 		case ActionAwait:
 			return struct{}{}, bellOf(e).Await(ctx, in.RunID, in.Decision, in.Token)
 		case ActionPark:

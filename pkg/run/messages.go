@@ -24,6 +24,10 @@ type PlannerInput struct {
 	Upload  *UploadRef     `json:"upload,omitempty"`
 	// Decision is the number of the decision that is wanted (next).
 	Decision int `json:"decision,omitempty"`
+	// Last is the output of the state before, and Retries says how often the state machine has repeated this request (next).
+	// The state machine of release 0.2.0 sends neither.
+	Last    *LastStep `json:"last,omitempty"`
+	Retries int       `json:"retries,omitempty"`
 	// Execution is the name of the execution that asks.
 	Execution string `json:"execution,omitempty"`
 	// Op, Epoch and Refusal are the stack's operation whose execution could not be started (unstarted).
@@ -32,6 +36,17 @@ type PlannerInput struct {
 	Refusal *Refusal `json:"refusal,omitempty"`
 	// Token is that of the task that waits for stacks, before Decision (await), or for an approval or the queue (park).
 	Token string `json:"token,omitempty"`
+}
+
+// LastStep is the planner's last step after the state machine has executed it. The results of a wave have replaced its items.
+type LastStep struct {
+	Items []ItemResult `json:"items,omitempty"`
+}
+
+// ItemResult is the result of one item of a wave.
+type ItemResult struct {
+	// Throttled is the item's operation if the state machine has given up on it because of throttling.
+	Throttled string `json:"throttled,omitempty"`
 }
 
 // Refusal is an error as Step Functions hands it to whoever has caught it
@@ -72,6 +87,8 @@ type PublishInput struct {
 type OperationStatus struct {
 	Op     string `json:"op"`
 	Status string `json:"status"`
+	// APIThrottled is true if the API of the stack's account has throttled the operation's last request.
+	APIThrottled bool `json:"apiThrottled,omitempty"`
 }
 
 // SettleInput is the payload of the janitor function. A sweep is about no run in particular.

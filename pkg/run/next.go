@@ -8,6 +8,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/paces"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
@@ -34,6 +36,9 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 			soon = files.AheadOfMore
 		}
 		ctx = soon(ctx)
+		if e.Wake != nil {
+			ctx = ahead.Read(ctx, e.Objects, paces.Key(h.Stack.Account))
+		}
 	}
 	var made turn.Decision
 	switch err := stored.Get(ctx, e.Objects, stored.DecisionKey(in.RunID, in.Decision), &made); {
@@ -57,11 +62,30 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 	if err := t.Load(ctx); err != nil {
 		return step.Step{}, err
 	}
+	t.Throttled = in.Last.throttled()
+	t.Decision.History += historyOfRetries(t, in.Retries)
 	answer, err := e.work(h).next(ctx, t)
 	if err != nil {
 		return step.Step{}, err
 	}
+	if answer.Kind == step.Wave {
+		answer.Seconds = t.BackOff(ctx)
+	}
 	return e.header().commit(ctx, t, answer)
+}
+
+// throttled returns the operations that the state machine has given up on because of throttling.
+func (l *LastStep) throttled() map[string]bool {
+	if l == nil {
+		return nil
+	}
+	ops := map[string]bool{}
+	for _, it := range l.Items {
+		if it.Throttled != "" {
+			ops[it.Throttled] = true
+		}
+	}
+	return ops
 }
 
 // remember repeats a decision that stands, and finishes what the process that made it may have left undone.
@@ -124,11 +148,29 @@ func (e headers) commit(ctx context.Context, t *turn.Turn, answer step.Step) (st
 // it, and for every item its iteration, choice and task with a retry.
 func historyOf(s step.Step) int {
 	n := 12
-	if len(s.Stacks) > 0 {
-		n += 6 // the wait is a task
+	if len(s.Stacks) > 0 || s.Kind == step.Wave && s.Seconds > 0 {
+		n += 6 // the wait is a task, or comes before a wave
 	}
 	if s.Kind == step.Wave {
 		n += 6 + 14*len(s.Items)
 	}
 	return n
+}
+
+// historyOfRetries estimates the history events that retries have added since the last decision: those of the planner's own task,
+// and those of the throttled items of the last wave.
+func historyOfRetries(t *turn.Turn, retries int) int {
+	// A try is scheduled, started and failed. A function is tried three times, and the start of a stack seven times and then reported.
+	const perTry, ofFunction, ofStack = 3, 3, 10
+	tries := max(retries, 0)
+	for _, it := range t.Last.Step.Items {
+		switch {
+		case !t.Throttled[it.Op]:
+		case it.Kind == string(plan.KindStack):
+			tries += ofStack
+		default:
+			tries += ofFunction
+		}
+	}
+	return tries * perTry
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -21,7 +22,8 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	return OperationStatus{Op: op.OpID, Status: string(op.Status)}, nil
+	throttled := op.Doubts > 0 && op.Doubt == provider.KindThrottled || op.Error != nil && op.Error.Kind == provider.KindThrottled
+	return OperationStatus{Op: op.OpID, Status: string(op.Status), APIThrottled: throttled}, nil
 }
 
 // Publish publishes one asset.

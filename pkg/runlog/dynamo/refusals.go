@@ -3,12 +3,16 @@ package dynamo
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/smithy-go"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
 )
 
 // A call is repeated at most attempts times, over about seven seconds. Forty provisioners check one header in
@@ -33,12 +37,23 @@ func (s *Store) repeat(ctx context.Context, f func() error) error {
 	for n := 0; ; n++ {
 		err := f()
 		if err == nil || n == attempts-1 || !passing(err) {
-			return err
+			return marked(err)
 		}
 		if sleepErr := s.pause(ctx, n); sleepErr != nil {
-			return errors.Join(err, sleepErr)
+			return errors.Join(marked(err), sleepErr)
 		}
 	}
+}
+
+// marked adds awscall.ErrThrottled to the error of a transaction that DynamoDB has cancelled because of throttling.
+func marked(err error) error {
+	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
+	if ok && passing(err) && slices.ContainsFunc(cancelled.CancellationReasons, func(r types.CancellationReason) bool {
+		return aws.ToString(r.Code) == reasonCapacity || aws.ToString(r.Code) == reasonThrottled
+	}) {
+		return fmt.Errorf("%w: %w", awscall.ErrThrottled, err)
+	}
+	return err
 }
 
 // pause waits before repetition n: longer each time, and somewhere between half of that and all of it, so

@@ -67,6 +67,13 @@ func refusalOf(why *runlog.OpError) *knownRefusal {
 	return nil
 }
 
+// Throttled reports whether Step Functions has refused to start an execution only because of a quota. Such starts are not counted
+// for two hours (turn.Turn.Strike).
+func Throttled(name, cause string) bool {
+	name, _, _ = strings.Cut(RefusalText(name, cause), ":")
+	return strings.Contains(name, "Throttling") || strings.Contains(name, "ExecutionLimitExceeded")
+}
+
 // startsOf is how often an execution is asked for at most that has been refused for this reason, if any is known.
 func startsOf(why *runlog.OpError) int {
 	if known := refusalOf(why); known != nil {

@@ -1,34 +1,64 @@
 package stackrun
 
 import (
+	"context"
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/pace"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/paces"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// pace holds back what would meet a service that has asked to slow down. What it learns from the results of the last
-// wave, and what it lets through, becomes part of the decision: a repeat decides the same.
-func (s *Turn) pace(next plan.Wave) plan.Wave {
-	paced, left := next.Paced(s.learn(),
+// longestHold is the longest wait, in seconds, of a run whose tokens other runs keep taking.
+const longestHold = 15
+
+// pace holds back what would meet a service that has asked to slow down, and what the request's width has no room for. cut says that
+// the width has left something out. On a control plane all runs of an account share the paces. Otherwise they are part of the decision.
+func (s *Turn) pace(ctx context.Context, due plan.Wave) (next plan.Wave, cut bool) {
+	var left []string
+	now := s.Now()
+	decide := func(before map[string]plan.Pace) map[string]plan.Pace {
+		learned := s.learn(before)
+		next, s.Decision.Paces = s.paced(due, learned, now)
+		if next, left = s.narrow(next); len(left) > 0 {
+			// What was left out uses no tokens.
+			next, s.Decision.Paces = s.paced(next, learned, now)
+		}
+		return s.Decision.Paces
+	}
+	shared := paces.Shared{Objects: s.Objects, Account: s.Header.Stack.Account, Region: s.Header.Stack.Region}
+	if !s.Tokens || !shared.Use(ctx, now, decide) {
+		decide(s.Last.Paces)
+	}
+	s.Decision.Round.Unfinished = s.unfinishedRound(due, left)
+	if s.Tokens && len(due.Start)+len(due.Poll) > 0 && len(next.Start)+len(next.Poll) == 0 {
+		// Many runs may wait for the same token, and each look is an invocation of the planner.
+		s.Decision.Held = s.Last.Held + 1
+		next.Wait = max(next.Wait, clock.Wall(s.Clock)(time.Duration(min(s.Decision.Held, longestHold))*time.Second))
+	}
+	return next, len(left) > 0
+}
+
+// paced applies paces to a wave, and returns what is left of both.
+func (s *Turn) paced(next plan.Wave, by map[string]plan.Pace, now time.Time) (plan.Wave, map[string]plan.Pace) {
+	return next.Paced(by,
 		func(id string) string { return pace.Service(s.byID[id].Type) },
 		func(id string) bool {
 			op, known := s.Ops[id]
 			return !known || retry.Due(op) || op.Status == runlog.OpIntent && op.Doubts > 0
 		},
-		s.Now())
-	s.Decision.Paces = left
-	return paced
+		now)
 }
 
-// learn adjusts the paces of the last decision to what has ended since.
-func (s *Turn) learn() map[string]plan.Pace {
+// learn adjusts paces to what has ended since the last decision.
+func (s *Turn) learn(before map[string]plan.Pace) map[string]plan.Pace {
 	throttled, taken := map[string]int{}, map[string]int{}
 	known := map[string]bool{}
 	for _, key := range slices.Concat(s.Last.Folded, s.Last.Pending) {
@@ -57,9 +87,9 @@ func (s *Turn) learn() map[string]plan.Pace {
 	}
 	out := map[string]plan.Pace{}
 	for _, service := range names.Sorted(throttled) {
-		out[service] = s.Last.Paces[service]
+		out[service] = before[service]
 	}
-	for service, p := range s.Last.Paces {
+	for service, p := range before {
 		out[service] = p
 	}
 	for service, p := range out {

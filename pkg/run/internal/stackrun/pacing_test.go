@@ -47,7 +47,7 @@ func TestWhichResultsSlowAServiceDown(t *testing.T) {
 		{"it has taken it", op(func(o *runlog.Op) { o.Status, o.Doubts = runlog.OpSucceeded, 0 }), false},
 		{"an asset", op(func(o *runlog.Op) { o.Kind = string(plan.KindAsset) }), false},
 	} {
-		paces := turnAt(5, map[string]runlog.Op{"A": c.op}).learn()
+		paces := turnAt(5, map[string]runlog.Op{"A": c.op}).learn(nil)
 		if p, slowed := paces["SNS"]; p.Limited() != c.slows || slowed != c.slows || len(paces) > 1 {
 			t.Errorf("%s: %+v", c.name, paces)
 		}
@@ -55,7 +55,7 @@ func TestWhichResultsSlowAServiceDown(t *testing.T) {
 	folded := turnAt(5, map[string]runlog.Op{"A": op(func(o *runlog.Op) {
 		o.Status, o.Doubts, o.Error = runlog.OpFailed, 0, &runlog.OpError{Kind: provider.KindThrottled}
 	})})
-	if folded.Last.Folded = []string{"A#1"}; len(folded.learn()) != 0 {
+	if folded.Last.Folded = []string{"A#1"}; len(folded.learn(nil)) != 0 {
 		t.Error("a refusal slows its service down twice")
 	}
 }
@@ -67,7 +67,7 @@ func TestACallThatIsMadeAgainWaitsForItsServiceAndAPollDoesNot(t *testing.T) {
 	}{{runlog.Op{Status: runlog.OpIntent, Doubts: 1}, 0}, {runlog.Op{Status: runlog.OpIntent}, 1}, {runlog.Op{Status: runlog.OpRunning, Doubts: 1}, 1}} {
 		s := turnAt(5, map[string]runlog.Op{"A": c.op, "C": {OpID: "A", Kind: string(plan.KindResource), Status: runlog.OpSucceeded}})
 		s.Last.Paces = map[string]plan.Pace{"SNS": {PerSecond: 1, At: failedAt}}
-		if got := s.pace(plan.Wave{Poll: []string{"A"}}); len(got.Poll) != c.goes || s.Decision.Paces["SNS"].PerSecond != 2 {
+		if got, _ := s.pace(t.Context(), plan.Wave{Poll: []string{"A"}}); len(got.Poll) != c.goes || s.Decision.Paces["SNS"].PerSecond != 2 {
 			t.Errorf("%+v: %+v at %+v", c.op, got, s.Decision.Paces)
 		}
 	}

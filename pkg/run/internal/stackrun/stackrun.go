@@ -106,10 +106,10 @@ func (s *Turn) Decide(ctx context.Context) (step.Step, error) {
 		}
 		return step.Step{Kind: step.Done}, nil
 	}
-	next = s.pace(next)
+	next, cut := s.pace(ctx, next)
 	switch {
 	case len(next.Start)+len(next.Poll)+len(again) > 0:
-		return s.dispatch(ctx, next, again)
+		return s.dispatch(ctx, next, again, cut)
 	case s.followed > 0:
 		return s.waitForNested(next.Wait), nil
 	}
@@ -163,8 +163,8 @@ func (s *Turn) settleReady(ctx context.Context) (plan.Wave, error) {
 	}
 }
 
-// dispatch writes the inputs of a wave and shows its items to the state machine.
-func (s *Turn) dispatch(ctx context.Context, next plan.Wave, again []step.Item) (step.Step, error) {
+// dispatch writes the inputs of a wave and shows its items to the state machine. cut says that more was due than it has room for.
+func (s *Turn) dispatch(ctx context.Context, next plan.Wave, again []step.Item, cut bool) (step.Step, error) {
 	inputs := make(map[string]wave.Operation, len(next.Start)+len(next.Poll))
 	var items []step.Item
 	add := func(id string, in wave.Operation, err error) error {
@@ -189,7 +189,7 @@ func (s *Turn) dispatch(ctx context.Context, next plan.Wave, again []step.Item) 
 	}
 	if s.Await != nil {
 		var may [][]string
-		if len(items)+len(again) <= plan.MapWidth { // else some of the wave itself has yet to begin
+		if !cut && len(items)+len(again) <= plan.MapWidth { // else some of the wave itself has yet to begin
 			may = plan.Awaited(s.Current(), s.OpStates(), next)
 		}
 		s.Await(may)
@@ -207,7 +207,7 @@ func (s *Turn) dispatch(ctx context.Context, next plan.Wave, again []step.Item) 
 	ev := events.OfRun(s.Header, s.Number, runlog.WaveStarted)
 	ev.Wave, ev.Total = s.Number, len(items)
 	s.Events.Write(ctx, ev)
-	slice := s.Slice(len(items), len(s.Unended())+len(next.Start)+next.Delayed, next.Waiting)
+	slice := s.SliceOf(next, len(items), cut)
 	return step.Step{Kind: step.Wave, Wave: s.Number, Slice: int(slice.Seconds()), Items: items}, nil
 }
 

@@ -53,6 +53,12 @@ type Decision struct {
 	Cancelled *Cancellation `json:"cancelled,omitempty"`
 	// Strikes counts, by operation, the waves that left no trace of it.
 	Strikes map[string]int `json:"strikes,omitempty"`
+	// ThrottledWaves counts the waves in a row of which every item was throttled.
+	ThrottledWaves int `json:"throttledWaves,omitempty"`
+	// Round is the current round of polls, on a control plane.
+	Round Round `json:"round,omitzero"`
+	// Held counts the decisions in a row at which the paces have held back everything, on a control plane.
+	Held int `json:"held,omitempty"`
 	// Paces holds back the services that have asked to slow down, by their name in resource types.
 	Paces map[string]plan.Pace `json:"paces,omitempty"`
 }

@@ -14,9 +14,20 @@ import (
 const MaxStrikes = 5
 
 // Strike counts the operations of the last wave whose function has not come to its end: it could not be invoked,
-// or died on the way. One that does so time after time is given up: it would keep the run going for ever.
+// or died on the way. One that does so time after time is given up: it would keep the run going for ever. An operation
+// that was throttled, or was not in the wave, keeps the count that it had.
 func (t *Turn) Strike(ctx context.Context, byID map[string]plan.Operation) error {
+	for id, n := range t.Last.Strikes {
+		if op := t.Ops[id]; op.ChildRun == "" && !op.Status.Ended() {
+			t.Decision.Strikes[id] = n
+		}
+	}
 	for _, item := range t.Last.Step.Items {
+		t.forgiveStart(item)
+		if t.Throttled[item.Op] {
+			continue
+		}
+		delete(t.Decision.Strikes, item.Op)
 		op, known := t.Ops[item.Op]
 		planned, ok := byID[item.Op]
 		if !ok || item.Kind == string(plan.KindStack) || known && !t.struck(op) {

@@ -54,6 +54,8 @@ type Turn struct {
 	Awaited [][]string
 	// Tokens: who waits for stacks does so under a task token.
 	Tokens bool
+	// Throttled are the operations of the last wave that the state machine has given up on because of throttling.
+	Throttled map[string]bool
 
 	// Memory, when set, is where the decision before may be remembered.
 	Memory *Memory
@@ -88,7 +90,7 @@ func (t *Turn) Load(ctx context.Context) error {
 	}
 	t.Decision = Decision{
 		Decision: t.Number, Phase: t.Last.Phase, Waves: t.Last.Waves, History: t.Last.History,
-		Folded: t.Last.Folded, Pending: t.Last.Pending, Strikes: map[string]int{},
+		Folded: t.Last.Folded, Pending: t.Last.Pending, Strikes: map[string]int{}, Round: t.nextRound(),
 	}
 	return nil
 }
@@ -168,7 +170,14 @@ func (t *Turn) stateOf(op runlog.Op) plan.OpState {
 		}
 		return s
 	}
-	patient := t.Await != nil && op.Status == runlog.OpRunning && op.Handle != nil && op.Doubts == 0
+	if stabilizing(op) && t.inRounds() {
+		s := plan.OpState{Status: plan.StatusRunning, NotBefore: op.NotBefore}
+		if t.Decision.Round.At.After(s.NotBefore) {
+			s.NotBefore = t.Decision.Round.At
+		}
+		return s
+	}
+	patient := t.Await != nil && stabilizing(op) && op.Doubts == 0
 	return plan.OpState{Status: plan.StatusRunning, NotBefore: op.NotBefore, Patient: patient}
 }
 

@@ -80,9 +80,5 @@ func (t *Turn) Slice(items, inFlight, waiting int) time.Duration {
 	if waiting == 0 || items == 1 && inFlight <= 1 {
 		return most
 	}
-	last := t.Header.StartedAt
-	if t.ended.After(last) {
-		last = t.ended
-	}
-	return min(max(clock.Played(t.Clock, t.Clock.Now().Sub(last))/20, shortSlice), most)
+	return min(max(t.idle()/20, shortSlice), most)
 }

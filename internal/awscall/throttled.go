@@ -1,0 +1,29 @@
+package awscall
+
+import (
+	"errors"
+	"net/http"
+
+	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
+	"github.com/aws/smithy-go"
+)
+
+// ErrThrottled marks throttling that a response's error code does not show, as in a cancelled DynamoDB transaction.
+var ErrThrottled = errors.New("the request was throttled")
+
+// Throttled reports whether a request failed because AWS throttled it, or because the SDK's retry quota ran out. The same request
+// can succeed later.
+func Throttled(err error) bool {
+	if _, spent := errors.AsType[ratelimit.QuotaExceededError](err); spent || errors.Is(err, ErrThrottled) {
+		return true
+	}
+	switch Code(err) {
+	case "Throttling", "ThrottlingException", "ThrottledException", "RequestThrottled", "RequestThrottledException", "TooManyRequestsException",
+		"ProvisionedThroughputExceededException", "RequestLimitExceeded", "SlowDown", "KMS.ThrottlingException", "ExecutionLimitExceeded":
+		return true
+	}
+	// The response to a HEAD request has no body, so only its status says SlowDown.
+	var response interface{ HTTPStatusCode() int }
+	call, ok := errors.AsType[*smithy.OperationError](err)
+	return ok && call.ServiceID == "S3" && errors.As(err, &response) && response.HTTPStatusCode() == http.StatusServiceUnavailable
+}
