@@ -203,7 +203,7 @@ func TestRunsOfOneAccountShareAPace(t *testing.T) {
 		time.Sleep(6 * time.Minute)
 		second = nil
 		h.succeeded(h.execute(h.submit(order{stack: "Three", template: other})))
-		equal(h, 0, second[5].Sub(second[0]), "after the pace expired, the operations started within %s")
+		equal(h, time.Duration(0), second[5].Sub(second[0]), "after the pace expired, the operations started within %s")
 	})
 }
 
