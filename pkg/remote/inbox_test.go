@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
+	"github.com/slipway-cdk/slipway/internal/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -20,7 +21,11 @@ import (
 func inboxExecution(w *world, name, file string, body []byte) run.UploadExecution {
 	w.Helper()
 	key := "inbox/" + name + "/" + file
-	return run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: key, Version: w.bucket.Store(key, body)}}
+	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: key, Version: w.bucket.Store(key, body)}}
+	if err := inboxnotice.Write(w.ctx, w.plane.Engine.Objects, inboxnotice.Notice{Execution: x}); err != nil {
+		w.Fatal(err)
+	}
+	return x
 }
 
 func (w *world) startUpload(x run.UploadExecution) {
@@ -53,7 +58,7 @@ func TestAPlainArchiveInAnInboxIsDeployedOnceHoweverOftenItIsTold(t *testing.T) 
 	version := w.bucket.Store(key, zipped(t, files))
 	w.bucket.Store(key, []byte("a later version, with a notice of its own"))
 	tr := &trigger.Trigger{
-		Objects: w.bucket, Executions: stepFunctions{w}, Bucket: "uploads", Account: sandbox.DefaultAccount,
+		Objects: w.bucket, Executions: stepFunctions{w}, Notices: w.plane.Engine.Objects, Bucket: "uploads", Account: sandbox.DefaultAccount,
 		Machine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run", Clock: clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)), Logger: w.quiet(),
 	}
 	var e trigger.Event

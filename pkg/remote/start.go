@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math/rand/v2"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/awscall"
 )
 
 const (

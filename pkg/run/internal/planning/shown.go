@@ -78,6 +78,13 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	if was, ok := views.Bindings[key]; ok && req.PlanRun != "" && was != p.Binding {
 		return changedSince(req, s), nil
 	}
+	// The values that a stack reads can only be held to the approved plan if no earlier stack of the deployment may have changed them.
+	for _, v := range views.Views {
+		same := v.Stack == s.Name && v.Account == s.Account && v.Region == s.Region && v.Outline != nil && v.Undecided == ""
+		if same && s.Approval != nil && req.PlanRun != "" && len(s.DependsOn) == 0 && v.Outline.Basis.Outside != p.file.Facts.OutsideDigest() {
+			return notShown(req, s, "", "the plan of stack "+s.Name+" is stale", "an export, output or SSM parameter that it reads has another value"), nil
+		}
+	}
 	approved, listed := views.Deletions[key]
 	known := make(map[shown.Deletion]bool, len(approved))
 	for _, d := range approved {

@@ -1,0 +1,157 @@
+package admission
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// fieldsOf lists the JSON keys of a struct, and of the structs in it, as "Type.key".
+func fieldsOf(t reflect.Type, into map[string]bool) {
+	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+		t = t.Elem()
+	}
+	if t.Kind() != reflect.Struct || t == reflect.TypeFor[time.Time]() {
+		return
+	}
+	for field := range t.Fields() {
+		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if field.IsExported() && key != "-" {
+			into[t.String()+"."+cmp.Or(key, field.Name)] = true
+			fieldsOf(field.Type, into)
+		}
+	}
+}
+
+// accounted says, for each field that a caller can set and that is not a guarded option, why it gives no right beyond the caller's rule.
+var accounted = map[string]string{
+	"a rule must allow it": `admission.Submission: command of stacks region account role
+		admission.Stack: id name account region
+		admission.Options: stacks exclusively region role
+		tasks.HandoverInput: name`,
+	"it must name a stack of the request, and so of a rule": `tasks.MoveInput: stack
+		tasks.PullInput: stack
+		tasks.PushInput: stack
+		tasks.RemoveInput: stack
+		tasks.PruneInput: stack
+		tasks.Move: from to account region`,
+	"the rules of the run that it names decide": `admission.Submission: run decision
+		approval.Decision: verdict comment`,
+	"it is read from the caller's own prefix, or belongs to this one run": `admission.Submission: version runId assembly images sealed protocol
+		admission.Options: version`,
+	"it is only recorded, as something that the caller claims": `admission.Submission: caller commit
+		admission.Options: commit
+		admission.Stack: displayName`,
+	"it can only make the run do less, or refuse it": `admission.Submission: planRun
+		admission.Stack: dependsOn terminationProtection
+		request.Options: policies skipAssets assetsOnly noCfnFallback
+		request.Task: dryRun seen
+		plan.Policy: name cel
+		tasks.DriftInput: skipAbsent approved
+		tasks.RefactorInput: only`,
+	"the caller's template could do the same, and the plan shows it": `admission.Submission: parameters
+		admission.Options: parameters
+		request.Options: tags disableValidation relaxVpcRoutes`,
+	"it changes how or when an allowed change is made, and not which": `request.Options: concurrency stacks wait waitForLock cloudControl stateFormat buildImages`,
+	"it only applies to a plan, which changes nothing":                `request.Options: lenient recursive outline rehearse`,
+	"it is a detail of a command that a rule must name, within that rule's stacks and role": `request.Options: revertFailed orphans
+		tasks.ImportInput: resources byName tags
+		tasks.Selector: called identifier tags
+		tasks.HandoverInput: abort custom
+		tasks.OrphanInput: resources
+		tasks.RefactorInput: moves
+		tasks.MoveInput: from to
+		tasks.PushInput: record
+		tasks.RemoveInput: logicalIds
+		tasks.PruneInput: keep olderThan`,
+	"it selects among run headers, which all callers may read": `admission.Submission: search
+		audit.Filter: runId since until by approvedBy role commit assembly option stack except limit
+		runlog.StackRef: account region name`,
+	"its own fields are accounted for": `admission.Submission: options
+		admission.Options: options
+		request.Options: task
+		request.Task: input templates`,
+}
+
+// inputs has the input of each task, or nil if it takes none.
+var inputs = map[runlog.Command]any{
+	tasks.Drift: tasks.DriftInput{}, tasks.DriftAccept: tasks.DriftInput{}, tasks.DriftRevert: tasks.DriftInput{},
+	tasks.EventsPrune: tasks.PruneInput{}, tasks.History: tasks.PullInput{}, tasks.Scrub: nil,
+	tasks.StatePull: tasks.PullInput{}, tasks.StatePush: tasks.PushInput{}, tasks.StateRemove: tasks.RemoveInput{}, tasks.StateMove: tasks.MoveInput{},
+	tasks.Import: tasks.ImportInput{}, tasks.Orphan: tasks.OrphanInput{}, tasks.Refactor: tasks.RefactorInput{},
+	tasks.Migrate: tasks.HandoverInput{}, tasks.Export: tasks.HandoverInput{},
+}
+
+func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
+	fields := map[string]bool{}
+	fieldsOf(reflect.TypeFor[Submission](), fields)
+	fieldsOf(reflect.TypeFor[Options](), fields)
+	for _, command := range run.TaskCommands() {
+		input, listed := inputs[command]
+		if !listed {
+			t.Errorf("add the input of the command %s to inputs", command)
+		}
+		if input != nil {
+			fieldsOf(reflect.TypeOf(input), fields)
+		}
+	}
+	decided := slices.Collect(maps.Keys(guarded(run.Options{})))
+	for i := range decided {
+		decided[i] = "request.Options." + decided[i]
+	}
+	for _, lines := range accounted {
+		for line := range strings.Lines(lines) {
+			owner, keys, _ := strings.Cut(strings.TrimSpace(line), ":")
+			for key := range strings.FieldsSeq(keys) {
+				decided = append(decided, owner+"."+key)
+			}
+		}
+	}
+	for _, field := range decided {
+		if !fields[field] {
+			t.Errorf("%s does not exist, or is listed twice", field)
+		}
+		delete(fields, field)
+	}
+	for field := range fields {
+		t.Errorf("a caller can set %s: guard it in the admission policy, or say in accounted why it is harmless", field)
+	}
+}
+
+func TestEachGuardedOptionIsRefusedUnlessARuleNamesIt(t *testing.T) {
+	for option := range guarded(run.Options{}) {
+		value := cmp.Or(map[string]string{"recreateVia": `{"A": "sdk"}`, "stateAccount": `"111122223333"`}[option], "true")
+		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "web"}}
+		if err := strictly([]byte(`{"`+option+`": `+value+`}`), &ask.Options); err != nil {
+			t.Fatal(err)
+		}
+		p := Policy{Rules: []Rule{{Principals: []string{"*"}, Stacks: []string{"*"}}, {Principals: []string{"*"}, Stacks: []string{"*"}, Options: []string{option}}}}
+		if got, want := p.Explain(ask), []string{"it does not allow the option " + option, ""}; !slices.Equal(got, want) {
+			t.Errorf("the rules say %q, want %q", got, want)
+		}
+	}
+}
+
+func TestASourceIdentityFitsThePatternOfSTS(t *testing.T) {
+	long := "AROAEXAMPLEEXAMPLE123:" + strings.Repeat("x", 63)
+	seen := map[string]bool{}
+	for _, who := range []Who{{Principal: "AROAX:ann@example.com"}, {Principal: long + "a"}, {Principal: long + "b"}, {Inbox: "wëb ~"}, {Principal: "x"}} {
+		got := (&Role{SourceIdentity: true}).assumedBy(who).SourceIdentity
+		if !regexp.MustCompile(`^[\w+=,.@-]{2,64}$`).MatchString(got) || seen[got] {
+			t.Errorf("the source identity of %s is %q", who, got)
+		}
+		seen[got] = true
+	}
+	if !seen["AROAX.ann@example.com"] || (&Role{}).assumedBy(Who{Principal: "AIDA"}).SourceIdentity != "" {
+		t.Errorf("the source identities are %v, and a role without the setting must have none", seen)
+	}
+}
