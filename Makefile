@@ -171,6 +171,11 @@ test-packages: TARGETS = linux_$(shell $(GO) env GOARCH)
 test-packages: packages ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
 	SLIPWAY_TEST_PACKAGES=$(CURDIR)/dist/packages PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackage' pkg/emulators/run.sh ministack
 
+.PHONY: test-upgrade
+test-upgrade: ## install release 0.2.0 on an emulator, and upgrade it while a run is open
+	sh pkg/emulators/release.sh f579eef '$(CURDIR)/.cache/release'
+	SLIPWAY_TEST_RELEASE='$(CURDIR)/.cache/release' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAnUpgrade' pkg/emulators/run.sh ministack
+
 test-install: ## go install the last commit from a Git URL and from a clone, then deploy and bootstrap with each
 	SLIPWAY_TEST_INSTALL='$(CURDIR)' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAProgramFromGoInstall' pkg/emulators/run.sh ministack
 

@@ -43,6 +43,7 @@ jobs:
           - test-everyday SAMPLE=1
           - test-apps
           - test-install
+          - test-upgrade
           - test-kill
           - test-diff-oracle
           - demo
@@ -52,7 +53,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # test-install clones this repository
+          fetch-depth: 0 # test-install clones this repository, and test-upgrade builds a release
       - uses: ./.github/actions/setup
       - run: make ${{ matrix.suite }}
 

@@ -135,7 +135,7 @@ func (u *upgrade) notifyInbox(sequencer string) runlog.Header {
 	u.check(err)
 	cfg := fakeplane.Config(u.cloud)
 	started, err := (&trigger.Trigger{
-		Objects: stores.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Clock: u.clock, Logger: slog.New(slog.DiscardHandler),
+		Objects: stores.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Notices: u.plane.Engine.Objects, Clock: u.clock, Logger: slog.New(slog.DiscardHandler),
 		Bucket: fakeplane.UploadsBucket, Account: fakeaws.Account, Machine: fakeplane.RunMachine,
 	}).Handle(u.Context(), payload)
 	u.check(err)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/internal/releases"
 	"github.com/slipway-cdk/slipway/internal/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/releases/fakeplane"
@@ -45,6 +46,8 @@ type upgrade struct {
 	cloud   *fakeaws.Cloud
 	sandbox *sandbox.Sandbox
 	plane   *fakeplane.Plane
+	// who, if set, is the caller of a control plane whose descriptor has been upgraded too.
+	who string
 	// background counts the commands that stand in for detached processes.
 	background sync.WaitGroup
 }
@@ -144,7 +147,11 @@ func (u *upgrade) open(ctx context.Context, g globalFlags) (Plane, error) {
 		}
 		return direct.Open(ctx, direct.Options{Config: fakeplane.Config(u.cloud), Bucket: bucket, Dir: processDir(), Role: g.RoleARN, Carrier: u.carry})
 	default:
-		return remote.Open(ctx, fakeplane.Config(u.cloud), g.Plane)
+		p, err := remote.Open(ctx, fakeplane.Config(u.cloud), g.Plane)
+		if err == nil && u.who != "" {
+			p.Who, p.Protocol = u.who, descriptor.Protocol
+		}
+		return p, err
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	decision "github.com/slipway-cdk/slipway/internal/approval"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/rollouts/hosted"
 	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
@@ -16,6 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
@@ -194,4 +198,31 @@ func TestAnOrderGetsNothingByWhatItClaims(t *testing.T) {
 		"gl_run('builtin://slipway.deploy', {'environment': 'staging', 'service': 'web'}).get('failure'))"}}
 	s.must(s.begin(mallory))
 	s.stands("is for stack web-app", 0)
+}
+
+func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
+	s := newStaging(t, toStaging)
+	s.policy(`{"version":1,"rules":[{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["*"],"commands":["deploy","approve"],"approval":{"by":["*"]}}]}`)
+	s.must(s.begin(ann))
+	var next struct{ Kind, Execution, RunID string }
+	for next.Kind != "RUN" {
+		out, err := durable.Handle(s.ctx, toJSON(s, durable.Input{Action: "advance", Rollout: s.order.ID, Execution: s.carrier}), s.desk.Do)
+		s.must(errors.Join(err, format.Unmarshal(out, &next)))
+	}
+	step, err := s.plane.Engine.Open(s.ctx, run.PlannerInput{RunID: next.RunID, Execution: next.Execution})
+	if s.must(err); step.Kind != run.StepWait {
+		t.Fatalf("the run goes on with %s", step.Kind)
+	}
+	review := func(who string) error {
+		p := s.as(who)
+		p.Protocol = descriptor.Protocol
+		_, err := p.Capabilities().Queries.Review(s.ctx, next.RunID, "", decision.Decision{Verdict: decision.Approve})
+		return err
+	}
+	s.refused(review(ann), "you requested it")
+	s.must(review(boss))
+	s.must(s.world.StartExecution(s.ctx, next.Execution, []byte(`{"runId":"`+next.RunID+`"}`)))
+	if h := s.header(next.RunID); h.Result != runlog.ResultSucceeded || h.Audit.Rollout != s.order.ID || h.Audit.Principal != ann {
+		t.Errorf("the run has ended as %s, with the audit record %+v", h.Result, h.Audit)
+	}
 }

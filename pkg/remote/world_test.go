@@ -60,7 +60,8 @@ func newWorld(t *testing.T) *world {
 	desk := &admission.Desk{Engine: e, Bucket: w.bucket, Name: "uploads", Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion}
 	e.Admission = desk
 	e.Uploads = &admission.Publisher{Desk: desk, Bucket: asset.LocalBucket{Dir: filepath.Join(w.dir, "assets")}, TempDir: t.TempDir()}
-	e.Reports = &admission.Reports{API: w.bucket, Bucket: "uploads", Account: sandbox.DefaultAccount}
+	desk.Reports = &admission.Reports{API: w.bucket, Bucket: "uploads", Account: sandbox.DefaultAccount}
+	e.Reports, e.Queries = desk.Reports, desk
 	return w
 }
 

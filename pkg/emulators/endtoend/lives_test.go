@@ -4,6 +4,7 @@ package endtoend
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,9 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	install "github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -97,7 +101,8 @@ func live(t *testing.T, shared *world) {
 	}
 }
 
-// nestedAccessKey deploys and destroys a nested stack with a secret attribute, which the provisioner has to encrypt under its own role.
+// nestedAccessKey deploys and destroys a nested stack with a secret attribute, which the provisioner has to encrypt under its own role. The
+// deploy needs an approval, and the role's sessions carry a source identity.
 func (w *world) nestedAccessKey() {
 	w.Helper()
 	dir := assemblyDir(w.T, "Keys"+randomHex(3), `{"Resources":{"Inner":{"Type":"AWS::CloudFormation::Stack",
@@ -106,9 +111,29 @@ func (w *world) nestedAccessKey() {
 	if err := os.WriteFile(filepath.Join(dir, "inner.json"), []byte(inner), 0o600); err != nil {
 		w.Fatal(err)
 	}
-	for _, command := range []string{"deploy", "destroy"} {
-		if _, err := changes(w.T, w.prefix, runlog.ResultSucceeded, command, "--all", "--app", dir); err != nil {
-			w.Fatal(err)
-		}
+	w.setPolicy(`{"version":1,"rules":[{"principals":["*"],"stacks":["Keys*"],"approval":{"by":["*"]},
+		"roles":[{"arn":"arn:aws:iam::` + account + `:role/` + install.RoleName(w.prefix, region) + `","sourceIdentity":true}]}]}`)
+	asm, err := assembly.Read(dir)
+	if err != nil {
+		w.Fatal(err)
+	}
+	root := w.submit(asm, run.Submission{Command: runlog.CommandDeploy})
+	w.until("the run waits for approval", func(ctx context.Context) (bool, error) {
+		h, err := w.plane.Engine.Log.Header(ctx, root.RunID)
+		return h.Waiting != nil || h.Result != "", err
+	})
+	approver := userOf(w.T, w.prefix)
+	if shown := approver.must(w.T, "runs", "approve", root.RunID, "--yes"); !bytes.Contains(shown, []byte("AWS::IAM::AccessKey")) {
+		w.Errorf("the approver was shown:\n%s", shown)
+	}
+	if h := w.wait(root.RunID); h.Result != runlog.ResultSucceeded || len(h.Audit.Reviews) != 1 {
+		w.Fatalf("the approved run has ended as %s: %+v %v", h.Result, h.Failure, h.Diagnostics)
+	}
+	if listed := approver.must(w.T, "state", "list"); !bytes.Contains(listed, []byte("Keys")) || bytes.Contains(listed, []byte("SlipwayControlPlane")) {
+		w.Errorf("a caller whose rule is for Keys* is shown:\n%s", listed)
+	}
+	w.admit()
+	if _, err := changes(w.T, w.prefix, runlog.ResultSucceeded, "destroy", "--all", "--app", dir); err != nil {
+		w.Fatal(err)
 	}
 }

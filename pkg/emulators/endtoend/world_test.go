@@ -113,7 +113,12 @@ func newWorld(t *testing.T) *world {
 // admit puts the policy into the control plane.
 func (w *world) admit() {
 	w.Helper()
-	if _, err := w.plane.Engine.Objects.Put(w.Context(), admission.PolicyKey, policy(w.descriptor, w.prefix), objectstore.Condition{}); err != nil {
+	w.setPolicy(string(policy(w.descriptor, w.prefix)))
+}
+
+func (w *world) setPolicy(text string) {
+	w.Helper()
+	if _, err := w.plane.Engine.Objects.Put(w.Context(), admission.PolicyKey, []byte(text), objectstore.Condition{}); err != nil {
 		w.Fatal(err)
 	}
 }

@@ -1,0 +1,120 @@
+package command
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/releases"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+func (u *upgrade) refused(line, reason string) {
+	u.Helper()
+	if code, _, stderr := u.try(line); code != exitFailed || !strings.Contains(strings.Join(strings.Fields(stderr), " "), reason) {
+		u.Errorf("slipway %s exited with %d, and should have failed with %q:\n%s", line, code, reason, stderr)
+	}
+}
+
+// waitingRun returns the ID of the newest run, which must wait for approval.
+func (u *upgrade) waitingRun() string {
+	u.Helper()
+	time.Sleep(time.Minute) // The time is virtual.
+	var runs []views.RunEntry
+	u.check(json.Unmarshal([]byte(u.run("runs list --json --limit 1")), &runs))
+	if runs[0].Waiting == nil {
+		u.Fatalf("run %s does not wait: %+v", runs[0].RunID, runs[0])
+	}
+	return runs[0].RunID
+}
+
+// inBackground runs a command as a caller, and returns a function that waits for its exit code and standard error.
+func (u *upgrade) inBackground(who, line string) func() (int, string) {
+	other := &upgrade{T: u.T, mode: u.mode, clock: u.clock, cloud: u.cloud, who: who}
+	var code int
+	var stderr string
+	var running sync.WaitGroup
+	running.Go(func() { code, _, stderr = other.try(line) })
+	return func() (int, string) {
+		running.Wait()
+		return code, stderr
+	}
+}
+
+func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
+	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
+		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [
+			{"principals": ["AROADEV:*"], "stacks": ["guarded"], "commands": ["deploy", "state-rm"], "approval": {"by": ["AIDAOPS", "AROADEV:*"]}}]}`), objectstore.Condition{})
+		u.check(err)
+		app := u.TempDir()
+		u.check(os.WriteFile(filepath.Join(app, "t.json"), []byte(`{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "guarded"}}}}`), 0o600))
+		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(`{"version": "48.0.0", "artifacts": {
+			"guarded": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}}}}`), 0o600))
+		deploy := "deploy guarded --yes --app " + app
+
+		u.who = "AIDAOPS"
+		end := u.inBackground("AROADEV:ann", deploy)
+		id := u.waitingRun()
+		u.run("runs list --limit 1", "AROADEV:ann", "NEEDS APPROVAL", "guarded")
+		u.run("runs reject " + id + " --yes --comment not-today")
+		if code, stderr := end(); code != exitFailed || !strings.Contains(stderr, "slipway runs approve "+id) || !strings.Contains(stderr, "not-today") {
+			t.Errorf("the rejected deploy exited with %d:\n%s", code, stderr)
+		}
+
+		end = u.inBackground("AROADEV:ann", deploy)
+		id = u.waitingRun()
+		u.who = "AROADEV:bob"
+		u.refused("runs approve "+id+" --yes", "another session of your role")
+		u.who = "AIDAOPS"
+		u.refused("runs approve "+id, "can't prompt")
+		u.run("runs approve "+id+" --dry-run --json", `"status": "WAITING"`, `"logicalId": "Tracker"`)
+		u.run("runs approve "+id+" --yes", "requested by  AROADEV:ann", "Tracker")
+		if code, stderr := end(); code != exitDone {
+			t.Errorf("the approved deploy exited with %d:\n%s", code, stderr)
+		}
+		u.run("runs show "+id, "approved by   AIDAOPS")
+		if listed := u.run("runs list --approved-by aidaops", id); strings.Count(listed, "guarded") != 1 {
+			t.Errorf("the approver's runs are:\n%s", listed)
+		}
+		u.run("state list --json", "[]")
+		u.who = "AROADEV:bob"
+		u.run("state list", "guarded")
+
+		u.who = "AIDAOPS"
+		end = u.inBackground("AROADEV:ann", "state rm guarded Tracker --yes")
+		id = u.waitingRun()
+		u.run("runs approve "+id+" --yes", "Tracker")
+		if code, stderr := end(); code != exitDone || !strings.Contains(stderr, "needs an approval") {
+			t.Errorf("the approved state rm exited with %d:\n%s", code, stderr)
+		}
+	})
+}
+
+func TestTheAuditTrailOutlivesTheRuns(t *testing.T) {
+	k := newKept(t, keptApp)
+	var first []views.RunEntry
+	if err := json.Unmarshal([]byte(k.does("runs list --json", exitDone)), &first); err != nil {
+		t.Fatal(err)
+	}
+	for _, word := range []string{"second", "third"} {
+		k.write("App.json", strings.Replace(keptApp, "first", word, 1))
+		k.does("deploy --app @ --yes --no-rollback", exitDone)
+	}
+	k.attended(31, "y\n", "gc --runs --delete", "Deleted")
+	id := first[0].RunID
+	if listed := k.does("runs list", exitDone); strings.Contains(listed, id) {
+		t.Fatalf("the first run has not been deleted:\n%s", listed)
+	}
+	k.does("runs show "+id, exitDone, "requested by  "+caller(os.Getenv), first[0].Audit.Assembly)
+	k.does("runs list --since 1h --stack App --assembly "+first[0].Audit.Assembly[:8], exitDone, id)
+	if listed := k.does("runs list --with-option noRollback", exitDone); strings.Count(listed, "deploy") != 2 {
+		t.Errorf("the runs without rollback are:\n%s", listed)
+	}
+	k.does("runs list --since 1d --until 2d", exitFailed, "--since must be longer ago")
+}

@@ -1,0 +1,78 @@
+//go:build emulators
+
+package endtoend_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/emulators"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// releaseVariable names the directory in which release.sh has built release 0.2.0.
+const releaseVariable = "SLIPWAY_TEST_RELEASE"
+
+// One run is in the middle of its waves during the upgrade. The other waits for a lock until the upgrade is over, so that all of its waves
+// have the release's state machine and today's functions.
+func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
+	release := os.Getenv(releaseVariable)
+	if release == "" {
+		t.Skip("make test-upgrade builds the release that this test needs")
+	}
+	cfg, plane := emulators.Config(t), "u"+randomHex(4)
+	old := userOf(t, plane)
+	old.program = filepath.Join(release, "slipway")
+	arguments := append(installing(t, plane), "--yes")
+	old.must(t, append(slices.Clone(arguments), "--assembly", filepath.Join(release, "plane"))...)
+	look := func() *world {
+		d, err := controlplane.ReadDescriptor(t.Context(), ssm.NewFromConfig(cfg), plane)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return see(t, cfg, d, plane)
+	}
+	w := look()
+	if w.descriptor.Protocol != 0 {
+		t.Fatal("the release is not installed")
+	}
+
+	lock, err := w.plane.Engine.States.Acquire(t.Context(), "Locked", region, "somebody@else", "deploy")
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := func(stack string, length int) string {
+		var started views.StartedDocument
+		out := old.must(t, "deploy", "--all", "--yes", "--detach", "--json", "--wait-for-lock", "30m", "--app", chains(t, stack, 1, length).Dir)
+		if err := json.Unmarshal(out, &started); err != nil {
+			t.Fatal(err)
+		}
+		return started.Runs[0].RunID
+	}
+	open := []string{start("Locked", 3), start("Busy", 80)}
+	userOf(t, plane).must(t, arguments...)
+	for _, id := range open {
+		h, err := w.plane.Engine.Log.Header(t.Context(), id)
+		t.Logf("after the upgrade, run %s is %s at decision %d (%v)", id, h.Status, h.Decision, err)
+	}
+	if err := lock.Release(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	w = look()
+	for i, want := range []int{3, 80} {
+		if h := w.wait(open[i]); h.Result != runlog.ResultSucceeded || h.Counts.Created != want {
+			t.Errorf("run %s has ended as %s with %+v: %+v", h.RunID, h.Result, h.Counts, h.Failure)
+		}
+	}
+
+	// The release's command line works under the policy that the release has written.
+	old.must(t, "destroy", "--all", "--yes", "--app", chains(t, "Locked", 1, 3).Dir)
+	w.nestedAccessKey()
+}
