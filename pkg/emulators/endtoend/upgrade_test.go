@@ -1,6 +1,6 @@
 //go:build emulators
 
-package endtoend_test
+package endtoend
 
 import (
 	"encoding/json"
