@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -128,6 +129,14 @@ func (h *hosted) Running(_ context.Context, name string) (bool, error) {
 		return false, &smithy.GenericAPIError{Code: "ThrottlingException"}
 	}
 	return h.x.Carries(hostedExecutions + name), nil
+}
+
+// Check implements run.Roles.
+func (h *hosted) Check(context.Context, string) (*diag.Diagnostic, error) {
+	if h.throttles("STS") {
+		return nil, &smithy.GenericAPIError{Code: "Throttling"}
+	}
+	return nil, nil
 }
 
 // hostedStore refuses to start executions while one of the quotas of Step Functions is exceeded.

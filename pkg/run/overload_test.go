@@ -63,6 +63,21 @@ func TestLongThrottlingDelaysADeployAndDoesNotFailIt(t *testing.T) {
 	}
 }
 
+func TestThrottlingBySTSUsesNoAttemptOfAnOperation(t *testing.T) {
+	for _, from := range []string{`"action":"open"`, "provisioner "} {
+		onControlPlane(t, func(h *hosted) {
+			h.engine.Roles = h
+			h.throttleFrom("STS", longThrottling, from)
+			began := time.Now()
+			stack := h.execute(h.submit(order{template: one("A", topic(object{})), change: func(r *run.Request) {
+				r.Stacks[0].Role = &run.Role{ARN: "arn:aws:iam::" + account + ":role/deploy"}
+			}}))
+			h.succeeded(stack, calls("create A"))
+			equal(h, true, time.Since(began) >= longThrottling, "the deploy has waited for STS: %v")
+		})
+	}
+}
+
 func TestAThrottledWideWaveContinuesInSuccessorsBeforeItsHistoryIsFull(t *testing.T) {
 	onControlPlane(t, func(h *hosted) {
 		h.throttleFrom("provisioner", longThrottling, "provisioner ")

@@ -4,15 +4,17 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Provision carries out one operation of a wave, or goes on with it, for at most the wave's slice. Invoked
 // again it returns the recorded result, or recovers the unfinished call under the same token.
 func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationStatus, error) {
-	input, err := e.waves().Operation(ctx, in.RunID, in.Wave, in.Op)
+	input, err := e.itemInput(ctx, in.RunID, in.Wave, in.Op)
 	if err != nil {
 		return OperationStatus{}, err
 	}
@@ -28,7 +30,7 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 
 // Publish publishes one asset.
 func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus, error) {
-	input, err := e.waves().Operation(ctx, in.RunID, in.Wave, in.Op)
+	input, err := e.itemInput(ctx, in.RunID, in.Wave, in.Op)
 	if err != nil {
 		return OperationStatus{}, err
 	}
@@ -38,4 +40,17 @@ func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus,
 	}
 	op, err := e.worker().Publish(ctx, operation.Order{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch}, input, req)
 	return OperationStatus{Op: in.Op, Status: string(op.Status)}, err
+}
+
+// itemInput reads the input of a wave's item. On a control plane it also assumes the stack's role, whose session the provider then
+// reuses. So throttling by STS is waited out, and uses none of the operation's attempts. The operation reports any other error of the role.
+func (e *Engine) itemInput(ctx context.Context, runID string, n int, op string) (wave.Operation, error) {
+	input, err := e.waves().Operation(ctx, runID, n, op)
+	if err != nil || e.Wake == nil || e.Roles == nil || input.Role == nil {
+		return input, err
+	}
+	if _, err := e.Roles.Check(input.Acting(ctx, runID), input.Account); awscall.Throttled(err) {
+		return input, err
+	}
+	return input, nil
 }
