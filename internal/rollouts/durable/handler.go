@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/internal/rollouts/order"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -96,6 +97,8 @@ func Handle(ctx context.Context, payload []byte, do func(context.Context, Input)
 		return format.Marshal(out)
 	case named:
 		return nil, err
+	case awscall.Throttled(err):
+		return nil, &run.HandlerError{Name: run.ErrorThrottled, Err: err}
 	case format.IsRefused(err):
 		return nil, &run.HandlerError{Name: run.ErrorUnreadable, Err: err}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -78,7 +79,7 @@ func (s *Store) headers(ctx context.Context, keys []map[string]types.AttributeVa
 	want := &types.KeysAndAttributes{Keys: keys, ConsistentRead: aws.Bool(true)}
 	for n := 0; len(want.Keys) > 0; n++ {
 		if n == attempts {
-			return nil, fmt.Errorf("%d headers stay unanswered", len(want.Keys))
+			return nil, fmt.Errorf("%d headers were not returned: %w", len(want.Keys), awscall.ErrThrottled)
 		}
 		if n > 0 {
 			if err := s.pause(ctx, n-1); err != nil {

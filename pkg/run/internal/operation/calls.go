@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -40,7 +41,7 @@ func (w Worker) work(ctx context.Context, o Order, input wave.Operation, op runl
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
 		}
-		if errors.Is(err, secret.ErrVaultUnread) {
+		if errors.Is(err, secret.ErrVaultUnread) || awscall.Throttled(err) {
 			return op, err // as where any other store fails: what is in flight must not count as failed
 		}
 		return Failed(op, sealing.Unresolvable(err)), nil
