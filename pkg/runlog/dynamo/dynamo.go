@@ -5,6 +5,8 @@
 //	run#{run id}                     event#{id}  one event
 //	ops#{run id}                     op#{id}     one operation's record
 //	stack#{account}#{region}#{name}  head        the run that is on the stack now
+//	stack#runs#{name}                {time}#{id} a pointer to one run of the stacks with that name
+//	stack#runs                       since       the time of the first pointer
 //
 // Every item is a JSON document with the few members beside it that conditions and the index need. What must
 // hold together is written in one transaction; what must be decided on is read with strong consistency. The
@@ -18,6 +20,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -38,6 +41,9 @@ type Store struct {
 	Objects objectstore.Store
 	// Clock is what repeats wait on. Nil is real time.
 	Clock clock.Clock
+
+	// marked is true once this process knows that the table has the time of the first pointer.
+	marked atomic.Bool
 }
 
 // API is the part of the DynamoDB client that is used.
@@ -64,7 +70,12 @@ const fenceGrace = time.Second
 // CreateRun implements runlog.Store.
 func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	h.Version = 1
-	_, err := s.putHeader(ctx, h, "attribute_not_exists(pk)", nil)
+	var err error
+	if h.Stack.Name != "" {
+		err = s.createWithPointer(ctx, h)
+	} else {
+		_, err = s.putHeader(ctx, h, isNew, nil)
+	}
 	if _, refused := refusedBy(err); refused {
 		err = runlog.ErrExists
 	}
@@ -110,22 +121,10 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 // putHeader writes a header under a condition and returns the item that stood there. A write whose answer was
 // lost is refused when it is sent again; its mark tells that it is this very write that stands there.
 func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string, values map[string]types.AttributeValue) (map[string]types.AttributeValue, error) {
-	if h.RunID == "" {
-		return nil, errors.New("it has no run id")
-	}
-	mark := newMark()
-	item, overflow, err := s.document(ctx, h, runKey(h.RunID), headerSort, runObjects(h.RunID)+"header."+mark)
+	item, overflow, err := s.headerItem(ctx, h)
 	if err != nil {
 		return nil, err
 	}
-	item["version"], item["epoch"] = number(h.Version), number(int64(h.Epoch))
-	item["status"], item["mark"] = text(string(h.Status)), text(mark)
-	item["listing"], item["created"] = text(listingRun), text(createdSort(h))
-	if h.Status != runlog.StatusClosed {
-		item["unclosed"] = text(listingRun)
-	}
-	item["root"], item["account"] = text(h.Root), text(h.Stack.Account)
-	item["region"], item["stack"] = text(h.Stack.Region), text(h.Stack.Name)
 	in := &dynamodb.PutItemInput{
 		TableName: &s.Table, Item: item, ConditionExpression: &condition, ExpressionAttributeValues: values,
 		ReturnValues:                        types.ReturnValueAllOld,
@@ -139,7 +138,7 @@ func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string
 		out, err = s.Client.PutItem(ctx, in)
 		return err
 	})
-	if stands, refused := refusedBy(err); refused && textOf(stands, "mark") == mark {
+	if stands, refused := refusedBy(err); refused && textOf(stands, "mark") == textOf(item, "mark") {
 		return nil, nil
 	}
 	if err != nil {
@@ -147,6 +146,27 @@ func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string
 		return nil, err
 	}
 	return out.Attributes, nil
+}
+
+// headerItem returns the item of a header with a new mark. overflow is as for document.
+func (s *Store) headerItem(ctx context.Context, h runlog.Header) (item map[string]types.AttributeValue, overflow string, err error) {
+	if h.RunID == "" {
+		return nil, "", errors.New("it has no run id")
+	}
+	mark := newMark()
+	item, overflow, err = s.document(ctx, h, runKey(h.RunID), headerSort, runObjects(h.RunID)+"header."+mark)
+	if err != nil {
+		return nil, "", err
+	}
+	item["version"], item["epoch"] = number(h.Version), number(int64(h.Epoch))
+	item["status"], item["mark"] = text(string(h.Status)), text(mark)
+	item["listing"], item["created"] = text(listingRun), text(createdSort(h))
+	if h.Status != runlog.StatusClosed {
+		item["unclosed"] = text(listingRun)
+	}
+	item["root"], item["account"] = text(h.Root), text(h.Stack.Account)
+	item["region"], item["stack"] = text(h.Stack.Region), text(h.Stack.Name)
+	return item, overflow, nil
 }
 
 // header reads a header from its item.

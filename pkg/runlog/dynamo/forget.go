@@ -27,6 +27,10 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 
 // Forget implements runlog.Forgetter. What was too large for an item is among the run's objects, and goes with those.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
+	// The pointer goes first, because only a run that still has its header is forgotten again after a crash.
+	if err := s.deletePointer(ctx, h); err != nil {
+		return fmt.Errorf("deleting run %s: %w", h.RunID, err)
+	}
 	for _, in := range []*dynamodb.QueryInput{
 		between(opsKey(h.RunID), opSort, opSortEnd), between(runKey(h.RunID), eventSort, headerSort),
 	} {

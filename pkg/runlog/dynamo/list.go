@@ -2,8 +2,10 @@ package dynamo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
@@ -15,43 +17,13 @@ import (
 // maxGet is how many items one BatchGetItem takes.
 const maxGet = 100
 
+// maxPage is the highest limit of a query.
+const maxPage = 1000
+
 // ListRuns implements runlog.Store. The index says which runs there are, and may lag by a moment; the headers
 // are read from the table as they stand.
 func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
-	in := &dynamodb.QueryInput{
-		IndexName:                 aws.String(RunsIndex),
-		KeyConditionExpression:    aws.String("listing = :listing"),
-		ExpressionAttributeValues: map[string]types.AttributeValue{":listing": text(listingRun)},
-		ScanIndexForward:          aws.Bool(false),
-	}
-	if f.Open {
-		in.IndexName, in.KeyConditionExpression = aws.String(OpenIndex), aws.String("unclosed = :listing")
-	}
-	var where []string
-	for _, c := range []struct{ name, value string }{
-		{"root", f.Root}, {"account", f.Stack.Account}, {"region", f.Stack.Region}, {"stack", f.Stack.Name},
-	} {
-		if c.value == "" {
-			continue
-		}
-		if in.ExpressionAttributeNames == nil {
-			in.ExpressionAttributeNames = map[string]string{}
-		}
-		in.ExpressionAttributeNames["#"+c.name] = c.name
-		in.ExpressionAttributeValues[":"+c.name] = text(c.value)
-		where = append(where, "#"+c.name+" = :"+c.name)
-	}
-	switch {
-	case len(where) > 0:
-		in.FilterExpression = aws.String(strings.Join(where, " AND "))
-	case f.Limit > 0:
-		in.Limit = aws.Int32(int32(min(f.Limit, 1000)))
-	}
-	var keys []map[string]types.AttributeValue
-	err := s.query(ctx, in, func(item map[string]types.AttributeValue) (bool, error) {
-		keys = append(keys, key(textOf(item, "pk"), textOf(item, "sk")))
-		return f.Limit <= 0 || len(keys) < f.Limit, nil
-	})
+	keys, err := s.findRuns(ctx, f)
 	if err != nil {
 		return nil, fmt.Errorf("listing runs: %w", err)
 	}
@@ -70,6 +42,107 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 		keys = keys[n:]
 	}
 	return out, nil
+}
+
+// The margins around the lifetime of a root run in which its other runs are looked for.
+const (
+	// clockSkew allows for processes whose clocks differ.
+	clockSkew = time.Hour
+	// outliving also allows for a stack's run that starts nested stacks after its deployment was closed as interrupted.
+	outliving = 24 * time.Hour
+)
+
+// findRuns returns the keys of the headers that match a filter, newest first.
+func (s *Store) findRuns(ctx context.Context, f runlog.Filter) ([]map[string]types.AttributeValue, error) {
+	queries, err := s.queriesFor(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	var keys []map[string]types.AttributeValue
+	wanted := func() bool { return f.Limit <= 0 || len(keys) < f.Limit }
+	for _, in := range queries {
+		err := s.query(ctx, in, func(item map[string]types.AttributeValue) (bool, error) {
+			pk := textOf(item, "pk")
+			if in.IndexName == nil {
+				pk = runKey(textOf(item, "run"))
+			}
+			keys = append(keys, key(pk, headerSort))
+			return wanted(), nil
+		})
+		if err != nil || !wanted() {
+			return keys, err
+		}
+	}
+	return keys, nil
+}
+
+// queriesFor chooses the queries that read the fewest items for a filter. Each finds older runs than the one before it.
+func (s *Store) queriesFor(ctx context.Context, f runlog.Filter) ([]*dynamodb.QueryInput, error) {
+	from, to := firstSort, lastSort
+	var queries []*dynamodb.QueryInput
+	switch {
+	case f.Open: // its index has only the open runs
+	case f.Root != "":
+		root, err := s.Header(ctx, f.Root)
+		if errors.Is(err, runlog.ErrNotFound) {
+			break // an interrupted cleanup may have left runs without their root
+		}
+		if err != nil {
+			return nil, err
+		}
+		if from = timeSort(root.CreatedAt.Add(-clockSkew)); root.Status == runlog.StatusClosed && root.FinishedAt.After(root.CreatedAt) {
+			to = timeSort(root.FinishedAt.Add(outliving))
+		}
+	case f.Stack.Name != "":
+		since, err := s.pointersSince(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if !since.IsZero() {
+			to = timeSort(since)
+			queries = append(queries, pointerQuery(f, to))
+		}
+	}
+	return append(queries, indexQuery(f, from, to)), nil
+}
+
+// indexQuery finds the runs that were created between two bounds.
+func indexQuery(f runlog.Filter, from, to string) *dynamodb.QueryInput {
+	index, partition := RunsIndex, "listing"
+	if f.Open {
+		index, partition = OpenIndex, "unclosed"
+	}
+	in := &dynamodb.QueryInput{
+		IndexName:                 &index,
+		KeyConditionExpression:    aws.String(partition + " = :listing AND created BETWEEN :from AND :to"),
+		ExpressionAttributeValues: map[string]types.AttributeValue{":listing": text(listingRun), ":from": text(from), ":to": text(to)},
+		ScanIndexForward:          aws.Bool(false),
+	}
+	if narrow(in, f); in.FilterExpression == nil && f.Limit > 0 {
+		in.Limit = aws.Int32(int32(min(f.Limit, maxPage)))
+	}
+	return in
+}
+
+// narrow adds a filter expression for the root and the stack of a filter.
+func narrow(in *dynamodb.QueryInput, f runlog.Filter) {
+	var where []string
+	for _, c := range []struct{ name, value string }{
+		{"root", f.Root}, {"account", f.Stack.Account}, {"region", f.Stack.Region}, {"stack", f.Stack.Name},
+	} {
+		if c.value == "" {
+			continue
+		}
+		if in.ExpressionAttributeNames == nil {
+			in.ExpressionAttributeNames = map[string]string{}
+		}
+		in.ExpressionAttributeNames["#"+c.name] = c.name
+		in.ExpressionAttributeValues[":"+c.name] = text(c.value)
+		where = append(where, "#"+c.name+" = :"+c.name)
+	}
+	if len(where) > 0 {
+		in.FilterExpression = aws.String(strings.Join(where, " AND "))
+	}
 }
 
 // headers reads up to maxGet headers in the order of their keys.

@@ -1,6 +1,8 @@
 package dynamo
 
 import (
+	"time"
+
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
@@ -51,8 +53,20 @@ func stackKey(s runlog.StackRef) string {
 
 // createdSort orders the index: a fixed width makes the order of text that of time.
 func createdSort(h runlog.Header) string {
-	return h.CreatedAt.UTC().Format("2006-01-02T15:04:05.000000000Z") + "#" + h.RunID
+	return timeSort(h.CreatedAt) + "#" + h.RunID
 }
+
+// timeSort is a bound for createdSort. It sorts before the runs of the same moment, and equals no key.
+func timeSort(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000000Z") }
+
+// The bounds before and after every createdSort.
+const (
+	firstSort = "0"
+	lastSort  = "~"
+)
+
+// isNew is the condition that an item does not exist.
+const isNew = "attribute_not_exists(pk)"
 
 func key(pk, sk string) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": text(pk), "sk": text(sk)}

@@ -1,0 +1,122 @@
+package dynamo
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// A pointer is a small item for one run of a stack. The pointers of all stacks with one name share a partition, because commands often
+// know only the name. Listing a stack's runs therefore reads nothing of other stacks.
+//
+// Releases up to 0.2.0 wrote no pointers. A marker has the time of the first one, and older runs are found in RunsIndex.
+const (
+	// pointerPartitions begins with StackPartitions, which every caller may read. No account has the ID "runs".
+	pointerPartitions = StackPartitions + "runs"
+	markerSort        = "since"
+
+	// upgradeTime is how long after the first pointer a function of an earlier release may still create runs.
+	upgradeTime = time.Hour
+	// filteredPage is the smallest page of a query that skips the pointers of other accounts or regions.
+	filteredPage = 100
+)
+
+func pointerPartition(stack string) string { return pointerPartitions + "#" + stack }
+
+func pointerKey(h runlog.Header) map[string]types.AttributeValue {
+	return key(pointerPartition(h.Stack.Name), createdSort(h))
+}
+
+// createWithPointer writes a new header and its pointer in one transaction. A repeated call has another creation time, so two separate
+// writes could leave no pointer or two.
+func (s *Store) createWithPointer(ctx context.Context, h runlog.Header) error {
+	if err := s.markFirstPointer(ctx); err != nil {
+		return err
+	}
+	item, overflow, err := s.headerItem(ctx, h)
+	if err != nil {
+		return err
+	}
+	pointer := pointerKey(h)
+	pointer["run"], pointer["account"], pointer["region"] = text(h.RunID), text(h.Stack.Account), text(h.Stack.Region)
+	err = s.repeat(ctx, func() error {
+		_, err := s.Client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{
+			{Put: &types.Put{TableName: &s.Table, Item: item, ConditionExpression: aws.String(isNew)}},
+			{Put: &types.Put{TableName: &s.Table, Item: pointer}},
+		}})
+		return err
+	})
+	if len(failedConditions(err)) == 0 {
+		return err // the outcome of an error is unknown, so the header's object has to stay
+	}
+	// The header may be from this very request, if its first response was lost.
+	existing, err := s.get(ctx, runKey(h.RunID), headerSort)
+	if err != nil || textOf(existing, "mark") == textOf(item, "mark") {
+		return err
+	}
+	s.discard(ctx, overflow)
+	return runlog.ErrExists
+}
+
+// markFirstPointer writes the marker unless the table has one.
+func (s *Store) markFirstPointer(ctx context.Context) error {
+	if s.marked.Load() {
+		return nil
+	}
+	item := key(pointerPartitions, markerSort)
+	item["time"] = number(s.clock().Now().Unix())
+	err := s.repeat(ctx, func() error {
+		_, err := s.Client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &s.Table, Item: item, ConditionExpression: aws.String(isNew)})
+		return err
+	})
+	if _, exists := refusedBy(err); err != nil && !exists {
+		return err
+	}
+	s.marked.Store(true)
+	return nil
+}
+
+// pointersSince returns the time from which every run of a stack has a pointer. It is zero if the table has no pointers.
+func (s *Store) pointersSince(ctx context.Context) (time.Time, error) {
+	item, err := s.get(ctx, pointerPartitions, markerSort)
+	if errors.Is(err, runlog.ErrNotFound) {
+		return time.Time{}, nil
+	}
+	if err != nil {
+		return time.Time{}, err
+	}
+	return time.Unix(intOf(item, "time"), 0).Add(upgradeTime), nil
+}
+
+// pointerQuery finds the pointers of a filter's stack from a bound on, newest first.
+func pointerQuery(f runlog.Filter, from string) *dynamodb.QueryInput {
+	in := between(pointerPartition(f.Stack.Name), from, lastSort)
+	in.ScanIndexForward = aws.Bool(false)
+	narrow(in, runlog.Filter{Stack: runlog.StackRef{Account: f.Stack.Account, Region: f.Stack.Region}})
+	if page := min(f.Limit, maxPage); page > 0 {
+		if in.FilterExpression != nil {
+			page = max(page, filteredPage)
+		}
+		in.Limit = aws.Int32(int32(page))
+	}
+	return in
+}
+
+// deletePointer deletes the pointer of a run. It succeeds if there is none.
+func (s *Store) deletePointer(ctx context.Context, h runlog.Header) error {
+	if h.Stack.Name == "" {
+		return nil
+	}
+	return s.repeat(ctx, func() error {
+		_, err := s.Client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{
+			TransactItems: []types.TransactWriteItem{{Delete: &types.Delete{TableName: &s.Table, Key: pointerKey(h)}}},
+		})
+		return err
+	})
+}
