@@ -20,6 +20,7 @@ func Blank(ctx context.Context, files stackstate.Files) (*Ledger, error) {
 		return nil, err
 	}
 	l.Cleanup = l.Sidecar.Cleanup
+	l.Inherit(files.Account)
 	return l, nil
 }
 

@@ -40,6 +40,8 @@ type Ledger struct {
 	// what the record holds as "***", kept up to date.
 	Generation *state.Generation
 	Masked     map[string]string
+	// Unmatched is true if the sidecar does not describe the state. Generation then has only what Inherit keeps.
+	Unmatched bool
 	// Changed: the record differs from what stands; CleanupChanged: the old halves do.
 	Changed, CleanupChanged bool
 	// asked are the live resources that folding has to know of, by type and physical id, and answers what is known.
@@ -84,6 +86,9 @@ func Load(ctx context.Context, files stackstate.Files) (*Ledger, error) {
 		if l.Generation = l.Sidecar.For(standing); l.Generation != nil || l.Stands == nil {
 			break
 		}
+	}
+	if l.Generation == nil && l.Stands != nil {
+		l.Inherit(files.Account)
 	}
 	l.Masked = map[string]string{}
 	if l.Generation != nil {
@@ -176,7 +181,7 @@ func (l *Ledger) Save(ctx context.Context, files stackstate.Files, now time.Time
 		l.StateETag = saved.StateETag
 		l.Stands = l.Record
 		l.digested, l.digest = l.Stands, saved.Digest
-		l.Generation = l.Sidecar.For(l.digest)
+		l.Generation, l.Unmatched = l.Sidecar.For(l.digest), false
 		l.Record = Copy(l.Stands, runlog.StackRef{})
 	case l.CleanupChanged || l.describesAnew(gen) || l.assetsNeedWrite(assets):
 		l.Sidecar.Assets = assets
@@ -201,7 +206,7 @@ func (l *Ledger) describesAnew(gen state.Generation) bool {
 		return false
 	}
 	was := state.Generation{}
-	if l.Generation != nil {
+	if l.Generation != nil && !l.Unmatched {
 		was = *l.Generation
 	}
 	return gen.Account != "" && gen.Account != was.Account || !maps.Equal(was.Parameters, gen.Parameters) || !maps.Equal(was.NoEcho, gen.NoEcho) || !maps.Equal(was.Masked, gen.Masked) ||
@@ -223,7 +228,7 @@ func (l *Ledger) describe(gen state.Generation) error {
 		l.Sidecar.Previous = nil
 	}
 	l.Sidecar.Next = gen
-	l.Generation = &l.Sidecar.Next
+	l.Generation, l.Unmatched = &l.Sidecar.Next, false
 	return nil
 }
 

@@ -14,14 +14,9 @@ func (l *Ledger) Protected(app bool) bool {
 	switch {
 	case l.Generation != nil && l.Generation.TerminationProtection != nil:
 		return *l.Generation.TerminationProtection
-	case l.Generation != nil:
-		return app
-	case state.HasInstanceStackID(l.Stands.Version):
+	case (l.Generation == nil || l.Unmatched) && state.HasInstanceStackID(l.Stands.Version):
 		// Another tool has written the record since, and it is one that keeps the protection there.
 		return false
-	case l.Sidecar.Next.TerminationProtection != nil:
-		// It has dropped the member: what we know is from before it.
-		return *l.Sidecar.Next.TerminationProtection
 	}
 	return app
 }

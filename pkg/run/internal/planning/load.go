@@ -51,9 +51,10 @@ func (planner Planner) ledger(ctx context.Context, at runlog.StateAddress, lenie
 	if err != nil {
 		return nil, nil, err
 	}
-	sidecar := &state.Sidecar{}
+	l = &ledger.Ledger{Stands: rec, StateETag: etag, Record: ledger.Copy(rec, at.StackRef), Sidecar: &state.Sidecar{}}
 	if stored, _, err := files.LoadSidecar(ctx); err == nil {
-		sidecar.Next.Account = stored.Next.Account
+		l.Sidecar.Next = stored.Next
+		l.Inherit(at.Account)
 	}
-	return &ledger.Ledger{Stands: rec, StateETag: etag, Record: ledger.Copy(rec, at.StackRef), Sidecar: sidecar}, warnings, nil
+	return l, warnings, nil
 }

@@ -18,7 +18,7 @@ import (
 //
 // It shows in the stack's list of deployments: cdkd's run began before the last one of Slipway did, and ended after it.
 func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddress, l *ledger.Ledger) diag.Diagnostics {
-	if l.Stands == nil || l.Generation != nil || l.Sidecar == nil || l.Sidecar.Next.RunID == "" {
+	if l.Stands == nil || !l.Unmatched || l.Sidecar.Next.RunID == "" {
 		return nil
 	}
 	list, _, err := planner.States.Of(ref).LoadDeployments(ctx)

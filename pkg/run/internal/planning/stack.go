@@ -208,7 +208,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	if err := c.run(ctx); err != nil {
 		return nil, nil, err
 	}
-	from.template = c.template
+	from.template, warnings = c.template, append(warnings, c.warnUnmatched()...)
 	return p, append(warnings, from.locate(c.diags)...).InStack(s.Name), nil
 }
 
