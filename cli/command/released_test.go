@@ -195,7 +195,8 @@ var documents = map[string]struct {
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
 	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // as it is stored: docs/compatibility.md
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
-	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "orphan", "export", "refactor", "state mv", "state rm", "state push", "scrub"}},
+	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "orphan", "export", "refactor", "state mv", "state rm", "state push", "state restore", "scrub"}},
+	"versions":  {views.TaskDocument[tasks.VersionsReport]{}, []string{"state versions"}},
 	"pruned":    {views.TaskDocument[tasks.PruneReport]{}, []string{"events prune"}},
 	"resources": {[]views.SandboxEntry{}, []string{"sandbox list"}},
 	"resource":  {views.SandboxEntry{}, []string{"sandbox show"}},

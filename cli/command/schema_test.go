@@ -160,7 +160,7 @@ var tour = []struct{ document, line string }{
 	{"resources", "sandbox list"}, {"resource", "sandbox show AWS::Logs::LogGroup taken"}, {"unused", "gc"},
 	{"result", "deploy --yes --no-rollback --parameters Name=taken"}, {"diagnosis", "diagnose"},
 	{"runs", "runs list"}, {"run", "runs show line"}, {"events", "events line"}, {"result", "rollback line --yes"},
-	{"edits", "state mv line Behind Later --dry-run"}, {"pruned", "events prune line --all --yes"},
+	{"edits", "state mv line Behind Later --dry-run"}, {"versions", "state versions line"}, {"pruned", "events prune line --all --yes"},
 	{"flow", "rollout validate app/flow.json"}, {"program", "rollout assemble"},
 	{"rollout", "rollout run app/flow.json --until-approval"}, {"rollouts", "rollout list"}, {"rollout", "rollout reject latest"},
 	{"removed", "sandbox reset --yes"},

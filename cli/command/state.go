@@ -17,7 +17,8 @@ func newState(env *environment, global *globalFlags) *cobra.Command {
 	}
 	subcommandsOnly(cmd)
 	cmd.AddCommand(newStateList(env, global), newStateShow(env, global), newStateBrowse(env, global),
-		newStatePull(env, global), newStatePush(env, global), newStateMove(env, global), newStateRemove(env, global))
+		newStatePull(env, global), newStatePush(env, global), newStateVersions(env, global), newStateRestore(env, global),
+		newStateMove(env, global), newStateRemove(env, global))
 	return cmd
 }
 

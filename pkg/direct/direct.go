@@ -142,7 +142,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 // engine makes an engine on the state bucket, which knows nothing of AWS yet.
 func (p *Plane) engine(clk clock.Clock, logger *slog.Logger) *run.Engine {
 	memory := &carried.Memory{}
-	p.behind = behind.New(p.bucket, clk, Kind)
+	p.behind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.cfg}, clk, Kind)
 	p.behind.Lost = memory.Lost
 	files := ahead.Store{Store: once.New(p.behind, 64<<20, run.WrittenOnce)}
 	return &run.Engine{

@@ -160,11 +160,20 @@ func (s *Store) LoadSidecar(ctx context.Context, stack, region string) (*Sidecar
 	if err != nil {
 		return nil, "", fmt.Errorf("reading the sidecar of stack %s in %s: %w", stack, Region(region), err)
 	}
-	c := &Sidecar{}
-	if err := versioned(obj.Body, c, "sidecar", stack, "version"); err != nil {
+	c, err := DecodeSidecar(obj.Body, stack)
+	if err != nil {
 		return nil, "", fmt.Errorf("reading the sidecar of stack %s in %s: %w", stack, Region(region), err)
 	}
 	return c, obj.ETag, nil
+}
+
+// DecodeSidecar reads the body of a stack's sidecar. The error is a *DamagedError or a *VersionError.
+func DecodeSidecar(data []byte, stack string) (*Sidecar, error) {
+	c := &Sidecar{}
+	if err := versioned(data, c, "sidecar", stack, "version"); err != nil {
+		return nil, err
+	}
+	return c, nil
 }
 
 // SaveSidecar writes the sidecar alone, where the record does not change: an old half has been deleted. etag

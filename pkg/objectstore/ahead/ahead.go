@@ -20,6 +20,9 @@ type Store struct{ objectstore.Store }
 
 var _ objectstore.Store = Store{}
 
+// Unwrap returns the wrapped store, for objectstore.VersionsOf.
+func (s Store) Unwrap() objectstore.Store { return s.Store }
+
 // Read asks a store for some objects, if it can be asked ahead. The next read of each of them, under the context that it returns, is
 // answered by that.
 func Read(ctx context.Context, store objectstore.Store, keys ...string) context.Context {

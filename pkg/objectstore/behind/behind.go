@@ -122,6 +122,9 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 // For is the same store for a caller who reaches what others write, too, by a way of his own.
 func (s *Store) For(caller objectstore.Store) *Store { return &Store{Store: caller, writer: s.writer} }
 
+// Unwrap returns the wrapped store, for objectstore.VersionsOf.
+func (s *Store) Unwrap() objectstore.Store { return s.Store }
+
 // Put implements objectstore.Store.
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	kind, run := s.kind(key)

@@ -42,17 +42,27 @@ func Push(ctx context.Context, s *task.Session) error {
 	if err := cmp.Or(wrong.InStack(st.Name).Err(), err); err != nil {
 		return err
 	}
-	if err := s.LockOwners(ctx); err != nil {
+	if err := checkOthers(ctx, s, st, rec); err != nil {
 		return err
 	}
-	exports := rec.Exports()
-	gone := slices.DeleteFunc(names.Sorted(l.Record.Exports()), func(name string) bool { return exports[name] != nil })
-	if err := cmp.Or(unowned(ctx, s, st, rec), unimported(ctx, s, st, gone, nil)); err != nil {
-		return err
+	if l.Stands == nil && l.Generation == nil {
+		// The state was deleted by hand, and its sidecar may still have the parameters.
+		l.Inherit(st.Account)
+		st.Generation = *cmp.Or(l.Generation, &st.Generation)
 	}
 	report := tasks.EditReport{Edits: replaced(st, rec)}
 	l.Record, l.Changed, s.Report = rec, len(report.Edits) > 0, report
 	return nil
+}
+
+// checkOthers refuses a new state that takes a resource from another stack, or removes an export that another stack imports.
+func checkOthers(ctx context.Context, s *task.Session, st *task.Stack, rec *state.Record) error {
+	if err := s.LockOwners(ctx); err != nil {
+		return err
+	}
+	exports := rec.Exports()
+	gone := slices.DeleteFunc(names.Sorted(st.Ledger.Record.Exports()), func(name string) bool { return exports[name] != nil })
+	return cmp.Or(unowned(ctx, s, st, rec), unimported(ctx, s, st, gone, nil))
 }
 
 func wrongMember(id, member, summary, next string) diag.Diagnostic {
@@ -131,6 +141,12 @@ func unowned(ctx context.Context, s *task.Session, st *task.Stack, rec *state.Re
 	for _, id := range names.Sorted(rec.Resources) {
 		if r := rec.Resources[id]; identity(r) != "" && !ledger.Same(st.Ledger.Record.Resources[id], r) {
 			come[identity(r)] = id
+		}
+	}
+	known := tracked(st.Ledger.Record)
+	for _, o := range rec.Orphans {
+		if key := identity(o.Resource); key != "" && come[key] == "" && !slices.ContainsFunc(known, func(r *state.Resource) bool { return ledger.Same(r, o.Resource) }) {
+			come[key] = o.LogicalID
 		}
 	}
 	if len(come) == 0 {

@@ -34,6 +34,22 @@ func (l *Ledger) keepGenerations() {
 	}
 }
 
+// KeepNames prepares an earlier version of the state for replacing the current one. It copies which generated names have been used since,
+// because the resources with those names may still exist.
+func (l *Ledger) KeepNames(earlier *state.Record) {
+	if l.Stands == nil || l.Stands.StackInstanceID != earlier.StackInstanceID {
+		return
+	}
+	for id, high := range l.Stands.RetiredNameGenerations {
+		if r := earlier.Resources[id]; r == nil {
+			earlier.Retire(id, &state.Resource{NameGeneration: high})
+		} else if high > max(r.NameGeneration, r.NameGenerationHigh) {
+			r.NameGenerationHigh = high
+		}
+	}
+	(&Ledger{Stands: l.Stands, Record: earlier, Sidecar: l.Sidecar}).keepGenerations()
+}
+
 // keepRetained notes in the sidecar which logical ids a retained resource has had, where the record can't tell generations.
 func (l *Ledger) keepRetained() {
 	for id, was := range l.Stands.Resources {

@@ -18,21 +18,23 @@ import (
 )
 
 var all = map[runlog.Command]task.Kind{
-	tasks.Drift:       {Turn: drifting.Turn, ReadOnly: true},
-	tasks.DriftAccept: {Turn: drifting.Turn},
-	tasks.DriftRevert: {Turn: drifting.Turn},
-	tasks.EventsPrune: {Turn: editing.Prune},
-	tasks.Scrub:       {Turn: editing.Scrub},
-	tasks.StatePull:   {Turn: editing.Pull, ReadOnly: true},
-	tasks.StatePush:   {Turn: editing.Push, Creates: true},
-	tasks.StateRemove: {Turn: editing.Remove},
-	tasks.StateMove:   {Turn: editing.Move},
-	tasks.Import:      creating(drafting.Patient(adoption.Import)),
-	tasks.Orphan:      {Turn: adoption.Orphan},
-	tasks.Migrate:     {Turn: handover.Migrate, Creates: true},
-	tasks.Export:      drafting.Patient(handover.Export),
-	tasks.Refactor:    creating(drafting.Patient(refactoring.Refactor)),
-	tasks.History:     {Turn: history.Read, ReadOnly: true},
+	tasks.Drift:         {Turn: drifting.Turn, ReadOnly: true},
+	tasks.DriftAccept:   {Turn: drifting.Turn},
+	tasks.DriftRevert:   {Turn: drifting.Turn},
+	tasks.EventsPrune:   {Turn: editing.Prune},
+	tasks.Scrub:         {Turn: editing.Scrub},
+	tasks.StatePull:     {Turn: editing.Pull, ReadOnly: true},
+	tasks.StatePush:     {Turn: editing.Push, Creates: true},
+	tasks.StateVersions: {Turn: editing.Versions, ReadOnly: true},
+	tasks.StateRestore:  {Turn: editing.Restore, Creates: true},
+	tasks.StateRemove:   {Turn: editing.Remove},
+	tasks.StateMove:     {Turn: editing.Move},
+	tasks.Import:        creating(drafting.Patient(adoption.Import)),
+	tasks.Orphan:        {Turn: adoption.Orphan},
+	tasks.Migrate:       {Turn: handover.Migrate, Creates: true},
+	tasks.Export:        drafting.Patient(handover.Export),
+	tasks.Refactor:      creating(drafting.Patient(refactoring.Refactor)),
+	tasks.History:       {Turn: history.Read, ReadOnly: true},
 }
 
 func creating(kind task.Kind) task.Kind {

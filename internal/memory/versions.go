@@ -1,0 +1,80 @@
+package memory
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// Versioned adds versioning to a store. It keeps what is written through it.
+type Versioned struct {
+	objectstore.Store
+	// Now returns the time of a write.
+	Now func() time.Time
+
+	mu       sync.Mutex
+	versions map[string][]version // oldest first
+}
+
+type version struct {
+	objectstore.Version
+	body []byte
+}
+
+// Put implements objectstore.Store.
+func (m *Versioned) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	etag, err := m.Store.Put(ctx, key, body, cond)
+	if err == nil {
+		m.keep(key, slices.Clone(body), false)
+	}
+	return etag, err
+}
+
+// Delete implements objectstore.Store.
+func (m *Versioned) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	err := m.Store.Delete(ctx, key, cond)
+	if err == nil {
+		m.keep(key, nil, true)
+	}
+	return err
+}
+
+// keep adds a version. The versions of each key have the IDs v1, v2 and so on.
+func (m *Versioned) keep(key string, body []byte, deleted bool) {
+	if m.versions == nil {
+		m.versions = map[string][]version{}
+	}
+	id := "v" + strconv.Itoa(len(m.versions[key])+1)
+	m.versions[key] = append(m.versions[key], version{objectstore.Version{ID: id, LastModified: m.Now().Truncate(time.Second), Deleted: deleted}, body})
+}
+
+// Versions implements objectstore.Versioned.
+func (m *Versioned) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var all []objectstore.Version
+	for _, v := range slices.Backward(m.versions[key]) {
+		all = append(all, v.Version)
+	}
+	return all, ctx.Err()
+}
+
+// GetVersion implements objectstore.Versioned.
+func (m *Versioned) GetVersion(ctx context.Context, key, id string) ([]byte, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, v := range m.versions[key] {
+		if v.ID == id && !v.Deleted {
+			return slices.Clone(v.body), ctx.Err()
+		}
+	}
+	return nil, objectstore.ErrNotFound
+}

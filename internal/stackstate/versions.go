@@ -1,0 +1,157 @@
+package stackstate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// History has the versions of a stack's state and sidecar that the bucket's versioning has kept. It is not safe for concurrent use.
+type History struct {
+	// States are the versions of the state, newest first. There is at least one.
+	States []objectstore.Version
+
+	files    Files
+	bucket   objectstore.Versioned
+	sidecars []objectstore.Version
+	// read caches sidecars by version ID. An entry is nil for a version that can't be used.
+	read map[string]*state.Sidecar
+}
+
+// Snapshot is one version of the state with what the sidecar said about it.
+type Snapshot struct {
+	// Record is nil for a delete marker, and if Unreadable is set.
+	Record *state.Record
+	// Unreadable is the error for a version that is damaged or has a newer format.
+	Unreadable error
+	// Generation is the sidecar's entry for this version. It is nil if another tool wrote the version, or if the sidecar has expired.
+	Generation *state.Generation
+	// Sidecar is the version of the sidecar that has Generation, or else the one that was current when the state was written. It may be nil.
+	Sidecar *state.Sidecar
+}
+
+// History lists the versions of the stack's files. It returns diagnostics if there are none, or if they may not be listed.
+func (f Files) History(ctx context.Context) (*History, error) {
+	h := &History{files: f, bucket: objectstore.VersionsOf(f.store.Objects), read: map[string]*state.Sidecar{}}
+	if h.bucket == nil {
+		return nil, h.refusal("earlier versions of the state are not kept here", "they come from the versioning of an S3 bucket, and --local has no bucket",
+			"Back up the state with `slipway state pull`, and restore it with `slipway state push`.")
+	}
+	var err error
+	if h.States, err = h.bucket.Versions(ctx, f.StateKey()); err != nil {
+		return nil, h.explain(err)
+	}
+	switch {
+	case len(h.States) == 0:
+		return nil, h.refusal(fmt.Sprintf("stack %q has no versions of its state in %s of account %s", f.Name, f.Region, f.Account),
+			"it was never deployed there, its versions have expired, or the state bucket has no versioning", "Check the stack's name, --region and --account.")
+	case len(h.States) == 1 && h.States[0].ID == objectstore.UnversionedID:
+		return nil, h.refusal("the state bucket has kept no earlier versions of the state", "the bucket's versioning was off when the state was last written",
+			"Turn it on with `aws s3api put-bucket-versioning`, so that later versions are kept. `slipway state push` restores a backup.")
+	}
+	if h.sidecars, err = h.bucket.Versions(ctx, h.sidecarKey()); err != nil {
+		return nil, h.explain(err)
+	}
+	return h, nil
+}
+
+func (h *History) sidecarKey() string { return h.files.store.SidecarKey(h.files.Name, h.files.Region) }
+
+func (h *History) refusal(summary, detail, next string) diag.Diagnostics {
+	return diag.Diagnostics{{Severity: diag.Error, Stack: h.files.Name, Summary: summary, Detail: detail, Next: next}}
+}
+
+// explain turns a missing permission into diagnostics, so that the request is not retried.
+func (h *History) explain(err error) error {
+	denied, ok := errors.AsType[*objectstore.DeniedError](err)
+	if !ok {
+		return err
+	}
+	return h.refusal("the versions of the state can't be read", denied.Action+" is denied on the state bucket",
+		"With --direct, allow s3:ListBucketVersions and s3:GetObjectVersion for your role. A control plane gets them from `slipway bootstrap`.")
+}
+
+// Load reads States[i] and finds its generation. A state that was copied back by hand has the generation of its original, so the search
+// goes on through up to further versions of the sidecar that are older than the state. A version that has just expired is Unreadable.
+func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
+	var snap Snapshot
+	version := h.States[i]
+	if version.Deleted {
+		return snap, nil
+	}
+	body, err := h.bucket.GetVersion(ctx, h.files.StateKey(), version.ID)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return Snapshot{Unreadable: errors.New("it has expired")}, nil
+	}
+	if err != nil {
+		return snap, h.explain(err)
+	}
+	rec, err := state.Decode(body)
+	if err != nil {
+		snap.Unreadable = err
+		return snap, nil
+	}
+	// As in state.Store.Load, the key decides which stack the state belongs to.
+	rec.StackName, rec.Region = h.files.Name, state.Region(h.files.Region)
+	snap.Record = rec
+	digest, err := state.Digest(rec)
+	if err != nil {
+		return snap, err
+	}
+	var replaced time.Time
+	if i > 0 {
+		replaced = h.States[i-1].LastModified
+	}
+	// The sidecar is written before the state, and again when a deploy changes only parameters. Its last entry for the state counts.
+	reached := false
+	for _, v := range h.sidecars {
+		if !replaced.IsZero() && v.LastModified.After(replaced) {
+			continue
+		}
+		sidecar, err := h.sidecar(ctx, v)
+		if err != nil {
+			return snap, err
+		}
+		if gen := sidecar.For(digest); gen != nil {
+			snap.Generation, snap.Sidecar = gen, sidecar
+			break
+		}
+		if !reached && !v.LastModified.After(version.LastModified) {
+			reached, snap.Sidecar = true, sidecar
+		}
+		if v.LastModified.Before(version.LastModified) {
+			if further--; further < 0 {
+				break
+			}
+		}
+	}
+	return snap, nil
+}
+
+// sidecar reads a version of the sidecar. It returns nil for one that is deleted, expired or unreadable.
+func (h *History) sidecar(ctx context.Context, v objectstore.Version) (*state.Sidecar, error) {
+	if sidecar, cached := h.read[v.ID]; cached || v.Deleted {
+		return sidecar, nil
+	}
+	body, err := h.bucket.GetVersion(ctx, h.sidecarKey(), v.ID)
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return nil, h.explain(err)
+	}
+	h.read[v.ID], _ = state.DecodeSidecar(body, h.files.Name)
+	return h.read[v.ID], nil
+}
+
+// OtherAccount returns the account that a readable version belongs to, if that is not the stack's. Releases up to 0.2.0 stored the stacks
+// of all accounts under the same keys. assumed is as for Locate.
+func (h *History) OtherAccount(ctx context.Context, snap Snapshot, assumed string) (string, error) {
+	sidecar := snap.Sidecar
+	if snap.Generation != nil {
+		sidecar = &state.Sidecar{Next: *snap.Generation}
+	}
+	return h.files.Occupant(ctx, snap.Record, sidecar, assumed)
+}

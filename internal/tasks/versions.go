@@ -1,0 +1,56 @@
+package tasks
+
+import (
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// The commands that work on the earlier versions of a stack's state.
+const (
+	StateVersions runlog.Command = "state-versions"
+	StateRestore  runlog.Command = "state-restore"
+)
+
+// MaxVersions is the highest Limit of a VersionsInput. The task reads every version that it lists.
+const MaxVersions = 1000
+
+// VersionsInput is the input of StateVersions.
+type VersionsInput struct {
+	Stack string `json:"stack"`
+	Limit int    `json:"limit"`
+}
+
+// VersionsReport lists the versions of a stack's state, newest first. It has no values from the state.
+type VersionsReport struct {
+	Versions []StateVersion `json:"versions"`
+	// Older is the number of versions beyond the limit.
+	Older int `json:"older"`
+}
+
+// StateVersion describes one version of a stack's state.
+type StateVersion struct {
+	// Version is the S3 version ID.
+	Version string    `json:"version"`
+	Written time.Time `json:"written"`
+	// Status is current or earlier for a version that can be restored. Otherwise it is deleted, unreadable or other-account.
+	Status    string `json:"status"`
+	Resources int    `json:"resources"`
+	// RunID is the run that saved the version. It is absent if another tool wrote it.
+	RunID string `json:"runId,omitempty"`
+}
+
+// The statuses of a StateVersion.
+const (
+	VersionCurrent      = "current"
+	VersionEarlier      = "earlier"
+	VersionDeleted      = "deleted"
+	VersionUnreadable   = "unreadable"
+	VersionOtherAccount = "other-account"
+)
+
+// RestoreInput is the input of StateRestore, which reports an EditReport.
+type RestoreInput struct {
+	Stack   string `json:"stack"`
+	Version string `json:"version"`
+}

@@ -1,0 +1,49 @@
+package direct
+
+import (
+	"context"
+	"sync"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/statebucket"
+)
+
+// versionedBucket is the state bucket with the earlier versions of its objects. Its calls wait until the bucket is found.
+type versionedBucket struct {
+	*statebucket.Store
+	cfg aws.Config
+
+	once     sync.Once
+	versions objectstore.Versioned
+}
+
+var _ objectstore.Versioned = (*versionedBucket)(nil)
+
+func (b *versionedBucket) open(ctx context.Context) error {
+	found, err := b.Found(ctx)
+	if err == nil {
+		b.once.Do(func() {
+			b.versions = &s3.Store{Client: s3.NewClient(b.cfg, found.Region), Bucket: found.Name, Owner: found.Owner}
+		})
+	}
+	return err
+}
+
+// Versions implements objectstore.Versioned.
+func (b *versionedBucket) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {
+	if err := b.open(ctx); err != nil {
+		return nil, err
+	}
+	return b.versions.Versions(ctx, key)
+}
+
+// GetVersion implements objectstore.Versioned.
+func (b *versionedBucket) GetVersion(ctx context.Context, key, id string) ([]byte, error) {
+	if err := b.open(ctx); err != nil {
+		return nil, err
+	}
+	return b.versions.GetVersion(ctx, key, id)
+}

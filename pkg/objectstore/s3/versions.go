@@ -1,0 +1,93 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+var _ objectstore.Versioned = (*Store)(nil)
+
+// Versions implements objectstore.Versioned. The store's client must have the method ListObjectVersions, as the SDK's has.
+func (s *Store) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {
+	if err := checkKey(key); err != nil {
+		return nil, err
+	}
+	client, ok := s.Client.(sdk.ListObjectVersionsAPIClient)
+	if !ok {
+		return nil, fmt.Errorf("listing the versions of object %q: %w", key, errors.ErrUnsupported)
+	}
+	var all []objectstore.Version
+	pages := sdk.NewListObjectVersionsPaginator(client, &sdk.ListObjectVersionsInput{Bucket: &s.Bucket, Prefix: &key, ExpectedBucketOwner: s.owner()})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("listing the versions of object %q: %w", key, denied("s3:ListBucketVersions", err))
+		}
+		all = append(all, versionsIn(page, key)...)
+	}
+	return all, nil
+}
+
+// versionsIn merges the versions and the delete markers of a key, which the SDK returns in two lists. Only the latest entry is marked, so
+// the order of an older version and a delete marker of the same second is not known. The version then comes first.
+func versionsIn(page *sdk.ListObjectVersionsOutput, key string) []objectstore.Version {
+	var latest, older []objectstore.Version
+	add := func(of *string, isLatest *bool, v objectstore.Version) {
+		switch {
+		case aws.ToString(of) != key: // a longer key with this prefix
+		case aws.ToBool(isLatest):
+			latest = append(latest, v)
+		default:
+			older = append(older, v)
+		}
+	}
+	for _, v := range page.Versions {
+		add(v.Key, v.IsLatest, objectstore.Version{ID: aws.ToString(v.VersionId), LastModified: utc(v.LastModified)})
+	}
+	for _, m := range page.DeleteMarkers {
+		add(m.Key, m.IsLatest, objectstore.Version{ID: aws.ToString(m.VersionId), LastModified: utc(m.LastModified), Deleted: true})
+	}
+	slices.SortStableFunc(older, func(a, b objectstore.Version) int { return b.LastModified.Compare(a.LastModified) })
+	return append(latest, older...)
+}
+
+// GetVersion implements objectstore.Versioned.
+func (s *Store) GetVersion(ctx context.Context, key, id string) ([]byte, error) {
+	if err := checkKey(key); err != nil {
+		return nil, err
+	}
+	var body []byte
+	err := s.repeat(ctx, brokenBody, func() error {
+		out, err := s.Client.GetObject(ctx, &sdk.GetObjectInput{Bucket: &s.Bucket, Key: &key, VersionId: &id, ExpectedBucketOwner: s.owner()})
+		if err != nil {
+			return err
+		}
+		defer out.Body.Close()
+		if body, err = io.ReadAll(out.Body); err != nil {
+			return &bodyError{err}
+		}
+		return nil
+	})
+	if code(err) == "NoSuchVersion" {
+		err = objectstore.ErrNotFound
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading version %q of object %q: %w", id, key, denied("s3:GetObjectVersion", translate(err)))
+	}
+	return body, nil
+}
+
+func denied(action string, err error) error {
+	if code(err) == "AccessDenied" {
+		return &objectstore.DeniedError{Action: action, Err: err}
+	}
+	return err
+}
