@@ -18,21 +18,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-type item = map[string]types.AttributeValue
+type attributes = map[string]types.AttributeValue
 
-func str(of item, name string) string {
+func str(of attributes, name string) string {
 	if v, ok := of[name].(*types.AttributeValueMemberS); ok {
 		return v.Value
 	}
 	return ""
 }
 
-func idOf(of item) string { return str(of, "pk") + " " + str(of, "sk") }
+func idOf(of attributes) string { return str(of, "pk") + " " + str(of, "sk") }
 
 // countingTable is a table in memory that counts the items which DynamoDB would read, including those that a filter expression drops.
 type countingTable struct {
 	dynamo.API
-	items map[string]item
+	items map[string]attributes
 	read  int
 	// transaction, if set, replaces the next transaction. It is passed the function that applies it.
 	transaction func(apply func() error) error
@@ -44,13 +44,13 @@ func (c *countingTable) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ 
 }
 
 func (c *countingTable) BatchGetItem(_ context.Context, in *dynamodb.BatchGetItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.BatchGetItemOutput, error) {
-	var found []item
+	var found []attributes
 	for _, key := range in.RequestItems["t"].Keys {
 		if c.read++; c.items[idOf(key)] != nil {
 			found = append(found, c.items[idOf(key)])
 		}
 	}
-	return &dynamodb.BatchGetItemOutput{Responses: map[string][]item{"t": found}}, nil
+	return &dynamodb.BatchGetItemOutput{Responses: map[string][]attributes{"t": found}}, nil
 }
 
 func (c *countingTable) PutItem(_ context.Context, in *dynamodb.PutItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.PutItemOutput, error) {
@@ -85,22 +85,22 @@ func (c *countingTable) TransactWriteItems(_ context.Context, in *dynamodb.Trans
 func (c *countingTable) Query(_ context.Context, in *dynamodb.QueryInput, _ ...func(*dynamodb.Options)) (*dynamodb.QueryOutput, error) {
 	// The key condition is: PARTITION = :value AND SORT BETWEEN :from AND :to.
 	words, values := strings.Fields(*in.KeyConditionExpression), in.ExpressionAttributeValues
-	sort := func(of item) string { return str(of, words[4]) }
-	var page []item
+	sort := func(of attributes) string { return str(of, words[4]) }
+	var page []attributes
 	for _, of := range c.items {
 		if str(of, words[0]) == str(values, words[2]) && sort(of) >= str(values, words[6]) && sort(of) <= str(values, words[8]) &&
 			(in.ExclusiveStartKey == nil || sort(of) < sort(in.ExclusiveStartKey)) {
 			page = append(page, of)
 		}
 	}
-	slices.SortFunc(page, func(a, b item) int { return strings.Compare(sort(b), sort(a)) })
+	slices.SortFunc(page, func(a, b attributes) int { return strings.Compare(sort(b), sort(a)) })
 	out := &dynamodb.QueryOutput{}
 	if limit := int(aws.ToInt32(in.Limit)); limit > 0 && len(page) > limit {
 		page, out.LastEvaluatedKey = page[:limit], page[limit-1]
 	}
 	c.read += len(page)
 	for _, name := range in.ExpressionAttributeNames {
-		page = slices.DeleteFunc(page, func(of item) bool { return str(of, name) != str(values, ":"+name) })
+		page = slices.DeleteFunc(page, func(of attributes) bool { return str(of, name) != str(values, ":"+name) })
 	}
 	out.Items = page
 	return out, nil
@@ -123,7 +123,7 @@ type history struct {
 }
 
 func newHistory(t *testing.T) history {
-	h := history{T: t, table: &countingTable{items: map[string]item{}}, clock: clock.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC))}
+	h := history{T: t, table: &countingTable{items: map[string]attributes{}}, clock: clock.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC))}
 	h.store = &dynamo.Store{Client: h.table, Table: "t", Clock: h.clock}
 	return h
 }
@@ -203,7 +203,7 @@ func TestRunsOfAnEarlierReleaseAreListedWithTheirStack(t *testing.T) {
 	h := newHistory(t)
 	// An earlier release writes only the header.
 	asEarlierRelease := func(id string) {
-		run, table := h.header(id, id, "A"), &countingTable{items: map[string]item{}}
+		run, table := h.header(id, id, "A"), &countingTable{items: map[string]attributes{}}
 		if _, err := (&dynamo.Store{Client: table, Table: "t"}).CreateRun(t.Context(), run); err != nil {
 			t.Fatal(err)
 		}
