@@ -88,7 +88,7 @@ type decoder struct {
 
 // Next steps that the diagnostics give.
 const (
-	nextRestore = "Nothing was changed. Restore the last good version with `slipway state versions` and `slipway state restore`, or correct this field by hand, then run the command again."
+	nextRestore = "Nothing was changed. Restore the last good version of the stack's state.json with `slipway state versions` and `slipway state restore`, or correct this field by hand, then run the command again."
 	nextUnread  = "This is a preview only: deploy and destroy refuse this state until it is repaired."
 )
 
