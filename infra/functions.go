@@ -82,7 +82,7 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), []statement{
 				readUploads(kept, controlplane.UploadsPrefix, controlplane.InboxPrefix), readNewest(kept), findUploads(kept), writeReports(kept),
 				s.readStorageMarkers(),
-			})...)...),
+			}, s.readStateVersions())...)...),
 		provisioner: newFunction(s, kept, found, size{
 			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
 			// A wave's slice is five minutes at most, and no call outlives it by more than half a minute.

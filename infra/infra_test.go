@@ -380,13 +380,13 @@ func TestTheSweepComesRoundEveryFiveMinutes(t *testing.T) {
 
 func TestAlarmsReachTheTopicIfThereIsOne(t *testing.T) {
 	f := readTemplate(t)
-	for id, r := range f.of(t, "AWS::CloudWatch::Alarm", 9) {
+	for id, r := range f.of(t, "AWS::CloudWatch::Alarm", 10) {
 		if got := text(r.Properties["AlarmActions"]); got != `{"Fn::If":["HasAlarmTopic",[{"Ref":"AlarmTopicArn"}],{"Ref":"AWS::NoValue"}]}` {
 			t.Errorf("%s: the actions are %s", id, got)
 		}
 	}
 	var body struct{ Widgets []any }
-	if err := json.Unmarshal([]byte(rendered(f.Resources["Dashboard"].Properties["DashboardBody"])), &body); err != nil || len(body.Widgets) != 13 {
+	if err := json.Unmarshal([]byte(rendered(f.Resources["Dashboard"].Properties["DashboardBody"])), &body); err != nil || len(body.Widgets) != 17 {
 		t.Errorf("the dashboard has %d widgets: %v", len(body.Widgets), err)
 	}
 }

@@ -111,6 +111,14 @@ func (s settings) readStorageMarkers() statement {
 	return s.stateObjects("AssetStorage", []string{"s3:GetObject"}, assetstore.MarkerKey("*"))
 }
 
+// readStateVersions lets the planner list and read the earlier versions of a stack's state and sidecar.
+func (s settings) readStateVersions() []statement {
+	return []statement{
+		{Sid: "ListVersions", Action: []string{"s3:ListBucketVersions"}, Resource: []any{bucketARN(*s.stateBucket)}},
+		s.stateObjects("Versions", []string{"s3:GetObjectVersion"}, recordObjects, ownObjects),
+	}
+}
+
 // readResponses lets a function take the responses that the handlers of custom resources have put.
 func (s settings) readResponses() statement {
 	return s.stateObjects("Responses", readDelete, responseObjects)

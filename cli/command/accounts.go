@@ -89,6 +89,7 @@ var (
 	stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 	stateAccountOthers  = []string{
 		"deploy", "watch", "outputs", "diff", "plan", "rehearse", "destroy", "import", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
+		"state versions", "state restore",
 	}
 )
 

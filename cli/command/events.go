@@ -105,7 +105,7 @@ plane must allow the command "events".`,
 
 // findRun returns the run that is asked for, and the next other ones of the stack, newest first.
 func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID string) (runlog.Header, []runlog.Header, error) {
-	runs, err := log.ListRuns(ctx, runlog.Filter{Stack: s.filter(stack)})
+	runs, err := log.ListRuns(ctx, runlog.Filter{Stack: s.filter(stack), Limit: listedRuns})
 	if err != nil {
 		return runlog.Header{}, nil, fmt.Errorf("listing the runs of stack %s: %w", stack, err)
 	}
@@ -154,7 +154,7 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 // refusedPlan returns the latest plan that was refused for the sake of a stack: all that there is to tell of one that nothing was ever
 // done to.
 func (s scope) refusedPlan(ctx context.Context, log runlog.Store, stack string) (runlog.Header, error) {
-	runs, err := log.ListRuns(ctx, runlog.Filter{})
+	runs, err := log.ListRuns(ctx, runlog.Filter{Limit: listedRuns})
 	if err != nil {
 		return runlog.Header{}, fmt.Errorf("listing the runs: %w", err)
 	}

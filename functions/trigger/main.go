@@ -1,5 +1,5 @@
 // The trigger function starts a deployment for an archive that was put into an inbox. Its payload is trigger.Event, as
-// EventBridge sends it; its environment UPLOADS_BUCKET and RUN_STATE_MACHINE_ARN.
+// EventBridge sends it; its environment UPLOADS_BUCKET, STATE_BUCKET and RUN_STATE_MACHINE_ARN.
 package main
 
 import (

@@ -17,8 +17,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// Prefix is where the records are stored.
+const Prefix = "slipway/audit/"
+
 const (
-	prefix = "slipway/audit/"
 	// keyTime sorts the records by the time at which their runs were admitted. A caller chooses a run's ID, but not that time.
 	keyTime   = "2006/01/02/150405.000"
 	monthTime = "2006/01/"
@@ -35,7 +37,7 @@ func Write(ctx context.Context, objects objectstore.Store, h runlog.Header) erro
 	h.Status, h.Diagnostics = runlog.StatusClosed, nil
 	body, err := document.Encode(h)
 	if err == nil {
-		key := prefix + h.CreatedAt.UTC().Format(keyTime) + "-" + h.RunID + ".json"
+		key := Prefix + h.CreatedAt.UTC().Format(keyTime) + "-" + h.RunID + ".json"
 		_, err = objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {

@@ -65,7 +65,7 @@ func (f Filter) folders(now time.Time) (list []string) {
 			return nil
 		}
 		for offset := 1; offset >= -1; offset-- {
-			list = append(list, prefix+day.AddDate(0, 0, offset).Format(dayTime))
+			list = append(list, Prefix+day.AddDate(0, 0, offset).Format(dayTime))
 		}
 		return list
 	}
@@ -74,7 +74,7 @@ func (f Filter) folders(now time.Time) (list []string) {
 		last = f.Until.UTC()
 	}
 	for month := time.Date(last.Year(), last.Month(), 1, 0, 0, 0, 0, time.UTC); ; month = month.AddDate(0, -1, 0) {
-		if list = append(list, prefix+month.Format(monthTime)); !month.After(f.Since) || !month.After(firstRecord) {
+		if list = append(list, Prefix+month.Format(monthTime)); !month.After(f.Since) || !month.After(firstRecord) {
 			return list
 		}
 	}
@@ -82,7 +82,7 @@ func (f Filter) folders(now time.Time) (list []string) {
 
 // matchesKey reports whether a record can match, so that the others need not be read.
 func (f Filter) matchesKey(key string) bool {
-	stamp, runID, _ := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(key, prefix), ".json"), "-")
+	stamp, runID, _ := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(key, Prefix), ".json"), "-")
 	at, err := time.Parse(keyTime, stamp)
 	return err == nil && (f.RunID == "" || f.RunID == runID) && !at.Before(f.Since.Truncate(time.Millisecond)) && (f.Until.IsZero() || !at.After(f.Until))
 }

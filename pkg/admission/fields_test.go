@@ -43,6 +43,8 @@ var accounted = map[string]string{
 		tasks.PushInput: stack
 		tasks.RemoveInput: stack
 		tasks.PruneInput: stack
+		tasks.VersionsInput: stack
+		tasks.RestoreInput: stack
 		tasks.Move: from to account region`,
 	"the rules of the run that it names decide": `admission.Submission: run decision
 		approval.Decision: verdict comment`,
@@ -71,6 +73,8 @@ var accounted = map[string]string{
 		tasks.RefactorInput: moves
 		tasks.MoveInput: from to
 		tasks.PushInput: record
+		tasks.VersionsInput: limit
+		tasks.RestoreInput: version
 		tasks.RemoveInput: logicalIds
 		tasks.PruneInput: keep olderThan`,
 	"it selects among run headers, which all callers may read": `admission.Submission: search
@@ -88,6 +92,7 @@ var inputs = map[runlog.Command]any{
 	tasks.EventsPrune: tasks.PruneInput{}, tasks.History: tasks.PullInput{}, tasks.Scrub: nil,
 	tasks.StatePull: tasks.PullInput{}, tasks.StatePush: tasks.PushInput{}, tasks.StateRemove: tasks.RemoveInput{}, tasks.StateMove: tasks.MoveInput{},
 	tasks.Import: tasks.ImportInput{}, tasks.Orphan: tasks.OrphanInput{}, tasks.Refactor: tasks.RefactorInput{},
+	tasks.StateVersions: tasks.VersionsInput{}, tasks.StateRestore: tasks.RestoreInput{},
 	tasks.Migrate: tasks.HandoverInput{}, tasks.Export: tasks.HandoverInput{},
 }
 

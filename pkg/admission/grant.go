@@ -11,7 +11,6 @@ import (
 )
 
 // CommandApprove is what a rule has to name for its principals to approve and reject in rollouts of its stacks.
-// It is also the command of a submission that reviews a run, for which Approval.By decides.
 const CommandApprove runlog.Command = "approve"
 
 const rolloutsPrefix = "rollouts/"

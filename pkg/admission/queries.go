@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/internal/stacklist"
 	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -18,19 +19,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The queries that need no command in a rule.
-const (
-	// CommandStateList lists the deployed stacks for which the caller has a rule.
-	CommandStateList runlog.Command = "state-list"
-	// CommandAudit searches the audit trail. Its records are run headers, which all callers may read.
-	CommandAudit runlog.Command = "audit"
-)
-
 var _ run.Queries = (*Desk)(nil)
 
 // Handles implements run.Queries.
 func (*Desk) Handles(command runlog.Command) bool {
-	return command == CommandApprove || command == CommandStateList || command == CommandAudit
+	return command == tasks.Approve || command == tasks.StateList || command == tasks.Audit
 }
 
 // Answer implements run.Queries. The response is the task report of the query's run.
@@ -41,12 +34,12 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 	}
 	var response any
 	switch command {
-	case CommandApprove:
+	case tasks.Approve:
 		response, err = a.review(ctx, sub)
 		if sub.Decision != nil && sub.Decision.Verdict != "" {
 			changed = sub.Run
 		}
-	case CommandStateList:
+	case tasks.StateList:
 		response, err = a.listStacks(ctx)
 	default:
 		response, err = audit.Search(ctx, d.Engine.Objects, *cmp.Or(sub.Search, &audit.Filter{}), d.Engine.Clock.Now())

@@ -87,7 +87,7 @@ type Submission struct {
 	Protocol int `json:"protocol,omitempty"`
 	// Commit is the git commit of the app, for the audit trail.
 	Commit string `json:"commit,omitempty"`
-	// Decision belongs to CommandApprove, and Search to CommandAudit.
+	// Decision belongs to tasks.Approve, and Search to tasks.Audit.
 	Decision *approval.Decision `json:"decision,omitempty"`
 	Search   *audit.Filter      `json:"search,omitempty"`
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 
-	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
@@ -62,7 +62,7 @@ func (p *Plane) notifyOfRuns(cfg aws.Config) {
 // notify passes on the first and last events, and the requests for approval, of runs that may change something. A bus that is away keeps no lock from being freed.
 func (b bus) notify(ctx context.Context, events []runlog.Event) {
 	for _, e := range events {
-		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan || e.Command == admission.CommandStateList || e.Command == admission.CommandAudit {
+		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan || e.Command == tasks.StateList || e.Command == tasks.Audit {
 			continue
 		}
 		if err := b.send(ctx, e); err != nil && b.logger != nil {

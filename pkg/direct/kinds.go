@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
@@ -32,6 +33,9 @@ func Kind(key string) (k behind.Kind, of string) {
 			return behind.Sign, id
 		}
 		return behind.Private, id // what its vault and its macros need
+	}
+	if strings.HasPrefix(key, audit.Prefix) {
+		return behind.Note, ""
 	}
 	if run.WrittenOnce(key) {
 		return behind.Note, "" // a template, under its digest

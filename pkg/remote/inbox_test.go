@@ -21,7 +21,13 @@ import (
 func inboxExecution(w *world, name, file string, body []byte) run.UploadExecution {
 	w.Helper()
 	key := "inbox/" + name + "/" + file
-	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: key, Version: w.bucket.Store(key, body)}}
+	return announced(w, run.UploadRef{Key: key, Version: w.bucket.Store(key, body)})
+}
+
+// announced stores the trigger's notice of an upload, and returns its execution.
+func announced(w *world, ref run.UploadRef) run.UploadExecution {
+	w.Helper()
+	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: ref}
 	if err := inboxnotice.Write(w.ctx, w.plane.Engine.Objects, inboxnotice.Notice{Execution: x}); err != nil {
 		w.Fatal(err)
 	}
@@ -146,7 +152,7 @@ func TestBadArchivesInAnInboxFailWithAReason(t *testing.T) {
 		t.Errorf("records were written: %v", left)
 	}
 	// Directly below inbox/ nobody stands for it.
-	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: "inbox/app.zip"}}
+	x := announced(w, run.UploadRef{Key: "inbox/app.zip"})
 	w.startUpload(x)
 	w.failed(x.RunID, "has no known owner")
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/internal/stacklist"
+	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -23,17 +24,17 @@ var _ plane.Queries = queries{}
 
 // Review implements plane.Queries.
 func (q queries) Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error) {
-	return ask[approval.Request](ctx, q.plane, admission.CommandApprove, func(s *admission.Submission) { s.Run, s.Caller, s.Decision = runID, caller, &d })
+	return ask[approval.Request](ctx, q.plane, tasks.Approve, func(s *admission.Submission) { s.Run, s.Caller, s.Decision = runID, caller, &d })
 }
 
 // Stacks implements plane.Queries.
 func (q queries) Stacks(ctx context.Context) ([]stacklist.Entry, error) {
-	return ask[[]stacklist.Entry](ctx, q.plane, admission.CommandStateList, func(*admission.Submission) {})
+	return ask[[]stacklist.Entry](ctx, q.plane, tasks.StateList, func(*admission.Submission) {})
 }
 
 // Audit implements plane.Queries.
 func (q queries) Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error) {
-	return ask[[]runlog.Header](ctx, q.plane, admission.CommandAudit, func(s *admission.Submission) { s.Search = &f })
+	return ask[[]runlog.Header](ctx, q.plane, tasks.Audit, func(s *admission.Submission) { s.Search = &f })
 }
 
 // ask submits a query, waits for its run, and decodes the response.

@@ -274,7 +274,7 @@ func (p *Plane) begin(ctx context.Context, s admission.Submission) error {
 		return fmt.Errorf("encoding the input of run %s: %w", s.RunID, err)
 	}
 	late := diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the control plane has not started run " + s.RunID,
+		Severity: diag.Error, Summary: "the control plane has not started the run", Detail: "run " + s.RunID + " was submitted, and has not been admitted",
 		Next: "Look at its execution " + p.Link(s.RunID, s.Command) + " and run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
 	}}
 	return p.start(ctx, p.Start, x.Name(), input, late, func(ctx context.Context) (bool, error) {

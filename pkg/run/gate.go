@@ -28,10 +28,10 @@ type gate struct{ *Engine }
 func (e *Engine) gate() gate { return gate{e} }
 
 // A waiting run checks its situation after a twentieth of the time that it has waited, within these bounds. That updates its place, and
-// makes up for a lost task token.
+// makes up for a lost task token. A week of these checks adds about 4,000 events to the history of its execution.
 const (
 	minLook = 10 * time.Second
-	maxLook = 10 * time.Minute
+	maxLook = time.Hour
 )
 
 // resume returns the step of a run that must keep waiting or that ends here. It returns nil if the run may be planned.

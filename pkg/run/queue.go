@@ -154,7 +154,7 @@ func (e queue) awaitEarlier(ctx context.Context, h runlog.Header, after string) 
 	}
 	// The earlier run may wait for days, for an approval. Growing pauses keep this run's history short.
 	waited := e.Clock.Now().Sub(h.CreatedAt)
-	seconds := max(lock.Pause(waited), int(waited.Seconds())/100)
+	seconds := max(lock.Pause(waited), int(waited.Seconds())/20)
 	return seconds, e.linger(ctx, time.Duration(seconds)*time.Second/3)
 }
 

@@ -60,15 +60,16 @@ func New(cfg aws.Config, get func(string) string, logger *slog.Logger) (*Trigger
 	if err != nil || machine.Service != "states" || machine.AccountID == "" || !strings.HasPrefix(machine.Resource, "stateMachine:") {
 		return nil, errors.New("the environment variable " + RunStateMachineVariable + " is not the ARN of a state machine")
 	}
-	for _, name := range []string{UploadsBucketVariable, stateBucketVariable} {
-		if get(name) == "" {
-			return nil, errors.New("the environment variable " + name + " is not set")
-		}
+	bucket := get(UploadsBucketVariable)
+	if bucket == "" {
+		return nil, errors.New("the environment variable " + UploadsBucketVariable + " is not set")
 	}
-	return &Trigger{
-		Objects:    s3.NewClient(cfg, ""),
-		Notices:    &s3.Store{Client: s3.NewClient(cfg, get(stateBucketRegionVariable)), Bucket: get(stateBucketVariable), Owner: machine.AccountID},
-		Executions: sfn.NewFromConfig(cfg), Bucket: get(UploadsBucketVariable), Account: machine.AccountID, Machine: machine.String(),
+	t := &Trigger{
+		Objects: s3.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Bucket: bucket, Account: machine.AccountID, Machine: machine.String(),
 		Clock: clock.Real{}, Logger: logger,
-	}, nil
+	}
+	if name := get(stateBucketVariable); name != "" {
+		t.Notices = &s3.Store{Client: s3.NewClient(cfg, get(stateBucketRegionVariable)), Bucket: name, Owner: machine.AccountID}
+	}
+	return t, nil
 }

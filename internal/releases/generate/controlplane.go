@@ -101,7 +101,7 @@ func (a *account) deployFromInbox(ctx context.Context, u *user, plane *fakeplane
 	event.Detail.Object.VersionID, event.Detail.Object.Sequencer = object.Version(), releases.InboxSequencer
 	cfg := fakeplane.Config(a)
 	started := must((&trigger.Trigger{
-		Objects: s3.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Clock: clock.Real{}, Logger: slog.New(slog.DiscardHandler),
+		Objects: s3.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Notices: plane.Engine.Objects, Clock: clock.Real{}, Logger: slog.New(slog.DiscardHandler),
 		Bucket: fakeplane.UploadsBucket, Account: fakeaws.Account, Machine: fakeplane.RunMachine,
 	}).Handle(ctx, []byte(toJSON(event))))
 	await("the run of the inbox", func() bool {

@@ -34,6 +34,8 @@ func (q request) s3() ([]iampolicy.Call, error) {
 				c[0].Context["s3:prefix"] = []string{query.Get("prefix")}
 			}
 			return c, nil
+		case q.Method == http.MethodGet && has("versions"):
+			return one("ListBucketVersions"), nil
 		case q.Method == http.MethodGet && has("uploads"):
 			return one("ListBucketMultipartUploads"), nil
 		case q.Method == http.MethodGet && has("location"):

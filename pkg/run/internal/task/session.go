@@ -51,7 +51,11 @@ func (s *Session) asked() request.Task { return *cmp.Or(s.Request.Options.Task, 
 
 // age is the time since the task began, which does not include a wait for approval.
 func (s *Session) age() time.Duration {
-	return max(s.Clock.Now().Sub(cmp.Or(s.header.StartedAt, s.header.CreatedAt)), 0)
+	began := s.header.CreatedAt
+	if s.runner.Approved != nil {
+		began = cmp.Or(s.header.StartedAt, s.Clock.Now())
+	}
+	return max(s.Clock.Now().Sub(began), 0)
 }
 
 // Input reads what the command was given. A member that is not known is refused: it may have been meant to narrow.
