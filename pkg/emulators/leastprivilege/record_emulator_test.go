@@ -137,7 +137,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 	secret := func(s *run.Submission) {
 		s.Parameters = map[string]map[string]string{"web": {"Secret": "correct-horse"}}
 	}
-	for i, roles := range []string{`,"roles":[{"arn":"` + role + `","externalId":"acme"}]`, ""} {
+	for i, roles := range []string{`,"roles":[{"arn":"` + role + `","externalId":"acme","sourceIdentity":true}]`, ""} {
 		w.rules(roles)
 		files := func(shown int) map[string]string {
 			files := app(t, fmt.Sprint(shown+i))

@@ -17,14 +17,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// upkeep has a caller prune events and try to give a resource to a stack, and the janitor do what its schedules ask for.
+// upkeep has a caller prune events, list versions and try to give a resource to a stack, and the janitor do what its schedules ask for.
 func (w *world) upkeep() {
 	w.Helper()
-	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push"],"options":["force"]}]}`))
+	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push","state-versions"],"options":["force"]}]}`))
 	all := func(s *run.Submission) {
 		s.Options = run.Options{Task: &request.Task{Input: []byte(`{"stack":"web"}`)}}
 	}
 	w.want(w.byCaller(tasks.EventsPrune, "", w.synthesized(app(w.T, "1")), all), runlog.ResultSucceeded, "the pruning")
+	versions := func(s *run.Submission) {
+		s.Options = run.Options{Task: &request.Task{Input: []byte(`{"stack":"web","limit":2}`)}}
+	}
+	w.want(w.byCaller(tasks.StateVersions, "", w.synthesized(app(w.T, "1")), versions), runlog.ResultSucceeded, "the listing of versions")
 	push := func(s *run.Submission) {
 		s.Options = run.Options{Force: true, Task: &request.Task{DryRun: true, Input: []byte(`{"stack":"api","record":{"version":8,"stackName":"api",
 			"resources":{"Logs":{"physicalId":"logs","resourceType":"AWS::Logs::LogGroup","properties":{}}}}}`)}}

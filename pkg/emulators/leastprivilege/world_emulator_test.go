@@ -204,10 +204,12 @@ func (w *world) setUp(admin aws.Config) {
 			w.Fatal(err)
 		}
 	}
-	_, err := w.bucket.PutBucketVersioning(ctx, &sdk.PutBucketVersioningInput{Bucket: aws.String(uploads), VersioningConfiguration: &s3types.VersioningConfiguration{Status: s3types.BucketVersioningStatusEnabled}})
-	w.must(err)
+	for _, name := range []string{stateBucket, uploads} {
+		_, err := w.bucket.PutBucketVersioning(ctx, &sdk.PutBucketVersioningInput{Bucket: &name, VersioningConfiguration: &s3types.VersioningConfiguration{Status: s3types.BucketVersioningStatusEnabled}})
+		w.must(err)
+	}
 	db := dynamodb.NewFromConfig(admin)
-	_, err = db.CreateTable(ctx, dynamo.Table(table))
+	_, err := db.CreateTable(ctx, dynamo.Table(table))
 	var there *ddbtypes.ResourceInUseException
 	if err != nil && !errors.As(err, &there) {
 		w.Fatal(err)
@@ -228,7 +230,7 @@ func (w *world) connect() {
 	variables := map[string]string{
 		controlplane.StateBucketVariable: stateBucket, controlplane.TableNameVariable: table, controlplane.UploadsBucketVariable: uploads,
 		controlplane.RunStateMachineVariable: runMachine, controlplane.VaultKeyVariable: w.vaultKey, controlplane.PlaneNameVariable: "slipway",
-		controlplane.EventBusVariable:      "default",
+		controlplane.EventBusVariable: "default", controlplane.AccountConcurrencyVariable: "1000",
 		controlplane.ResponsesRoleVariable: responses, controlplane.RolloutStateMachineVariable: rolloutMachine,
 	}
 	get := func(name string) string { return variables[name] }

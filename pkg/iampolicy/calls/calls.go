@@ -156,6 +156,9 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 		if form.Has("Tags.member.1.Key") {
 			c = append(c, iampolicy.Call{Action: "sts:TagSession", Resource: form.Get("RoleArn")})
 		}
+		if form.Has("SourceIdentity") {
+			c = append(c, iampolicy.Call{Action: "sts:SetSourceIdentity", Resource: form.Get("RoleArn")})
+		}
 		return c, nil
 	case "cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:GetTemplate", "cloudformation:DeleteStack",
 		"cloudformation:DescribeStacks":
