@@ -31,6 +31,7 @@ func prepareInstallation(*cobra.Command, *globalFlags) error { return nil }
 
 func newBootstrap(*environment, *globalFlags) *cobra.Command { return leftOut("bootstrap") }
 func newOnboard(*environment, *globalFlags) *cobra.Command   { return leftOut("onboard") }
+func newPolicy(*environment, *globalFlags) *cobra.Command    { return leftOut("policy") }
 func newDoctor(*environment, *globalFlags) *cobra.Command    { return leftOut("doctor") }
 
 func leftOut(name string) *cobra.Command {

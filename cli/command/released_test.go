@@ -202,6 +202,8 @@ var documents = map[string]struct {
 	"published": {views.PublishedDocument{}, []string{"publish-assets"}},
 	"unused":    {views.UnusedDocument{}, []string{"gc"}},
 	"removed":   {removedDocument{}, []string{"sandbox reset"}},
+	"policy":    {views.PolicyDocument{}, []string{"policy show", "policy check", "policy put"}},
+	"explained": {views.ExplanationDocument{}, []string{"policy explain"}},
 	"onboarded": {views.OnboardDocument{}, []string{"onboard"}},
 	"checks":    {views.DoctorDocument{}, []string{"doctor"}},
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},

@@ -66,7 +66,7 @@ or its construct path. Durations are written as 30d, 12h, 10m or 45s.`,
 	group("Manage deployed stacks", newOutputs(env, global), newDrift(env, global), newState(env, global),
 		newImport(env, global), newOrphan(env, global), newRefactor(env, global), newExport(env, global))
 	group("Clean up and repair", newGC(env, global), newScrub(env, global), newForceUnlock(env, global))
-	group("Set up", newBootstrap(env, global), newOnboard(env, global), newDoctor(env, global), newSandbox(env, global))
+	group("Set up", newBootstrap(env, global), newOnboard(env, global), newPolicy(env, global), newDoctor(env, global), newSandbox(env, global))
 	const other = "Other"
 	group(other, newVersion(env), newSchema(env), newCompletion(env))
 	takeHabits(root, env.streams)

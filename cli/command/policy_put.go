@@ -1,0 +1,85 @@
+//go:build !localonly
+
+package command
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/policyfile"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+type policyPutFlags struct{ Yes, DryRun bool }
+
+func newPolicyPut(env *environment, global *globalFlags) *cobra.Command {
+	f := &policyPutFlags{}
+	cmd := &cobra.Command{
+		Use:   "put FILE",
+		Short: "Replace the admission policy with a file",
+		Long: `Put checks a file, shows how it differs from the stored admission policy, asks, and stores it. It stores nothing if
+the policy or one of its plan policies has an error, or if somebody else changes the policy meanwhile.
+
+In "principals" and in "by" of an approval, the file may have the ARNs of IAM roles, users and role sessions. Put
+stores their IDs, and keeps each ARN as a comment. A role that is deleted and recreated has a new ID.`,
+		Example: `  slipway policy put policy.json --dry-run
+  slipway policy put policy.json --yes`,
+		Args: oneArgument("a FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			body, err := readAdmissionPolicy(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return env.withPolicy(cmd.Context(), global, func(stored *storedPolicy) error { return env.putPolicy(cmd.Context(), stored, body, *f) })
+		},
+	}
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
+		fs.BoolVar(&f.DryRun, "dry-run", false, "show the changes and stop")
+	})
+	jsonFlag(cmd, new(bool), "print one JSON document")
+	return cmd
+}
+
+func (env *environment) putPolicy(ctx context.Context, stored *storedPolicy, file []byte, f policyPutFlags) error {
+	// The file is checked before its ARNs are replaced too, so that an error names a position in the file.
+	if _, found := policyfile.Check(file, stored.target); found.HasErrors() {
+		return append(errorsOf(found), diag.Diagnostic{Severity: diag.Error, Summary: "nothing was stored", Next: "Correct the file, and repeat the command."})
+	}
+	body, err := stored.directory.Resolve(ctx, file)
+	if err != nil {
+		return err
+	}
+	doc := views.PolicyDocument{Location: stored.location, Changes: policyfile.Diff(stored.body, body)}
+	if _, doc.Warnings = policyfile.Check(body, stored.target); doc.Warnings.HasErrors() {
+		return doc.Warnings
+	}
+	to := env.streams.Out
+	if env.json {
+		to = env.streams.Err
+	}
+	env.streams.PolicyChanges(to, doc.Changes)
+	env.streams.Diagnostics(doc.Warnings)
+	switch {
+	case len(doc.Changes) == 0:
+		env.streams.Notice("There is nothing to change.")
+	case !f.DryRun:
+		if !f.Yes {
+			if err := env.confirm(ctx, "Replace "+stored.location+"?"); err != nil {
+				return err
+			}
+		}
+		if err := stored.replace(ctx, body); err != nil {
+			return err
+		}
+		doc.Stored = true
+		env.streams.Notice("Stored %s. It applies to new requests.", stored.location)
+	}
+	if env.json {
+		return env.writePolicy(doc, body)
+	}
+	return nil
+}

@@ -1,0 +1,157 @@
+//go:build !localonly
+
+package command
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/internal/descriptor"
+	"github.com/slipway-cdk/slipway/internal/policyfile"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/direct"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/statebucket"
+)
+
+// storedPolicy is the admission policy as it was when the command began, and the control plane that it belongs to.
+type storedPolicy struct {
+	objects   objectstore.Store
+	location  string
+	target    policyfile.Target
+	region    string
+	directory policyfile.Directory
+
+	exists bool
+	body   []byte
+	etag   string
+}
+
+// withPolicy reads the stored policy and calls f with it.
+func (env *environment) withPolicy(ctx context.Context, g *globalFlags, f func(*storedPolicy) error) error {
+	use := func(p *storedPolicy, err error) error {
+		if err == nil {
+			err = p.read(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		return f(p)
+	}
+	if g.Local {
+		return env.withPlane(ctx, g, func(plane Plane) error { return use(localPolicy(ctx, plane)) })
+	}
+	return use(env.remotePolicy(ctx, *g))
+}
+
+// localPolicy is the policy in the local database. The sandbox has IDs only for its roles.
+func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
+	account, region, err := plane.Identity(ctx)
+	lookup := func(ctx context.Context, kind, name string) (string, error) {
+		if kind != "role" {
+			return "", errors.New("the simulated AWS has IDs only for roles")
+		}
+		roles, err := plane.Capabilities().Simulation.List(ctx, sandbox.Filter{Account: account, Type: "AWS::IAM::Role", Identifier: name})
+		if err != nil || len(roles) == 0 {
+			return "", cmp.Or(err, errors.New("the simulated AWS has no such role"))
+		}
+		id, _ := roles[0].Properties["RoleId"].(string)
+		return id, nil
+	}
+	return &storedPolicy{
+		objects: plane.States().Objects, location: admission.PolicyKey, target: policyfile.Target{Account: account}, region: region,
+		directory: policyfile.Directory{Account: account, Lookup: lookup},
+	}, err
+}
+
+// remotePolicy is the policy in the control plane's state bucket. With --direct, with --state-bucket, or if there is no control plane, it
+// is the one in the bucket that --direct uses.
+func (env *environment) remotePolicy(ctx context.Context, g globalFlags) (*storedPolicy, error) {
+	cfg, err := awsConfig(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	region := cmp.Or(cfg.Region, g.PlaneRegion)
+	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
+	account, err := direct.Account(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	d, unread := descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
+	bucket := statebucket.Found{Name: d.StateBucket, Region: cmp.Or(d.StateBucketRegion, d.Region)}
+	switch {
+	case g.Direct || g.StateBucket != "" || errors.Is(unread, descriptor.ErrNoPlane):
+		choice, err := stateBucketChoice(g)
+		if err == nil {
+			bucket, err = statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !g.Direct && g.StateBucket == "" {
+			env.streams.Notice("There is no control plane %s in %s, so the policy in bucket %s is used.", g.Plane, cfg.Region, bucket.Name)
+		}
+	case unread != nil:
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the control plane's state bucket can't be found", Detail: unread.Error(), Next: "Name it with --state-bucket.",
+		}}
+	}
+	p := &storedPolicy{
+		objects:  &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: cmp.Or(bucket.Owner, account), Clock: env.clock},
+		location: "s3://" + bucket.Name + "/" + admission.PolicyKey, target: policyfile.Target{Account: account}, region: region,
+		directory: policyfile.IAM(cfg, account),
+	}
+	if d.StateBucket == bucket.Name {
+		p.target.Release = d.Release
+	}
+	return p, nil
+}
+
+func (p *storedPolicy) read(ctx context.Context) error {
+	obj, err := p.objects.Get(ctx, admission.PolicyKey)
+	switch {
+	case errors.Is(err, objectstore.ErrNotFound):
+		return nil
+	case err != nil:
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: p.location + " can't be read", Detail: err.Error(),
+			Next: "Use an administrator's credentials, with s3:GetObject and s3:ListBucket on the state bucket. Callers can't read the policy.",
+		}}
+	}
+	p.exists, p.body, p.etag = true, obj.Body, obj.ETag
+	return nil
+}
+
+// replace stores a policy, unless the stored one has changed since it was read.
+func (p *storedPolicy) replace(ctx context.Context, body []byte) error {
+	_, err := p.objects.Put(ctx, admission.PolicyKey, body, objectstore.Condition{IfMatch: p.etag, IfNoneMatch: !p.exists})
+	switch {
+	case err == nil:
+		return nil
+	case !errors.Is(err, objectstore.ErrPrecondition) && !errors.Is(err, objectstore.ErrNotFound):
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: p.location + " can't be written", Detail: err.Error(),
+			Next: "Check that you have s3:PutObject on it, and repeat the command.",
+		}}
+	}
+	if now, err := p.objects.Get(ctx, admission.PolicyKey); err == nil && bytes.Equal(now.Body, body) {
+		return nil // the response to an earlier attempt was lost
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "nothing was stored", Detail: "somebody else has changed " + p.location + " since the command read it",
+		Next: "Get their version with `slipway policy show`, and apply your changes to that.",
+	}}
+}
+
+// errorsOf returns the diagnostics that are errors.
+func errorsOf(list diag.Diagnostics) diag.Diagnostics {
+	return slices.DeleteFunc(slices.Clone(list), func(d diag.Diagnostic) bool { return d.Severity != diag.Error })
+}

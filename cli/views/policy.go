@@ -1,0 +1,100 @@
+package views
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// PolicyDocument is the JSON document of policy show, check and put.
+type PolicyDocument struct {
+	// Location is the file that was checked, or where the control plane's policy is stored.
+	Location string `json:"location"`
+	// Policy is the admission policy without its comments.
+	Policy json.RawMessage `json:"policy"`
+	// Changes are the lines that put changes, with a few around them. Stored says that put has written the policy.
+	Changes  []string         `json:"changes,omitempty"`
+	Stored   bool             `json:"stored,omitempty"`
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
+}
+
+// PolicyChanges prints the lines that differ between two policies.
+func (s *Streams) PolicyChanges(to Stream, lines []string) {
+	p := to.palette()
+	for _, line := range lines {
+		switch line = CleanLines(line); line[0] {
+		case '-':
+			line = p.red(line)
+		case '+':
+			line = p.green(line)
+		}
+		_, _ = fmt.Fprintln(to, line)
+	}
+}
+
+// ExplanationDocument is the JSON document of policy explain.
+type ExplanationDocument struct {
+	// Caller is an aws:userid, or inbox/NAME.
+	Caller  string `json:"caller"`
+	Command string `json:"command"`
+	Stack   string `json:"stack"`
+	Account string `json:"account"`
+	Region  string `json:"region"`
+	Allowed bool   `json:"allowed"`
+	// Rule is the number of the rule that decides an allowed request. The first rule is 1.
+	Rule int `json:"rule,omitempty"`
+	// Role is the ARN of the execution role. Without one, the functions' own permissions are used.
+	Role string `json:"role,omitempty"`
+	// Approval is the approval that the deciding rule demands.
+	Approval *ExplainedApproval `json:"approval,omitempty"`
+	Rules    []ExplainedRule    `json:"rules"`
+}
+
+// ExplainedApproval says who must approve, and for which plans. Without When, every change needs approval.
+type ExplainedApproval struct {
+	By   []string `json:"by"`
+	When []string `json:"when,omitempty"`
+}
+
+// ExplainedRule says whether one rule allows the request.
+type ExplainedRule struct {
+	Name    string `json:"name,omitempty"`
+	Allowed bool   `json:"allowed"`
+	// Reason is the first reason why it does not.
+	Reason string `json:"reason,omitempty"`
+}
+
+// Explanation prints a line for each rule, and the result.
+func (s *Streams) Explanation(d ExplanationDocument) {
+	s.Text("%s of stack %s (%s, %s) by %s", d.Command, d.Stack, d.Account, d.Region, d.Caller)
+	for i, r := range d.Rules {
+		name, verdict := "", r.Reason
+		if r.Name != "" {
+			name = " (" + r.Name + ")"
+		}
+		switch {
+		case i+1 == d.Rule:
+			verdict = "it allows the request"
+		case r.Allowed:
+			verdict = fmt.Sprintf("it allows the request, but rule %d comes first", d.Rule)
+		}
+		s.Text("  rule %d%s: %s", i+1, name, verdict)
+	}
+	if !d.Allowed {
+		s.Text("The request is refused, because no rule allows it.")
+		return
+	}
+	s.Text("The request is allowed by rule %d.", d.Rule)
+	s.Text("  role:     %s", cmp.Or(d.Role, "none; the functions use their own permissions"))
+	approval := "none"
+	if a := d.Approval; a != nil {
+		approval = "by " + strings.Join(a.By, " or ") + ", for every change"
+		if len(a.When) > 0 {
+			approval = "by " + strings.Join(a.By, " or ") + ", if the plan is " + strings.Join(a.When, " or ")
+		}
+	}
+	s.Text("  approval: %s", approval)
+}

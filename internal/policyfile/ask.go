@@ -1,0 +1,58 @@
+package policyfile
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// Who returns the caller that an ID, an ARN or "inbox/NAME" names.
+func (d Directory) Who(ctx context.Context, caller string) (admission.Who, error) {
+	inbox, isInbox := strings.CutPrefix(caller, "inbox/")
+	switch {
+	case isInbox:
+		return admission.Who{Inbox: inbox}, nil
+	case isRoleID(caller):
+		return admission.Who{Principal: caller + ":*"}, nil
+	case isARN(caller):
+		id, err := d.ID(ctx, caller)
+		return admission.Who{Principal: id}, err
+	}
+	return admission.Who{Principal: caller}, nil
+}
+
+// Options returns the options of a request that has the named ones, as a rule spells them. It fails if a rule can't name the command or
+// one of the options.
+func Options(command string, names []string) (run.Options, error) {
+	var options run.Options
+	probe, err := json.Marshal(admission.Policy{Version: 1, Rules: []admission.Rule{{Commands: []string{command}, Options: names}}})
+	if err != nil {
+		return options, err
+	}
+	if _, err := admission.ParsePolicy(probe); err != nil {
+		return options, errors.New(strings.TrimPrefix(err.Error(), "rule 1: "))
+	}
+	for _, name := range names {
+		if !set(&options, name) {
+			return options, fmt.Errorf("there is no option %q", name)
+		}
+	}
+	return options, nil
+}
+
+// set gives the option with a JSON key some value of its type. A rule only asks whether an option is set.
+func set(options *run.Options, name string) bool {
+	for _, value := range []string{`true`, `"set"`, `["set"]`, `{"set": "set"}`} {
+		dec := json.NewDecoder(strings.NewReader(fmt.Sprintf(`{%q: %s}`, name, value)))
+		dec.DisallowUnknownFields()
+		if dec.Decode(options) == nil {
+			return true
+		}
+	}
+	return false
+}

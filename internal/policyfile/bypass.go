@@ -1,0 +1,147 @@
+package policyfile
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// bypassWarnings finds the rules without an approval that let a request avoid the approval of rule i. The first rule that allows
+// a request decides. An earlier rule therefore takes every request that both allow, and a later one takes the requests with an option
+// or a role that rule i does not allow.
+func bypassWarnings(p admission.Policy, i int, own string) (found diag.Diagnostics) {
+	strict := p.Rules[i]
+	if strict.Approval == nil {
+		return nil
+	}
+	for j, lax := range p.Rules {
+		if lax.Approval != nil || !rulesOverlap(strict, lax, own) {
+			continue
+		}
+		name, other := RuleName(p, i), RuleName(p, j)
+		if j < i {
+			found = append(found, warning(other+" shadows the approval of "+name,
+				"the first rule that allows a request decides, so a request that both rules allow needs no approval",
+				"Narrow or remove "+other+", unless it is an intended exception."))
+		} else if extra := allowedOnlyBy(lax, strict); extra != "" {
+			found = append(found, warning(other+" lets callers avoid the approval of "+name,
+				"only the rule without an approval allows "+extra+", so it decides such a request", "Narrow or remove "+other+"."))
+		}
+	}
+	return found
+}
+
+// allowedOnlyBy describes an option or a role that rule a allows and rule b does not, or returns "".
+func allowedOnlyBy(a, b admission.Rule) string {
+	for _, option := range a.Options {
+		switch {
+		case slices.Contains(b.Options, "*") || slices.Contains(b.Options, option):
+		case option == "*":
+			return "every option"
+		default:
+			return "the option " + option
+		}
+	}
+	for _, role := range a.Roles {
+		if !slices.ContainsFunc(b.Roles, func(r admission.Role) bool { return r.ARN == role.ARN }) && mayDeployTo(b, accountOf(role.ARN)) {
+			return "the role " + role.ARN
+		}
+	}
+	return ""
+}
+
+// mayDeployTo reports whether a rule's roles don't exclude an account.
+func mayDeployTo(r admission.Rule, account string) bool {
+	return len(r.Roles) == 0 || slices.ContainsFunc(r.Roles, func(role admission.Role) bool { return accountOf(role.ARN) == account })
+}
+
+// rulesOverlap reports whether both rules allow some request that changes a stack.
+func rulesOverlap(a, b admission.Rule, own string) bool {
+	return (overlap(a.Principals, b.Principals) || overlap(a.Inboxes, b.Inboxes)) && overlap(a.Stacks, b.Stacks) &&
+		(len(a.Regions) == 0 || len(b.Regions) == 0 || overlap(a.Regions, b.Regions)) &&
+		overlap(changingCommands(a), changingCommands(b)) &&
+		(len(a.Accounts)+len(b.Accounts) == 0 || overlap(accountsOf(a, own), accountsOf(b, own)))
+}
+
+// changingCommands returns the commands of a rule that can need an approval.
+func changingCommands(r admission.Rule) []string {
+	if len(r.Commands) == 0 {
+		return []string{"deploy"}
+	}
+	return slices.DeleteFunc(slices.Clone(r.Commands), func(command string) bool { return !Changes(command) })
+}
+
+// Changes reports whether a command changes a stack or its state. Other commands never wait for an approval.
+func Changes(command string) bool {
+	return !slices.Contains([]string{"plan", "cancel", "approve", "drift", "events", "state-pull", "state-versions"}, command)
+}
+
+// accountsOf returns patterns for the accounts that a rule allows. If the control plane's account is not known, the roles of a rule
+// without accounts stand for it.
+func accountsOf(r admission.Rule, own string) []string {
+	accounts := r.Accounts
+	if len(accounts) == 0 && own != "" {
+		accounts = []string{own}
+	}
+	if len(r.Roles) == 0 && len(accounts) == 0 {
+		return []string{"*"}
+	}
+	if len(r.Roles) == 0 {
+		return accounts
+	}
+	var withRole []string
+	for _, role := range r.Roles {
+		if account := accountOf(role.ARN); len(accounts) == 0 || overlap(accounts, []string{account}) {
+			withRole = append(withRole, account)
+		}
+	}
+	return withRole
+}
+
+// accountOf returns the account of a role's ARN, which ParsePolicy has checked.
+func accountOf(role string) string { return strings.Split(role, ":")[4] }
+
+// overlap reports whether some text matches a pattern of each list.
+func overlap(a, b []string) bool {
+	return slices.ContainsFunc(a, func(x string) bool {
+		return slices.ContainsFunc(b, func(y string) bool { return patternsOverlap(symbols(x), symbols(y)) })
+	})
+}
+
+// symbols returns the characters of a pattern, with "?" in place of each character class and each escaped character.
+func symbols(pattern string) []rune {
+	var out []rune
+	for rest := []rune(pattern); len(rest) > 0; rest = rest[1:] {
+		symbol := rest[0]
+		switch {
+		case symbol == '[':
+			symbol, rest = '?', rest[max(slices.Index(rest, ']'), 0):]
+		case symbol == '\\' && len(rest) > 1:
+			symbol, rest = '?', rest[1:]
+		}
+		out = append(out, symbol)
+	}
+	return out
+}
+
+func patternsOverlap(a, b []rune) bool {
+	// below[j] and row[j] say whether a[i+1:] and a[i:] overlap b[j:].
+	below, row := make([]bool, len(b)+1), make([]bool, len(b)+1)
+	for i := len(a); i >= 0; i-- {
+		for j := len(b); j >= 0; j-- {
+			inA, inB := i < len(a), j < len(b)
+			switch {
+			case inA && a[i] == '*', inB && b[j] == '*':
+				row[j] = inA && below[j] || inB && row[j+1]
+			case inA && inB:
+				row[j] = (a[i] == b[j] || a[i] == '?' || b[j] == '?') && below[j+1]
+			default:
+				row[j] = !inA && !inB
+			}
+		}
+		below, row = row, below
+	}
+	return below[0]
+}

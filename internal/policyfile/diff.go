@@ -1,0 +1,90 @@
+package policyfile
+
+import (
+	"slices"
+	"strings"
+)
+
+const (
+	// contextLines is how many unchanged lines are shown before and after a change.
+	contextLines = 3
+	// maxCells bounds the memory of a comparison. Beyond it, all lines between the first and the last change count as changed.
+	maxCells = 1 << 22
+)
+
+// Diff returns the lines that differ between two files, with a few around them. Each begins with "- ", "+ " or two spaces, and "…"
+// stands for lines that are left out. The result is empty if the files have the same lines.
+func Diff(before, after []byte) []string {
+	lines := align(linesOf(before), linesOf(after))
+	var shown []string
+	for i, line := range lines {
+		near := lines[max(i-contextLines, 0):min(i+contextLines+1, len(lines))]
+		switch {
+		case slices.ContainsFunc(near, func(line string) bool { return line[0] != ' ' }):
+			shown = append(shown, line)
+		case len(shown) > 0 && shown[len(shown)-1] != "…":
+			shown = append(shown, "…")
+		}
+	}
+	return shown
+}
+
+func linesOf(text []byte) (lines []string) {
+	for line := range strings.Lines(string(text)) {
+		lines = append(lines, strings.TrimRight(line, "\r\n"))
+	}
+	return lines
+}
+
+// align marks the lines of two files along their longest common subsequence.
+func align(a, b []string) (lines []string) {
+	mark := func(sign string, these ...string) {
+		for _, line := range these {
+			lines = append(lines, sign+line)
+		}
+	}
+	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
+		mark("  ", a[0])
+		a, b = a[1:], b[1:]
+	}
+	same := 0
+	for same < min(len(a), len(b)) && a[len(a)-1-same] == b[len(b)-1-same] {
+		same++
+	}
+	a, b, end := a[:len(a)-same], b[:len(b)-same], b[len(b)-same:]
+	i, j := 0, 0
+	if len(a)*len(b) <= maxCells {
+		for common := commonLengths(a, b); i < len(a) && j < len(b); {
+			switch {
+			case a[i] == b[j]:
+				mark("  ", a[i])
+				i, j = i+1, j+1
+			case common[i+1][j] >= common[i][j+1]:
+				mark("- ", a[i])
+				i++
+			default:
+				mark("+ ", b[j])
+				j++
+			}
+		}
+	}
+	mark("- ", a[i:]...)
+	mark("+ ", b[j:]...)
+	mark("  ", end...)
+	return lines
+}
+
+// commonLengths returns, for each i and j, the length of the longest common subsequence of a[i:] and b[j:].
+func commonLengths(a, b []string) [][]int32 {
+	common := make([][]int32, len(a)+1)
+	common[len(a)] = make([]int32, len(b)+1)
+	for i := len(a) - 1; i >= 0; i-- {
+		common[i] = make([]int32, len(b)+1)
+		for j := len(b) - 1; j >= 0; j-- {
+			if common[i][j] = max(common[i+1][j], common[i][j+1]); a[i] == b[j] {
+				common[i][j] = common[i+1][j+1] + 1
+			}
+		}
+	}
+	return common
+}
