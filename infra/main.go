@@ -68,6 +68,8 @@ func newApp(outDir *string) awscdk.App {
 func newControlPlane(app awscdk.App, found archives) {
 	stack := awscdk.NewStack(app, jsii.String(stackName), &awscdk.StackProps{
 		Description: jsii.String("Slipway's control plane: deploys CDK apps without CloudFormation"),
+		// `slipway bootstrap --destroy` passes the protection.
+		TerminationProtection: jsii.Bool(true),
 		Synthesizer: awscdk.NewDefaultStackSynthesizer(&awscdk.DefaultStackSynthesizerProps{
 			// The rule reads an SSM parameter of CDK's bootstrap stack, which other tools than CDK's need not have.
 			GenerateBootstrapVersionRule: jsii.Bool(false),

@@ -34,6 +34,8 @@ type bootstrapFlags struct {
 	Assets     bool
 	Destroy    bool
 	Parameters []string
+
+	AllowDowngrade bool
 }
 
 func newBootstrap(env *environment, global *globalFlags) *cobra.Command {
@@ -43,7 +45,8 @@ func newBootstrap(env *environment, global *globalFlags) *cobra.Command {
 		Short: "Install or upgrade the control plane in your AWS account",
 		Long: `Bootstrap installs a control plane in your account. It creates the state bucket and a bucket for the functions,
 and then deploys the control plane's own stack with --direct. It needs neither CloudFormation nor cdk bootstrap.
-Run it again to upgrade, or to complete an interrupted installation. For --direct you need only --bucket-only.
+Run it again to upgrade, or to complete an interrupted installation. It refuses to install an older release than
+the current one, unless you pass --allow-downgrade. For --direct you need only --bucket-only.
 To prepare another account for an existing control plane, use "slipway onboard".
 
 A new control plane gets its own asset storage, which cdk gc does not delete from. --parameter AssetStorage=cdk uses
@@ -96,6 +99,7 @@ caller policy from its users, groups and roles first.`,
 		fs.StringArrayVar(&f.Parameters, "parameter", nil, "parameter of the control plane's stack, as `NAME=VALUE`; may be repeated")
 		fs.BoolVar(&f.BucketOnly, "bucket-only", false, "create only the state bucket")
 		fs.BoolVar(&f.Assets, "assets", false, "also create Slipway's own asset storage")
+		fs.BoolVar(&f.AllowDowngrade, "allow-downgrade", false, "replace the control plane even if its release is newer")
 		fs.BoolVar(&f.Destroy, "destroy", false, "remove the control plane")
 		fs.BoolVarP(&f.change.Yes, "yes", "y", false, "don't ask")
 		fs.BoolVar(&f.change.DryRun, "dry-run", false, "show the changes and stop")
@@ -114,6 +118,7 @@ type installation struct {
 	newBucket       bool   // the state bucket did not exist when the command began
 	prefix          string // the value of --state-prefix
 	parameters      map[string]string
+	installed       bootstrap.Installed // the control plane before the command
 	// judge says what the policies of the execution role lack; nil where there is no IAM to ask. role is what it has said.
 	judge func(ctx context.Context) []doctor.Check
 	role  []doctor.Check
@@ -190,7 +195,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	in.newBucket, in.prefix = absent, choice.Prefix
 	objects := &s3.Store{Client: s3.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: env.clock}
 	if !f.Destroy && !f.BucketOnly && !absent {
-		if err := env.checkStoredPolicies(ctx, objects, in.bucket.Name); err != nil {
+		if err := env.checkStoredPolicies(ctx, objects, in); err != nil {
 			return err
 		}
 	}
@@ -200,6 +205,9 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 				return doctor.ExecutionPolicies(ctx, cfg, account, bootstrap.RoleName(in.name, in.region), f.Policies)
 			}
 			env.judge(ctx, in)
+			if err := env.fitConcurrency(ctx, cfg, in); err != nil {
+				return err
+			}
 		}
 		if err := env.makeBuckets(ctx, cfg, in); err != nil {
 			return err
@@ -290,8 +298,15 @@ func (env *environment) makeBuckets(ctx context.Context, cfg aws.Config, in *ins
 }
 
 // install deploys or removes the stacks of a control plane.
-func (env *environment) install(ctx context.Context, plane Plane, in *installation) error {
+func (env *environment) install(ctx context.Context, plane Plane, in *installation) (err error) {
+	if in.installed, err = bootstrap.ReadInstalled(ctx, plane.States(), in.name, in.region); err != nil {
+		return err
+	}
+	if err := env.checkDowngrade(in); err != nil {
+		return err
+	}
 	own := in.asm.Stacks[0]
+	own.TerminationProtection = true // also with the assembly of an earlier release
 	stacks := []*assembly.Stack{own}
 	values := map[string]map[string]string{own.ID: in.parameters}
 	in.parameters["StateBucketName"] = in.bucket.Name
@@ -311,7 +326,8 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 		if err := bootstrap.Remember(ctx, plane.States(), own.Name, in.region, env.clock.Now()); err != nil {
 			return err
 		}
-		err := env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDestroy, options: run.Options{Concurrency: defaultConcurrency}})
+		options := run.Options{Concurrency: defaultConcurrency, RemoveProtection: true}
+		err := env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDestroy, options: options})
 		if err != nil || in.f.change.DryRun {
 			return err
 		}
@@ -371,7 +387,14 @@ func (env *environment) roleStack(ctx context.Context, plane Plane, in *installa
 		}
 		env.judge(ctx, in)
 	}
-	return bootstrap.RoleStack(in.asm.Stacks[0].Name, in.name, in.region, in.f.Policies)
+	boundary, given := in.parameters[bootstrap.BoundaryParameter]
+	if !given {
+		boundary = in.installed.Boundary
+	}
+	return bootstrap.ExecutionRole{
+		Installation: bootstrap.Installation{Plane: in.name, Account: in.account, Region: in.region, StateBucket: in.bucket.Name},
+		Policies:     in.f.Policies, Boundary: boundary,
+	}.Stack(in.asm.Stacks[0].Name)
 }
 
 // plane takes the control plane's name over from the command line.

@@ -9,17 +9,17 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/awscall"
-	"github.com/slipway-cdk/slipway/internal/planpolicy"
+	"github.com/slipway-cdk/slipway/internal/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// checkStoredPolicies stops an upgrade after which the control plane would refuse every deploy, because this release finds an error in
-// its admission policy or in one of the plan policies there.
-func (env *environment) checkStoredPolicies(ctx context.Context, objects objectstore.Store, bucket string) error {
-	where := "s3://" + bucket + "/" + admission.PolicyKey
+// checkStoredPolicies stops an upgrade after which the control plane would refuse every deploy, because the release to be installed
+// can't use the admission policy or one of the plan policies there.
+func (env *environment) checkStoredPolicies(ctx context.Context, objects objectstore.Store, in *installation) error {
+	where := "s3://" + in.bucket.Name + "/" + admission.PolicyKey
 	stored, err := objects.Get(ctx, admission.PolicyKey)
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
@@ -33,20 +33,14 @@ func (env *environment) checkStoredPolicies(ctx context.Context, objects objects
 	case err != nil:
 		return fmt.Errorf("reading %s: %w", where, err)
 	}
-	policy, err := admission.ParsePolicy(stored.Body)
-	var problems diag.Diagnostics
-	if err != nil {
-		problems = diag.Diagnostics{{Severity: diag.Error, Summary: "the admission policy can't be used", Detail: err.Error()}}
-	}
-	for _, p := range policy.Plans {
-		problems = append(problems, diag.From(planpolicy.Check(p))...)
-	}
+	_, found := policyfile.Check(stored.Body, policyfile.Target{Release: in.release()})
+	problems := errorsOf(found)
 	if len(problems) == 0 {
 		return nil
 	}
 	return append(problems, diag.Diagnostic{
 		Severity: diag.Error, Summary: "nothing was changed, because the control plane would refuse every deploy with this policy",
-		Next: "Download the file with `aws s3 cp " + where + " .`, correct it, upload it again, and repeat this command.",
+		Next: "Get " + where + " with `slipway policy show`, correct it, store it with `slipway policy put FILE`, and repeat this command.",
 	})
 }
 
@@ -58,12 +52,15 @@ func (env *environment) admit(ctx context.Context, plane Plane, in *installation
 	}
 	role, _ := rec.Outputs["RoleArn"].(string)
 	stands, err := bootstrap.WritePolicy(ctx, plane.States().Objects, role)
-	if err == nil && !stands {
-		env.streams.Notice("The policy slipway/policy.json has your own rules and was not changed. The execution role is %s.", role)
-		policy, unread := admission.ReadPolicy(ctx, plane.States().Objects)
-		if lacking := bootstrap.UnnamedCommands(policy); unread == nil && len(lacking) > 0 {
-			env.streams.Notice("Nobody can run these commands until a rule lists them in \"commands\": %s.", strings.Join(lacking, ", "))
-		}
+	if err != nil {
+		return err
 	}
-	return err
+	if !stands {
+		env.streams.Notice("The policy slipway/policy.json has your own rules and was not changed. The execution role is %s.", role)
+	}
+	policy, unread := admission.ReadPolicy(ctx, plane.States().Objects)
+	if lacking := bootstrap.UnnamedCommands(policy); unread == nil && len(lacking) > 0 {
+		env.streams.Notice("Nobody can run these commands until a rule lists them in \"commands\": %s.", strings.Join(lacking, ", "))
+	}
+	return nil
 }

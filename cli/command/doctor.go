@@ -21,9 +21,10 @@ func newDoctor(env *environment, global *globalFlags) *cobra.Command {
 		Use:   "doctor",
 		Short: "Check credentials, state bucket, control plane and permissions",
 		Long: `Doctor checks that your account is ready for Slipway, and changes nothing. It checks your credentials and permissions,
-the state bucket, the asset storage, the control plane's release and resources, and the permissions of the execution
-roles. It also checks each other account in which the admission policy names a role, and lists what your credentials
-could not check. To find out why one run failed, use "slipway diagnose".
+the state bucket, the asset storage, the control plane's release, resources and concurrency limit, the admission
+policy, and the permissions of the execution roles. It also checks each other account in which the admission policy
+names a role, and lists what your credentials could not check. To find out why one run failed, use
+"slipway diagnose".
 
 It exits with 1 if a check fails. Warnings alone are not a failure.`,
 		Example: `  slipway doctor

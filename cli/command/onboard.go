@@ -9,15 +9,19 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/internal/onboarding"
 	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/doctor"
+	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
 // onboardFlags are the flags of onboard.
@@ -79,6 +83,11 @@ Repeat the command to add a region or change the role. A setting that you leave 
 			if f.Account, err = direct.Account(cmd.Context(), cfg); err != nil {
 				return err
 			}
+			if f.PlaneAccount == f.Account && !f.Destroy {
+				if f.Local, err = env.localPlane(cmd.Context(), cfg, *global, f.Account); err != nil {
+					return err
+				}
+			}
 			return env.onboard(cmd.Context(), cfg, f)
 		},
 	}
@@ -124,6 +133,27 @@ func (f *onboardFlags) complete(g globalFlags) error {
 		}
 	}
 	return f.Check()
+}
+
+// localPlane identifies the control plane of the account that is onboarded. If its descriptor can't be read, it assumes the names
+// that bootstrap would choose.
+func (env *environment) localPlane(ctx context.Context, cfg aws.Config, g globalFlags, account string) (*bootstrap.Installation, error) {
+	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
+	in := &bootstrap.Installation{Plane: g.Plane, Account: account, Region: cfg.Region}
+	d, unread := descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
+	if in.StateBucket = d.StateBucket; unread == nil {
+		return in, nil
+	}
+	choice, err := stateBucketChoice(g)
+	if err != nil {
+		return nil, err
+	}
+	in.StateBucket = cmp.Or(choice.Bucket, statebucket.DefaultName(account))
+	env.streams.Diagnostics(diag.Diagnostics{{
+		Severity: diag.Warning, Summary: "the role protects a control plane in " + in.Region + " with the state bucket " + in.StateBucket + ", but none was found",
+		Detail: unread.Error(), Next: "If these are wrong, pass --plane-region, and allow ssm:GetParameter or pass --state-bucket.",
+	}})
+	return in, nil
 }
 
 // projectQualifier returns the bootstrap qualifier that the project in the current directory sets, or "".
@@ -184,8 +214,8 @@ func (env *environment) printOnboarded(doc views.OnboardDocument, role *onboardi
 		return nil
 	}
 	env.streams.Notice("Add this rule to \"rules\" in %s, in the state bucket of account %s. It admits every caller of the control plane, "+
-		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private. Edit the file with that account's credentials: "+
-		"docs/admission.md has the commands.", admission.PolicyKey, role.PlaneAccount)
+		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private. With that account's credentials, "+
+		"`slipway policy show` prints the file and `slipway policy put` replaces it.", admission.PolicyKey, role.PlaneAccount)
 	return views.WriteJSON(env.streams.Out, doc.Rule)
 }
 

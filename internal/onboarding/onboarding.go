@@ -52,6 +52,8 @@ type Request struct {
 	// its function roles.
 	PlaneAccount, Plane string
 	PlaneRoles          []string
+	// Local is the control plane if it is in the same account. The role is then denied changes to it.
+	Local *bootstrap.Installation
 	// ExternalID is what the control plane must send. A role that has none gets a random one.
 	ExternalID string
 	// Principals may assume the role with --direct: ARNs of roles and users, or account IDs.

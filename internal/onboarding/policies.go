@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
 // Trust says who may assume the role.
@@ -21,6 +20,8 @@ type Trust struct {
 	// PlaneRoles are patterns for the names of the control plane's function roles.
 	PlaneRoles []string
 	ExternalID string
+	// SourceIdentity says that the control plane may set the source identity of its sessions.
+	SourceIdentity bool
 	// Principals are the ARNs of those who use the role with --direct.
 	Principals []string
 }
@@ -28,18 +29,16 @@ type Trust struct {
 // The Sids by which a later command finds the settings in the trust policy.
 const (
 	sidPlane      = "ControlPlane"
+	sidIdentity   = "ControlPlaneSourceIdentity"
 	sidPrincipals = "Direct"
 )
 
 // functionRoles returns patterns for the names of the roles of a control plane's functions. The trigger, the state machines and
 // the role for responses never assume an execution role, and are left out. The names end in a suffix that is unknown here.
 func functionRoles(plane string) []string {
-	rule, _ := provider.NameRuleOf("AWS::IAM::Role")
-	const suffix = "000000000000"
 	var patterns []string
 	for _, id := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"} {
-		name := provider.StableName(rule, bootstrap.StackName(plane), id, suffix, nil)
-		patterns = append(patterns, strings.TrimSuffix(name, "-"+suffix)+"*")
+		patterns = append(patterns, bootstrap.GeneratedPrefix("AWS::IAM::Role", plane, id)+"*")
 	}
 	return sorted(patterns)
 }
@@ -64,6 +63,9 @@ func (t Trust) document(partition string) iampolicy.Document {
 		statements = append(statements,
 			allow(sidPlane, root, "sts:AssumeRole").If("ArnLike", "aws:PrincipalArn", roles...).If("StringEquals", "sts:ExternalId", t.ExternalID),
 			ourTags(allow(sidPlane+"Tags", root, "sts:TagSession").If("ArnLike", "aws:PrincipalArn", roles...)))
+		if t.SourceIdentity {
+			statements = append(statements, allow(sidIdentity, root, "sts:SetSourceIdentity").If("ArnLike", "aws:PrincipalArn", roles...))
+		}
 	}
 	if len(t.Principals) > 0 {
 		statements = append(statements, ourTags(allow(sidPrincipals, t.Principals, "sts:AssumeRole", "sts:TagSession")))
@@ -78,6 +80,8 @@ func trustOf(d iampolicy.Document) Trust {
 		switch s.Sid {
 		case sidPrincipals:
 			t.Principals = principalsOf(s)
+		case sidIdentity:
+			t.SourceIdentity = true
 		case sidPlane:
 			for _, role := range sorted(s.Condition["ArnLike"]["aws:PrincipalArn"]) {
 				if a, err := arn.Parse(role); err == nil {
@@ -156,6 +160,14 @@ func BasePolicy(partition, account string) iampolicy.Document {
 		iampolicy.Allow("LogInToRegistries", []string{"ecr:GetAuthorizationToken"}, "*"),
 		iampolicy.Allow("PublishImages", imageActions(), repositories...),
 	)
+}
+
+// guardOf returns the statement of a role's inline policy that protects the control plane, or nil if it has none.
+func guardOf(inline iampolicy.Document) []iampolicy.Statement {
+	if i := slices.IndexFunc(inline.Statement, func(s iampolicy.Statement) bool { return s.Sid == bootstrap.GuardSid }); i >= 0 {
+		return inline.Statement[i : i+1]
+	}
+	return nil
 }
 
 // imageActions are what it takes to check a repository and push to it

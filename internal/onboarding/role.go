@@ -42,7 +42,7 @@ func (r *Role) Rule(account string) *admission.Rule {
 	}
 	return &admission.Rule{
 		Name: "account " + account, Principals: []string{"*"}, Stacks: []string{"*"}, Accounts: []string{account},
-		Commands: []string{"deploy", "destroy", "rollback", "drift"}, Roles: []admission.Role{{ARN: r.ARN, ExternalID: r.ExternalID}},
+		Commands: []string{"deploy", "destroy", "rollback", "drift"}, Roles: []admission.Role{{ARN: r.ARN, ExternalID: r.ExternalID, SourceIdentity: r.SourceIdentity}},
 	}
 }
 
@@ -112,7 +112,12 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	if have != nil {
 		want = have.Role
 	}
+	guard := guardOf(want.Base)
+	if r.Local != nil {
+		guard = []iampolicy.Statement{r.Local.Guard()}
+	}
 	want.Base = BasePolicy(c.partition, r.Account)
+	want.Base.Statement = append(want.Base.Statement, guard...)
 	if r.PlaneAccount != "" {
 		want.PlaneAccount, want.PlaneRoles = r.PlaneAccount, functionRoles(r.Plane)
 	}
@@ -121,6 +126,8 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	}
 	if want.PlaneAccount != "" {
 		want.ExternalID = cmp.Or(r.ExternalID, want.ExternalID, rand.Text())
+		// A trust policy that was edited in IAM is never replaced, so it does not gain the action.
+		want.SourceIdentity = want.SourceIdentity || have == nil || samePolicy(have.trustPolicy, have.document(c.partition))
 	}
 	if len(r.Principals) > 0 {
 		want.Principals = c.principalARNs(r.Principals)
@@ -190,6 +197,9 @@ func differences(have, want *Role) []string {
 	if have.ExternalID != want.ExternalID {
 		lines = append(lines, "requires a new external ID from the control plane")
 	}
+	if want.SourceIdentity && !have.SourceIdentity {
+		lines = append(lines, "lets the control plane set the source identity of its sessions")
+	}
 	list := func(have, want []string, added, removed string) {
 		for _, one := range without(want, have) {
 			lines = append(lines, added+one)
@@ -203,6 +213,9 @@ func differences(have, want *Role) []string {
 	list(without([]string{have.Boundary}, []string{""}), without([]string{want.Boundary}, []string{""}), "gets permissions boundary ", "loses permissions boundary ")
 	if !samePolicy(have.Base, want.Base) {
 		lines = append(lines, "gets the inline policy "+inlinePolicyName+": publish files and images, call Cloud Control")
+	}
+	if guard := guardOf(want.Base); !samePolicy(iampolicy.New(guardOf(have.Base)...), iampolicy.New(guard...)) {
+		lines = append(lines, "is denied changes to the control plane and its state bucket")
 	}
 	return lines
 }

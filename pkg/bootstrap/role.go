@@ -11,9 +11,11 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/internal/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -42,49 +44,63 @@ func CheckPolicies(policies []string) error {
 	return nil
 }
 
-// RoleStack is the stack with the execution role under which the stacks of the control plane's own account are worked
-// on. It may be assumed by the roles of the control plane's functions, and may do what the policies in its parameter
-// allow; stack is the control plane's. Without policies those of the deploy before are kept.
+// RoleStack is the stack of an ExecutionRole without a permissions boundary and without the protection of the control plane.
 func RoleStack(stack, plane, region string, policies []string) (*assembly.Stack, error) {
-	role := RoleName(plane, region)
+	return ExecutionRole{Installation: Installation{Plane: plane, Region: region}, Policies: policies}.Stack(stack)
+}
+
+// ExecutionRole is the role under which a control plane deploys the stacks of its own account.
+type ExecutionRole struct {
+	Installation
+	// Policies are the ARNs of its managed policies. Without any, it keeps those of the previous deploy.
+	Policies []string
+	// Boundary is the ARN of its permissions boundary, or "".
+	Boundary string
+}
+
+// Stack returns the role's stack. The role trusts the function roles of the control plane, whose stack has the given name.
+func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 	var trusted []any
 	for _, output := range []string{"PlannerRoleArn", "ProvisionerRoleArn", "PublisherRoleArn", "JanitorRoleArn", "RolloutRoleArn"} {
-		trusted = append(trusted, map[string]any{"Fn::GetStackOutput": map[string]any{"StackName": stack, "OutputName": output}})
+		trusted = append(trusted, map[string]any{"Fn::GetStackOutput": map[string]any{"StackName": planeStack, "OutputName": output}})
+	}
+	properties := map[string]any{
+		"RoleName": RoleName(r.Plane, r.Region), "Description": "Slipway works on stacks of this account under this role",
+		"AssumeRolePolicyDocument": iampolicy.New(iampolicy.Statement{
+			Effect: "Allow", Principal: map[string]any{"AWS": trusted}, Action: []string{"sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"},
+		}),
+		"ManagedPolicyArns": map[string]any{"Ref": PoliciesParameter},
+	}
+	if r.Boundary != "" {
+		properties["PermissionsBoundary"] = r.Boundary
+	}
+	if r.StateBucket != "" {
+		properties["Policies"] = []any{map[string]any{"PolicyName": "protect-control-plane", "PolicyDocument": iampolicy.New(r.Guard())}}
 	}
 	template, err := json.Marshal(map[string]any{
-		"Description": "Slipway: the role under which the control plane " + plane + " works on stacks of its own account",
+		"Description": "Slipway: the role under which the control plane " + r.Plane + " works on stacks of its own account",
 		"Parameters": map[string]any{PoliciesParameter: map[string]any{
 			"Type": "CommaDelimitedList", "Description": "The IAM policies that say what stacks may be made of.",
 		}},
-		"Resources": map[string]any{"Role": map[string]any{"Type": "AWS::IAM::Role", "Properties": map[string]any{
-			"RoleName": role, "Description": "Slipway works on stacks of this account under this role",
-			"AssumeRolePolicyDocument": map[string]any{"Version": "2012-10-17", "Statement": []any{map[string]any{
-				"Effect": "Allow", "Principal": map[string]any{"AWS": trusted}, "Action": []any{"sts:AssumeRole", "sts:TagSession"},
-			}}},
-			"ManagedPolicyArns": map[string]any{"Ref": PoliciesParameter},
-		}}},
-		"Outputs": map[string]any{"RoleArn": map[string]any{"Value": map[string]any{"Fn::GetAtt": []any{"Role", "Arn"}}}},
+		"Resources": map[string]any{"Role": map[string]any{"Type": "AWS::IAM::Role", "Properties": properties}},
+		"Outputs":   map[string]any{"RoleArn": map[string]any{"Value": map[string]any{"Fn::GetAtt": []any{"Role", "Arn"}}}},
 	})
 	if err != nil {
 		return nil, err
 	}
-	name := RoleStackName(plane)
-	s := &assembly.Stack{ID: name, DisplayName: name, Name: name, Template: template, DependsOn: []string{stack}}
-	if len(policies) > 0 {
-		s.Parameters = map[string]string{PoliciesParameter: strings.Join(policies, ",")}
+	name := RoleStackName(r.Plane)
+	s := &assembly.Stack{ID: name, DisplayName: name, Name: name, Template: template, DependsOn: []string{planeStack}, TerminationProtection: true}
+	if len(r.Policies) > 0 {
+		s.Parameters = map[string]string{PoliciesParameter: strings.Join(r.Policies, ",")}
 	}
 	return s, nil
 }
 
-// WritePolicy makes the control plane work under the execution role, by a policy that otherwise is the one of a control
-// plane that was given none. Another policy that is there is left as it is, and then stands is false.
+// WritePolicy stores the first admission policy, which lets every caller do everything under the execution role. It never changes a
+// policy that exists. stands reports whether the stored policy is an unchanged first policy, of this release or of 0.2.0.
 func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string) (stands bool, err error) {
-	p := admission.Open()
-	for i := range p.Rules {
-		p.Rules[i].Name = "everybody who may upload, under the execution role of this account"
-		p.Rules[i].Roles = []admission.Role{{ARN: roleARN}}
-	}
-	body, err := json.MarshalIndent(p, "", "  ")
+	first := firstPolicy(admission.Role{ARN: roleARN, SourceIdentity: true})
+	body, err := json.MarshalIndent(first, "", "  ")
 	if err == nil {
 		_, err = objects.Put(ctx, admission.PolicyKey, body, objectstore.Condition{IfNoneMatch: true})
 	}
@@ -93,12 +109,24 @@ func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string)
 		if err != nil {
 			return false, fmt.Errorf("reading the control plane's policy: %w", err)
 		}
-		return bytes.Equal(there.Body, body), nil
+		released := firstPolicy(admission.Role{ARN: roleARN})
+		released.Rules[0].Commands = policyfile.ReleasedCommands()
+		earlier, err := json.MarshalIndent(released, "", "  ")
+		return bytes.Equal(there.Body, body) || bytes.Equal(there.Body, earlier), err
 	}
 	if err != nil {
 		return false, fmt.Errorf("writing the control plane's policy: %w", err)
 	}
 	return true, nil
+}
+
+func firstPolicy(role admission.Role) admission.Policy {
+	p := admission.Open()
+	for i := range p.Rules {
+		p.Rules[i].Name = "everybody who may upload, under the execution role of this account"
+		p.Rules[i].Roles = []admission.Role{role}
+	}
+	return p
 }
 
 // UnnamedCommands are those that the first policy allows and no rule of another one does. That of an earlier release lacks the commands

@@ -1,10 +1,11 @@
 // Package doctor looks whether an account is fit for Slipway: whose the credentials are, the state bucket, the control
 // plane and its release, what the caller may do, what the execution roles lack for their stacks, and whether the control plane's own
 // resources are as they were deployed.
-// It also checks the asset storage, and the other accounts of the admission policy. It changes nothing.
+// It also checks the asset storage, the concurrency limit, the admission policy and its other accounts. It changes nothing.
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,6 +65,8 @@ type examination struct {
 	userID  string // the caller's aws:userid
 	// cdkStorageOnly says that a control plane exists and does not use Slipway's own asset storage.
 	cdkStorageOnly bool
+	// planeBucket is the control plane's state bucket, or "".
+	planeBucket string
 }
 
 func (x *examination) say(name string, v Verdict, detail, next string) {
@@ -85,6 +88,11 @@ func Examine(ctx context.Context, p Patient) []Check {
 	}
 	x.cdkStorageOnly = has && plane.AssetStorage != descriptor.OwnStorage
 	x.ownStorage(ctx, objects)
+	if has {
+		x.planeBucket = plane.StateBucket
+		client := store.NewClient(x.Config, cmp.Or(plane.StateBucketRegion, plane.Region))
+		x.policy(ctx, &store.Store{Client: client, Bucket: plane.StateBucket, Owner: plane.Account}, plane)
+	}
 	if found && has {
 		x.executionRoles(ctx, objects)
 		x.drift(ctx, objects, plane)
@@ -176,11 +184,8 @@ func (x *examination) controlPlane(ctx context.Context) (descriptor.Descriptor, 
 	if d.Account != x.account {
 		x.say(name, Failed, "it belongs to account "+d.Account, "Use credentials of that account.")
 	}
-	if d.Release == x.Release {
-		x.say("release", OK, "control plane and command line are "+x.Release, "")
-	} else {
-		x.say("release", Warning, "the control plane is "+d.Release+", the command line "+x.Release, "`slipway bootstrap` deploys the control plane of this release.")
-	}
+	x.release(d)
+	x.concurrency(ctx, d)
 	return d, true
 }
 
@@ -212,7 +217,8 @@ func (x *examination) drift(ctx context.Context, objects objectstore.Store, d de
 			PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
 		})
 		if provider.IsNotFound(err) {
-			x.say(name, Failed, id+" ("+r.ResourceType+") is gone", "`slipway bootstrap` does not detect this. Recreate the resource with the same name, or remove and reinstall the control plane.")
+			x.say(name, Failed, id+" ("+r.ResourceType+") is gone",
+				"Run `slipway state rm "+bootstrap.StackName(x.Plane)+" "+id+" --force --direct`, and then `slipway bootstrap`. docs/recovery.md has the procedure.")
 			drifted++
 			continue
 		}

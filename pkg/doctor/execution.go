@@ -75,6 +75,7 @@ func (x *examination) executionRole(ctx context.Context, role string, deployed [
 		return
 	}
 	x.judge(role, found.Grants, grants.Session{Role: role, Account: x.account, Region: x.Config.Region}, deployed)
+	x.policyWriter(role, found.Grants)
 }
 
 // roleFromInside judges a role of another account. cfg has the role's own credentials, which may or may not read IAM.

@@ -1,0 +1,61 @@
+//go:build !localonly
+
+package command
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	built "github.com/slipway-cdk/slipway/internal/version"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// release returns the release that the command installs: the assembly's, which --assembly can make differ from the program's.
+func (in *installation) release() string {
+	return cmp.Or(bootstrap.ReleaseIn(in.asm.Stacks[0].Template), releaseName())
+}
+
+// checkDowngrade refuses to replace a control plane with an older release, unless --allow-downgrade is given.
+func (env *environment) checkDowngrade(in *installation) error {
+	have, want := in.installed.Release, in.release()
+	if in.f.Destroy || !built.Older(want, have) {
+		return nil
+	}
+	d := diag.Diagnostic{
+		Severity: diag.Error, Summary: "this would downgrade the control plane from " + have + " to " + want,
+		Detail: "an older release may not be able to read the admission policy, open runs and state that a newer one has written",
+		Next:   "Use Slipway " + have + " or later. To downgrade, follow \"Downgrade\" in docs/self-hosting.md, and pass --allow-downgrade.",
+	}
+	if !in.f.AllowDowngrade {
+		return diag.Diagnostics{d}
+	}
+	d.Severity, d.Summary, d.Next = diag.Warning, "this downgrades the control plane from "+have+" to "+want, ""
+	env.streams.Diagnostics(diag.Diagnostics{d})
+	return nil
+}
+
+// fitConcurrency tells the control plane the account's Lambda concurrency, unless the command line does.
+func (env *environment) fitConcurrency(ctx context.Context, cfg aws.Config, in *installation) error {
+	if _, given := in.parameters[bootstrap.ConcurrencyParameter]; given {
+		return nil
+	}
+	if t, err := template.Parse(in.asm.Stacks[0].Template); err != nil || t.Parameters[bootstrap.ConcurrencyParameter] == nil {
+		return err // the assembly of an earlier release has no such parameter
+	}
+	concurrency, err := bootstrap.AccountConcurrency(ctx, cfg)
+	if err != nil {
+		env.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Summary: "the account's Lambda concurrency could not be read, so the control plane's limit is not adjusted to it", Detail: err.Error(),
+			Next: "Allow lambda:GetAccountSettings and repeat the command, or pass --parameter " + bootstrap.ConcurrencyParameter + "=N.",
+		}})
+		return ctx.Err()
+	}
+	in.parameters[bootstrap.ConcurrencyParameter] = strconv.Itoa(concurrency)
+	env.streams.Notice("The account's unreserved Lambda concurrency in %s is %d.", in.region, concurrency)
+	return nil
+}

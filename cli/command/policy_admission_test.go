@@ -1,0 +1,112 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
+	o := operator{t, t.TempDir()}
+	o.run(exitDone, "policy show", "there is no slipway/policy.json", `"principals": [ "*" ]`)
+	o.run(exitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
+	role := o.resource("SlipwayExecutionRole", "Role").Attributes
+	arn, id := fmt.Sprint(role["Arn"]), fmt.Sprint(role["RoleId"])
+	file := o.file("policy.json", `{"version": 1, "rules": [
+		// Production needs a second person.
+		{"name": "prod", "principals": ["`+arn+`"], "stacks": ["*-prod"], "roles": ["`+arn+`"], "approval": {"by": ["AIDALEAD"], "when": ["destructive"]}},
+		{"inboxes": ["web"], "stacks": ["web-*"], "options": ["noRollback"]}
+	]}`)
+	o.run(exitDone, "policy check "+file, "by its ARN", "has no errors")
+	o.run(exitDone, "policy explain "+arn+" deploy web-prod --file "+file, "allowed by rule 1")
+	o.run(exitDone, "policy put --dry-run "+file, `+ // Production needs`)
+	o.run(exitFailed, "policy put "+file, "--yes")
+	o.run(exitDone, "policy check", "there is no slipway/policy.json")
+
+	o.run(exitDone, "policy put --yes --json "+file, `"stored": true`)
+	stored := o.run(exitDone, "policy show", "// Production needs a second person.", `[/* `+arn+` */ "`+id+`:*"]`)
+	o.run(exitDone, "policy put "+file, "nothing to change")
+	for _, broken := range []string{`{"version": 1, "rules": [{"stack": []}]}`, `{"version": 1`, `{"version": 1, "plans": [{"name": "p", "cel": "1 +"}]}`} {
+		o.run(exitFailed, "policy put --yes "+o.file("broken.json", broken), "nothing was stored")
+	}
+	o.run(exitFailed, "policy put --yes "+o.file("gone.json", `{"version": 1, "rules": [{"principals": ["`+arn+`-gone"]}]}`), "can't be found")
+	if now := o.run(exitDone, "policy show"); now != stored {
+		t.Errorf("a refused file has changed the policy to %s", now)
+	}
+
+	o.run(exitDone, "policy explain "+id+":ann deploy web-prod", "rule 2: it is not for "+id+":ann", "role: "+arn, "approval: by AIDALEAD, if the plan is destructive")
+	o.run(exitDone, "policy explain "+arn+" plan web-prod", "approval: none")
+	o.run(exitFailed, "policy explain "+arn+" deploy web-prod --option noRollback", "rule 1 (prod): it does not allow the option noRollback", "refused")
+	o.run(exitDone, "policy explain inbox/web deploy web-prod --option noRollback", "allowed by rule 2", "role: none")
+	o.run(exitFailed, "policy explain inbox/web deploy web-prod --account 444455556666", "in account 444455556666")
+	o.run(exitFailed, "policy explain inbox/web deplyo web-prod", `there is no command "deplyo"`)
+}
+
+func TestPutKeepsWhatSomebodyElseHasStoredMeanwhile(t *testing.T) {
+	for _, before := range []string{"", "before"} {
+		p := &storedPolicy{objects: &memory.Objects{}}
+		put := func(body string) {
+			if _, err := p.objects.Put(t.Context(), admission.PolicyKey, []byte(body), objectstore.Condition{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if before != "" {
+			put(before)
+		}
+		if err := p.read(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		put("theirs")
+		if err := p.replace(t.Context(), []byte("ours")); err == nil {
+			t.Errorf("after %q, their policy was replaced", before)
+		}
+		if err := p.replace(t.Context(), []byte("theirs")); err != nil {
+			t.Errorf("after %q, a repeated write fails: %v", before, err)
+		}
+	}
+}
+
+func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
+	written := make(chan string, 2)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		switch {
+		case strings.HasSuffix(r.Header.Get("X-Amz-Target"), "GetParameter"):
+			_, _ = fmt.Fprintf(w, `{"Parameter": {"Value": %q}}`, `{"version": 1, "release": "v0.2.0", "table": "t", "uploadsBucket": "u", "stateBucket": "planes-state",
+				"region": "eu-west-1", "account": "111122223333", "stateMachineArn": "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run"}`)
+		case strings.Contains(string(body), "Action=GetUser"):
+			_, _ = io.WriteString(w, `<GetUserResponse><GetUserResult><User><UserId>AIDAANN</UserId></User></GetUserResult></GetUserResponse>`)
+		case r.URL.Path == "/planes-state/slipway/policy.json":
+			if w.Header().Set("ETag", `"1"`); r.Method == http.MethodPut {
+				written <- r.Header.Get("If-Match") + string(body)
+				return
+			}
+			_, _ = io.WriteString(w, `{"version": 1}`)
+		default:
+			r.Body = io.NopCloser(strings.NewReader(string(body)))
+			bareAccount{T: t}.ServeHTTP(w, r)
+		}
+	}))
+	defer server.Close()
+	for more, want := range map[string]int{``: exitDone, `, "approval": {"by": ["AIDALEAD"]}`: exitFailed} {
+		env, out, errs := environmentAt(t, server)
+		file := operator{T: t}.file("policy.json", `{"version": 1, "rules": [{"principals": ["arn:aws:iam::111122223333:user/ann"], "stacks": ["*"]`+more+`}]}`)
+		code := execute(t.Context(), env, []string{"policy", "put", file, "--yes"})
+		if code != want || want == exitFailed && !strings.Contains(errs.String(), "release v0.2.0") {
+			t.Fatalf("exit code %d:\n%s%s", code, out, errs)
+		}
+	}
+	if len(written) != 1 {
+		t.Fatalf("the policy was written %d times", len(written))
+	}
+	if got := <-written; !strings.HasPrefix(got, `"1"`) || !strings.Contains(got, `"AIDAANN"`) {
+		t.Errorf("the condition and the policy are %s", got)
+	}
+}

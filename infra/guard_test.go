@@ -1,0 +1,37 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+)
+
+// Bootstrap can't take these names from the template, so it has a list of its own.
+func TestAnExecutionRoleIsDeniedChangesToEveryPart(t *testing.T) {
+	const here = ":eu-west-1:111122223333:"
+	guard := bootstrap.Installation{Plane: "acme", Account: "111122223333", Region: "eu-west-1", StateBucket: "state"}.Guard()
+	filled := strings.NewReplacer("[NamePrefix]", "acme", "[AWS::Region]", "eu-west-1", "[AWS::AccountId]", "111122223333")
+	for id, r := range readTemplate(t).Resources {
+		name := func(property string) string { return filled.Replace(rendered(r.Properties[property])) }
+		var call iampolicy.Call
+		switch r.Type {
+		case "AWS::Lambda::Function":
+			call = iampolicy.Call{Action: "lambda:UpdateFunctionCode", Resource: "arn:aws:lambda" + here + "function:" + name("FunctionName")}
+		case "AWS::StepFunctions::StateMachine":
+			call = iampolicy.Call{Action: "states:UpdateStateMachine", Resource: "arn:aws:states" + here + "stateMachine:" + name("StateMachineName")}
+		case "AWS::S3::Bucket":
+			call = iampolicy.Call{Action: "s3:PutBucketPolicy", Resource: "arn:aws:s3:::" + name("BucketName")}
+		case "AWS::SSM::Parameter":
+			call = iampolicy.Call{Action: "ssm:PutParameter", Resource: "arn:aws:ssm" + here + "parameter" + name("Name")}
+		case "AWS::DynamoDB::Table":
+			call = iampolicy.Call{Action: "dynamodb:PutItem", Resource: "arn:aws:dynamodb" + here + "table/" + bootstrap.StackName("acme") + "-" + id + "-0123456789ab"}
+		default:
+			continue
+		}
+		if denied, err := guard.Applies(call); err != nil || !denied {
+			t.Errorf("%s is missing from Guard in pkg/bootstrap: %v", call.Resource, err)
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package bootstrap
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+
+	"github.com/slipway-cdk/slipway/internal/descriptor"
+	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// The parameters of the control plane's stack that bootstrap reads or sets.
+const (
+	BoundaryParameter    = "PermissionsBoundaryArn"
+	ConcurrencyParameter = "AccountConcurrency"
+)
+
+// Installed is what the state says about a control plane. Its fields are empty where that is not known.
+type Installed struct {
+	Release string
+	// Boundary is the ARN of the permissions boundary of its roles.
+	Boundary string
+}
+
+// ReadInstalled reads the state of a control plane's stack. It is not an error if there is none.
+func ReadInstalled(ctx context.Context, states *state.Store, plane, region string) (Installed, error) {
+	var in Installed
+	rec, _, err := states.Load(ctx, StackName(plane), region)
+	if state.IsNotFound(err) {
+		return in, nil
+	}
+	if err != nil {
+		return in, fmt.Errorf("reading the state of control plane %s: %w", plane, err)
+	}
+	for _, r := range rec.Resources {
+		if value, ok := r.Properties["Value"].(string); ok && r.Properties["Name"] == descriptor.Parameter(plane) {
+			in.Release = ReleaseIn([]byte(value))
+		}
+	}
+	sidecar, _, err := states.LoadSidecar(ctx, StackName(plane), region)
+	if state.IsNotFound(err) {
+		return in, nil
+	}
+	if err != nil {
+		return in, fmt.Errorf("reading the parameters of control plane %s: %w", plane, err)
+	}
+	digest, err := state.Digest(rec)
+	if gen := sidecar.For(digest); gen != nil {
+		in.Boundary = gen.Parameters[BoundaryParameter]
+	} else if sidecar != nil {
+		in.Boundary = sidecar.Next.Parameters[BoundaryParameter]
+	}
+	return in, err
+}
+
+// releaseField matches the descriptor's release. In a template, the descriptor is a JSON string, so its quotes are escaped.
+var releaseField = lazy.Regexp(`\\?"release\\?":\s*\\?"([^"\\]+)`)
+
+// ReleaseIn returns the release that a descriptor or a control plane's template names, or "".
+func ReleaseIn(text []byte) string {
+	if m := releaseField().FindSubmatch(text); m != nil {
+		return string(m[1])
+	}
+	return ""
+}
+
+// AccountConcurrency returns the account's unreserved Lambda concurrency in the region of cfg. The control plane's functions reserve
+// none, so this is the most that they can use.
+func AccountConcurrency(ctx context.Context, cfg aws.Config) (int, error) {
+	out, err := lambda.NewFromConfig(cfg).GetAccountSettings(ctx, &lambda.GetAccountSettingsInput{})
+	if err != nil {
+		return 0, fmt.Errorf("lambda:GetAccountSettings: %w", err)
+	}
+	if out.AccountLimit == nil || aws.ToInt32(out.AccountLimit.UnreservedConcurrentExecutions) < 1 {
+		return 0, fmt.Errorf("lambda:GetAccountSettings reports no unreserved concurrency in %s", cfg.Region)
+	}
+	return int(*out.AccountLimit.UnreservedConcurrentExecutions), nil
+}

@@ -1,0 +1,60 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+
+	"github.com/slipway-cdk/slipway/internal/descriptor"
+	"github.com/slipway-cdk/slipway/internal/policyfile"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+const admissionPolicy = "admission policy"
+
+// policy checks the admission policy in the control plane's state bucket.
+func (x *examination) policy(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
+	stored, err := objects.Get(ctx, admission.PolicyKey)
+	var found diag.Diagnostics
+	switch {
+	case errors.Is(err, objectstore.ErrNotFound):
+		found = diag.Diagnostics{policyfile.Missing()}
+	case err != nil:
+		x.say(admissionPolicy, Unknown, admission.PolicyKey+" can't be read: "+err.Error(), "Ask for s3:GetObject and s3:ListBucket on bucket "+d.StateBucket+".")
+		return
+	default:
+		_, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account, Release: d.Release})
+	}
+	if len(found) == 0 {
+		x.say(admissionPolicy, OK, admission.PolicyKey+" has no errors", "")
+	}
+	for _, problem := range found {
+		verdict, next := Warning, problem.Next
+		if problem.Severity == diag.Error {
+			verdict, next = Failed, "The control plane refuses every deploy. Get the file with `slipway policy show`, correct it, and store it with `slipway policy put FILE`."
+		}
+		x.say(admissionPolicy, verdict, problem.Summary+": "+problem.Detail, next)
+	}
+}
+
+// policyWriter warns of an execution role whose own policies let it replace the admission policy. It does not consider the bucket's policy.
+func (x *examination) policyWriter(role string, g iampolicy.Grants) {
+	if x.planeBucket == "" {
+		return
+	}
+	object := "arn:" + asset.PartitionOf(x.Config.Region) + ":s3:::" + x.planeBucket + "/" + admission.PolicyKey
+	// Without the policy every caller is admitted, so deleting it is as good as writing it.
+	for _, action := range []string{"s3:PutObject", "s3:DeleteObject"} {
+		reach, _, err := g.Reaches(iampolicy.Call{Action: action, Resource: object, Context: map[string][]string{
+			"aws:ResourceAccount": {x.account}, "aws:PrincipalAccount": {x.account}, "aws:SecureTransport": {"true"},
+		}})
+		if err == nil && reach == iampolicy.Allowed {
+			x.say(executionRole, Warning, role+" is allowed "+action+" on "+object+", so a stack that is deployed under it can change the admission policy",
+				"Deny the role changes to the state bucket. `slipway bootstrap` and `slipway onboard --trust "+x.account+"` do that for their roles.")
+			return
+		}
+	}
+}

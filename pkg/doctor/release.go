@@ -1,0 +1,50 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/internal/descriptor"
+	"github.com/slipway-cdk/slipway/internal/version"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+)
+
+// release compares the control plane's release with this program's.
+func (x *examination) release(d descriptor.Descriptor) {
+	const name = "release"
+	detail := "the control plane is " + d.Release + ", the command line " + x.Release
+	switch {
+	case d.Release == x.Release:
+		x.say(name, OK, "control plane and command line are "+x.Release, "")
+	case version.Older(x.Release, d.Release):
+		x.say(name, Warning, detail, "Upgrade the command line to "+d.Release+".")
+	case version.Older(d.Release, x.Release):
+		x.say(name, Warning, detail, "`slipway bootstrap` upgrades the control plane to this release.")
+	default:
+		x.say(name, Warning, detail, "Slipway can't tell which is newer. Upgrade the older one.")
+	}
+}
+
+// concurrency compares the control plane's concurrency limit with what the account has now.
+func (x *examination) concurrency(ctx context.Context, d descriptor.Descriptor) {
+	const name = "concurrency"
+	if d.AccountConcurrency == 0 {
+		return // the control plane's release has no limit
+	}
+	now, err := bootstrap.AccountConcurrency(ctx, x.Config)
+	if err != nil {
+		x.say(name, Unknown, "the account's Lambda concurrency can't be read: "+err.Error(), "Ask for lambda:GetAccountSettings.")
+		return
+	}
+	fitted := descriptor.Descriptor{AccountConcurrency: now}.Limit()
+	detail := fmt.Sprintf("the control plane's limit is %d, and the account's unreserved Lambda concurrency is %d", d.Limit(), now)
+	adjust := fmt.Sprintf("With the control plane's release, `slipway bootstrap --parameter ConcurrencyLimit=0` sets the limit to %d.", fitted)
+	switch {
+	case d.Limit() >= now && d.Limit() > fitted:
+		x.say(name, Warning, detail+", so Lambda will throttle the control plane and your own functions", adjust)
+	case d.ConcurrencyLimit == 0 && d.Limit() != fitted:
+		x.say(name, Warning, fmt.Sprintf("%s; it was %d when the limit was set", detail, d.AccountConcurrency), adjust)
+	default:
+		x.say(name, OK, detail, "")
+	}
+}
