@@ -57,6 +57,9 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	var out []byte
 	var err error
 	engine := f.plane.Engine
+	if f.plane.Invoking != nil {
+		ctx = f.plane.Invoking(ctx, name)
+	}
 	switch name {
 	case plannerFunction:
 		out, err = engine.HandlePlanner(ctx, payload)

@@ -65,6 +65,8 @@ type Plane struct {
 	Logger *slog.Logger
 	// Carrier starts the processes of detached runs; without it a run can't be detached.
 	Carrier Carrier
+	// Invoking, when set, returns the context for an invocation of a function, such as "slipway-planner".
+	Invoking func(ctx context.Context, function string) context.Context
 	// RolloutDir keeps the assemblies of open rollouts; without it there are no rollouts. Accounts is how they reach their functions,
 	// nil where AWS is simulated.
 	RolloutDir string

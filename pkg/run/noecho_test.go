@@ -23,7 +23,7 @@ const (
 
 // vault is a run vault with a key of its own.
 func (w *world) vault() *secret.Vault {
-	return &secret.Vault{Objects: w.objects, Sealer: &secret.KeyFile{Path: filepath.Join(w.TempDir(), "keys")}}
+	return w.guard().Vault(&secret.Vault{Objects: w.objects, Sealer: &secret.KeyFile{Path: filepath.Join(w.TempDir(), "keys")}})
 }
 
 // secretWorld is a world with a run vault.

@@ -91,10 +91,10 @@ func (w *world) process(holder string) *run.Engine {
 	log := intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
 		return w.faults.call(c, func() error { return do(w.log) })
 	})
-	return &run.Engine{
+	return w.guard().Engine(&run.Engine{
 		Objects: objects, Log: log, States: &state.Store{Objects: objects, Clock: w.clk},
 		Clock: w.clk, Providers: w.cloud, Assets: w, Facts: w, Executions: w, Holder: holder, NewInstance: func() string { return instance },
-	}
+	})
 }
 
 // Running implements run.Executions.
@@ -222,7 +222,7 @@ func (w *world) destroy() runlog.Header {
 // call invokes a handler with JSON, as Lambda does.
 func (w *world) call(handler func(context.Context, []byte) ([]byte, error), in, out any) error {
 	w.Helper()
-	answer, err := handler(context.Background(), encoded(in))
+	answer, err := handler(w.invocation(in), encoded(in))
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/functionroles"
 	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
@@ -125,12 +126,20 @@ func hashed(seed uint64, parts ...string) uint64 {
 
 // engine makes an engine that reaches the world as one process.
 func (w *world) engine(p *process, holder string) *run.Engine {
-	objects := ahead.Store{Store: w.objectsOf(p)}
+	roles := functionroles.Guard{Errorf: w.denied}
+	objects := ahead.Store{Store: roles.Objects(w.objectsOf(p))}
 	return &run.Engine{
-		Objects: objects, Log: w.logOf(p), States: &state.Store{Objects: objects, Clock: p, Account: w.bucketAccount()}, Clock: p,
+		Objects: objects, Log: roles.RunLog(w.logOf(p)), States: &state.Store{Objects: objects, Clock: p, Account: w.bucketAccount()}, Clock: p,
 		Providers: w.providers(p), Assets: assets{p, w}, Facts: noFacts{}, Executions: seen{p, w}, Holder: holder,
 		History: w.history, Unsaved: []int{0, 2, 100}[hashed(w.seed, "unsaved")%3], NewInstance: w.newInstance,
 	}
+}
+
+// denied ends a history in which a Lambda function makes a call that its role does not allow.
+func (w *world) denied(why string, args ...any) {
+	w.s.mu.Lock()
+	defer w.s.mu.Unlock()
+	w.violate("a function's role allows its calls", why, args...)
 }
 
 // requestID is in the cause of a service's error. The items of a Map state draw theirs in any order, so a history leaves it out.
@@ -217,7 +226,7 @@ func (pl *plane) adopt(p *process) {
 func (pl *plane) carry(ctx context.Context, inv *process, function string, payload []byte) <-chan answered {
 	e := pl.engine(inv)
 	if !pl.local {
-		e, ctx = pl.w.engine(inv, function+"/"+inv.name), context.Background()
+		e, ctx = pl.w.engine(inv, function+"/"+inv.name), functionroles.As(context.Background(), functionroles.Function(function))
 		if hashed(pl.w.seed, "woken")%2 == 0 {
 			e.Wake = func(_ context.Context, token string) error { return pl.wake(inv, token) }
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/functionroles"
 	"github.com/slipway-cdk/slipway/internal/intercept"
 	"github.com/slipway-cdk/slipway/internal/memory"
 	"github.com/slipway-cdk/slipway/internal/tasks"
@@ -57,6 +58,7 @@ func newWorld(t *testing.T) *world {
 			return w.before(c, func() error { return do(log) })
 		}),
 	}
+	functionroles.Guard{Errorf: t.Errorf, Default: functionroles.Planner}.Engine(w.engine)
 	for _, name := range family {
 		sent := map[string]any{"DelaySeconds": "1"}
 		rec := &state.Record{StackName: name, Region: region, Resources: map[string]*state.Resource{
@@ -197,7 +199,7 @@ func TestKilledAtAnyWriteAllRecordsChangeOrNone(t *testing.T) {
 					break
 				}
 				if w.heal(); settled {
-					_, err := w.engine.Settle(t.Context(), id)
+					_, err := w.engine.Settle(functionroles.As(t.Context(), functionroles.Janitor), id)
 					w.must(err)
 				}
 				w.must(w.carry(id))
@@ -238,7 +240,7 @@ func TestATurnThatGoesOnAfterItsRunWasSettledChangesNothing(t *testing.T) {
 			if c.Writes && !reached {
 				if left--; left == 0 {
 					reached = true
-					_, err := w.engine.Settle(t.Context(), id)
+					_, err := w.engine.Settle(functionroles.As(t.Context(), functionroles.Janitor), id)
 					w.must(err)
 				}
 			}

@@ -1,0 +1,115 @@
+// Package functionroles runs tests under the IAM policies of the control plane's functions. A Guard wraps the engine's stores, maps
+// each call to the actions that it needs on AWS, and reports those that the calling function's role denies. The context says which
+// function is calling.
+//
+// policies.jsonl has the roles' statements for S3, DynamoDB and KMS, so that the tests don't link the CDK. A test in infra/ keeps it
+// equal to the synthesized template.
+package functionroles
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// Function is a Lambda function of the control plane, by its name in infra/.
+type Function string
+
+// The functions that use the engine's stores.
+const (
+	Planner     Function = "planner"
+	Provisioner Function = "provisioner"
+	Publisher   Function = "publisher"
+	Janitor     Function = "janitor"
+	Rollout     Function = "rollout"
+)
+
+// The resources as policies.jsonl names them.
+const (
+	bucket   = "arn:aws:s3:::state-bucket"
+	table    = "arn:aws:dynamodb:us-east-1:210987654321:table/run-log"
+	vaultKey = "arn:aws:kms:us-east-1:210987654321:key/vault"
+)
+
+// Statement is one line of policies.jsonl.
+type Statement struct {
+	Function Function
+	iampolicy.Statement
+}
+
+//go:embed policies.jsonl
+var file []byte
+
+var policies = sync.OnceValue(func() map[Function]iampolicy.Document {
+	all := map[Function]iampolicy.Document{}
+	for line := range bytes.Lines(file) {
+		var s Statement
+		if err := json.Unmarshal(line, &s); err != nil {
+			panic(fmt.Sprintf("reading policies.jsonl: %v", err))
+		}
+		all[s.Function] = iampolicy.New(append(all[s.Function].Statement, s.Statement)...)
+	}
+	return all
+})
+
+type functionKey struct{}
+
+// As returns a context whose calls are those of a function.
+func As(ctx context.Context, f Function) context.Context {
+	return context.WithValue(ctx, functionKey{}, f)
+}
+
+// Invoking is As for a function's name in a default installation, such as "slipway-planner". It fits inprocess.Plane.Invoking.
+func Invoking(ctx context.Context, function string) context.Context {
+	return As(ctx, Function(strings.TrimPrefix(function, "slipway-")))
+}
+
+// Guard checks calls against the functions' policies. A denied call is reported and then made, because the engine tolerates some
+// errors and retries others, which would hide the denial.
+type Guard struct {
+	// Errorf reports a denied call. It is usually that of a testing.TB.
+	Errorf func(format string, args ...any)
+	// Default is the function of a context that names none. If it is empty, such calls are not checked.
+	Default Function
+}
+
+// Engine wraps the stores and the vault that an engine has now, and returns the engine. Others that share its state store or its
+// vault are not affected.
+func (g Guard) Engine(e *run.Engine) *run.Engine {
+	e.Objects, e.Log = g.Objects(e.Objects), g.RunLog(e.Log)
+	if e.States != nil {
+		states := *e.States
+		states.Objects = g.Objects(states.Objects)
+		e.States = &states
+	}
+	if e.Vault != nil {
+		e.Vault = g.Vault(e.Vault)
+	}
+	return e
+}
+
+// need reports each action on a resource that the calling function's role denies.
+func (g Guard) need(ctx context.Context, resource string, actions ...string) {
+	f, named := ctx.Value(functionKey{}).(Function)
+	if !named {
+		f = g.Default
+	}
+	if f == "" {
+		return
+	}
+	for _, action := range actions {
+		switch d, err := iampolicy.Evaluate(iampolicy.Call{Action: action, Resource: resource}, policies()[f]); {
+		case err != nil:
+			g.Errorf("evaluating the policy of the %s function: %v", f, err)
+		case !d.Allowed:
+			g.Errorf("the role of the %s function does not allow %s on %s", f, action, resource)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package functionroles
+
+import (
+	"context"
+	"errors"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// Objects wraps a store that stands for the state bucket.
+func (g Guard) Objects(s objectstore.Store) objectstore.Store { return objects{g, s} }
+
+type objects struct {
+	Guard
+	store objectstore.Store
+}
+
+// read checks a read that has returned err. S3 reports a missing object only to a caller that may list the bucket, and denies access
+// to others (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
+func (o objects) read(ctx context.Context, key string, err error) {
+	o.need(ctx, bucket+"/"+key, "s3:GetObject")
+	if errors.Is(err, objectstore.ErrNotFound) {
+		o.need(ctx, bucket, "s3:ListBucket")
+	}
+}
+
+// write checks a write. A condition on the ETag also needs the permission to read.
+func (o objects) write(ctx context.Context, key, action string, cond objectstore.Condition) {
+	o.need(ctx, bucket+"/"+key, action)
+	if cond.IfMatch != "" {
+		o.read(ctx, key, nil)
+	}
+}
+
+func (o objects) Get(ctx context.Context, key string) (objectstore.Object, error) {
+	found, err := o.store.Get(ctx, key)
+	o.read(ctx, key, err)
+	return found, err
+}
+
+func (o objects) Head(ctx context.Context, key string) (objectstore.Info, error) {
+	found, err := o.store.Head(ctx, key)
+	o.read(ctx, key, err)
+	return found, err
+}
+
+func (o objects) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
+	o.write(ctx, key, "s3:PutObject", cond)
+	return o.store.Put(ctx, key, body, cond)
+}
+
+func (o objects) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
+	o.write(ctx, key, "s3:DeleteObject", cond)
+	return o.store.Delete(ctx, key, cond)
+}
+
+func (o objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+	o.need(ctx, bucket, "s3:ListBucket")
+	return o.store.List(ctx, prefix)
+}

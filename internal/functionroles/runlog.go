@@ -1,0 +1,104 @@
+package functionroles
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// RunLog wraps a run log that stands for pkg/runlog/dynamo. The S3 objects of entries above 350 KB are not modeled.
+func (g Guard) RunLog(s runlog.Store) runlog.Store { return log{g, s} }
+
+const (
+	getItem        = "dynamodb:GetItem"
+	putItem        = "dynamodb:PutItem"
+	deleteItem     = "dynamodb:DeleteItem"
+	batchGetItem   = "dynamodb:BatchGetItem"
+	conditionCheck = "dynamodb:ConditionCheckItem"
+	query          = "dynamodb:Query"
+)
+
+type log struct {
+	Guard
+	store runlog.Store
+}
+
+// to checks actions on the table, and returns the store that the call goes to.
+func (l log) to(ctx context.Context, actions ...string) runlog.Store {
+	l.need(ctx, table, actions...)
+	return l.store
+}
+
+func (l log) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
+	return l.to(ctx, putItem).CreateRun(ctx, h)
+}
+
+func (l log) Header(ctx context.Context, runID string) (runlog.Header, error) {
+	return l.to(ctx, getItem).Header(ctx, runID)
+}
+
+func (l log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
+	return l.to(ctx, putItem).UpdateHeader(ctx, h)
+}
+
+func (l log) SetHead(ctx context.Context, stack runlog.StackRef, runID string) error {
+	return l.to(ctx, putItem).SetHead(ctx, stack, runID)
+}
+
+func (l log) Head(ctx context.Context, stack runlog.StackRef) (string, error) {
+	return l.to(ctx, getItem).Head(ctx, stack)
+}
+
+func (l log) Op(ctx context.Context, runID, opID string) (runlog.Op, error) {
+	return l.to(ctx, getItem).Op(ctx, runID, opID)
+}
+
+func (l log) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
+	return l.to(ctx, query).Ops(ctx, runID)
+}
+
+func (l log) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
+	return l.to(ctx, query).Events(ctx, runID, after)
+}
+
+func (l log) Append(ctx context.Context, events ...runlog.Event) error {
+	return l.to(ctx, putItem).Append(ctx, events...)
+}
+
+// PutOp is a transaction, and reads the header if a condition fails.
+func (l log) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
+	return l.to(ctx, conditionCheck, putItem, getItem).PutOp(ctx, runID, in, op)
+}
+
+func (l log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
+	index := "runs"
+	if f.Open {
+		index = "open"
+	}
+	l.need(ctx, table+"/index/"+index, query)
+	return l.to(ctx, batchGetItem).ListRuns(ctx, f)
+}
+
+func (l log) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
+	return runlog.Some(ctx, l.to(ctx, getItem), runID, ids)
+}
+
+func (l log) Standing(ctx context.Context, runID string) (runlog.Header, error) {
+	return runlog.Standing(ctx, l.to(ctx, getItem), runID)
+}
+
+func (l log) ForgetEvents(ctx context.Context, runID string) error {
+	f, err := runlog.ForgetterOf(l.to(ctx, query, deleteItem))
+	if err != nil {
+		return err
+	}
+	return f.ForgetEvents(ctx, runID)
+}
+
+func (l log) Forget(ctx context.Context, h runlog.Header) error {
+	f, err := runlog.ForgetterOf(l.to(ctx, query, deleteItem))
+	if err != nil {
+		return err
+	}
+	return f.Forget(ctx, h)
+}

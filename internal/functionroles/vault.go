@@ -1,0 +1,37 @@
+package functionroles
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// Vault returns a vault whose objects stand for those in the state bucket, and whose sealer stands for secret.KMS.
+func (g Guard) Vault(v *secret.Vault) *secret.Vault {
+	return &secret.Vault{Objects: g.Objects(v.Objects), Sealer: sealer{g, v.Sealer}}
+}
+
+type sealer struct {
+	Guard
+	sealer secret.Sealer
+}
+
+func (s sealer) Seal(ctx context.Context, plain []byte, context string) ([]byte, error) {
+	s.need(ctx, vaultKey, "kms:GenerateDataKey")
+	return s.sealer.Seal(ctx, plain, context)
+}
+
+func (s sealer) Open(ctx context.Context, sealed []byte, context string) ([]byte, error) {
+	s.need(ctx, vaultKey, "kms:Decrypt")
+	return s.sealer.Open(ctx, sealed, context)
+}
+
+// Digest needs the permissions to create the digest key, because any digest can be the first of an installation.
+func (s sealer) Digest(ctx context.Context, context string, value []byte) (string, error) {
+	const key = "slipway/keys/digest"
+	objects{Guard: s.Guard}.read(ctx, key, objectstore.ErrNotFound)
+	s.need(ctx, bucket+"/"+key, "s3:PutObject")
+	s.need(ctx, vaultKey, "kms:GenerateDataKey", "kms:Decrypt")
+	return s.sealer.Digest(ctx, context, value)
+}
