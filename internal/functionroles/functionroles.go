@@ -59,6 +59,31 @@ var policies = sync.OnceValue(func() map[Function]iampolicy.Document {
 	return all
 })
 
+type call struct {
+	function         Function
+	action, resource string
+}
+
+// recent has the latest decisions. Most calls repeat, and evaluating each would slow the simulation.
+var recent = struct {
+	sync.Mutex
+	calls map[call]bool
+}{calls: map[call]bool{}}
+
+func (c call) allowed() (bool, error) {
+	recent.Lock()
+	defer recent.Unlock()
+	if recent.calls[c] {
+		return true, nil
+	}
+	if len(recent.calls) >= 10_000 {
+		clear(recent.calls)
+	}
+	d, err := iampolicy.Evaluate(iampolicy.Call{Action: c.action, Resource: c.resource}, policies()[c.function])
+	recent.calls[c] = d.Allowed
+	return d.Allowed, err
+}
+
 type functionKey struct{}
 
 // As returns a context whose calls are those of a function.
@@ -105,10 +130,10 @@ func (g Guard) need(ctx context.Context, resource string, actions ...string) {
 		return
 	}
 	for _, action := range actions {
-		switch d, err := iampolicy.Evaluate(iampolicy.Call{Action: action, Resource: resource}, policies()[f]); {
+		switch ok, err := (call{f, action, resource}).allowed(); {
 		case err != nil:
 			g.Errorf("evaluating the policy of the %s function: %v", f, err)
-		case !d.Allowed:
+		case !ok:
 			g.Errorf("the role of the %s function does not allow %s on %s", f, action, resource)
 		}
 	}
