@@ -43,7 +43,7 @@ type life struct {
 	// needs are the resources that the case refers to.
 	needs map[string]made
 	order []Need
-	// all are the resources that make has made, and those that it has left when it failed.
+	// all are the resources of the case's type that make has created, or has left when it failed.
 	all []made
 }
 
@@ -136,7 +136,7 @@ func (l *life) make(req provider.Request) (made, error) {
 	if failure := new(provider.Error); errors.As(err, &failure) {
 		r.id = failure.PhysicalID
 	}
-	if r.id != "" {
+	if r.id != "" && req.Type == l.c.Type {
 		l.all = append(l.all, r)
 	}
 	if err != nil {
