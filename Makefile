@@ -83,9 +83,14 @@ mutants: ## plant faults in pkg/state and pkg/run; at least 80 % must be noticed
 api: ## compare the exported Go names with every release; docs/compatibility.md
 	$(GO) run ./internal/api
 
-lint: $(GOLANGCI) $(ACTIONLINT) $(DEMO_APP)/node_modules ## static analysis of Go, TypeScript, shell scripts, workflows and state machines; needs shellcheck
+# mypy runs without the emulators' packages, because it would spend most of its time on moto.
+TYPED_PYTHON := $(addprefix pkg/emulators/bridge/,constraints.py constraints_test.py exemptions.py)
+lint: $(GOLANGCI) $(ACTIONLINT) $(DEMO_APP)/node_modules ## static analysis of Go, TypeScript, Python, shell scripts, workflows and state machines; needs shellcheck
 	$(GOLANGCI) run ./...
 	cd $(DEMO_APP) && npm run --silent lint
+	pkg/emulators/python.sh pkg/emulators/lint
+	pkg/emulators/lint/.venv/bin/ruff check --no-cache $(TYPED_PYTHON)
+	pkg/emulators/lint/.venv/bin/mypy --strict --ignore-missing-imports --cache-dir pkg/emulators/lint/.venv/mypy $(TYPED_PYTHON)
 	shellcheck .ci/* $$(git ls-files '*.sh')
 	$(ACTIONLINT) .github/workflows/*.yml examples/pipelines/github.yml
 	sh statemachine/validate.sh $(ASL_VALIDATOR_VERSION)

@@ -9,6 +9,7 @@
 #   CDKD         cdkd's program, for the tests beside it; without it they are left out
 #   GO_TEST_ARGS more arguments for go test, for example -v or -race
 #
+# A request that violates a pattern or a bound of its API model fails the run: see bridge/constraints.py.
 # What each emulator cannot do is probed by the suites and printed as a table at the end.
 set -eu
 
@@ -137,19 +138,24 @@ for name in "$@"; do
 		eventual=
 		printf '%s\tAWS: concurrent requests are isolated\tno: they are sent one at a time\t-\n' "$name" >>"$work/report"
 	fi
+	export SLIPWAY_TEST_VIOLATIONS="$work/$name.violations"
 	start "$name" "$port" "$bridge_port"
-	if ready "$port" && (
+	if ready "$port" && SLIPWAY_TEST_ENDPOINT=http://127.0.0.1:$port "$venv/bin/python" "$here/bridge/constraints_test.py" -q && (
 		cd "$root"
 		# shellcheck disable=SC2086 # lists of words
 		SLIPWAY_TEST_ENDPOINT=http://127.0.0.1:$port SLIPWAY_TEST_EMULATOR=$name SLIPWAY_TEST_REPORT=$work/report \
 			SLIPWAY_TEST_SERIAL=$serial SLIPWAY_TEST_BRIDGE=http://127.0.0.1:$bridge_port \
 			SLIPWAY_TEST_PLANE=$work/plane SLIPWAY_TEST_GUESTBOOK=$work/guestbook SLIPWAY_TEST_CUSTOMS=$work/customs SLIPWAY_TEST_COSTS=$work/costs \
 			SLIPWAY_TEST_PROGRAM=$work/slipway SLIPWAY_TEST_CALLS=$work/calls AWS_EC2_METADATA_DISABLED=true go test -count=1 -timeout 60m -vet=off -tags emulators,lambda.norpc ${GO_TEST_ARGS:-} $packages
-	); then
+	) && [ ! -s "$SLIPWAY_TEST_VIOLATIONS" ]; then
 		stop
 	else
 		stop
 		failed="$failed $name"
+		if [ -s "$SLIPWAY_TEST_VIOLATIONS" ]; then
+			echo "these requests to $name violate the API models; docs/testing.md#api-constraints says what to do:" >&2
+			sort -u "$SLIPWAY_TEST_VIOLATIONS" >&2
+		fi
 		mkdir -p "$here/logs"
 		cp "$work/$name.log" "$work/$name-bridge.log" "$here/logs/"
 		echo "the logs of $name and its bridge are in pkg/emulators/logs" >&2

@@ -33,7 +33,10 @@ func (e *emulators) url(t *testing.T, name string) string {
 	}
 	dir := e.t.TempDir()
 	server := exec.Command("../../../pkg/emulators/.venv/bin/python", "../../../pkg/emulators/bridge/launch_"+name+".py")
-	server.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir, "AWS_EC2_METADATA_DISABLED=true"}
+	violations := filepath.Join(dir, "violations")
+	server.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir, "AWS_EC2_METADATA_DISABLED=true", "SLIPWAY_TEST_VIOLATIONS=" + violations,
+	}
 	if name == "moto" {
 		server.Args = append(server.Args, "-H", "127.0.0.1", "-p", port)
 		server.Env = append(server.Env, "MOTO_ACM_VALIDATION_WAIT=0", "MOTO_IAM_LOAD_MANAGED_POLICIES=true")
@@ -54,6 +57,9 @@ func (e *emulators) url(t *testing.T, name string) string {
 	e.t.Cleanup(func() {
 		_ = server.Process.Kill() // it may have ended
 		<-ended
+		if found, _ := os.ReadFile(violations); len(found) > 0 { // the first violation creates the file
+			e.t.Errorf("these requests to %s violate the API models; docs/testing.md#api-constraints says what to do:\n%s", name, found)
+		}
 	})
 	for {
 		if c, err := net.Dial("tcp", address); err == nil {

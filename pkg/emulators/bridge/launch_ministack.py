@@ -203,8 +203,11 @@ def main():
         # Functions of other runtimes run in processes of MiniStack's own. What they call goes through the bridge, too.
         os.environ["AWS_ENDPOINT_URL"] = bridge
         environment.provide(importlib.import_module("ministack.core.lambda_runtime").Worker)
-    from ministack.app import main as serve
-    return serve()
+    server = importlib.import_module("ministack.app")
+    if os.environ.get("SLIPWAY_TEST_VIOLATIONS"):
+        import constraints
+        server.app = constraints.checked_asgi(server.app)
+    return server.main()
 
 
 if __name__ == "__main__":

@@ -9,7 +9,10 @@ missing or has other parameters.
 import importlib
 import importlib.metadata
 import inspect
+import os
 import sys
+
+import constraints
 
 MODULE = "moto.stepfunctions.parser.asl.component.state.exec.state_task.service.state_task_service_sfn"
 EXPECTED = {
@@ -102,8 +105,11 @@ def main():
     end_deletions_of_caches()
     # It names the snapshot of a new cluster by the minute, so that no name could be taken twice in one.
     importlib.import_module("moto.rds.models").DBCluster.save_automated_backup = lambda self: None
-    from moto.server import main as serve
-    return serve(sys.argv[1:])
+    server = importlib.import_module("moto.server")
+    if os.environ.get("SLIPWAY_TEST_VIOLATIONS"):
+        run = server.run_simple
+        server.run_simple = lambda host, port, app, **options: run(host, port, constraints.checked_wsgi(app), **options)
+    return server.main(sys.argv[1:])
 
 
 if __name__ == "__main__":
