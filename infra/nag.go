@@ -36,6 +36,8 @@ func check(app awscdk.App) {
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RunMachineRole", "SettleMachineRole", "DiedMachineRole", "RolloutRole", "RolloutMachineRole"}},
 		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|stacks|templates|inbox/notices)|custom-resource-responses)/\*$`, "The keys of state files, runs and responses contain the names of stacks, runs and requests.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "ResponsesRole", "RolloutRole"}},
+		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/slipway/keys/digest\*$`, "Each control plane that shares the state bucket has its own key for digests.",
+			[]string{"ProvisionerRole", "RolloutRole"}},
 		{`^Resource::arn:<AWS::Partition>:states:<AWS::Region>:<AWS::AccountId>:execution:<NamePrefix>-(run|rollout):\*$`, "Execution names contain the names of stacks and runs. The wildcard covers one state machine.",
 			[]string{"PlannerRole", "JanitorRole", "RunMachineRole", "RolloutRole", "RolloutMachineRole"}},
 		{`^Resource::arn:<AWS::Partition>:iam::\*:role/<ExecutionRoleNames>$`, "The execution roles in any account. They must match the name pattern of the installation, and trust this control plane.",

@@ -91,7 +91,7 @@ const (
 	registryObjects = "_cdkd-registry/*"
 	ownObjects      = "slipway/*"
 	runObjects      = "slipway/runs/*"
-	digestKeyObject = "slipway/keys/digest"
+	digestKeyObject = "slipway/keys/digest*"
 	// A sidecar names the account of a stack under cdkd's keys.
 	sidecarObjects  = "slipway/stacks/*"
 	responseObjects = custom.ResponsesPrefix + "*"

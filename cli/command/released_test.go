@@ -191,6 +191,7 @@ var documents = map[string]struct {
 	"run":       {views.RunDetailDocument{}, []string{"runs show"}},
 	"diagnosis": {diagnosis.Report{}, []string{"diagnose"}},
 	"console":   {consoleDocument{}, []string{"console"}},
+	"reviewed":  {views.ReviewDocument{}, []string{"runs approve", "runs reject"}},
 	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
 	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // as it is stored: docs/compatibility.md

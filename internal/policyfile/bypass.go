@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // bypassWarnings finds the rules without an approval that let a request avoid the approval of rule i. The first rule that allows
@@ -75,7 +76,7 @@ func changingCommands(r admission.Rule) []string {
 
 // Changes reports whether a command changes a stack or its state. Other commands never wait for an approval.
 func Changes(command string) bool {
-	return !slices.Contains([]string{"plan", "cancel", "approve", "drift", "events", "state-pull", "state-versions"}, command)
+	return admission.Changes(runlog.Command(command))
 }
 
 // accountsOf returns patterns for the accounts that a rule allows. If the control plane's account is not known, the roles of a rule

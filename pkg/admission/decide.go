@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/cfn"
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/internal/lazy"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -50,6 +51,17 @@ func (a Ask) migrated() string {
 	return cfn.Name(in.Name)
 }
 
+// changesControlPlane reports whether a request would change a stack that `slipway bootstrap` deploys. A pattern does not allow that.
+func (a Ask) changesControlPlane() bool {
+	return a.Stack.Account == a.Own && descriptor.IsOwnStack(a.Stack.Name) && Changes(a.Command)
+}
+
+// Changes reports whether a command can change a stack or its state. Other commands never wait for an approval.
+func Changes(command runlog.Command) bool {
+	reading := []runlog.Command{runlog.CommandPlan, runlog.CommandCancel, CommandApprove, tasks.Drift, tasks.History, tasks.StatePull, tasks.StateVersions}
+	return !slices.Contains(reading, command)
+}
+
 // condition is one thing that a rule must allow. lacking describes a rule that does not, and refusal a caller who has no such rule.
 type condition struct {
 	holds            func(Rule) bool
@@ -66,6 +78,8 @@ func (a Ask) conditions() []condition {
 	list := []condition{
 		{func(r Rule) bool { return r.concerns(a.Who) }, "it is not for " + a.Who.String(), "no rule of this control plane's policy is for " + a.Who.String()},
 		{func(r Rule) bool { return matches(r.Stacks, a.Stack.Name) }, "it is not for stack " + a.Stack.Name, none + "is for stack " + a.Stack.Name},
+		{func(r Rule) bool { return !a.changesControlPlane() || slices.Contains(r.Stacks, a.Stack.Name) },
+			"the stack belongs to a control plane, and the rule does not list its exact name", none + "lists the exact name of " + a.Stack.Name + ", which belongs to a control plane"},
 		{func(r Rule) bool { return matches(r.Stacks, a.migrated()) }, "it is not for " + migrated, none + forIt + "is also for " + migrated},
 		allowing(func(r Rule) bool { return r.allowsCommand(a) }, forStack, doing(a)),
 		allowing(func(r Rule) bool { return r.allowsAccount(a) }, forStack, doing(a)+" in account "+a.Stack.Account),

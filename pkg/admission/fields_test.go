@@ -160,3 +160,17 @@ func TestASourceIdentityFitsThePatternOfSTS(t *testing.T) {
 		t.Errorf("the source identities are %v, and a role without the setting must have none", seen)
 	}
 }
+
+func TestOnlyARuleThatNamesAControlPlanesStackLetsCallersChangeIt(t *testing.T) {
+	named := Open()
+	named.Rules[0].Stacks = []string{"SlipwayControlPlane-blue"}
+	for _, command := range knownCommands() {
+		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.Command(command), Stack: runlog.StackRef{Name: "SlipwayControlPlane-blue"}}
+		if _, no := Open().Decide(ask); (no != nil) != Changes(ask.Command) {
+			t.Errorf("the pattern * decides on %s: %v", command, no)
+		}
+		if _, no := named.Decide(ask); no != nil {
+			t.Errorf("a rule that names the stack refuses %s: %v", command, no)
+		}
+	}
+}

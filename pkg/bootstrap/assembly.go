@@ -16,7 +16,7 @@ import (
 )
 
 // stackName is the name that the assembly gives the control plane's stack.
-const stackName = "SlipwayControlPlane"
+const stackName = descriptor.PlaneStack
 
 // StackName is the name of the stack of a control plane: several can stand beside each other in a region.
 func StackName(plane string) string { return named(stackName, plane) }

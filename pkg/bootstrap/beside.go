@@ -25,10 +25,7 @@ func planeOf(stack string) (plane string, ok bool) {
 
 // Own reports whether a stack is one that bootstrap deploys, under the caller's own permissions: a control plane's, or that of its
 // execution role.
-func Own(stack string) bool {
-	_, plane := planeOf(stack)
-	return plane || stack == roleStackName || strings.HasPrefix(stack, roleStackName+"-")
-}
+func Own(stack string) bool { return descriptor.IsOwnStack(stack) }
 
 // ownStacks lists the stacks of the state bucket's own account. A control plane in another account shares nothing with them.
 func ownStacks(ctx context.Context, states *state.Store) ([]runlog.StateAddress, error) {

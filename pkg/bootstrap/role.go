@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/internal/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -19,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-const roleStackName = "SlipwayExecutionRole"
+const roleStackName = descriptor.RoleStack
 
 // RoleStackName is the name of the stack with the execution role of a control plane's own account.
 func RoleStackName(plane string) string { return named(roleStackName, plane) }

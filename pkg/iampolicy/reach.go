@@ -117,7 +117,7 @@ func (s *Statement) touches(call Call) (applies Reach, keys []string, err error)
 // what denies only if it leaves none.
 func (s *Statement) on(call Call) (bool, []string) {
 	if call.Resource == "" {
-		return s.Effect != "Deny" || len(s.NotResource) == 0 && slices.ContainsFunc(s.Resource, everything().MatchString), nil
+		return s.Effect != "Deny" || len(s.NotResource) == 0 && slices.ContainsFunc(s.Resource, coversEverything), nil
 	}
 	patterns, about := s.Resource, true
 	if len(s.NotResource) > 0 {
@@ -159,4 +159,9 @@ func knows(context map[string][]string, key string) bool {
 func unique(keys []string) []string {
 	slices.Sort(keys)
 	return slices.Compact(keys)
+}
+
+// coversEverything reports whether a pattern matches all resources of its service. The objects of one bucket have an ARN of the same form.
+func coversEverything(pattern string) bool {
+	return everything().MatchString(pattern) && (!strings.Contains(pattern, ":s3:::") || !strings.HasSuffix(pattern, "/*"))
 }

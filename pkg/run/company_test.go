@@ -59,7 +59,7 @@ func inCompany(t *testing.T, concurrency int, policy string, test func(c *compan
 		c := &company{hosted: h, bucket: &uploadtest.Bucket{Owner: account}, slots: make(chan struct{}, concurrency)}
 		e := h.engine
 		h.x.Functions, e.States.Account = c, account
-		e.Vault = &secret.Vault{Objects: e.Objects, Sealer: &secret.KeyFile{Path: filepath.Join(h.TempDir(), "key")}}
+		e.Vault = h.guard().Vault(&secret.Vault{Objects: h.objects, Sealer: &secret.KeyFile{Path: filepath.Join(h.TempDir(), "key")}})
 		reports := &admission.Reports{API: c.bucket, Bucket: uploads, Account: account}
 		desk := &admission.Desk{Engine: e, Bucket: c.bucket, Name: uploads, Account: account, Region: region, Reports: reports}
 		e.Admission, e.Queries, e.Reports = desk, desk, reports

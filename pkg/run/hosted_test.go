@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/internal/functionroles"
 	"github.com/slipway-cdk/slipway/internal/intercept"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
@@ -61,6 +62,7 @@ func onControlPlane(t *testing.T, test func(h *hosted)) {
 			return do(h.log)
 		})
 		e.Clock, e.States, e.Executions = clock.Real{}, &state.Store{Objects: e.Objects, Clock: clock.Real{}}, h
+		h.guard().Engine(e)
 		e.Wake = func(_ context.Context, token string) error {
 			_ = h.x.SendTaskSuccess(token, []byte("{}")) // it fails if the task has timed out
 			return nil
@@ -111,7 +113,7 @@ func (h *hosted) Invoke(ctx context.Context, function string, payload []byte) ([
 	e, began := h.engine, time.Now()
 	out, err := map[string]func(context.Context, []byte) ([]byte, error){
 		"planner": e.HandlePlanner, "provisioner": e.HandleProvisioner, "publisher": e.HandlePublisher, "janitor": e.HandleJanitor,
-	}[function](ctx, payload)
+	}[function](functionroles.Invoking(ctx, "slipway-"+function), payload)
 	if function == "provisioner" {
 		h.mu.Lock()
 		h.provisioning += time.Since(began)

@@ -2,15 +2,19 @@ package secret
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	"github.com/aws/aws-sdk-go-v2/service/kms/types"
 
+	"github.com/slipway-cdk/slipway/internal/awscall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -88,18 +92,45 @@ func (k *KMS) Digest(ctx context.Context, context string, value []byte) (string,
 	return digest(k.digestKey, context, value), nil
 }
 
-// loadDigestKey reads the key, or makes it: the first writer's stands.
+// loadDigestKey returns the key for digests. The first control plane of a state bucket has encrypted it with its own KMS key, so a control
+// plane with another KMS key keeps a second one.
 func (k *KMS) loadDigestKey(ctx context.Context) ([]byte, error) {
-	obj, err := k.Objects.Get(ctx, digestKeyObject)
+	key, err := k.digestKeyAt(ctx, digestKeyObject)
+	if !foreignKey(err) {
+		return key, err
+	}
+	// A new role is denied for a moment too. The key is only foreign if it is still refused once the own KMS key works.
+	_, wrapped, err := k.dataKey(ctx, digestKeyObject)
+	if err == nil {
+		_, err = k.unwrap(ctx, wrapped, digestKeyObject)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if key, err = k.digestKeyAt(ctx, digestKeyObject); !foreignKey(err) {
+		return key, err
+	}
+	sum := sha256.Sum256([]byte(k.KeyID))
+	return k.digestKeyAt(ctx, digestKeyObject+"-"+hex.EncodeToString(sum[:8]))
+}
+
+// foreignKey reports whether KMS has refused to decrypt as it does for the ciphertext of another key.
+func foreignKey(err error) bool {
+	return errors.Is(err, ErrSealed) || slices.Contains([]string{"IncorrectKeyException", "AccessDeniedException"}, awscall.Code(err))
+}
+
+// digestKeyAt reads the key in an object, or creates it. Of two writers the first wins.
+func (k *KMS) digestKeyAt(ctx context.Context, object string) ([]byte, error) {
+	obj, err := k.Objects.Get(ctx, object)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		_, wrapped, keyErr := k.dataKey(ctx, digestKeyObject)
 		if keyErr != nil {
 			return nil, keyErr
 		}
-		if _, err = k.Objects.Put(ctx, digestKeyObject, wrapped, objectstore.Condition{IfNoneMatch: true}); err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+		if _, err = k.Objects.Put(ctx, object, wrapped, objectstore.Condition{IfNoneMatch: true}); err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
 			return nil, fmt.Errorf("storing the digest key: %w", err)
 		}
-		obj, err = k.Objects.Get(ctx, digestKeyObject)
+		obj, err = k.Objects.Get(ctx, object)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading the digest key: %w", err)
