@@ -116,7 +116,7 @@ func TestItDeploysInTheSandboxRedeploysAsNoChangesAndGoesAway(t *testing.T) {
 		t.Errorf("the change of parameters has done %+v", changed)
 	}
 
-	i.run(run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true}})
+	i.run(run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true, RemoveProtection: true}})
 	for _, left := range i.live(sandbox.Filter{}) {
 		t.Errorf("destroy has left %s %s", left.Type, left.Identifier)
 	}
@@ -136,7 +136,7 @@ func TestTwoControlPlanesShareNoName(t *testing.T) {
 			t.Errorf("%s: %d of %d resources were made", name, c.Created, resources)
 		}
 	}
-	as("other").run(run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true}})
+	as("other").run(run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true, RemoveProtection: true}})
 	if left := as("slipway").live(sandbox.Filter{}); len(left) != resources {
 		t.Errorf("%d resources are left of the first one's %d", len(left), resources)
 	}

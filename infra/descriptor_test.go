@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/descriptor"
 	"github.com/slipway-cdk/slipway/internal/version"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
@@ -14,7 +15,7 @@ func TestCommandsLearnWhereThePartsAre(t *testing.T) {
 		t.Errorf("the parameter is called %s", got)
 	}
 	value := strings.NewReplacer("[RunMachine.Arn]", "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run",
-		"[AWS::Region]", "eu-west-1", "[AWS::AccountId]", "111122223333").Replace(rendered(p["Value"]))
+		"[AWS::Region]", "eu-west-1", "[AWS::AccountId]", "111122223333", "[AccountConcurrency]", "1000", "[ConcurrencyLimit]", "7").Replace(rendered(p["Value"]))
 	d, err := controlplane.ParseDescriptor([]byte(value))
 	if err != nil {
 		t.Fatal(err)
@@ -23,7 +24,7 @@ func TestCommandsLearnWhereThePartsAre(t *testing.T) {
 		Version: controlplane.DescriptorVersion, Release: version.Read().Release(), StateMachine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run",
 		Table: "[RunLog]", UploadsBucket: "[Uploads]", Region: "eu-west-1", Account: "111122223333", StateBucket: "[StateBucketName]",
 		StateBucketRegion: "[StateBucketRegion]", VaultKey: "[Vault.Arn]", Janitor: "[Janitor.Arn]", RolloutStateMachine: "[RolloutMachine.Arn]",
-		AssetStorage: "[AssetStorage]",
+		AssetStorage: "[AssetStorage]", Protocol: descriptor.Protocol, AccountConcurrency: 1000, ConcurrencyLimit: 7,
 	}
 	if d != want {
 		t.Errorf("the descriptor is %+v, want %+v", d, want)

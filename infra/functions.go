@@ -120,9 +120,9 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 	// the janitor must know the planner's execution names, and the planner those of the rollout function. The planner needs the
 	// trigger's notices.
 	for _, first := range []function{fns.janitor, fns.trigger, fns.provisioner, fns.publisher} {
-		fns.planner.AddDependency(first.CfnFunction)
+		fns.planner.AddResourceDependency(first.CfnFunction, nil)
 	}
-	fns.rollout.AddDependency(fns.planner.CfnFunction)
+	fns.rollout.AddResourceDependency(fns.planner.CfnFunction, nil)
 	return fns
 }
 

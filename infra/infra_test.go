@@ -77,7 +77,8 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 		}
 		variables, _ := at(p, "Environment.Variables").(map[string]any)
 		given := func(name string) string {
-			v := strings.NewReplacer("[AWS::Partition]", "aws", "[AWS::Region]", "eu-west-1", "[AWS::AccountId]", "111122223333", "[JournalDays]", "90", "[StateFormat]", "16").Replace(rendered(variables[name]))
+			v := strings.NewReplacer("[AWS::Partition]", "aws", "[AWS::Region]", "eu-west-1", "[AWS::AccountId]", "111122223333", "[JournalDays]", "90", "[StateFormat]", "16",
+				"[AccountConcurrency]", "1000", "[ConcurrencyLimit]", "0").Replace(rendered(variables[name]))
 			return strings.ReplaceAll(v, "[NamePrefix]", "slipway")
 		}
 		env, err := controlplane.ReadEnvironment(func(name string) string {
@@ -87,7 +88,7 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 			return given(name)
 		})
 		if err != nil || env.RunStateMachine.Resource != "stateMachine:slipway-run" || env.VaultKey != "[Vault.Arn]" || env.TableName != "[RunLog]" || env.UploadsBucket != "[Uploads]" ||
-			env.StateBucket != "[StateBucketName]" || env.StateBucketRegion != "[StateBucketRegion]" || env.JournalRetention == 0 {
+			env.StateBucket != "[StateBucketName]" || env.StateBucketRegion != "[StateBucketRegion]" || env.JournalRetention == 0 || env.Limit != 500 {
 			t.Errorf("%s: the environment is %+v: %v", id, env, err)
 		}
 	}
@@ -207,7 +208,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 	one := map[string]string{
 		bucket: " ListBucket", bucket + "/slipway/runs/*": " GetObject PutObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject",
 	}
-	roles := map[string]string{"arn:[AWS::Partition]:iam::*:role/[ExecutionRoleNames]": " AssumeRole TagSession"}
+	roles := map[string]string{"arn:[AWS::Partition]:iam::*:role/[ExecutionRoleNames]": " AssumeRole TagSession SetSourceIdentity"}
 	const cdkBucket, ownBucket = "arn:[AWS::Partition]:s3:::cdk-*-assets-[AWS::AccountId]-*", "arn:[AWS::Partition]:s3:::cdkd-assets-[AWS::AccountId]-*"
 	repositories := func(actions string) map[string]string {
 		const prefix, suffix = "arn:[AWS::Partition]:ecr:*:[AWS::AccountId]:repository/", "-container-assets-[AWS::AccountId]-*"
@@ -222,6 +223,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		want          map[string]string
 	}{
 		{"PlannerRole", "s3", with(with(all, read), map[string]string{uploads + "/uploads/*/reports/*": " PutObject", uploads + "/uploads/*": " GetObjectVersion GetObject",
+			bucket: " ListBucket ListBucketVersions", bucket + "/cdkd/*": all[bucket+"/cdkd/*"] + " GetObjectVersion", bucket + "/slipway/*": all[bucket+"/slipway/*"] + " GetObjectVersion",
 			cdkBucket: " ListBucket", ownBucket: " ListBucket", bucket + "/cdkd-bootstrap/*.json": " GetObject"})},
 		{"PlannerRole", "ecr", repositories(" DescribeRepositories")},
 		{"PublisherRole", "s3", with(with(map[string]string{bucket + "/slipway/runs/*": " GetObject"}, read), map[string]string{
@@ -230,14 +232,14 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		})},
 		{"PublisherRole", "ecr", with(map[string]string{"*": " GetAuthorizationToken"},
 			repositories(" BatchGetImage GetDownloadUrlForLayer BatchCheckLayerAvailability InitiateLayerUpload UploadLayerPart CompleteLayerUpload PutImage"))},
-		{"TriggerRole", "s3", map[string]string{uploads + "/inbox/*": " GetObjectVersion", uploads: " ListBucket"}},
+		{"TriggerRole", "s3", map[string]string{uploads + "/inbox/*": " GetObjectVersion", uploads: " ListBucket", bucket + "/slipway/inbox/notices/*": " PutObject"}},
 		{"TriggerRole", "dynamodb", map[string]string{}},
 		{"TriggerRole", "states", map[string]string{states + "stateMachine:[NamePrefix]-run": " StartExecution"}},
 		{"TriggerRole", "sqs", map[string]string{"[Undelivered.Arn]": " SendMessage"}},
 		{"TriggerRole", "sts", map[string]string{}},
 		{"PlannerRole", "sts", roles}, {"ProvisionerRole", "sts", roles}, {"PublisherRole", "sts", roles}, {"JanitorRole", "sts", roles},
 		{"JanitorRole", "s3", all},
-		{"ProvisionerRole", "s3", with(one, map[string]string{bucket + "/slipway/keys/digest": " GetObject PutObject"})},
+		{"ProvisionerRole", "s3", with(one, map[string]string{bucket + "/slipway/keys/digest*": " GetObject PutObject"})},
 		{"ResponsesRole", "s3", map[string]string{bucket + "/custom-resource-responses/*": " PutObject"}},
 		{"ResponsesRole", "kms", map[string]string{"[StateBucketKeyArn]": " GenerateDataKey"}},
 		{"PlannerRole", "states", describe},
@@ -248,7 +250,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"PublisherRole", "kms", with(keys, map[string]string{"[UploadsKeyArn]": " Decrypt"})},
 		{"ProvisionerRole", "kms", with(map[string]string{"[Vault.Arn]": " GenerateDataKey Decrypt"}, keys)},
 		{"PlannerRole", "kms", with(with(map[string]string{"[Vault.Arn]": " GenerateDataKey Decrypt"}, keys), map[string]string{"[UploadsKeyArn]": " Decrypt GenerateDataKey"})},
-		{"TriggerRole", "kms", map[string]string{"[UploadsKeyArn]": " Decrypt"}},
+		{"TriggerRole", "kms", map[string]string{"[UploadsKeyArn]": " Decrypt", "[StateBucketKeyArn]": " Decrypt GenerateDataKey"}},
 		{"ProvisionerRole", "dynamodb", map[string]string{"[RunLog.Arn]": " GetItem PutItem ConditionCheckItem"}},
 		{"JanitorRole", "dynamodb", map[string]string{
 			"[RunLog.Arn]":            " Query UpdateItem GetItem PutItem ConditionCheckItem DeleteItem BatchGetItem",

@@ -88,8 +88,8 @@ func newParameters(scope constructs.Construct) parameters {
 	p.journalDays = number("JournalDays", "The number of days to keep a finished run and its events. 0 keeps them forever.", 90, 0, 36500).ValueAsString()
 	p.stateFormat = number("StateFormat", "The version of cdkd's state format for new stacks. Use the highest version that every cdkd in your team can read.",
 		state.DefaultVersion, state.OldestNewVersion, state.DefaultVersion).ValueAsString()
-	p.accountConcurrency = number("AccountConcurrency", "The account's unreserved Lambda concurrency in this region. slipway bootstrap sets it.", 1000, 1, 1e7).ValueAsString()
-	p.limit = number("ConcurrencyLimit", "The most operations that all runs together perform at once. 0 means half of AccountConcurrency.", 0, 0, 1e7).ValueAsString()
+	p.accountConcurrency = text("AccountConcurrency", "The account's unreserved Lambda concurrency in this region. slipway bootstrap sets it.", "^(0|[1-9][0-9]{0,6})$", "1000")
+	p.limit = text("ConcurrencyLimit", "The most operations that all runs together perform at once. 0 means half of AccountConcurrency.", "^(0|[1-9][0-9]{0,6})$", "0")
 	p.uploadDays = number("UploadDays", "The number of days to keep uploads.", 30, 1, 3650).ValueAsNumber()
 	p.logRetention = awscdk.NewCfnParameter(scope, jsii.String("LogRetentionDays"), &awscdk.CfnParameterProps{
 		Type: jsii.String("Number"), Description: jsii.String("The number of days to keep logs."), Default: "90", AllowedValues: jsii.Strings(logRetentions...),

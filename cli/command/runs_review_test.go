@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/releases"
+	"github.com/slipway-cdk/slipway/internal/shapes"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -73,7 +74,8 @@ func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 		u.refused("runs approve "+id+" --yes", "another session of your role")
 		u.who = "AIDAOPS"
 		u.refused("runs approve "+id, "can't prompt")
-		u.run("runs approve "+id+" --dry-run --json", `"status": "WAITING"`, `"logicalId": "Tracker"`)
+		shown := u.run("runs approve "+id+" --dry-run --json", `"status": "WAITING"`, `"logicalId": "Tracker"`)
+		u.check(shapes.CheckPrinted("reviewed", []byte(shown)))
 		u.run("runs approve "+id+" --yes", "requested by  AROADEV:ann", "Tracker")
 		if code, stderr := end(); code != exitDone {
 			t.Errorf("the approved deploy exited with %d:\n%s", code, stderr)

@@ -197,6 +197,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 			runID = regexp.MustCompile(`\d{8}T\w+-\w+`).FindString(x.stdout.String())
 		}
 	}
+	delete(unseen, "reviewed")  // it needs a control plane, so the test of approvals checks it
 	delete(unseen, "onboarded") // it needs AWS, so the tests of onboard check it
 	for name, list := range map[string][]string{
 		"console": {firstWordOf(t, "console", "--no-open", "--json")}, "outputs": {p.file("outputs.json").text}, "event": strings.Split(strings.TrimSpace(p.file("events.jsonl").text), "\n"),

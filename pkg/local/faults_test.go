@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -183,6 +184,9 @@ type tracedObjects struct {
 func objectLabel(key string) string {
 	if strings.Contains(key, "/decisions/") {
 		return "decision"
+	}
+	if strings.HasPrefix(key, audit.Prefix) {
+		return "audit record"
 	}
 	if strings.Contains(key, "/waves/") {
 		return "wave"

@@ -89,7 +89,8 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	case stands.Owner != h.Owner || stands.Command != h.Command:
 		return refuse("another run has the ID %s", in.RunID)
 	case stands.Result != "" && (query || in.Command == runlog.CommandCancel) && stands.Result == runlog.ResultSucceeded:
-		return step.Step{RunID: in.RunID, Kind: step.Ended}, nil
+		_, err := e.header().closeHeader(ctx, stands, stands.Result)
+		return step.Step{RunID: in.RunID, Kind: step.Ended}, err
 	case stands.Result != "":
 		return e.header().closed(ctx, stands)
 	case upload.refusal != nil:

@@ -1,14 +1,18 @@
 package run_test
 
 import (
+	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/approval"
 	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/intercept"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -214,6 +218,40 @@ func TestAnApprovedStackIsHeldToTheValuesThatItsPlanHasRead(t *testing.T) {
 			c.waiting(id)
 			must(c.review(olivia, id, approval.Approve))(c)
 			equal(c, result, c.outcome(id).Result, "the result with the value "+value+": %v")
+		})
+	}
+}
+
+// Each write of an approved deploy fails once, before or after it has happened. The state machine repeats the step.
+func TestAnApprovedRunSurvivesAFailureOfEachWrite(t *testing.T) {
+	for n, reached := 0, true; reached; n++ {
+		inCompany(t, 1000, guardedBy(byOps), func(c *company) {
+			var writes atomic.Int64
+			failing := func(call intercept.Call, do func() error) error {
+				if !call.Writes || writes.Add(1) != int64(n/2+1) {
+					return do()
+				}
+				if n%2 == 1 {
+					_ = do() // its response is lost
+				}
+				return errors.New("connection reset")
+			}
+			objects, log := c.engine.Objects, c.engine.Log
+			c.engine.Objects = intercept.Objects(func(call intercept.Call, do func(objectstore.Store) error) error {
+				return failing(call, func() error { return do(objects) })
+			})
+			c.engine.Log = intercept.RunLog(func(call intercept.Call, do func(runlog.Store) error) error {
+				return failing(call, func() error { return do(log) })
+			})
+			id := c.requestDeploy(ann, "web", resources(object{"A": topic(object{})}))
+			c.waiting(id)
+			must(c.review(olivia, id, approval.Approve))(c)
+			c.succeeds(id)
+			found := must(audit.Search(c.Context(), c.objects, audit.Filter{RunID: id}, time.Now()))(c)
+			if len(found) != 1 || len(found[0].Audit.Reviews) != 1 || found[0].Counts.Created != 1 {
+				c.Errorf("with failure %d the audit trail has %s", n, encoded(found))
+			}
+			reached = writes.Load() > int64(n/2+1)
 		})
 	}
 }

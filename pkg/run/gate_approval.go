@@ -117,11 +117,7 @@ func (e gate) newApproval(req request.Request, needs func(request.Stack) bool) a
 
 // awaitApproval copies the reviews into the header. It returns nil if the run is approved, and otherwise the step that waits or ends it.
 func (e gate) awaitApproval(ctx context.Context, h *runlog.Header, req request.Request, asked approval.Request) (*step.Step, error) {
-	if h.Audit != nil {
-		reviewed := *h.Audit
-		reviewed.Reviews = asked.Reviews
-		h.Audit = &reviewed
-	}
+	setReviews(h, asked)
 	const again = "Nothing was changed. Run the command again to request another approval."
 	var names []string
 	for _, s := range asked.Unreviewed() {
@@ -142,6 +138,27 @@ func (e gate) awaitApproval(ctx context.Context, h *runlog.Header, req request.R
 	ev.Message = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
 		strings.Join(names, ", "), h.RunID, expires)
 	return e.wait(ctx, *h, req, runlog.Waiting{ApprovalUntil: asked.Expires}, ev, asked.Expires.Sub(now))
+}
+
+// copyReviews copies the reviews into the header of a deployment that was approved by a call which died before it could store them there.
+func (e gate) copyReviews(ctx context.Context, h *runlog.Header) error {
+	if h.Audit == nil || h.Audit.Principal == "" {
+		return nil
+	}
+	asked, err := approval.Read(ctx, e.Objects, h.RunID)
+	if errors.Is(err, approval.ErrAbsent) {
+		return nil
+	}
+	setReviews(h, asked)
+	return err
+}
+
+func setReviews(h *runlog.Header, asked approval.Request) {
+	if h.Audit != nil {
+		reviewed := *h.Audit
+		reviewed.Reviews = asked.Reviews
+		h.Audit = &reviewed
+	}
 }
 
 // stale gives the reasons why a plan is stale their next step.

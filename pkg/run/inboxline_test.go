@@ -4,24 +4,27 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// put is what the execution of something in an inbox begins with.
-func put(runID, key, sequencer string) run.PlannerInput {
+// announce stores the trigger's notice of an upload to an inbox, and returns the input that its execution begins with.
+func (w *world) announce(runID, key, sequencer string) run.PlannerInput {
 	in := uploaded(runID, runlog.CommandDeploy)
 	in.Upload.Key, in.Upload.Sequencer = key, sequencer
+	notice := inboxnotice.Notice{Execution: run.UploadExecution{RunID: runID, Command: in.Command, Upload: *in.Upload}}
+	equal(w, nil, inboxnotice.Write(w.Context(), w.objects, notice), "storing the notice: %v")
 	return in
 }
 
 func TestUploadsOfOneKeyAreDeployedInTheirOrder(t *testing.T) {
 	w, _ := admitting(t)
 	w.cloud.script("create A", script{takes: time.Minute})
-	first := admitted(w, put(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281E5"), run.StepOpen)
+	first := admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281E5"), run.StepOpen)
 	first.step()
-	second := admitted(w, put(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281E6"), run.StepOpen)
-	other := admitted(w, put(w.newRunID(), "inbox/web/other.zip", "0055AED6DCD90281E7"), run.StepOpen)
+	second := admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281E6"), run.StepOpen)
+	other := admitted(w, w.announce(w.newRunID(), "inbox/web/other.zip", "0055AED6DCD90281E7"), run.StepOpen)
 	other.step()
 	if last := other.steps[len(other.steps)-1]; last.Kind == run.StepWait {
 		t.Errorf("another key waits: %+v", last)
@@ -33,9 +36,9 @@ func TestUploadsOfOneKeyAreDeployedInTheirOrder(t *testing.T) {
 		}
 	}
 	// One that is told of late, and one that is told of as another run.
-	late := put(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281")
+	late := w.announce(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281")
 	admitted(w, late, run.StepDone)
-	again := put(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281E6")
+	again := w.announce(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281E6")
 	admitted(w, again, run.StepDone)
 	for _, in := range []run.PlannerInput{late, again} {
 		w.partial(w.header(in.RunID), says("was skipped", second.runID))
@@ -50,10 +53,10 @@ func TestUploadsOfOneKeyAreDeployedInTheirOrder(t *testing.T) {
 
 func TestAnUploadDoesNotWaitForOneThatHasDied(t *testing.T) {
 	w, _ := admitting(t)
-	first := admitted(w, put(w.newRunID(), "inbox/web/app.zip", "01"), run.StepOpen)
+	first := admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "01"), run.StepOpen)
 	first.step()
 	first.stop()
-	second := admitted(w, put(w.newRunID(), "inbox/web/app.zip", "02"), run.StepOpen)
+	second := admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "02"), run.StepOpen)
 	w.succeeded(w.finish(second))
 	if h := w.header(first.runID); h.Status != runlog.StatusClosed {
 		t.Errorf("the dead run is %s", h.Status)
@@ -64,8 +67,8 @@ func TestAPlaceBehindAnotherUploadSurvivesBrokenCalls(t *testing.T) {
 	for k := 1; k <= 12; k++ {
 		for _, after := range []bool{false, true} {
 			w, _ := admitting(t)
-			admitted(w, put(w.newRunID(), "inbox/web/app.zip", "01"), run.StepOpen)
-			in := put(w.newRunID(), "inbox/web/app.zip", "02")
+			admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "01"), run.StepOpen)
+			in := w.announce(w.newRunID(), "inbox/web/app.zip", "02")
 			w.faults.breaks, w.faults.after = w.faults.n+k, after
 			_, broken := w.engine.Admit(t.Context(), in)
 			w.faults.revive()

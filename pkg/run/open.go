@@ -51,6 +51,9 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 	}
 	if planned {
 		// The plan was made under the lock that this run still has.
+		if err := e.gate().copyReviews(ctx, &h); err != nil {
+			return step.Step{}, err
+		}
 		return e.header().opened(ctx, h, file)
 	}
 	stop, err := e.Cancellation(ctx, h)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -115,6 +116,9 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 		total++
 		model := minimal{typ, rand.New(rand.NewPCG(1, uint64(provisionable)))}.model()
 		if reason := b.life(ctx, typ, model); reason != "" {
+			if !slices.Contains(incompleteLives, name) {
+				t.Errorf("%s %s", name, reason)
+			}
 			key, _, _ := strings.Cut(reason, ":")
 			why[key] = append(why[key], name+" "+reason)
 			continue
@@ -130,13 +134,16 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 	if wrong := why[readByAnother]; len(wrong) > 0 {
 		t.Errorf("%d types are read wrongly by other resources: %s", len(wrong), strings.Join(wrong, "\n"))
 	}
-	if (total-passed)*1000 > provisionable*15 {
-		t.Errorf("only %d of %d types pass", passed, total)
-	}
 	left, err := b.s.List(ctx, Filter{})
 	if err != nil || len(left) > total-passed {
 		t.Errorf("%d resources are left after all deletes: %v", len(left), err)
 	}
+}
+
+// incompleteLives are the only types whose generated minimal model may fail.
+var incompleteLives = []string{
+	"AWS::EC2::Subnet", "AWS::EC2::VPC", // the generator makes up no valid CIDR block
+	"AWS::S3::Bucket", // some attributes exist only with a metadata table
 }
 
 // readByAnother begins what is wrong with Ref or Fn::GetAtt.

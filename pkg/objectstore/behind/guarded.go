@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -54,12 +53,16 @@ func (s *writer) guardOf(group string) *guard {
 	if g := s.guards[group]; g != nil || strings.Contains(group, "/") {
 		return g
 	}
-	for _, of := range slices.Sorted(maps.Keys(s.guards)) {
-		if strings.HasPrefix(of, group+"/") {
-			return s.guards[of]
+	first := ""
+	for of := range s.guards {
+		if strings.HasPrefix(of, group+"/") && (first == "" || of < first) {
+			first = of
 		}
 	}
-	return nil
+	if first == "" {
+		return nil
+	}
+	return s.guards[first]
 }
 
 // forget drops every cached copy of a guarded file that this process changes. Several guards can have one.

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -84,6 +85,10 @@ func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 			{ID: "code", Asset: stacks[0].Assets[0]}, {ID: "site", Asset: stacks[0].Assets[2]},
 			{ID: "code.222222222222.us-east-1", Asset: stacks[1].Assets[0]},
 		},
+	}
+	want.Audit = &runlog.Audit{Name: "me", Assembly: names.Digest(want.Stacks[0].TemplateKey, want.Stacks[1].TemplateKey)}
+	for _, s := range want.Stacks {
+		want.Audit.Stacks = append(want.Audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: d.Role.ARN})
 	}
 	if diff := cmp.Diff(asJSON(t, want), asJSON(t, got)); diff != "" {
 		t.Errorf("it asks for something else (-want +got):\n%s", diff)

@@ -7,12 +7,18 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // Template reads and parses a stored template.
 func Template(ctx context.Context, s objectstore.Store, key string) (*template.Template, error) {
+	if key == "" {
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the submission has no template, and its command needs one", Next: "Use the release of Slipway that the control plane has.",
+		}}
+	}
 	obj, err := s.Get(ctx, key)
 	if err != nil {
 		return nil, fmt.Errorf("reading the template %s: %w", key, err)
