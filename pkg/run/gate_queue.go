@@ -28,8 +28,10 @@ func (e *Engine) runQueue() runqueue.Queue {
 func entryOf(req request.Request, plans []*planning.Stack) *runqueue.Entry {
 	total, widest := 0, 0
 	for _, p := range plans {
-		n := p.Operations()
-		total, widest = total+n, max(widest, min(n, cmp.Or(req.Options.Concurrency, plan.MapWidth), plan.MapWidth))
+		counts := p.Operations()
+		for _, n := range counts { // a stack and its nested stacks divide their slots evenly
+			total, widest = total+n, max(widest, len(counts)*min(n, cmp.Or(req.Options.Concurrency, plan.MapWidth), plan.MapWidth))
+		}
 	}
 	if total+len(req.Assets) == 0 {
 		return nil

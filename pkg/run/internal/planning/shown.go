@@ -130,11 +130,11 @@ func notShown(req request.Request, s request.Stack, logicalID, summary, detail s
 	return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, LogicalID: logicalID, Summary: summary, Detail: detail, Next: next}}
 }
 
-// Operations returns how many operations the plans of a stack and of its nested stacks have.
-func (p *Stack) Operations() int {
-	n := len(p.file.Plan.Operations)
+// Operations returns the number of operations in the plan of the stack, and in that of each of its nested stacks.
+func (p *Stack) Operations() []int {
+	counts := []int{len(p.file.Plan.Operations)}
 	for _, child := range p.Children {
-		n += len(child.file.Plan.Operations)
+		counts = append(counts, len(child.file.Plan.Operations))
 	}
-	return n
+	return counts
 }

@@ -12,7 +12,7 @@ import (
 // operations that were polled least recently. A nested stack needs no provisioner, so it is never left out.
 func (s *Turn) narrow(next plan.Wave) (_ plan.Wave, left []string) {
 	room := s.Request.Width
-	if room <= 0 || len(next.Start)+len(next.Poll) <= room {
+	if room <= 0 || room >= plan.MapWidth || len(next.Start)+len(next.Poll) <= room { // the Map state never runs more than its width
 		return next, nil
 	}
 	noRoom := func(id string) bool {
