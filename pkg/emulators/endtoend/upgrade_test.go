@@ -11,7 +11,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -20,7 +19,7 @@ import (
 // releaseVariable names the directory in which release.sh has built release 0.2.0.
 const releaseVariable = "SLIPWAY_TEST_RELEASE"
 
-// One run is in the middle of its waves during the upgrade. The other waits for a lock until the upgrade is over, so that all of its waves
+// One run has a long chain of waves when the upgrade begins. The other waits for a lock until the upgrade is over, so that all of its waves
 // have the release's state machine and today's functions.
 func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 	release := os.Getenv(releaseVariable)
@@ -49,7 +48,7 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	start := func(stack string, length int) string {
-		var started views.StartedDocument
+		var started struct{ Runs []struct{ RunID string } }
 		out := old.must(t, "deploy", "--all", "--yes", "--detach", "--json", "--wait-for-lock", "30m", "--app", chains(t, stack, 1, length).Dir)
 		if err := json.Unmarshal(out, &started); err != nil {
 			t.Fatal(err)
@@ -58,9 +57,8 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 	}
 	open := []string{start("Locked", 3), start("Busy", 80)}
 	userOf(t, plane).must(t, arguments...)
-	for _, id := range open {
-		h, err := w.plane.Engine.Log.Header(t.Context(), id)
-		t.Logf("after the upgrade, run %s is %s at decision %d (%v)", id, h.Status, h.Decision, err)
+	if h, err := w.plane.Engine.Log.Header(t.Context(), open[0]); err != nil || h.Status != runlog.StatusOpen {
+		t.Fatalf("after the upgrade the waiting run is %s: %v", h.Status, err)
 	}
 	if err := lock.Release(t.Context()); err != nil {
 		t.Fatal(err)
