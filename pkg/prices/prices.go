@@ -71,6 +71,6 @@ func AtRest(typeName string) float64 {
 func IdleSweeps() map[string]float64 {
 	const invocations = 2 * 30 * 24 * 12
 	return map[string]float64{
-		Invocation: invocations, GBSecond: invocations * 1769.0 / 1024 * 0.5, Read: invocations, Put: 2 * invocations, Logged: invocations * 2e3 / 1e9,
+		Invocation: invocations, GBSecond: invocations * 1769.0 / 1024 * 0.5, Read: invocations, Put: 2.5 * invocations, Logged: invocations * 2e3 / 1e9,
 	}
 }
