@@ -35,43 +35,24 @@ func newWatch(s settings, kept stores, fns functions, m machines, undelivered aw
 		alarms = append(alarms, alarm{fn.id + "Errors", "Invocations keep failing. See the function's log.",
 			"AWS/Lambda", "Errors", "FunctionName", fn.Ref(), "Sum", 5})
 	}
+	const throttled = "Throttled"
+	alarms = append(alarms, alarm{throttled, "Lambda has throttled the planner for 15 minutes, so runs are delayed. Request more concurrency for the account.",
+		"AWS/Lambda", "Throttles", "FunctionName", fns.planner.Ref(), "Sum", 1})
 	for _, a := range alarms {
+		periods := 1.0
+		if a.id == throttled {
+			periods = 3 // a short burst only delays runs a little
+		}
 		made := awscloudwatch.NewCfnAlarm(s.stack, jsii.String(a.id), &awscloudwatch.CfnAlarmProps{
 			AlarmName: s.name(a.id), AlarmDescription: jsii.String("Slipway: " + a.why),
 			Namespace: jsii.String(a.namespace), MetricName: jsii.String(a.metric), Statistic: jsii.String(a.statistic),
 			Dimensions: []any{&awscloudwatch.CfnAlarm_DimensionProperty{Name: jsii.String(a.dimension), Value: a.of}},
-			Period:     jsii.Number(300), EvaluationPeriods: jsii.Number(1), Threshold: jsii.Number(a.threshold),
+			Period:     jsii.Number(300), EvaluationPeriods: jsii.Number(periods), Threshold: jsii.Number(a.threshold),
 			ComparisonOperator: jsii.String("GreaterThanOrEqualToThreshold"), TreatMissingData: jsii.String("notBreaching"),
 		})
 		made.AddPropertyOverride(jsii.String("AlarmActions"), when(s.hasAlarmTopic, []any{s.alarmTopic}))
 	}
-	newThrottlingAlarm(s, fns)
 	newDashboard(s, kept, fns, m, undelivered)
-}
-
-// newThrottlingAlarm reports that Lambda has throttled the planner or the trigger in each of three periods of five minutes.
-func newThrottlingAlarm(s settings, fns functions) {
-	throttles := func(id string, fn function) any {
-		return &awscloudwatch.CfnAlarm_MetricDataQueryProperty{Id: jsii.String(id), ReturnData: false, MetricStat: &awscloudwatch.CfnAlarm_MetricStatProperty{
-			Period: jsii.Number(300), Stat: jsii.String("Sum"),
-			Metric: &awscloudwatch.CfnAlarm_MetricProperty{
-				Namespace: jsii.String("AWS/Lambda"), MetricName: jsii.String("Throttles"),
-				Dimensions: []any{&awscloudwatch.CfnAlarm_DimensionProperty{Name: jsii.String("FunctionName"), Value: fn.Ref()}},
-			},
-		}}
-	}
-	made := awscloudwatch.NewCfnAlarm(s.stack, jsii.String("Throttled"), &awscloudwatch.CfnAlarmProps{
-		AlarmName: s.name("Throttled"),
-		AlarmDescription: jsii.String("Slipway: Lambda has throttled the planner or the trigger for 15 minutes, so runs and inbox uploads are delayed. " +
-			"Request more concurrency for the account."),
-		Metrics: []any{
-			throttles("planner", fns.planner), throttles("trigger", fns.trigger),
-			&awscloudwatch.CfnAlarm_MetricDataQueryProperty{Id: jsii.String("throttles"), Expression: jsii.String("SUM(METRICS())"), ReturnData: true},
-		},
-		EvaluationPeriods: jsii.Number(3), Threshold: jsii.Number(1),
-		ComparisonOperator: jsii.String("GreaterThanOrEqualToThreshold"), TreatMissingData: jsii.String("notBreaching"),
-	})
-	made.AddPropertyOverride(jsii.String("AlarmActions"), when(s.hasAlarmTopic, []any{s.alarmTopic}))
 }
 
 // newDashboard shows executions, invocations and what they take.
