@@ -25,7 +25,7 @@ type source struct {
 // as long as they are not done. Where no AWS endpoint could run them the template is refused. gen is what an earlier
 // deploy has left, nil for nothing.
 func (r Runner) Source(ctx context.Context, req request.Request, s request.Stack, gen *state.Generation) (source, error) {
-	obj, err := r.Objects.Get(ctx, s.TemplateKey)
+	obj, err := stored.TemplateObject(ctx, r.Objects, s.TemplateKey)
 	if err != nil {
 		return source{}, fmt.Errorf("reading the template of stack %s: %w", s.Name, err)
 	}

@@ -14,16 +14,21 @@ import (
 
 // Template reads and parses a stored template.
 func Template(ctx context.Context, s objectstore.Store, key string) (*template.Template, error) {
-	if key == "" {
-		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the submission has no template, and its command needs one", Next: "Use the release of Slipway that the control plane has.",
-		}}
-	}
-	obj, err := s.Get(ctx, key)
+	obj, err := TemplateObject(ctx, s, key)
 	if err != nil {
 		return nil, fmt.Errorf("reading the template %s: %w", key, err)
 	}
 	return template.Parse(obj.Body)
+}
+
+// TemplateObject reads a stored template. It refuses a request that has none.
+func TemplateObject(ctx context.Context, s objectstore.Store, key string) (objectstore.Object, error) {
+	if key == "" {
+		return objectstore.Object{}, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the submission has no template, and its command needs one", Next: "Use the release of Slipway that the control plane has.",
+		}}
+	}
+	return s.Get(ctx, key)
 }
 
 // KeepTemplate stores a template under its digest, unless it is there, and returns its key. what names it in an error:
