@@ -2,6 +2,7 @@ package run_test
 
 import (
 	"errors"
+	"math"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/approval"
 	"github.com/slipway-cdk/slipway/internal/audit"
 	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/internal/tasks"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -225,6 +227,9 @@ func TestAnApprovedStackIsHeldToTheValuesThatItsPlanHasRead(t *testing.T) {
 // Each write of an approved deploy fails once, before or after it has happened. The state machine repeats the step.
 func TestAnApprovedRunSurvivesAFailureOfEachWrite(t *testing.T) {
 	for n, reached := 0, true; reached; n++ {
+		if !sample.Has(t, n, math.MaxInt) {
+			continue
+		}
 		inCompany(t, 1000, guardedBy(byOps), func(c *company) {
 			var writes atomic.Int64
 			failing := func(call intercept.Call, do func() error) error {

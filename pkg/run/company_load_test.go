@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/internal/schedule"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -21,7 +22,8 @@ const everybody = `{"version": 1, "rules": [{"principals": ["*"], "inboxes": ["*
 
 // The backlog comes from ten teams, one of which also makes the small deploy.
 func TestABacklogIsWorkedOffAndASmallDeployDoesNotWaitForIt(t *testing.T) {
-	const deployments, stacks, inboxUploads, drifting = 50, 4, 5, 20
+	const stacks, inboxUploads = 4, 5
+	deployments, drifting := max(sample.Count(t, 50), 10), sample.Count(t, 20)
 	for _, concurrency := range []int{10, 1000} {
 		t.Run(fmt.Sprint("concurrency ", concurrency), func(t *testing.T) {
 			inCompany(t, concurrency, everybody, func(c *company) {

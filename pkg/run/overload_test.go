@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/sample"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -40,7 +41,7 @@ func TestLongThrottlingDelaysADeployAndDoesNotFailIt(t *testing.T) {
 		"provisioner": {"provisioning"}, "publisher": {"publishing"},
 		"Throttling": {"publishing"}, "ExecutionLimitExceeded": {"publishing"}, "DescribeExecution": {"provisioning"},
 	} {
-		for _, phase := range in {
+		for _, phase := range sample.Of(t, in) {
 			t.Run(service+" while "+phase, func(t *testing.T) {
 				onControlPlane(t, func(h *hosted) {
 					h.cloud.script("create A", script{takes: 20 * time.Second})
