@@ -2,6 +2,7 @@ package local
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -290,7 +291,8 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 
 	p := openPlane(t, Options{Dir: dir})
 	dead := newestRun(t, p)
-	want := wantedResult(t, p, dead)
+	// The header decides the result. The terminal event and the audit record follow it, in either order.
+	want := cmp.Or(dead.Result, runlog.ResultFailed)
 	h := submit(t, p, ph.asm, run.Submission{Command: ph.command, Options: crashOptions})
 	if h.Result != runlog.ResultSucceeded {
 		t.Fatalf("the next %s: %s", ph.command, story(t, p, h))
@@ -302,6 +304,9 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	if dead.RunID != "" {
 		if was := header(t, p, dead.RunID); was.Result != want {
 			t.Errorf("the dead run is %s, want %s", was.Result, want)
+		}
+		if got := reportedResults(t, p, dead.RunID); !slices.Equal(got, []runlog.Result{want}) {
+			t.Errorf("the events of the dead run report %v, want %s once", got, want)
 		}
 	}
 	if ph.command == runlog.CommandDestroy {
@@ -398,19 +403,15 @@ func TestACrashWhileRollingBackIsFinishedByTheNextDeploy(t *testing.T) {
 	}
 }
 
-// wantedResult is how a run has to end whose process has died: FAILED, or as it has told before it died.
-func wantedResult(t *testing.T, p *Plane, dead runlog.Header) runlog.Result {
+// reportedResults returns the results that a run's terminal events report.
+func reportedResults(t *testing.T, p *Plane, runID string) (results []runlog.Result) {
 	t.Helper()
-	events, err := p.Log().Events(context.Background(), dead.RunID, "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, ev := range events {
-		if ev.Type == runlog.RunFinished {
-			return ev.Result
+	for _, ev := range must(p.Log().Events(context.Background(), runID, ""))(t) {
+		if ev.Type == runlog.RunFinished && ev.RunID == runID {
+			results = append(results, ev.Result)
 		}
 	}
-	return runlog.ResultFailed
+	return results
 }
 
 func header(t *testing.T, p *Plane, runID string) runlog.Header {
