@@ -16,10 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -179,7 +179,7 @@ func (e *Engine) KeepTemplate(ctx context.Context, body []byte, what string) (st
 // KeepSealed is KeepTemplate for the template of a run: the Defaults of its NoEcho parameters go into the vault of the root run,
 // and only their handles come back.
 func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, what string) (key string, defaults map[string]string, err error) {
-	body, defaults, err := facts.SealDefaults(ctx, e.Vault, root, source)
+	body, defaults, err := sensitive.SealDefaults(ctx, e.Vault, root, source)
 	if err != nil {
 		return "", nil, fmt.Errorf("the %s: %w", what, err)
 	}

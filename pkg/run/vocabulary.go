@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -112,11 +113,11 @@ func WrittenOnce(key string) bool { return stored.WrittenOnce(key) }
 // DivideParameters divides the values that a stack is given into those that may be stored and those that may not: of
 // NoEcho parameters, and of parameters that the template does not declare.
 func DivideParameters(source []byte, values map[string]string) (plain, secret map[string]string, err error) {
-	return facts.DivideParameters(source, values)
+	return sensitive.DivideParameters(source, values)
 }
 
 // SealParameters divides the values that a stack is given: those of NoEcho parameters go into the vault of the
 // root run, and only their handles come back. A plane calls it before it stores a request.
 func (e *Engine) SealParameters(ctx context.Context, root string, source []byte, values map[string]string) (plain, handles map[string]string, err error) {
-	return facts.SealParameters(ctx, e.Vault, root, source, values)
+	return sensitive.SealParameters(ctx, e.Vault, root, source, values)
 }

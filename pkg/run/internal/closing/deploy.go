@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -32,7 +31,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	if err := file.Facts.Open(ctx, c.Sealing.Vault, h.Root); err != nil {
 		return fmt.Errorf("reading the parameters of run %s: %w", h.RunID, err)
 	}
-	v := &sensitive.Places{Vault: c.Sealing, Stack: req.Stacks[0], Template: t, Facts: file.Facts, Masked: l.Masked}
+	v := file.Facts.Places(c.Sealing, req.Stacks[0], t, l.Masked)
 	in := diff.Input{Record: l.Record, Template: t, Conditions: file.Facts.Conditions, Scope: v.Scope()}
 	in.Dependencies = template.Dependencies(t, file.Facts.Conditions)
 	set := diff.EvaluateOutputs(in)

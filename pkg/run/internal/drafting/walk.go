@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -55,7 +54,7 @@ func (w *Walk) draft(ctx context.Context, d *Draft) error {
 		return within(d, err)
 	}
 	t := d.Template
-	d.Places = &sensitive.Places{Vault: w.Session.Planner.Sealing, Stack: d.Asked, Template: t, Facts: d.Facts, Masked: d.Ledger.Masked}
+	d.Places = d.Facts.Places(w.Session.Planner.Sealing, d.Asked, t, d.Ledger.Masked)
 	scope := d.Places.Scope()
 	d.Input = diff.Input{
 		Template: t, Conditions: d.Facts.Conditions, Dependencies: template.Dependencies(t, d.Facts.Conditions), Scope: scope,

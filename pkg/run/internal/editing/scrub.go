@@ -143,7 +143,7 @@ func (c *scrubbing) digest(ctx context.Context, id string, recorded map[string]a
 		}
 		c.stack.Ledger.Masked[sealing.PlaceKey(id, m.Path)] = digest
 		if c.stack.Generation.NoEcho == nil {
-			c.stack.Generation.NoEcho = c.wanted.Places.Facts.NoEcho.Recorded
+			c.stack.Generation.NoEcho = c.wanted.Places.NoEcho.Recorded
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -64,14 +65,14 @@ func (p *parameters) conditions(ctx context.Context, f *Set) (map[string]bool, d
 	values, diags := intrinsic.EvaluateConditions(t, f.values(), f.Pseudo)
 	for name, basis := range secrets {
 		if f.NoEcho.Conditions == nil {
-			f.NoEcho.Conditions = map[string]recordedCondition{}
+			f.NoEcho.Conditions = map[string]sensitive.RecordedCondition{}
 		}
-		f.NoEcho.Conditions[name] = recordedCondition{Value: values[name], Basis: basis}
+		f.NoEcho.Conditions[name] = sensitive.RecordedCondition{Value: values[name], Basis: basis}
 	}
 	return values, diags, nil
 }
 
-func (p *parameters) recordedConditions() (recorded map[string]recordedCondition) {
+func (p *parameters) recordedConditions() (recorded map[string]sensitive.RecordedCondition) {
 	if p.gen == nil || json.Unmarshal(p.gen.Extra[conditionsMember], &recorded) != nil {
 		return nil
 	}

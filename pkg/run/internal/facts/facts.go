@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -61,7 +62,7 @@ type Inventory interface {
 // every later step of the run resolves against the same facts.
 type Set struct {
 	Parameters map[string]any   `json:"parameters,omitempty"`
-	NoEcho     noEcho           `json:"noEcho,omitzero"`
+	NoEcho     sensitive.NoEcho `json:"noEcho,omitzero"`
 	Conditions map[string]bool  `json:"conditions,omitempty"`
 	Pseudo     intrinsic.Pseudo `json:"pseudo"`
 	// Imports are the values of exports that the template imports; ImportedFrom names their producers.
@@ -104,6 +105,11 @@ func (f Set) Scope(t *template.Template) *intrinsic.Scope {
 	}
 }
 
+// Places returns the judge of the secret places in a stack's template. masked has the digests of the stack's sidecar.
+func (f Set) Places(vault sealing.Vault, s request.Stack, t *template.Template, masked map[string]string) *sensitive.Places {
+	return &sensitive.Places{Vault: vault, Stack: s, Template: t, NoEcho: f.NoEcho, Types: f.Types, Unmarked: *f.Scope(t), Masked: masked}
+}
+
 // values are the parameters as expressions see them: a kept value is not known, nor one that is not passed yet.
 func (f Set) values() map[string]any {
 	if len(f.clear)+len(f.NoEcho.Kept)+len(f.unknown) == 0 {
@@ -115,7 +121,7 @@ func (f Set) values() map[string]any {
 	}
 	maps.Copy(all, f.clear)
 	for _, name := range slices.Concat(f.NoEcho.Kept, f.unknown) {
-		all[name] = intrinsic.Unknown{Refs: []string{KeptPrefix + name}}
+		all[name] = intrinsic.Unknown{Refs: []string{sensitive.KeptPrefix + name}}
 	}
 	return all
 }
@@ -264,30 +270,6 @@ func namedAfter(rec *state.Record, name string) bool {
 		}
 	}
 	return false
-}
-
-// noEcho is what a run knows of a stack's NoEcho parameters, and of the secrets that it reads of other stacks. The values
-// themselves are only in memory and in the run vault.
-type noEcho struct {
-	// Handle is where the vault has the bound values, by name.
-	Handle string `json:"handle,omitempty"`
-	// Kept are the parameters that were given no value now and had one before: what derives from them stays.
-	Kept []string `json:"kept,omitempty"`
-	// Digests are keyed digests of every value, kept ones included; Recorded those that the sidecar will hold:
-	// of values that were given, now or before, and did not come from a Default.
-	Digests  map[string]string `json:"digests,omitempty"`
-	Recorded map[string]string `json:"recorded,omitempty"`
-	// Conditions are the conditions that depend on them, as the sidecar will hold them.
-	Conditions map[string]recordedCondition `json:"conditions,omitempty"`
-}
-
-func (n noEcho) Keeps(parameter string) bool { return slices.Contains(n.Kept, parameter) }
-
-// recordedCondition is the outcome of a condition that depends on a NoEcho parameter: what a later deploy without
-// the value goes by. Basis is a digest of everything else that the condition depends on.
-type recordedCondition struct {
-	Value bool   `json:"value"`
-	Basis string `json:"basis"`
 }
 
 // conditionsMember is the member of a generation that holds them.

@@ -1,29 +1,21 @@
 package facts
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
-
-// KeptPrefix begins the name of a parameter that has no value in this run, among what an unknown value
-// waits for.
-const KeptPrefix = "parameter:"
 
 // parameters binds the parameters of one stack: what it is given, else what an earlier deploy was given, else the
 // Default. gen is what the sidecar knows of the standing record, nil when nothing.
@@ -159,7 +151,7 @@ func (p *parameters) naming(ssmName string) []string {
 		declared := p.t.Parameters[name]
 		text, given := p.texts[name]
 		if !given {
-			text, _ = ScalarText(declared.Default)
+			text, _ = scalar.Text(declared.Default)
 		}
 		_, ssm := declared.SSMType()
 		return !ssm || text != ssmName
@@ -239,7 +231,7 @@ func (p *parameters) digests(ctx context.Context, f *Set) error {
 	if p.e.Sealing.Vault == nil {
 		return sealing.ErrNoVault
 	}
-	f.NoEcho = noEcho{Kept: p.kept, Digests: map[string]string{}, Recorded: map[string]string{}}
+	f.NoEcho = sensitive.NoEcho{Kept: p.kept, Digests: map[string]string{}, Recorded: map[string]string{}}
 	for name, v := range f.clear {
 		digest, err := p.e.Sealing.Digest(ctx, p.s.StackRef, "parameter."+name, v)
 		if err != nil {
@@ -259,108 +251,4 @@ func (p *parameters) digests(ctx context.Context, f *Set) error {
 func (p *parameters) isNoEcho(name string) bool {
 	declared := p.t.Parameters[name]
 	return declared != nil && declared.NoEcho || slices.Contains(p.same, name)
-}
-
-// DivideParameters divides the values that a stack is given into those that may be stored and those that may not: of
-// NoEcho parameters, and of parameters that the template does not declare. The planner refuses the latter; until then
-// they may be secrets.
-func DivideParameters(source []byte, values map[string]string) (plain, secret map[string]string, err error) {
-	if len(values) == 0 {
-		return nil, nil, nil
-	}
-	t, err := template.Parse(source)
-	if err != nil {
-		return nil, nil, err
-	}
-	for name, v := range values {
-		into := &secret
-		if p := t.Parameters[name]; p != nil && !p.NoEcho {
-			into = &plain
-		}
-		if *into == nil {
-			*into = map[string]string{}
-		}
-		(*into)[name] = v
-	}
-	return plain, secret, nil
-}
-
-// SealParameters divides the values that a stack is given: those of NoEcho parameters go into the vault of the
-// root run, and only their handles come back. A plane calls it before it stores a request.
-func SealParameters(ctx context.Context, vault *secret.Vault, root string, source []byte, values map[string]string) (plain, handles map[string]string, err error) {
-	plain, hidden, err := DivideParameters(source, values)
-	if err != nil || len(hidden) == 0 {
-		return plain, nil, err
-	}
-	if vault == nil {
-		return nil, nil, sealing.ErrNoVault
-	}
-	handles = map[string]string{}
-	for _, name := range names.Sorted(hidden) {
-		if handles[name], err = vault.Put(ctx, root, hidden[name]); err != nil {
-			return nil, nil, err
-		}
-	}
-	return plain, handles, nil
-}
-
-// SealDefaults takes the Defaults of NoEcho parameters out of a template, so that it may be stored, and puts them into the
-// vault of the root run. That of an SSM parameter stays: it is a name. The rest of the template need not be right: the plan
-// refuses it, and people read there what is wrong.
-func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source []byte) (body []byte, handles map[string]string, err error) {
-	var sections, declared map[string]json.RawMessage
-	if !bytes.Contains(source, []byte(`"NoEcho"`)) || json.Unmarshal(source, &sections) != nil || json.Unmarshal(sections["Parameters"], &declared) != nil {
-		return source, nil, nil
-	}
-	changed := false
-	for _, name := range names.Sorted(declared) {
-		var p map[string]any
-		if format.Unmarshal(declared[name], &p) != nil || p["Default"] == nil {
-			continue
-		}
-		noEcho, _ := ScalarText(p["NoEcho"])
-		typeName, _ := p["Type"].(string)
-		if _, ssm := (&template.Parameter{Type: typeName}).SSMType(); ssm || !strings.EqualFold(noEcho, "true") {
-			continue
-		}
-		if vault == nil {
-			return nil, nil, sealing.ErrNoVault
-		}
-		if _, scalar := ScalarText(p["Default"]); !scalar {
-			p["Default"] = secret.Masked(p["Default"]) // it is refused for what it is
-		} else {
-			if handles == nil {
-				handles = map[string]string{}
-			}
-			if handles[name], err = vault.Put(ctx, root, p["Default"]); err != nil {
-				return nil, nil, err
-			}
-			delete(p, "Default")
-		}
-		if declared[name], err = format.Marshal(p); err != nil {
-			return nil, nil, err
-		}
-		changed = true
-	}
-	if !changed {
-		return source, nil, nil
-	}
-	if sections["Parameters"], err = format.Marshal(declared); err != nil {
-		return nil, nil, err
-	}
-	body, err = format.Marshal(sections)
-	return body, handles, err
-}
-
-// ScalarText writes a value as the text that a parameter takes.
-func ScalarText(v any) (string, bool) {
-	switch v := v.(type) {
-	case string:
-		return v, true
-	case json.Number:
-		return v.String(), true
-	case bool:
-		return strconv.FormatBool(v), true
-	}
-	return "", false
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -21,11 +22,11 @@ func TestAParameterWithoutAValueIsUnknownToExpressions(t *testing.T) {
 	}{
 		{"all are given", Set{Parameters: object{"A": "a"}}, nil},
 		{"one is secret", Set{Parameters: object{"A": "a"}, clear: object{"S": "s"}}, nil},
-		{"one is kept", Set{NoEcho: noEcho{Kept: []string{"K"}}}, []string{"parameter:K"}},
+		{"one is kept", Set{NoEcho: sensitive.NoEcho{Kept: []string{"K"}}}, []string{"parameter:K"}},
 		{"one is not passed yet", Set{Parameters: object{"A": "a"}, unknown: []string{"U"}}, []string{"parameter:U"}},
-		{"one of each", Set{Parameters: object{"A": "a"}, clear: object{"S": "s"}, NoEcho: noEcho{Kept: []string{"K"}}, unknown: []string{"U"}}, []string{"parameter:K", "parameter:U"}},
-		{"one is secret and one is kept", Set{clear: object{"S": "s"}, NoEcho: noEcho{Kept: []string{"K"}}}, []string{"parameter:K"}},
-		{"one is kept and one is not passed yet", Set{NoEcho: noEcho{Kept: []string{"K"}}, unknown: []string{"U"}}, []string{"parameter:K", "parameter:U"}},
+		{"one of each", Set{Parameters: object{"A": "a"}, clear: object{"S": "s"}, NoEcho: sensitive.NoEcho{Kept: []string{"K"}}, unknown: []string{"U"}}, []string{"parameter:K", "parameter:U"}},
+		{"one is secret and one is kept", Set{clear: object{"S": "s"}, NoEcho: sensitive.NoEcho{Kept: []string{"K"}}}, []string{"parameter:K"}},
+		{"one is kept and one is not passed yet", Set{NoEcho: sensitive.NoEcho{Kept: []string{"K"}}, unknown: []string{"U"}}, []string{"parameter:K", "parameter:U"}},
 	} {
 		given := maps.Clone(c.facts.Parameters)
 		values := c.facts.values()
@@ -60,7 +61,7 @@ func TestThePlanThatWasShownIsBoundToItsParameters(t *testing.T) {
 	seen := map[string]string{}
 	for name, f := range map[string]Set{
 		"none": {}, "a value": {Given: map[string]string{"P": "a"}}, "another value": {Given: map[string]string{"P": "b"}},
-		"a secret": {NoEcho: noEcho{Digests: map[string]string{"P": "a"}}}, "another secret": {NoEcho: noEcho{Digests: map[string]string{"P": "b"}}},
+		"a secret": {NoEcho: sensitive.NoEcho{Digests: map[string]string{"P": "a"}}}, "another secret": {NoEcho: sensitive.NoEcho{Digests: map[string]string{"P": "b"}}},
 	} {
 		digest, err := f.ParameterDigest(&template.Template{Parameters: map[string]*template.Parameter{"P": {}}})
 		if other, taken := seen[digest]; err != nil || taken {
@@ -72,11 +73,11 @@ func TestThePlanThatWasShownIsBoundToItsParameters(t *testing.T) {
 
 func TestWhatTheSidecarSaysOfParameters(t *testing.T) {
 	given, recorded := map[string]string{"P": "p"}, map[string]string{"S": "digest"}
-	gen := Set{NoEcho: noEcho{Recorded: recorded}}.Generation(given)
+	gen := Set{NoEcho: sensitive.NoEcho{Recorded: recorded}}.Generation(given)
 	if gen.Extra != nil || !maps.Equal(gen.Parameters, given) || !maps.Equal(gen.NoEcho, recorded) {
 		t.Errorf("%+v", gen)
 	}
-	gen = Set{NoEcho: noEcho{Conditions: map[string]recordedCondition{"C": {Value: true, Basis: "b"}}}}.Generation(given)
+	gen = Set{NoEcho: sensitive.NoEcho{Conditions: map[string]sensitive.RecordedCondition{"C": {Value: true, Basis: "b"}}}}.Generation(given)
 	if got := string(gen.Extra[conditionsMember]); got != `{"C":{"value":true,"basis":"b"}}` {
 		t.Errorf("conditions %s", got)
 	}
@@ -86,7 +87,7 @@ func TestSealedParametersAreNotOpenedWithoutAVault(t *testing.T) {
 	if err := (&Set{}).Open(t.Context(), nil, "run"); err != nil {
 		t.Errorf("where there are none: %v", err)
 	}
-	if err := (&Set{NoEcho: noEcho{Handle: "handle"}}).Open(t.Context(), nil, "run"); err == nil {
+	if err := (&Set{NoEcho: sensitive.NoEcho{Handle: "handle"}}).Open(t.Context(), nil, "run"); err == nil {
 		t.Error("where there are some: no error")
 	}
 	if err := (&Set{}).Seal(t.Context(), nil, "run"); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/relay"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -36,22 +37,13 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 			o = found[from.output]
 		}
 		if o.Digest == "" {
-			diags = append(diags, NotRelayed(name, "it is not known whether it has changed"))
+			diags = append(diags, sensitive.NotRelayed(name, "it is not known whether it has changed"))
 		}
 		if f.hold(name, o); o.Value == nil {
 			f.NoEcho.Kept = append(f.NoEcho.Kept, name)
 		}
 	}
 	return diags, nil
-}
-
-// NotRelayed is the refusal of what needs a secret of another stack that this deployment does not have.
-func NotRelayed(name, why string) diag.Diagnostic {
-	return diag.Diagnostic{
-		Severity: diag.Error, Summary: "the " + strings.Replace(name, ":", " ", 1) + " is derived from a NoEcho value, so it was not kept",
-		Detail: why,
-		Next:   "Deploy its stack together with this one, with that value; or take a dynamic reference to a secret.",
-	}
 }
 
 // Foreign is what the template reads of other stacks, by intrinsic.Foreign names: as it is published, nil while that is pending.

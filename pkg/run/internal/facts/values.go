@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -58,7 +59,7 @@ func (g Gatherer) ruleAttributes(ctx context.Context, s request.Stack, t *templa
 	}
 	facts := map[string]any{}
 	for _, a := range intrinsic.RuleAttributes(t, params) {
-		var unknown any = intrinsic.Unknown{Refs: []string{KeptPrefix + a.Parameter}}
+		var unknown any = intrinsic.Unknown{Refs: []string{sensitive.KeptPrefix + a.Parameter}}
 		values := make([]any, len(a.IDs))
 		for i, id := range a.IDs {
 			text, known, err := source.Attribute(ctx, s.Account, s.Region, a.Type, id, a.Name)

@@ -6,9 +6,9 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/cfn"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/adoption"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/drafting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -100,7 +100,7 @@ func (from deployed) read(ctx context.Context, d *drafting.Draft) (resolved map[
 	d.Asked.Tags, d.Asked.NotificationARNs, d.Asked.Parameters, d.Asked.NoEcho = old.Tags, old.Topics, map[string]string{}, map[string]string{}
 	for _, name := range names.Sorted(d.Template.Parameters) {
 		p := d.Template.Parameters[name]
-		switch usual, has := facts.ScalarText(p.Default); {
+		switch usual, has := scalar.Text(p.Default); {
 		case given[name] != "":
 			d.Asked.NoEcho[name] = given[name]
 		case p.NoEcho:

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
@@ -74,11 +74,11 @@ func RunsAgain(req request.Request, parent runlog.StackRef, logicalID string) bo
 func Text(v any) (text string, ok bool) {
 	list, isList := v.([]any)
 	if !isList {
-		return facts.ScalarText(v)
+		return scalar.Text(v)
 	}
 	parts := make([]string, len(list))
 	for i, item := range list {
-		if parts[i], ok = facts.ScalarText(item); !ok {
+		if parts[i], ok = scalar.Text(item); !ok {
 			return "", false
 		}
 	}
@@ -92,8 +92,8 @@ func Tags(v any) map[string]string {
 	for _, item := range list {
 		tag, _ := item.(map[string]any)
 		key, ok := tag["Key"].(string)
-		value, scalar := facts.ScalarText(tag["Value"])
-		if ok && scalar && !strings.Contains(value, secret.Mask) {
+		value, isScalar := scalar.Text(tag["Value"])
+		if ok && isScalar && !strings.Contains(value, secret.Mask) {
 			tags[key] = value
 		}
 	}

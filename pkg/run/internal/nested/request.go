@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -155,7 +155,7 @@ func (p Provider) template(ctx context.Context, root string, s *request.Stack, o
 			return err
 		}
 	}
-	s.Parameters, s.NoEcho, err = facts.SealParameters(ctx, p.Vault, root, source, values)
+	s.Parameters, s.NoEcho, err = sensitive.SealParameters(ctx, p.Vault, root, source, values)
 	return err
 }
 

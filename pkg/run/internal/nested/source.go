@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -95,7 +95,7 @@ func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.N
 		// The reason is left out: it may quote an object that the caller is not allowed to read.
 		return n, refusal("the object at the TemplateURL is not a template in JSON or YAML", "", "Correct the URL or the template.")
 	}
-	if body, n.Defaults, err = facts.SealDefaults(ctx, f.Vault, root, body); err == nil {
+	if body, n.Defaults, err = sensitive.SealDefaults(ctx, f.Vault, root, body); err == nil {
 		n.TemplateKey, err = stored.KeepTemplate(ctx, f.Objects, body, "template of nested stack "+stack)
 	}
 	return n, err

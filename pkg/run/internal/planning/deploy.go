@@ -97,7 +97,7 @@ func (c *comparison) compare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.places = &sensitive.Places{Vault: c.Sealing, Stack: c.stack, Template: t, Facts: c.facts, Masked: l.Masked}
+	c.places = c.facts.Places(c.Sealing, c.stack, t, l.Masked)
 	var failure error
 	kept := func(id string, m intrinsic.Mark) (any, bool) {
 		value, same, err := c.places.Unchanged(ctx, id, m, l.Stands.Resources[id])

@@ -54,7 +54,7 @@ func nestedIn(v *sensitive.Places, rec *state.Record, result diff.Result) ([]nes
 	live := map[string]bool{}
 	for _, id := range v.Template.Order {
 		r := v.Template.Resources[id]
-		if r == nil || r.Type != nested.Type || !v.Template.Live(id, v.Facts.Conditions) {
+		if r == nil || r.Type != nested.Type || !v.Template.Live(id, v.Unmarked.Conditions) {
 			continue
 		}
 		live[id] = true

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
@@ -38,7 +39,7 @@ func writes(v *sensitive.Places, rec *state.Record, result diff.Result) map[stri
 
 // plainText is the value of a parameter, unless the deploy decides it, or others may not see it in their plans.
 func plainText(result diff.Result, id string) (string, bool) {
-	text, ok := facts.ScalarText(result.Desired[id]["Value"])
+	text, ok := scalar.Text(result.Desired[id]["Value"])
 	if !ok || secret.HasReference(text) || strings.Contains(text, secret.Mask) {
 		return "", false
 	}

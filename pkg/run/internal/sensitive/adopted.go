@@ -14,13 +14,13 @@ func (v *Places) As(ctx context.Context, other runlog.StackRef, masked map[strin
 	if as.Masked = masked; other == v.Stack.StackRef {
 		return &as, nil
 	}
-	as.Stack.StackRef, as.Facts.NoEcho.Digests = other, maps.Clone(v.Facts.NoEcho.Digests)
+	as.Stack.StackRef, as.NoEcho.Digests = other, maps.Clone(v.NoEcho.Digests)
 	for name, value := range v.Scope().Parameters {
 		if !v.isNoEcho(name) || !known(value) {
 			continue
 		}
 		var err error
-		if as.Facts.NoEcho.Digests[name], err = v.Vault.Digest(ctx, other, "parameter."+name, value); err != nil {
+		if as.NoEcho.Digests[name], err = v.Vault.Digest(ctx, other, "parameter."+name, value); err != nil {
 			return nil, err
 		}
 	}

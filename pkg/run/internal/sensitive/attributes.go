@@ -98,7 +98,7 @@ func (v *Places) digestOf(name string) string {
 		id, attribute, _ := strings.Cut(name, ".")
 		return v.Masked[sealing.AttributeKey(id, attribute)]
 	}
-	return v.Facts.NoEcho.Digests[name]
+	return v.NoEcho.Digests[name]
 }
 
 // secretPrefix begins the name of an attribute that the record holds as "***", among what an unknown value waits for.

@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -98,7 +97,7 @@ func (v *Places) mustWrite(c diff.Change, before *state.Resource, path secret.Pa
 	if before != nil && before.ProvisionedBy != string(provider.RouteCloudControl) {
 		return "an update of " + c.Type + " sends all properties"
 	}
-	if t, ok := v.Facts.Types.Lookup(c.Type); ok {
+	if t, ok := v.Types.Lookup(c.Type); ok {
 		for _, p := range t.WriteOnly {
 			if top, _, _ := strings.Cut(strings.TrimPrefix(p, "/"), "/"); len(path) == 0 || top == path[0] {
 				return "AWS never gives it back, so an update sends it again"
@@ -120,7 +119,7 @@ func (v *Places) MissingAtTurn(op plan.Operation, marks []intrinsic.Mark, before
 	case plan.ActionReplace:
 		c.Action = diff.ActionReplace
 	case plan.ActionUpdate:
-		t, _ := v.Facts.Types.Lookup(op.Type)
+		t, _ := v.Types.Lookup(op.Type)
 		c.Action, c.Changes = diff.Reassess(t, op.Type, before.Properties, compared)
 	default:
 		return nil
@@ -131,7 +130,7 @@ func (v *Places) MissingAtTurn(op plan.Operation, marks []intrinsic.Mark, before
 // needed is the refusal of what would need a secret that this run does not have.
 func (v *Places) needed(name, why string) diag.Diagnostic {
 	if intrinsic.Foreign(name) {
-		return facts.NotRelayed(name, why)
+		return NotRelayed(name, why)
 	}
 	if v.isNestedOutput(name) {
 		return diag.Diagnostic{
@@ -168,7 +167,7 @@ func (v *Places) keeps(name string) bool {
 		id, _, _ := strings.Cut(name, ".")
 		return !v.Answered[id] && !v.Answered[name]
 	}
-	return v.Facts.NoEcho.Keeps(name)
+	return v.NoEcho.Keeps(name)
 }
 
 // SecretWaits refuses a value that needs one which is not kept.
@@ -177,9 +176,18 @@ func SecretWaits(waits []string) error {
 		if name, ok := strings.CutPrefix(wait, secretPrefix); ok {
 			return diag.Errorf("it reads "+name+", which is secret and is not kept", "refer to the NoEcho parameter that it contains instead; the response of a custom resource is known only in the runs that invoke its handler")
 		}
-		if name, ok := strings.CutPrefix(wait, facts.KeptPrefix); ok {
+		if name, ok := strings.CutPrefix(wait, KeptPrefix); ok {
 			return diag.Errorf("parameter "+name+" is needed and was not given", "it is a NoEcho parameter, so its value was not kept")
 		}
 	}
 	return nil
+}
+
+// NotRelayed is the refusal of what needs a secret of another stack that this deployment does not have.
+func NotRelayed(name, why string) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Error, Summary: "the " + strings.Replace(name, ":", " ", 1) + " is derived from a NoEcho value, so it was not kept",
+		Detail: why,
+		Next:   "Deploy its stack together with this one, with that value; or take a dynamic reference to a secret.",
+	}
 }

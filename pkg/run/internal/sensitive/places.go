@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -27,7 +27,10 @@ type Places struct {
 	Vault    sealing.Vault
 	Stack    request.Stack
 	Template *template.Template
-	Facts    facts.Set
+	NoEcho   NoEcho
+	Types    schema.Registered
+	// Unmarked is the scope of the template, without resources and without marks for secrets.
+	Unmarked intrinsic.Scope
 	Masked   map[string]string // the sidecar's digests, by sealing.PlaceKey
 	// Answered are the secret attributes whose values this run has, by name, and the resources that will answer with theirs.
 	Answered map[string]bool
@@ -35,7 +38,7 @@ type Places struct {
 
 // Scope is the scope that the template's values are resolved in, without resources. It marks what is secret.
 func (v *Places) Scope() *intrinsic.Scope {
-	scope := v.Facts.Scope(v.Template)
+	scope := new(v.Unmarked)
 	if v.hasSecrets() {
 		scope.Secret = v.isSecret
 	}
@@ -136,11 +139,11 @@ func (v *Places) hasSecrets() bool {
 			return true
 		}
 	}
-	return len(v.Facts.NoEcho.Digests) > 0 || v.hasSecretAttributes()
+	return len(v.NoEcho.Digests) > 0 || v.hasSecretAttributes()
 }
 
 func (v *Places) isNoEcho(name string) bool {
 	p := v.Template.Parameters[name]
-	_, held := v.Facts.NoEcho.Digests[name]
+	_, held := v.NoEcho.Digests[name]
 	return held || p != nil && p.NoEcho
 }

@@ -195,7 +195,7 @@ func policyOf(resolver *intrinsic.Resolver, name string, v any) (string, error) 
 // resolver resolves against the record as it stands now. A resource that is not in the record is pending.
 func (s *Turn) resolver(ctx context.Context) (*intrinsic.Resolver, error) {
 	if s.resolves == nil {
-		s.places = &sensitive.Places{Vault: s.Sealing, Stack: s.Request.Stacks[0], Template: s.tmpl, Facts: s.File.Facts, Masked: s.ledger.Masked}
+		s.places = s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.ledger.Masked)
 		scope := s.places.Scope()
 		var err error
 		if scope.Resources, err = s.places.Open(ctx, s.Header.Root, s.resources(), s.answers()); err != nil {

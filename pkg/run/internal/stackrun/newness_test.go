@@ -24,8 +24,8 @@ func TestAStackThatDependsOnAnotherReliesOnWhatThatMayHaveMade(t *testing.T) {
 	} {
 		s := turnAt(1, nil)
 		s.Header, s.Request.Stacks = c.header, c.stacks
-		s.Header.StartedAt = failedAt
-		if got := s.written(s.byID["A"]); got.access != c.want || got.at.Equal(failedAt) != c.want {
+		s.Header.StartedAt = throttledAt
+		if got := s.written(s.byID["A"]); got.access != c.want || got.at.Equal(throttledAt) != c.want {
 			t.Errorf("%s: %+v", c.name, got)
 		}
 	}

@@ -13,17 +13,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-var failedAt = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
+var throttledAt = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
 func turnAt(n int, ops map[string]runlog.Op) *Turn {
 	return &Turn{
-		Turn: &turn.Turn{Clock: clock.NewFake(failedAt), Number: n, Ops: ops, Recent: slices.Collect(maps.Values(ops))},
+		Turn: &turn.Turn{Clock: clock.NewFake(throttledAt), Number: n, Ops: ops, Recent: slices.Collect(maps.Values(ops))},
 		work: &work{byID: map[string]plan.Operation{"A": {ID: "A", Type: "AWS::SNS::Topic"}, "B": {ID: "B", Type: "AWS::SQS::Queue"}}},
 	}
 }
 
 func TestWhichResultsSlowAServiceDown(t *testing.T) {
-	began := failedAt.Add(-time.Minute)
+	began := throttledAt.Add(-time.Minute)
 	op := func(fn func(*runlog.Op)) runlog.Op {
 		o := runlog.Op{OpID: "A", Kind: string(plan.KindResource), Status: runlog.OpIntent, Doubts: 1, Doubt: provider.KindThrottled, Wave: 4, Attempt: 1, StartedAt: began}
 		fn(&o)
@@ -66,7 +66,7 @@ func TestACallThatIsMadeAgainWaitsForItsServiceAndAPollDoesNot(t *testing.T) {
 		goes int
 	}{{runlog.Op{Status: runlog.OpIntent, Doubts: 1}, 0}, {runlog.Op{Status: runlog.OpIntent}, 1}, {runlog.Op{Status: runlog.OpRunning, Doubts: 1}, 1}} {
 		s := turnAt(5, map[string]runlog.Op{"A": c.op, "C": {OpID: "A", Kind: string(plan.KindResource), Status: runlog.OpSucceeded}})
-		s.Last.Paces = map[string]plan.Pace{"SNS": {PerSecond: 1, At: failedAt}}
+		s.Last.Paces = map[string]plan.Pace{"SNS": {PerSecond: 1, At: throttledAt}}
 		if got, _ := s.pace(t.Context(), plan.Wave{Poll: []string{"A"}}); len(got.Poll) != c.goes || s.Decision.Paces["SNS"].PerSecond != 2 {
 			t.Errorf("%+v: %+v at %+v", c.op, got, s.Decision.Paces)
 		}
