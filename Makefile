@@ -7,7 +7,7 @@ TOOLS := $(CURDIR)/.cache/tools
 GOLANGCI := $(TOOLS)/v2.15.0/golangci-lint
 ACTIONLINT := $(TOOLS)/v1.7.12/actionlint
 GOVULNCHECK := $(TOOLS)/v1.11.0/govulncheck
-# VERSION=… replaces the version number of internal/version in the programs.
+# VERSION=… replaces the version number of internal/util/version in the programs.
 LDFLAGS := -X main.release=$(VERSION) -X github.com/slipway-cdk/slipway/cli/command.release=$(VERSION)
 # The programs record their commit even where GOFLAGS turns that off: `slipway bootstrap` finds its source by it.
 STAMP := $(if $(shell git rev-parse HEAD 2>/dev/null),-buildvcs=true)
@@ -78,10 +78,10 @@ sim-mutants: ## play the engine with documented bugs in it: each must break an i
 	$(GO) test ./pkg/sim -run '^TestMutants$$' -count 1 -timeout 600m -v -args -mutants 5000
 
 mutants: ## plant faults in pkg/state and pkg/run; at least 80 % must be noticed; MUTANTS=packages
-	$(GO) run ./internal/mutants $(MUTANTS)
+	$(GO) run ./internal/tools/mutants $(MUTANTS)
 
 api: ## compare the exported Go names with every release; docs/compatibility.md
-	$(GO) run ./internal/api
+	$(GO) run ./internal/tools/api
 
 # mypy runs without the emulators' packages, because it would spend most of its time on moto.
 TYPED_PYTHON := $(addprefix pkg/emulators/bridge/,constraints.py constraints_test.py exemptions.py)
@@ -184,12 +184,12 @@ test-upgrade: ## install release 0.2.0 on an emulator, and upgrade it while a ru
 test-install: ## go install the last commit from a Git URL and from a clone, then deploy and bootstrap with each
 	SLIPWAY_TEST_INSTALL='$(CURDIR)' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAProgramFromGoInstall' pkg/emulators/run.sh ministack
 
-CONSOLE := internal/console/web
+CONSOLE := internal/feature/console/web
 .PHONY: lint-console test-console bench-console screenshots .cache/standin
 lint: lint-console
 
 .cache/standin:
-	$(GO) build -o $@ ./internal/console/standin
+	$(GO) build -o $@ ./internal/feature/console/standin
 
 lint-console: $(CONSOLE)/node_modules
 	cd $(CONSOLE) && npm run --silent lint
@@ -215,11 +215,11 @@ schema: ## regenerate the embedded resource-type index
 
 models: ## regenerate the API models of the services that direct providers call without a client
 	pkg/emulators/python.sh
-	pkg/emulators/.venv/bin/python internal/jsonapi/cut.py
+	pkg/emulators/.venv/bin/python internal/aws/jsonapi/cut.py
 
 json-schemas: ## regenerate the JSON Schemas of documents and files in cli/schemas
 	UPDATE_SCHEMAS=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./cli/command
-	UPDATE_SCHEMAS=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./pkg/admission ./pkg/state ./pkg/synth ./internal/rollouts/order
+	UPDATE_SCHEMAS=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./pkg/admission ./pkg/state ./pkg/synth ./internal/feature/rollouts/order
 
 clean: ## remove what the build made
 	rm -rf bin dist .cache/demo infra/cdk.out

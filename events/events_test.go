@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 	"github.com/slipway-cdk/slipway/statemachine"

@@ -7,8 +7,8 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsssm"
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/slipway-cdk/slipway/internal/descriptor"
-	"github.com/slipway-cdk/slipway/internal/version"
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/internal/functionroles"
+	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 )
 
 // mayConcernStores reports whether an action can be one of the services that package functionroles checks.
@@ -20,7 +20,7 @@ func mayConcernStores(action string) bool {
 }
 
 func TestTheEngineIsTestedUnderTheseRoles(t *testing.T) {
-	const file = "../internal/functionroles/policies.jsonl"
+	const file = "../internal/testsupport/functionroles/policies.jsonl"
 	f := readTemplate(t)
 	var want bytes.Buffer
 	for _, name := range functionNames {

@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/slipway-cdk/slipway/internal/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/feature/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )

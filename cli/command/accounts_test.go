@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/internal/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"

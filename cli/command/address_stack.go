@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/slipway-cdk/slipway/internal/planebuild"
-	built "github.com/slipway-cdk/slipway/internal/version"
+	"github.com/slipway-cdk/slipway/internal/feature/planebuild"
+	built "github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 )

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/awscall"
-	"github.com/slipway-cdk/slipway/internal/policyfile"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	built "github.com/slipway-cdk/slipway/internal/version"
+	built "github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
 )
 
 // gitTimeout bounds the time that a command spends on finding its commit.

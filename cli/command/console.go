@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/console"
+	"github.com/slipway-cdk/slipway/internal/feature/console"
 )
 
 // consoleDocument says where the console is.

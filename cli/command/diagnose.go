@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/chronicle"
-	"github.com/slipway-cdk/slipway/internal/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -41,7 +41,7 @@ and for Python with JSII_HOST_STACK_TRACES=1. It records none for Go.`,
 				if err != nil {
 					return err
 				}
-				c := chronicle.New(id)
+				c := timeline.New(id)
 				if err := c.ReadOn(ctx, p.Log()); err != nil {
 					return err
 				}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stackstate"
-	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"

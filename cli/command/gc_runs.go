@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/retention"
+	"github.com/slipway-cdk/slipway/internal/feature/retention"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/guidetest"
+	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )

@@ -149,7 +149,7 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 			}
 		}
 	}
-	for _, dir := range []string{".", "../../pkg", "../../internal/rollouts", "../../functions", "../../infra"} {
+	for _, dir := range []string{".", "../../pkg", "../../internal/feature/rollouts", "../../functions", "../../infra"} {
 		eachText(t, dir, check)
 	}
 	pages, err := filepath.Glob("../../docs/*.md")

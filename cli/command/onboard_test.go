@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/shapes"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/internal/planpolicy"
+	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"

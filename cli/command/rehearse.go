@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/addrs"
-	"github.com/slipway-cdk/slipway/internal/rehearsal"
+	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 )
 
 // newRolloutDecide is `slipway rollout approve` and `slipway rollout reject`.

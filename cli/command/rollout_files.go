@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"

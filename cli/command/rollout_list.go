@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
 )
 
 func newRolloutList(env *environment, global *globalFlags) *cobra.Command {

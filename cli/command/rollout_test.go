@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/rollouts/callback/callbacktest"
-	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/releases"
-	"github.com/slipway-cdk/slipway/internal/shapes"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )

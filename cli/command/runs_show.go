@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

@@ -17,8 +17,8 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/mapping"
-	"github.com/slipway-cdk/slipway/internal/shapes"
+	"github.com/slipway-cdk/slipway/internal/feature/mapping"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )

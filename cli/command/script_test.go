@@ -15,7 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/stacklist"
+	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 )
 
 func newStateList(env *environment, global *globalFlags) *cobra.Command {

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/releases"
-	"github.com/slipway-cdk/slipway/internal/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/internal/releases/fakeplane"
-	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/image"
@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// These tests continue the work of a release with the current code. The package internal/releases/generate shows what the release
+// These tests continue the work of a release with the current code. The package internal/testsupport/releases/generate shows what the release
 // did. The steps of a test share one copy of the data, because each copy costs CPU time.
 
 const (

@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/descriptor"
-	"github.com/slipway-cdk/slipway/internal/releases"
-	"github.com/slipway-cdk/slipway/internal/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/internal/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -72,7 +72,7 @@ func afterUpgrade(t *testing.T, mode releases.Mode, test func(*upgrade)) {
 
 // forEachRelease runs a subtest in a fresh copy of each release's data, with the machine's clock and without a cloud.
 func forEachRelease(t *testing.T, mode releases.Mode, test func(u *upgrade, written time.Time)) {
-	const data = "../../internal/releases/testdata"
+	const data = "../../internal/testsupport/releases/testdata"
 	versions, err := releases.Versions(data)
 	if err != nil {
 		t.Fatal(err)

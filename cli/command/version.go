@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	built "github.com/slipway-cdk/slipway/internal/version"
+	built "github.com/slipway-cdk/slipway/internal/util/version"
 )
 
 // release replaces the version number if it is set by the linker, as `make build VERSION=…` does.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	built "github.com/slipway-cdk/slipway/internal/version"
+	built "github.com/slipway-cdk/slipway/internal/util/version"
 )
 
 func TestTheVersionHasANumberAndACommit(t *testing.T) {

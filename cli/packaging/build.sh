@@ -8,7 +8,7 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct) go run ./cli/packaging dist/share
 gzip -9n dist/share/man/*
 
 # The version of a package must begin with a digit.
-number=$(sed -n 's/^const Number = "\(.*\)"$/\1/p' internal/version/version.go)
+number=$(sed -n 's/^const Number = "\(.*\)"$/\1/p' internal/util/version/version.go)
 case ${VERSION:-$number} in
 *-dev) PACKAGE_VERSION=${VERSION:-$number}+$(git rev-parse --short=7 HEAD) ;;
 [0-9]*) PACKAGE_VERSION=${VERSION:-$number} ;;

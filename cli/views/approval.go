@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/addrs"
-	"github.com/slipway-cdk/slipway/internal/planrisk"
+	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )

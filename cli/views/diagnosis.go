@@ -6,7 +6,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"github.com/slipway-cdk/slipway/internal/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 )
 
 // causesShown is how many causes are shown without --verbose: the first must stay on the screen.

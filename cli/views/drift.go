@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/addrs"
-	"github.com/slipway-cdk/slipway/internal/drift"
-	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/drift"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/addrs"
-	"github.com/slipway-cdk/slipway/internal/timeleft"
+	"github.com/slipway-cdk/slipway/internal/feature/timeleft"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

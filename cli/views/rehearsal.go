@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/addrs"
-	"github.com/slipway-cdk/slipway/internal/rehearsal"
+	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/addrs"
-	"github.com/slipway-cdk/slipway/internal/approval"
-	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 

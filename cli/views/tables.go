@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stacklist"
+	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/retention"
+	"github.com/slipway-cdk/slipway/internal/feature/retention"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )

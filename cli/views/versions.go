@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 )
 
 // StateVersions prints the versions of a stack's state.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	_ "github.com/slipway-cdk/slipway/internal/heap"
-	"github.com/slipway-cdk/slipway/internal/planpolicy"
+	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
+	_ "github.com/slipway-cdk/slipway/internal/util/heap"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 

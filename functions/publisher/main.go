@@ -3,7 +3,7 @@
 package main
 
 import (
-	_ "github.com/slipway-cdk/slipway/internal/heap"
+	_ "github.com/slipway-cdk/slipway/internal/util/heap"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 

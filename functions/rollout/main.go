@@ -3,8 +3,8 @@
 package main
 
 import (
-	_ "github.com/slipway-cdk/slipway/internal/heap"
-	"github.com/slipway-cdk/slipway/internal/rollouts/hosted"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
+	_ "github.com/slipway-cdk/slipway/internal/util/heap"
 )
 
 func main() { hosted.Serve() }

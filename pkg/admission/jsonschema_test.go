@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/shapes"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 )
 
 func TestJSONSchemas(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/approval"
-	"github.com/slipway-cdk/slipway/internal/planrisk"
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/approval"
-	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/run"

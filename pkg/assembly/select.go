@@ -10,7 +10,7 @@ import (
 	"github.com/agext/levenshtein"
 	"github.com/bmatcuk/doublestar/v4"
 
-	"github.com/slipway-cdk/slipway/internal/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )

@@ -3,7 +3,7 @@ package bootstrap
 import (
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/descriptor"
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider"

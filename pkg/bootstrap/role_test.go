@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"

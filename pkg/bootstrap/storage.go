@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ecr/types"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"

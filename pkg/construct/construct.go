@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
 // Origin is where a resource comes from. What the app has not told is empty.

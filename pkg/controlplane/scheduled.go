@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/retention"
-	"github.com/slipway-cdk/slipway/internal/schedule"
-	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/retention"
+	"github.com/slipway-cdk/slipway/internal/feature/schedule"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/state"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/internal/descriptor"
-	"github.com/slipway-cdk/slipway/internal/version"
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 )
 

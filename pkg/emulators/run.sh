@@ -16,7 +16,7 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
 venv=$here/.venv
-packages=${PACKAGES:-"./pkg/objectstore/s3/... ./pkg/lookup/cloud ./pkg/upload ./pkg/runlog/objects ./examples/guestbook ./pkg/bootstrap ./internal/onboarding ./pkg/runlog/dynamo/... ./pkg/controlplane/... ./pkg/provider/conformance ./pkg/provider/custom ./pkg/provider/oracle ./pkg/macro ./pkg/emulators/leastprivilege ./pkg/emulators/interop ./pkg/emulators/endtoend"}
+packages=${PACKAGES:-"./pkg/objectstore/s3/... ./pkg/lookup/cloud ./pkg/upload ./pkg/runlog/objects ./examples/guestbook ./pkg/bootstrap ./internal/feature/onboarding ./pkg/runlog/dynamo/... ./pkg/controlplane/... ./pkg/provider/conformance ./pkg/provider/custom ./pkg/provider/oracle ./pkg/macro ./pkg/emulators/leastprivilege ./pkg/emulators/interop ./pkg/emulators/endtoend"}
 [ $# -gt 0 ] || set -- ministack moto
 [ -z "${CDKD:-}" ] || CDKD=$(cd "$(dirname "$CDKD")" && pwd)/$(basename "$CDKD")
 

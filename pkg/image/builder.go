@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/child"
+	"github.com/slipway-cdk/slipway/internal/util/child"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )

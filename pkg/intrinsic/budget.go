@@ -3,7 +3,7 @@ package intrinsic
 import (
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/budget"
+	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/internal/budget"
+	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/budget"
+	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/internal/budget"
+	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"

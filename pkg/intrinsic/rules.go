@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/budget"
+	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
-	"github.com/slipway-cdk/slipway/internal/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"

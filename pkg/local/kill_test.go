@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 

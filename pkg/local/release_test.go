@@ -29,7 +29,7 @@ import (
 )
 
 // firstRelease is the commit of release 0.1.0. The script testdata/releases/make.sh describes its data. The data of later releases
-// is in internal/releases.
+// is in internal/testsupport/releases.
 const firstRelease = "2baf932"
 
 // unpacked returns a directory with what a release has left.

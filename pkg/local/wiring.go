@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 
-	"github.com/slipway-cdk/slipway/internal/physical"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/race"
+	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 )
 

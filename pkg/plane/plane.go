@@ -6,9 +6,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/approval"
-	"github.com/slipway-cdk/slipway/internal/audit"
-	"github.com/slipway-cdk/slipway/internal/stacklist"
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
+	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"

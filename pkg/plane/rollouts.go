@@ -3,7 +3,7 @@ package plane
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 

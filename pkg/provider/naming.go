@@ -7,7 +7,7 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
 // NameRule says how the physical name of a type is made when the template gives none.

@@ -3,7 +3,7 @@ package provider
 import (
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
 // snapshotTypes are the types whose deletion can be preceded by a final snapshot

@@ -5,8 +5,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"

@@ -8,14 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/inboxnotice"
-	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/internal/feature/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/inbox"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -61,7 +57,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 		return refuse("nothing is admitted here")
 	case !runIDPattern().MatchString(in.RunID):
 		return refuse("the run ID is not valid")
-	case !slices.Contains(admitted, in.Command) && !kinds.Has(in.Command) && !query:
+	case !slices.Contains(admitted, in.Command) && !isTask(in.Command) && !query:
 		return refuse("run %s: there is no such command", in.RunID)
 	case in.Upload == nil:
 		return refuse("run %s: there is no upload", in.RunID)
@@ -74,7 +70,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 		RunID: in.RunID, Kind: runlog.KindDeployment, Command: in.Command, Root: in.RunID,
 		Owner: state.Owner(upload.caller, in.RunID), Status: runlog.StatusNew, CreatedAt: e.Clock.Now().UTC(),
 	}
-	if h.Execution, h.SecretNames = names.Execution(h, "", 0), e.runs().Shared; in.Execution != h.Execution {
+	if h.Execution, h.SecretNames = runstore.ExecutionName(h, "", 0), e.runs().Shared; in.Execution != h.Execution {
 		// Whether a run goes on is asked by this name.
 		return refuse("run %s: its execution must have the name %s", in.RunID, h.Execution)
 	}
@@ -136,10 +132,10 @@ func (e admission) prove(ctx context.Context, in PlannerInput) (provenUpload, er
 // admitRequest stores the request of an upload, and puts its audit record into the header.
 func (e admission) admitRequest(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	req, err := e.Request(ctx, h.RunID)
-	if stored.IsAbsent(err) {
+	if runstore.IsAbsent(err) {
 		var after, instead string
 		if upload.Sequencer != "" {
-			if after, instead, err = inbox.TakeTurn(ctx, e.Objects, h.RunID, upload.Key, upload.Sequencer); err != nil {
+			if after, instead, err = runstore.ClaimInboxUpload(ctx, e.Objects, h.RunID, upload.Key, upload.Sequencer); err != nil {
 				return step.Step{}, err
 			}
 		}
@@ -174,7 +170,7 @@ func (e admission) refuseUpload(ctx context.Context, h runlog.Header, why error)
 	if !errors.As(why, &diags) {
 		return step.Step{}, why
 	}
-	e.events().Write(ctx, events.OfRun(h, 0, runlog.RunStarted))
+	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	return e.header().refuse(ctx, h, diags)
 }
 
@@ -185,7 +181,7 @@ func (e admission) superseded(ctx context.Context, h runlog.Header, ref UploadRe
 		Detail: "its event is a duplicate, or came after that of a newer upload with the same key, which is deployed by run " + instead,
 		Next:   "`slipway runs show " + instead + "` shows its result.",
 	}}
-	e.events().Write(ctx, events.OfRun(h, 0, runlog.RunStarted))
+	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	h, err := e.header().closeHeader(ctx, h, runlog.ResultPartial)
 	if err != nil {
 		return step.Step{}, err
@@ -227,7 +223,7 @@ func (e admission) answer(ctx context.Context, h runlog.Header, upload provenUpl
 // answered closes a run that had nothing to do after its admission.
 func (e admission) answered(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	h.Audit = &runlog.Audit{Principal: upload.caller}
-	e.events().Write(ctx, events.OfRun(h, 0, runlog.RunStarted))
+	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	if _, err := e.header().closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {
 		return step.Step{}, err
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -19,7 +19,7 @@ type abroad struct {
 	bucket objectstore.Store
 }
 
-var _ facts.Beyond = abroad{}
+var _ resolver.Beyond = abroad{}
 
 func (abroad) CloudFormationExports(context.Context, string, string) (map[string]any, error) {
 	return object{"the-id": "exported"}, nil

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -28,13 +28,13 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 	case h.Status == runlog.StatusSettling:
 		return fmt.Errorf("cancelling run %s: its execution has died, and the run is being recovered: %w", runID, ErrEnded)
 	}
-	if done, err := turn.WorkDone(ctx, e.Objects, h); err != nil || done {
+	if done, err := scheduler.WorkDone(ctx, e.Objects, h); err != nil || done {
 		if err != nil {
 			return err
 		}
 		return fmt.Errorf("cancelling run %s: its work is done, and it is about to end: %w", runID, ErrEnded)
 	}
-	err = stored.PutOnce(ctx, e.Objects, stored.CancelKey(runID), &turn.Cancellation{By: state.Printable(by), At: e.Clock.Now().UTC()})
+	err = runstore.PutOnce(ctx, e.Objects, runstore.CancelKey(runID), &scheduler.Cancellation{By: state.Printable(by), At: e.Clock.Now().UTC()})
 	if err == nil && h.Status == runlog.StatusNew && h.Kind == runlog.KindDeployment {
 		e.gate().wake(ctx, runID)
 	}
@@ -42,6 +42,6 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 }
 
 // Cancellation returns who has cancelled a run or the deployment that it belongs to, nil when nobody has.
-func (e *Engine) Cancellation(ctx context.Context, h runlog.Header) (*turn.Cancellation, error) {
-	return turn.CancellationOf(ctx, e.Objects, h)
+func (e *Engine) Cancellation(ctx context.Context, h runlog.Header) (*scheduler.Cancellation, error) {
+	return scheduler.CancellationOf(ctx, e.Objects, h)
 }

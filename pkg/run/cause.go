@@ -5,7 +5,7 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -30,7 +30,7 @@ func (e *Engine) causeOf(ctx context.Context, h runlog.Header, caught *Refusal) 
 		// A function's error has its message in JSON. The error of a successor is nested in a description of its execution.
 		var inner struct{ ErrorMessage, Error, Cause, Status string }
 		if json.Unmarshal([]byte(cause), &inner) != nil {
-			return state.Printable(deployment.RefusalText(name, cause))
+			return state.Printable(scheduler.RefusalText(name, cause))
 		}
 		name, cause = cmp.Or(inner.Error, inner.Status, name), cmp.Or(inner.ErrorMessage, inner.Cause)
 	}

@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/approval"
-	"github.com/slipway-cdk/slipway/internal/stacklist"
-	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
@@ -168,7 +168,7 @@ func TestACallerCannotPoseAsASuccessorOrAnotherRun(t *testing.T) {
 		c.cloud.script("create A", script{takes: 5 * time.Minute})
 		id := c.requestDeploy(ann, "web", resources(object{"A": topic(object{}), "B": showing(ref("A"))}))
 		c.waiting(id)
-		guessed := names.ChildRun(id, "web", stackRef("web"))
+		guessed := runstore.ChildRunID(id, "web", stackRef("web"))
 		x := run.UploadExecution{RunID: guessed, Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: admission.SubmissionKey(mallory, guessed)}}
 		c.startByHand(x.Name(), x)
 		pose := func(subject, runID string) {

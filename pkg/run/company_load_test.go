@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/inboxnotice"
-	"github.com/slipway-cdk/slipway/internal/sample"
-	"github.com/slipway-cdk/slipway/internal/schedule"
+	"github.com/slipway-cdk/slipway/internal/feature/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/feature/schedule"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"

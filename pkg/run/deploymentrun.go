@@ -12,13 +12,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/exports"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -52,11 +50,11 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	if diags.HasErrors() {
 		return e.header().refuse(ctx, h, diags)
 	}
-	req.Slots = planning.SlotHolders(plans)
+	req.Slots = planner.SlotHolders(plans)
 	var cleanups map[string][]string
 	if h.Command == runlog.CommandDeploy {
-		req.Again = planning.Again(plans)
-		order.Stacks, cleanups = exports.Order(order.Stacks, planning.Exchanges(plans))
+		req.Again = planner.Replan(plans)
+		order.Stacks, cleanups = resolver.OrderByExports(order.Stacks, planner.Exchanges(plans))
 	}
 	if h.Command != runlog.CommandDeploy && !req.Options.AssetsOnly {
 		// Both look at the records of the whole bucket.
@@ -81,7 +79,7 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
-	order.Stacks = deployment.ShareKeys(order.Stacks, h.Command, planning.Occupants(plans))
+	order.Stacks = scheduler.ShareKeys(order.Stacks, h.Command, planner.Occupants(plans))
 	children, readers := map[string]string{}, map[string]bool{}
 	for _, id := range slices.Concat(slices.Collect(maps.Values(cleanups))...) {
 		readers[id] = true
@@ -90,8 +88,8 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	making.SetLimit(abreast)
 	for i, s := range order.Stacks {
 		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle() && s.Displaces == ""
-		id := names.ChildRun(req.SaltedRoot(), s.Name, s.StackRef)
-		children[names.Stack(s.StackRef)] = id
+		id := runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)
+		children[runstore.StackID(s.StackRef)] = id
 		own := req
 		own.RunID, own.Root, own.Stacks, own.Assets, own.After, own.Audit = id, h.Root, []request.Stack{s}, nil, "", nil
 		_, own.DeferCleanup = cleanups[s.ID()]
@@ -99,18 +97,18 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 			own.Options.Wait = provider.WaitFull // its services may use something that a deferred cleanup deletes
 		}
 		making.Go(func() error {
-			return e.prepare(ctx, own.Versioned(), plans[i], deployment.Displacer(order.Stacks, s) != "")
+			return e.prepare(ctx, own.Versioned(), plans[i], scheduler.Displacer(order.Stacks, s) != "")
 		})
 	}
 	if err := making.Wait(); err != nil {
 		return step.Step{}, err
 	}
-	file := planning.File{Version: stored.Version, Plan: deployment.Plan(order, h.Command, children, cleanups), Limit: slots}
+	file := planner.File{Version: runstore.Version, Plan: scheduler.PlanDeployment(order, h.Command, children, cleanups), Limit: slots}
 	if !shown {
-		file.Warnings = planning.InCloudFormation(plans)
+		file.Warnings = planner.InCloudFormation(plans)
 	}
-	planning.AwaitDestinations(ctx, file.Plan.Operations, req, plans, children)
-	if err := stored.PutOnce(ctx, e.Objects, stored.PlanKey(h.RunID), &file); err != nil {
+	planner.AwaitDestinations(ctx, file.Plan.Operations, req, plans, children)
+	if err := runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file); err != nil {
 		return step.Step{}, err
 	}
 	return e.header().opened(ctx, h, file)
@@ -121,21 +119,21 @@ const abreast = 16
 
 // prepare writes the request of a stack's own run and that of its deferred cleanup, and then the run's header. moved says that the
 // deployment moves the stack's state. Its cleanup waits for that, and so uses the new address.
-func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned *planning.Stack, moved bool) error {
-	if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(req.RunID), &req); err != nil {
+func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned *planner.Stack, moved bool) error {
+	if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(req.RunID), &req); err != nil {
 		return err
 	}
 	if req.DeferCleanup {
 		s, second := req.Stacks[0], req
 		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
-		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = deployment.CleanupRun(req.SaltedRoot(), s.StackRef), []request.Stack{s}, false, true
+		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = scheduler.CleanupRun(req.SaltedRoot(), s.StackRef), []request.Stack{s}, false, true
 		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", req.PlanRun, planned.Unfinished(), nil
 		second = second.Versioned()
-		if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(second.RunID), &second); err != nil {
+		if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(second.RunID), &second); err != nil {
 			return err
 		}
 	}
-	_, err := deployment.CreateRun(ctx, e.runs(), req, e.Clock.Now())
+	_, err := scheduler.CreateRun(ctx, e.runs(), req, e.Clock.Now())
 	return err
 }
 
@@ -152,8 +150,8 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	if diags = append(diags, more...); diags.HasErrors() {
 		return e.header().refuse(ctx, h, diags)
 	}
-	views := planning.Shown(req, plans)
-	if err := stored.PutOnce(ctx, e.Objects, stored.ViewsKey(h.RunID), &views); err != nil {
+	views := planner.ViewsToStore(req, plans)
+	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &views); err != nil {
 		return step.Step{}, err
 	}
 	if e.Reports != nil && req.From != "" {
@@ -168,13 +166,13 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	return e.header().closed(ctx, h)
 }
 
-func (e deploymentRun) next(ctx context.Context, t *turn.Turn) (step.Step, error) {
+func (e deploymentRun) next(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
 	return e.follow(t).Decide(ctx)
 }
 
 // follow is a turn that follows runs which its own has started.
-func (e deploymentRun) follow(t *turn.Turn) *deployment.Turn {
-	return &deployment.Turn{Turn: t, NeverStarted: e.neverStarted, Linger: e.linger, Settle: func(ctx context.Context, runID string) error {
+func (e deploymentRun) follow(t *scheduler.Turn) *scheduler.DeploymentTurn {
+	return &scheduler.DeploymentTurn{Turn: t, NeverStarted: e.neverStarted, Linger: e.linger, Settle: func(ctx context.Context, runID string) error {
 		_, err := e.Settle(ctx, runID)
 		return err
 	}}
@@ -193,7 +191,7 @@ func (e deploymentRun) settle(ctx context.Context, h runlog.Header) (Settled, er
 	if err != nil {
 		return Settled{}, err
 	}
-	for _, id := range names.Sorted(ops) {
+	for _, id := range runstore.Sorted(ops) {
 		op := ops[id]
 		if op.ChildRun == "" {
 			continue
@@ -219,7 +217,7 @@ func (e deploymentRun) settle(ctx context.Context, h runlog.Header) (Settled, er
 	if err != nil {
 		return Settled{}, err
 	}
-	if done, err := turn.WorkDone(ctx, e.Objects, h); err != nil || !done {
+	if done, err := scheduler.WorkDone(ctx, e.Objects, h); err != nil || !done {
 		if err != nil {
 			return Settled{}, err
 		}
@@ -231,8 +229,8 @@ func (e deploymentRun) settle(ctx context.Context, h runlog.Header) (Settled, er
 // abandon closes the stack runs of a deployment that ends before their turn came.
 func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 	var req request.Request
-	err := stored.Get(ctx, e.Objects, stored.RequestKey(h.RunID), &req)
-	if stored.IsAbsent(err) {
+	err := runstore.Get(ctx, e.Objects, runstore.RequestKey(h.RunID), &req)
+	if runstore.IsAbsent(err) {
 		return nil // an upload that was not admitted
 	}
 	if err != nil {
@@ -240,9 +238,9 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 	}
 	var children []string
 	for _, s := range req.Stacks {
-		children = append(children, names.ChildRun(req.SaltedRoot(), s.Name, s.StackRef))
+		children = append(children, runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef))
 		if h.Status == runlog.StatusSettling && h.Command == runlog.CommandDeploy { // a live deployment starts a cleanup as it creates it
-			children = append(children, deployment.CleanupRun(req.SaltedRoot(), s.StackRef))
+			children = append(children, scheduler.CleanupRun(req.SaltedRoot(), s.StackRef))
 		}
 	}
 	for _, id := range children {
@@ -259,7 +257,7 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 		if child, err = e.header().closeHeader(ctx, child, runlog.ResultFailed); err != nil {
 			return err
 		}
-		if err := e.queue().desk().Leave(ctx, lock.Of(child)); err != nil {
+		if err := e.queue().desk().Leave(ctx, lock.RunOf(child)); err != nil {
 			return err
 		}
 	}
@@ -269,7 +267,7 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 // neverStarted ends a stack's run that has not begun and will not: it fences it, with the reason, and settles it. Should
 // the run have come to life meanwhile nothing happens to it.
 func (e deploymentRun) neverStarted(ctx context.Context, h runlog.Header, why *runlog.OpError) error {
-	d := deployment.Because(h, why)
+	d := scheduler.NotStartedDiagnostic(h, why)
 	h.Status, h.Epoch = runlog.StatusSettling, h.Epoch+1
 	h.Diagnostics = append(h.Diagnostics, d)
 	h.Failure = firstFailure(diag.Diagnostics{d})

@@ -11,6 +11,6 @@
 //   - the decision record: decision n exists once, a repeated Next returns it;
 //   - the result: one header write decides it, the terminal event repeats it, and only then the run is CLOSED;
 //   - one writer of state.json per run, always conditional, folding results that still fit the record: where another tool has
-//     written, pkg/run/internal/ledger merges a result, or looks at the live resource;
+//     written, pkg/run/internal/workingstate merges a result, or looks at the live resource;
 //   - who meets the lock of a dead run fences it, recovers its open operations under their own tokens, saves, and frees the lock.
 package run

@@ -15,13 +15,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -98,8 +95,8 @@ type Engine struct {
 	// Closed is diff.Input.Closed.
 	Closed bool
 
-	resolvers sealing.Resolvers
-	inputs    wave.Cache
+	resolvers secrets.Resolvers
+	inputs    runstore.WaveCache
 	turns     Memory
 	own       AtWork
 }
@@ -129,7 +126,7 @@ func ExecutionName(subject string, command runlog.Command, runID string) string 
 // Submit stores a deployment's request and header. The caller then starts the execution that the header names. The error is a
 // diag.Diagnostics if a stack's identity is invalid or occurs twice.
 func (e *Engine) Submit(ctx context.Context, req request.Request) (runlog.Header, error) {
-	req, err := deployment.Identify(ctx, e.states(), req)
+	req, err := scheduler.Identify(ctx, e.states(), req)
 	if err != nil {
 		return runlog.Header{}, err
 	}
@@ -138,9 +135,9 @@ func (e *Engine) Submit(ctx context.Context, req request.Request) (runlog.Header
 		if err != nil {
 			return runlog.Header{}, err
 		}
-		req.Salt = names.Digest(secret, "salt")[:32]
+		req.Salt = runstore.Digest(secret, "salt")[:32]
 	}
-	if err := stored.PutOnce(ctx, e.Objects, stored.RequestKey(req.RunID), &req); err != nil {
+	if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(req.RunID), &req); err != nil {
 		return runlog.Header{}, err
 	}
 	h, err := e.Log.CreateRun(ctx, e.runs().Named(runlog.Header{
@@ -166,20 +163,20 @@ func (e *Engine) ExecutionOf(ctx context.Context, h runlog.Header) (string, erro
 // Request returns what a run was asked to do.
 func (e *Engine) Request(ctx context.Context, runID string) (request.Request, error) {
 	var req request.Request
-	err := stored.Get(ctx, e.Objects, stored.RequestKey(runID), &req)
+	err := runstore.Get(ctx, e.Objects, runstore.RequestKey(runID), &req)
 	return req, err
 }
 
 // KeepTemplate stores a template under its digest, unless it is there, and returns its key. what names it in an error:
 // "template of stack Web".
 func (e *Engine) KeepTemplate(ctx context.Context, body []byte, what string) (string, error) {
-	return stored.KeepTemplate(ctx, e.Objects, body, what)
+	return runstore.KeepTemplate(ctx, e.Objects, body, what)
 }
 
 // KeepSealed is KeepTemplate for the template of a run: the Defaults of its NoEcho parameters go into the vault of the root run,
 // and only their handles come back.
 func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, what string) (key string, defaults map[string]string, err error) {
-	body, defaults, err := sensitive.SealDefaults(ctx, e.Vault, root, source)
+	body, defaults, err := secrets.SealDefaults(ctx, e.Vault, root, source)
 	if err != nil {
 		return "", nil, fmt.Errorf("the %s: %w", what, err)
 	}
@@ -189,5 +186,5 @@ func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, wha
 
 // PlanViews returns the redacted plans of a plan run, in stack order; of a stack's run, the properties that it changes.
 func (e *Engine) PlanViews(ctx context.Context, runID string) ([]plan.StackView, error) {
-	return planning.Views(ctx, e.Objects, runID)
+	return planner.Views(ctx, e.Objects, runID)
 }

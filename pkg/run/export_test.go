@@ -5,15 +5,15 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // ThrottlePause is the pause after the nth throttled attempt at a creation, nothing else being known.
 func ThrottlePause(runID, opID string, n int) time.Duration {
 	op := runlog.Op{
-		Status: runlog.OpFailed, Attempt: n, Token: names.Token(runID, opID, string(plan.ActionCreate), n), Error: &runlog.OpError{Kind: provider.KindThrottled},
+		Status: runlog.OpFailed, Attempt: n, Token: runstore.IdempotencyToken(runID, opID, string(plan.ActionCreate), n), Error: &runlog.OpError{Kind: provider.KindThrottled},
 	}
 	return retry.At(op, func(pause time.Duration) time.Duration { return pause }).Sub(op.FinishedAt)
 }

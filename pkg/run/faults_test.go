@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 )
 
 var errBroken = errors.New("the connection broke")

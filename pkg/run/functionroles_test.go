@@ -3,7 +3,7 @@ package run_test
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/functionroles"
+	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 

@@ -5,15 +5,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/approval"
-	"github.com/slipway-cdk/slipway/internal/runqueue"
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/runqueue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -58,7 +55,7 @@ func (e gate) resume(ctx context.Context, h *runlog.Header, req request.Request)
 
 // pass returns the step of a planned deployment that has to wait or that ends here. Otherwise it returns the run's slots, which are 0
 // without a limit, and binds the request to the plan that was approved.
-func (e gate) pass(ctx context.Context, h *runlog.Header, req *request.Request, plans []*planning.Stack) (held *step.Step, slots int, err error) {
+func (e gate) pass(ctx context.Context, h *runlog.Header, req *request.Request, plans []*planner.Stack) (held *step.Step, slots int, err error) {
 	if demandsApproval(*req) {
 		if held, err = e.approvePlans(ctx, h, *req, plans); held != nil || err != nil {
 			return held, 0, err
@@ -75,13 +72,13 @@ func (e gate) pass(ctx context.Context, h *runlog.Header, req *request.Request, 
 // passTask is resume and pass for a task. It returns the ETags of the state that was approved, if any was.
 func (e gate) passTask(ctx context.Context, h *runlog.Header) (held *step.Step, seen map[string]string, err error) {
 	req, err := e.Request(ctx, h.RunID)
-	if stored.IsAbsent(err) {
+	if runstore.IsAbsent(err) {
 		return nil, nil, nil // the task reports an upload that was not admitted
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	needsApproval := demandsApproval(req) && !kinds.Of(h.Command).ReadOnly && (req.Options.Task == nil || !req.Options.Task.DryRun)
+	needsApproval := demandsApproval(req) && !taskKinds[h.Command].ReadOnly && (req.Options.Task == nil || !req.Options.Task.DryRun)
 	if h.Status != runlog.StatusNew {
 		if !needsApproval {
 			return nil, nil, nil
@@ -122,13 +119,13 @@ func (e gate) refuse(ctx context.Context, h runlog.Header, why diag.Diagnostics)
 // wait returns the step that waits for at most the given time. If the reason is new, it reports an event and stores the reason.
 func (e gate) wait(ctx context.Context, h runlog.Header, req request.Request, why runlog.Waiting, ev runlog.Event, atMost time.Duration) (*step.Step, error) {
 	if h.Waiting == nil || h.Waiting.Place != why.Place || !h.Waiting.ApprovalUntil.Equal(why.ApprovalUntil) {
-		ev.ID = runlog.EventID(0, "wait."+names.Digest(ev.Message)[:8], ev.Type, 0)
-		list := []runlog.Event{events.OfRun(h, 0, runlog.RunStarted), ev}
+		ev.ID = runlog.EventID(0, "wait."+runstore.Digest(ev.Message)[:8], ev.Type, 0)
+		list := []runlog.Event{runstore.RunEvent(h, 0, runlog.RunStarted), ev}
 		if req.OldClient { // it shows warnings, and skips the events that it does not know
 			ev.Type, ev.ID = runlog.Warned, ev.ID+"w"
 			list = append(list, ev)
 		}
-		if h.Waiting != nil || !kinds.Has(h.Command) {
+		if h.Waiting != nil || !isTask(h.Command) {
 			list = list[1:] // the start has been reported
 		}
 		e.events().Write(ctx, list...)
@@ -154,8 +151,8 @@ func (e gate) park(ctx context.Context, in PlannerInput) error {
 	if err != nil {
 		return err
 	}
-	key := stored.ParkedKey(h.RunID)
-	body, err := stored.Encode(key, &parked{in.Token})
+	key := runstore.ParkedKey(h.RunID)
+	body, err := runstore.Encode(key, &parked{in.Token})
 	if err == nil {
 		_, err = e.Objects.Put(ctx, key, body, objectstore.Condition{})
 	}
@@ -186,11 +183,11 @@ func (e gate) wake(ctx context.Context, runID string) {
 		return
 	}
 	var p parked
-	err := stored.Get(ctx, e.Objects, stored.ParkedKey(runID), &p)
+	err := runstore.Get(ctx, e.Objects, runstore.ParkedKey(runID), &p)
 	if err == nil {
 		err = e.Wake(ctx, p.Token)
 	}
-	if err != nil && !stored.IsAbsent(err) {
+	if err != nil && !runstore.IsAbsent(err) {
 		e.logger().WarnContext(ctx, "a waiting run could not be woken", "run", runID, "error", err)
 	}
 }

@@ -10,14 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/approval"
-	"github.com/slipway-cdk/slipway/internal/planfile"
-	"github.com/slipway-cdk/slipway/internal/planrisk"
+	"github.com/slipway-cdk/slipway/internal/feature/approval"
+	"github.com/slipway-cdk/slipway/internal/feature/planfile"
+	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -29,15 +27,15 @@ func demandsApproval(req request.Request) bool {
 
 // approvePlans requests the approval of a deployment's plans. Once they are approved, it checks that they are still the same. The runs of
 // the stacks are bound to the stored plans even if those need no approval, because other plans might.
-func (e gate) approvePlans(ctx context.Context, h *runlog.Header, req request.Request, plans []*planning.Stack) (*step.Step, error) {
-	now := planning.Shown(req, plans)
+func (e gate) approvePlans(ctx context.Context, h *runlog.Header, req request.Request, plans []*planner.Stack) (*step.Step, error) {
+	now := planner.ViewsToStore(req, plans)
 	if changed, err := e.planner().CheckBases(ctx, req, now); err != nil {
 		return nil, err
 	} else if changed != nil {
 		return e.refuse(ctx, *h, changed)
 	}
 	first := now
-	if err := stored.PutOnce(ctx, e.Objects, stored.ViewsKey(h.RunID), &first); err != nil {
+	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &first); err != nil {
 		return nil, err
 	}
 	asked := e.newApproval(req, func(s request.Stack) bool {
@@ -92,7 +90,7 @@ func (e gate) approveTask(ctx context.Context, h *runlog.Header, req request.Req
 
 // preview takes a turn of a task's dry run. It returns a step if that needs another turn or has failed.
 func (e gate) preview(ctx context.Context, h runlog.Header, name string) (request.TaskReport, *step.Step, error) {
-	p, err := tasksOf(e.Engine).Preview(ctx, h, kinds.Of(h.Command), name)
+	p, err := tasksOf(e.Engine).Preview(ctx, h, taskKinds[h.Command], name)
 	if err == nil && p.Problems.HasErrors() {
 		p.Again, err = e.refuse(ctx, h, p.Problems)
 	}
@@ -134,7 +132,7 @@ func (e gate) awaitApproval(ctx context.Context, h *runlog.Header, req request.R
 			Severity: diag.Error, Summary: "the request for approval has expired", Detail: "nobody approved " + strings.Join(names, ", ") + " by " + expires, Next: again,
 		}})
 	}
-	ev := events.OfRun(*h, 0, runlog.ApprovalRequested)
+	ev := runstore.RunEvent(*h, 0, runlog.ApprovalRequested)
 	ev.Message = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
 		strings.Join(names, ", "), h.RunID, expires)
 	return e.wait(ctx, *h, req, runlog.Waiting{ApprovalUntil: asked.Expires}, ev, asked.Expires.Sub(now))

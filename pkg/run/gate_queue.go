@@ -9,23 +9,22 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/runqueue"
-	"github.com/slipway-cdk/slipway/internal/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/runqueue"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 func (e *Engine) runQueue() runqueue.Queue {
-	return runqueue.Queue{Objects: e.Objects, Clock: e.Clock, Name: names.Digest(e.Plane)[:16], Limit: max(e.Limit, 2), Granted: e.gate().wake}
+	return runqueue.Queue{Objects: e.Objects, Clock: e.Clock, Name: runstore.Digest(e.Plane)[:16], Limit: max(e.Limit, 2), Granted: e.gate().wake}
 }
 
 // entryOf returns a deployment's entry in the queue, or nil if it has no operation.
-func entryOf(req request.Request, plans []*planning.Stack) *runqueue.Entry {
+func entryOf(req request.Request, plans []*planner.Stack) *runqueue.Entry {
 	total, widest := 0, 0
 	for _, p := range plans {
 		counts := p.Operations()
@@ -49,7 +48,7 @@ func entryOf(req request.Request, plans []*planning.Stack) *runqueue.Entry {
 }
 
 // stacksAtOnce returns how many of a deployment's stacks can have operations at the same time.
-func stacksAtOnce(req request.Request, plans []*planning.Stack, slots int) int {
+func stacksAtOnce(req request.Request, plans []*planner.Stack, slots int) int {
 	changing := 0
 	for _, p := range plans {
 		if !p.Idle() {
@@ -76,7 +75,7 @@ func (e gate) join(ctx context.Context, h runlog.Header, req request.Request, en
 }
 
 func (e gate) awaitSlots(ctx context.Context, h runlog.Header, req request.Request, place int) (*step.Step, error) {
-	ev := events.OfRun(h, 0, runlog.Queued)
+	ev := runstore.RunEvent(h, 0, runlog.Queued)
 	ev.Message = fmt.Sprintf("the control plane is busy, and this run is number %d in its queue", place)
 	return e.wait(ctx, h, req, runlog.Waiting{Place: place}, ev, maxLook)
 }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -65,7 +65,7 @@ const handlerLife = 15 * time.Minute
 // handle decodes a payload, calls fn and encodes its answer.
 func handle[In, Out any](ctx context.Context, payload []byte, fn func(context.Context, In) (Out, error)) ([]byte, error) {
 	var in In
-	if err := stored.Unmarshal(payload, &in); err != nil {
+	if err := runstore.Unmarshal(payload, &in); err != nil {
 		return nil, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("reading the payload: %w", err)}
 	}
 	ctx, cancel := context.WithTimeout(ctx, handlerLife)
@@ -89,7 +89,7 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 			return e.Next(ctx, in)
 		case ActionUnstarted:
 			status, err := e.Unstarted(ctx, in)
-			if err == nil && deployment.Throttled(in.Refusal.Error, in.Refusal.Cause) {
+			if err == nil && scheduler.Throttled(in.Refusal.Error, in.Refusal.Cause) {
 				return ItemResult{Throttled: in.Op}, nil
 			}
 			return status, err

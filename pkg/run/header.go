@@ -8,14 +8,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/audit"
-	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -46,7 +45,7 @@ func (e *Engine) ownHeader(ctx context.Context, in PlannerInput) (runlog.Header,
 }
 
 // opened moves the header to OPEN and tells how much there is to do.
-func (e headers) opened(ctx context.Context, h runlog.Header, file planning.File) (step.Step, error) {
+func (e headers) opened(ctx context.Context, h runlog.Header, file planner.File) (step.Step, error) {
 	h.Status, h.Epoch, h.Diagnostics, h.Waiting = runlog.StatusOpen, 1, file.Warnings, nil
 	h.StartedAt = e.Clock.Now().UTC()
 	stored, err := e.Log.UpdateHeader(ctx, h)
@@ -68,10 +67,10 @@ func (e headers) opened(ctx context.Context, h runlog.Header, file planning.File
 }
 
 // reportPlan writes the events of a plan: how much there is to do, and its warnings.
-func (e headers) reportPlan(ctx context.Context, h runlog.Header, file planning.File) {
-	list := file.Display.Outlined(events.OfRun(h, 0, runlog.Planned), file.Plan)
+func (e headers) reportPlan(ctx context.Context, h runlog.Header, file planner.File) {
+	list := file.Display.Outlined(runstore.RunEvent(h, 0, runlog.Planned), file.Plan)
 	for i, d := range file.Warnings {
-		ev := events.OfRun(h, 0, runlog.Warned)
+		ev := runstore.RunEvent(h, 0, runlog.Warned)
 		ev.ID = runlog.EventID(0, fmt.Sprintf("warning%03d", i), runlog.Warned, 0)
 		ev.LogicalID, ev.Origin, ev.Message = d.LogicalID, d.Origin, d.Error()
 		list = append(list, ev)
@@ -171,7 +170,7 @@ func (e headers) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		if err := e.reportEnd(ctx, h); err != nil {
 			return h, err
 		}
-		e.events().Export(ctx, h, events.End(h))
+		e.events().Export(ctx, h, runstore.TerminalEvent(h))
 		if err := cleaning.Wait(); err != nil {
 			return h, err
 		}
@@ -218,7 +217,7 @@ func (e headers) audit(ctx context.Context, h runlog.Header) error {
 
 // reportEnd writes the terminal event of a run. Unlike other events it must not be lost.
 func (e headers) reportEnd(ctx context.Context, h runlog.Header) error {
-	if err := e.Log.Append(ctx, events.End(h)); err != nil {
+	if err := e.Log.Append(ctx, runstore.TerminalEvent(h)); err != nil {
 		return fmt.Errorf("reporting the end of run %s: %w", h.RunID, err)
 	}
 	return nil
@@ -270,14 +269,14 @@ func (e headers) aheadOfUnlock(ctx context.Context, h runlog.Header) context.Con
 
 // unlock releases the lock of a closed stack run, if it still is this run's, and wakes who waits for the run.
 func (e headers) unlock(ctx context.Context, h runlog.Header) error {
-	if kinds.Has(h.Command) {
+	if isTask(h.Command) {
 		return tasksOf(e.Engine).Unlock(ctx, h)
 	}
 	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
 		return nil
 	}
 	defer bellOf(e.Engine).Ring(ctx, h)
-	if err := e.queue().desk().Leave(ctx, lock.Of(h)); err != nil {
+	if err := e.queue().desk().Leave(ctx, lock.RunOf(h)); err != nil {
 		return err
 	}
 	if err := e.mover().Finish(ctx, h); err != nil {

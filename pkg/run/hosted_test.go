@@ -11,8 +11,8 @@ import (
 
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/internal/functionroles"
-	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/clock"

@@ -3,7 +3,7 @@ package run
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -15,7 +15,7 @@ func TestAnEntryOfTheJournalIsAboutTheResourceThatStands(t *testing.T) {
 		id            string
 	}{{a, b, "b"}, {a, nil, "a"}, {nil, b, "b"}, {nil, nil, ""}} {
 		var op runlog.Op
-		if err := ledger.SetRecords(&op, c.before, c.after); err != nil || op.PhysicalID != c.id || (len(op.Before) > 0) != (c.before != nil) || (len(op.After) > 0) != (c.after != nil) {
+		if err := workingstate.SetRecords(&op, c.before, c.after); err != nil || op.PhysicalID != c.id || (len(op.Before) > 0) != (c.before != nil) || (len(op.After) > 0) != (c.after != nil) {
 			t.Errorf("%+v, %v", op, err)
 		}
 	}

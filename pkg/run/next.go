@@ -9,10 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/paces"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -28,7 +26,7 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 	if err != nil {
 		return step.Step{}, err
 	}
-	ctx = ahead.Read(ctx, e.Objects, append(turn.CancelKeys(h), stored.DecisionKey(in.RunID, in.Decision))...)
+	ctx = ahead.Read(ctx, e.Objects, append(scheduler.CancelKeys(h), runstore.DecisionKey(in.RunID, in.Decision))...)
 	if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen && in.Decision == h.Decision+1 {
 		files := e.states().Of(h.State())
 		soon := files.AheadOfWork
@@ -37,11 +35,11 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 		}
 		ctx = soon(ctx)
 		if e.Wake != nil {
-			ctx = ahead.Read(ctx, e.Objects, paces.Key(h.Stack.Account))
+			ctx = ahead.Read(ctx, e.Objects, runstore.PacesKey(h.Stack.Account))
 		}
 	}
-	var made turn.Decision
-	switch err := stored.Get(ctx, e.Objects, stored.DecisionKey(in.RunID, in.Decision), &made); {
+	var made scheduler.Decision
+	switch err := runstore.Get(ctx, e.Objects, runstore.DecisionKey(in.RunID, in.Decision), &made); {
 	case err == nil:
 		return e.header().remember(ctx, h, made)
 	case !errors.Is(err, objectstore.ErrNotFound):
@@ -52,7 +50,7 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 		return step.Step{RunID: h.RunID, Kind: step.Done, Decision: in.Decision}, nil
 	case h.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
-	case h.Status == runlog.StatusNew, kinds.Has(h.Command):
+	case h.Status == runlog.StatusNew, isTask(h.Command):
 		return e.Open(ctx, in) // Open has waited for something, and goes on
 	}
 	if in.Decision != h.Decision+1 {
@@ -89,7 +87,7 @@ func (l *LastStep) throttled() map[string]bool {
 }
 
 // remember repeats a decision that stands, and finishes what the process that made it may have left undone.
-func (e headers) remember(ctx context.Context, h runlog.Header, made turn.Decision) (step.Step, error) {
+func (e headers) remember(ctx context.Context, h runlog.Header, made scheduler.Decision) (step.Step, error) {
 	if h.Status == runlog.StatusSettling {
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 	}
@@ -104,7 +102,7 @@ func (e headers) remember(ctx context.Context, h runlog.Header, made turn.Decisi
 }
 
 // commit writes the decision, once, and moves the header on.
-func (e headers) commit(ctx context.Context, t *turn.Turn, answer step.Step) (step.Step, error) {
+func (e headers) commit(ctx context.Context, t *scheduler.Turn, answer step.Step) (step.Step, error) {
 	answer.RunID, answer.Epoch, answer.Decision = t.Header.RunID, t.Header.Epoch, t.Number+1
 	t.Decision.History += historyOf(answer)
 	if t.Decision.History > cmp.Or(e.History, defaultHistory) && t.Last.History > 0 && (answer.Kind == step.Wave || answer.Kind == step.Wait) {
@@ -121,7 +119,7 @@ func (e headers) commit(ctx context.Context, t *turn.Turn, answer step.Step) (st
 		t.Decision.Waves++
 	}
 	t.Decision.Step = answer
-	taken, err := stored.PutOrTake(ctx, e.Objects, stored.DecisionKey(t.Header.RunID, t.Number), &t.Decision)
+	taken, err := runstore.PutOrTake(ctx, e.Objects, runstore.DecisionKey(t.Header.RunID, t.Number), &t.Decision)
 	if err != nil {
 		return step.Step{}, err
 	}
@@ -159,7 +157,7 @@ func historyOf(s step.Step) int {
 
 // historyOfRetries estimates the history events that retries have added since the last decision: those of the planner's own task,
 // and those of the throttled items of the last wave.
-func historyOfRetries(t *turn.Turn, retries int) int {
+func historyOfRetries(t *scheduler.Turn, retries int) int {
 	// A try is scheduled, started and failed. A function is tried three times, and the start of a stack seven times and then reported.
 	const perTry, ofFunction, ofStack = 3, 3, 10
 	tries := max(retries, 0)

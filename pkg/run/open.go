@@ -7,12 +7,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -32,13 +30,13 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 		return e.header().closed(ctx, h)
 	case h.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
-	case kinds.Has(h.Command):
+	case isTask(h.Command):
 		return e.taskTurn(ctx, h)
 	}
-	ctx = ahead.Read(ctx, e.Objects, append(turn.CancelKeys(h), stored.PlanKey(h.RunID), stored.RequestKey(h.RunID))...)
-	var file planning.File
-	err = stored.Get(ctx, e.Objects, stored.PlanKey(h.RunID), &file)
-	if err != nil && !stored.IsAbsent(err) {
+	ctx = ahead.Read(ctx, e.Objects, append(scheduler.CancelKeys(h), runstore.PlanKey(h.RunID), runstore.RequestKey(h.RunID))...)
+	var file planner.File
+	err = runstore.Get(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
+	if err != nil && !runstore.IsAbsent(err) {
 		return step.Step{}, err
 	}
 	planned := err == nil
@@ -47,7 +45,7 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 		return nextStep(h), nil
 	}
 	if h.Waiting == nil {
-		e.events().Write(ctx, events.OfRun(h, 0, runlog.RunStarted))
+		e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	}
 	if planned {
 		// The plan was made under the lock that this run still has.
@@ -64,11 +62,11 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 		return e.header().refuse(ctx, h, stop.Refusal(h.Stack.Name))
 	}
 	var req request.Request
-	if err := stored.Get(ctx, e.Objects, stored.RequestKey(h.RunID), &req); err != nil {
+	if err := runstore.Get(ctx, e.Objects, runstore.RequestKey(h.RunID), &req); err != nil {
 		return step.Step{}, err
 	}
 	answer, err := e.work(h).open(ctx, h, req)
-	if running := macros.StillRunning(err); running != nil {
+	if running := resolver.MacroStillRunning(err); running != nil {
 		return e.queue().awaitMacros(ctx, h, running), nil
 	}
 	if format.IsRefused(err) {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -18,7 +18,7 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	op, err := e.worker().InWave(ctx, operation.Order{
+	op, err := e.worker().InWave(ctx, executor.Order{
 		RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, In: runlog.StatusOpen, Slice: time.Duration(max(in.Slice, 1)) * time.Second,
 	}, input)
 	if err != nil {
@@ -38,13 +38,13 @@ func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus,
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	op, err := e.worker().Publish(ctx, operation.Order{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch}, input, req)
+	op, err := e.worker().Publish(ctx, executor.Order{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch}, input, req)
 	return OperationStatus{Op: in.Op, Status: string(op.Status)}, err
 }
 
 // itemInput reads the input of a wave's item. On a control plane it also assumes the stack's role, whose session the provider then
 // reuses. So throttling by STS is waited out, and uses none of the operation's attempts. The operation reports any other error of the role.
-func (e *Engine) itemInput(ctx context.Context, runID string, n int, op string) (wave.Operation, error) {
+func (e *Engine) itemInput(ctx context.Context, runID string, n int, op string) (runstore.OperationInput, error) {
 	input, err := e.waves().Operation(ctx, runID, n, op)
 	if err != nil || e.Wake == nil || e.Roles == nil || input.Role == nil {
 		return input, err

@@ -7,10 +7,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -27,8 +26,8 @@ type queue struct{ *Engine }
 func (e *Engine) queue() queue { return queue{e} }
 
 // desk is where this engine takes the locks of stacks.
-func (e queue) desk() lock.Desk {
-	return lock.Desk{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, Settle: e.settlePredecessor, Header: e.runs().Header}
+func (e queue) desk() lock.Locker {
+	return lock.Locker{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, Settle: e.settlePredecessor, Header: e.runs().Header}
 }
 
 // waitsForLock reports whether a run still waits for the lock of its stack.
@@ -119,7 +118,7 @@ func (e queue) settledFirst(ctx context.Context, req request.Request, s request.
 // awaitLock takes the stack's lock when it is this run's turn. Else it says for how many seconds to wait, or, for a run
 // that does not wait or has waited long enough, what is in the way.
 func (e queue) awaitLock(ctx context.Context, h runlog.Header, req request.Request) (refused *diag.Diagnostic, wait int, err error) {
-	r := lock.Of(h)
+	r := lock.RunOf(h)
 	r.Patience = time.Duration(min(req.Options.WaitForLock, MaxWaitForLock)) * time.Second
 	answer, err := e.desk().Take(ctx, r)
 	switch {
@@ -159,21 +158,21 @@ func (e queue) awaitEarlier(ctx context.Context, h runlog.Header, after string) 
 }
 
 // reportWaiting writes an event whenever it changes for what the run waits.
-func (e queue) reportWaiting(ctx context.Context, h runlog.Header, no lock.Answer) {
-	ev := events.OfRun(h, 0, runlog.WaitingForLock)
+func (e queue) reportWaiting(ctx context.Context, h runlog.Header, no lock.Result) {
+	ev := runstore.RunEvent(h, 0, runlog.WaitingForLock)
 	ev.Message = fmt.Sprintf("place %d in the line", no.Ahead+1)
 	if no.Held != nil {
 		ev.Message = "the lock is held by " + no.Held.Standing.Who() + "; " + ev.Message
 	}
-	ev.ID = runlog.EventID(0, "lock."+names.Digest(ev.Message)[:8], runlog.WaitingForLock, 0)
+	ev.ID = runlog.EventID(0, "lock."+runstore.Digest(ev.Message)[:8], runlog.WaitingForLock, 0)
 	e.events().Write(ctx, ev)
 }
 
 // awaitMacros answers for a run whose stacks can't be planned before their macros have run.
-func (e queue) awaitMacros(ctx context.Context, h runlog.Header, running *macros.Running) step.Step {
+func (e queue) awaitMacros(ctx context.Context, h runlog.Header, running *resolver.MacroRunning) step.Step {
 	for _, s := range running.Stacks {
-		ev := events.OfRun(h, 0, runlog.RunningMacros)
-		ev.ID = runlog.EventID(0, "macros."+names.Digest(names.Stack(s))[:8], runlog.RunningMacros, 0)
+		ev := runstore.RunEvent(h, 0, runlog.RunningMacros)
+		ev.ID = runlog.EventID(0, "macros."+runstore.Digest(runstore.StackID(s))[:8], runlog.RunningMacros, 0)
 		ev.Stack, ev.Account, ev.Region = s.Name, s.Account, s.Region
 		ev.Message = "CloudFormation runs the macros of its template"
 		e.events().Write(ctx, ev)

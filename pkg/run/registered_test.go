@@ -29,7 +29,7 @@ func (r *registry) TypeSchema(_ context.Context, account, region, typeName strin
 
 func registryWorld(t *testing.T) (*world, *registry) {
 	w := secretWorld(t)
-	r := &registry{Facts: w, schemas: map[string][]byte{monitorType: must(os.ReadFile("../../internal/typesource/testdata/monitor.json"))(t)}}
+	r := &registry{Facts: w, schemas: map[string][]byte{monitorType: must(os.ReadFile("../../internal/model/typesource/testdata/monitor.json"))(t)}}
 	w.engine.Facts = r
 	return w, r
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"

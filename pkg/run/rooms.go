@@ -6,28 +6,18 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/cfn"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 
-	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/closing"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/events"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/exports"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/identity"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/journal"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/orphans"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/recording"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sealing"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/waking"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -35,8 +25,8 @@ import (
 func (e *Engine) states() stackstate.Bucket { return stackstate.New(e.States, e.Log) }
 
 // runs reads runs and their executions.
-func (e *Engine) runs() runs.Log {
-	l := runs.Log{Store: e.Log, Executions: e.Executions, Shared: e.Admission != nil && e.Vault != nil, Vault: e.Vault}
+func (e *Engine) runs() runstore.Runs {
+	l := runstore.Runs{Store: e.Log, Executions: e.Executions, Shared: e.Admission != nil && e.Vault != nil, Vault: e.Vault}
 	if e.Wake != nil {
 		l.Locks = new(e.states()) // who is woken may come before the execution has ended
 	}
@@ -47,21 +37,23 @@ func (e *Engine) runs() runs.Log {
 func (e *Engine) mover() stackstate.Mover { return stackstate.Mover{Bucket: e.states(), Log: e.Log} }
 
 // bellOf wakes those who wait for stacks.
-func bellOf(e *Engine) waking.Bell {
-	return waking.Bell{Objects: e.Objects, Runs: e.runs(), Wake: e.Wake, Logger: e.logger()}
+func bellOf(e *Engine) scheduler.Notifier {
+	return scheduler.Notifier{Objects: e.Objects, Runs: e.runs(), Wake: e.Wake, Logger: e.logger()}
 }
 
 // waves reads the inputs of waves.
-func (e *Engine) waves() wave.Reader { return wave.Reader{Objects: e.Objects, Cache: &e.inputs} }
+func (e *Engine) waves() runstore.WaveReader {
+	return runstore.WaveReader{Objects: e.Objects, Cache: &e.inputs}
+}
 
 // events writes the story of a run.
-func (e *Engine) events() events.Writer {
-	return events.Writer{Log: e.Log, States: e.states(), Clock: e.Clock, Logger: e.logger(), Beside: e.Beside}
+func (e *Engine) events() runstore.EventWriter {
+	return runstore.EventWriter{Log: e.Log, States: e.states(), Clock: e.Clock, Logger: e.logger(), Beside: e.Beside}
 }
 
 // sealing keeps the secrets of runs.
-func (e *Engine) sealing() sealing.Vault {
-	return sealing.Vault{Vault: e.Vault, Secrets: e.Secrets, Resolvers: &e.resolvers}
+func (e *Engine) sealing() secrets.Vault {
+	return secrets.Vault{Vault: e.Vault, Secrets: e.Secrets, Resolvers: &e.resolvers}
 }
 
 // providersOf are those of resources, and the engine's own of nested stacks.
@@ -81,52 +73,54 @@ func (e *Engine) fetcher() nested.Fetcher {
 }
 
 // live looks at resources in AWS.
-func (e *Engine) live() live.Reader { return live.Reader{Providers: providersOf(e)} }
+func (e *Engine) live() workingstate.LiveReader {
+	return workingstate.LiveReader{Providers: providersOf(e)}
+}
 
 // journal is the rollback journal of stacks.
-func (e *Engine) journal() journal.Journal {
-	return journal.Journal{States: e.states(), Clock: e.Clock, Live: e.live(), Waves: e.waves()}
+func (e *Engine) journal() workingstate.Journal {
+	return workingstate.Journal{States: e.states(), Clock: e.Clock, Live: e.live(), Waves: e.waves()}
 }
 
 // macros has macros run.
-func (e *Engine) macros() macros.Runner {
-	return macros.Runner{Objects: e.Objects, Runs: e.runs(), Clock: e.Clock, Macros: e.Macros, Logger: e.logger()}
+func (e *Engine) macros() resolver.MacroRunner {
+	return resolver.MacroRunner{Objects: e.Objects, Runs: e.runs(), Clock: e.Clock, Macros: e.Macros, Logger: e.logger()}
 }
 
 // exports knows who imports what.
-func (e *Engine) exports() exports.Guard {
-	return exports.Guard{Objects: e.Objects, States: e.states()}
+func (e *Engine) exports() resolver.ExportGuard {
+	return resolver.ExportGuard{Objects: e.Objects, States: e.states()}
 }
 
 // planner plans stacks.
-func (e *Engine) planner() planning.Planner {
+func (e *Engine) planner() planner.Planner {
 	cloudFormation, _ := e.Macros.(cfn.Connector)
-	return planning.Planner{
+	return planner.Planner{
 		Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: providersOf(e), Roles: e.Roles,
-		Facts:      facts.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Sealing: e.sealing()},
-		Identities: identity.Finder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
-		Orphans:    orphans.Finder{Live: e.live()}, Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
+		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Sealing: e.sealing()},
+		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
+		Orphans:    workingstate.OrphanFinder{Live: e.live()}, Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.sealing(), SettledFirst: e.queue().settledFirst, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
 		CloudFormation: cloudFormation, Fetcher: e.fetcher(),
 	}
 }
 
 // recorder saves the records of stacks.
-func (e *Engine) recorder() recording.Recorder {
-	return recording.Recorder{Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Live: e.live(), Waves: e.waves(), Unsaved: e.Unsaved}
+func (e *Engine) recorder() scheduler.StateWriter {
+	return scheduler.StateWriter{Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Live: e.live(), Waves: e.waves(), Unsaved: e.Unsaved}
 }
 
 // closer finishes what runs leave.
-func (e *Engine) closer() closing.Closer {
-	return closing.Closer{
+func (e *Engine) closer() scheduler.Closer {
+	return scheduler.Closer{
 		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Sealing: e.sealing(), Journal: e.journal(),
 		Recorder: e.recorder(), Reports: e.Reports,
 	}
 }
 
 // worker carries out operations.
-func (e *Engine) worker() operation.Worker {
-	return operation.Worker{
+func (e *Engine) worker() executor.Executor {
+	return executor.Executor{
 		Log: e.Log, States: e.states(), Clock: e.Clock, Providers: providersOf(e), Sealing: e.sealing(), Events: e.events(), Logger: e.logger(),
 		Holder: e.Holder, AtWork: cmp.Or(e.Work, &e.own), Waves: e.waves(), HolderAlive: e.Executions.HolderAlive, Assets: e.Assets, Uploads: e.Uploads,
 	}
@@ -136,8 +130,8 @@ func (e *Engine) worker() operation.Worker {
 func (e *Engine) memory() *Memory { return cmp.Or(e.Memory, &e.turns) }
 
 // turn begins a decision of a run.
-func (e *Engine) turn(h runlog.Header, decision int) *turn.Turn {
-	t := &turn.Turn{
+func (e *Engine) turn(h runlog.Header, decision int) *scheduler.Turn {
+	t := &scheduler.Turn{
 		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.sealing(),
 		Header: h, Number: decision,
 	}

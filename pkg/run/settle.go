@@ -5,8 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/task/kinds"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -43,7 +42,7 @@ func (e *Engine) settle(ctx context.Context, runID string, caught *Refusal) (Set
 		}
 		return Settled{RunID: runID, Settled: true}, e.header().unlock(ctx, h)
 	}
-	if kinds.Has(h.Command) {
+	if isTask(h.Command) {
 		return Settled{RunID: runID, Settled: true}, tasksOf(e).Settle(ctx, h)
 	}
 	return e.work(h).settle(ctx, h)
@@ -56,7 +55,7 @@ func (e *Engine) accountPrefix(ctx context.Context, h runlog.Header) (bool, erro
 		return h.AccountPrefix, nil
 	}
 	req, err := e.Request(ctx, h.RunID)
-	if stored.IsAbsent(err) {
+	if runstore.IsAbsent(err) {
 		return false, nil // the run only holds the events of a task
 	}
 	return err == nil && len(req.Stacks) == 1 && req.Stacks[0].AccountPrefix, err

@@ -9,14 +9,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/ledger"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stackrun"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -64,7 +62,7 @@ func (e stackRun) open(ctx context.Context, h runlog.Header, req request.Request
 	file, diags, err := e.planner().Run(ctx, h, req)
 	if err == nil && !diags.HasErrors() {
 		file.Warnings = diags
-		err = stored.PutOnce(ctx, e.Objects, stored.PlanKey(h.RunID), &file)
+		err = runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
 	}
 	if headErr := heading.Wait(); headErr != nil {
 		return step.Step{}, fmt.Errorf("recording the run on stack %s: %w", h.Stack.Name, headErr)
@@ -86,7 +84,7 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	}
 	h.StartedAt = e.Clock.Now().UTC()
 	ctx = e.states().Of(h.State()).AheadOfIdle(ctx)
-	if !e.queue().desk().Free(ctx, lock.Of(h)) {
+	if !e.queue().desk().Free(ctx, lock.RunOf(h)) {
 		return false, nil
 	}
 	record, unread := e.states().Of(h.State()).ETag(ctx)
@@ -104,12 +102,12 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	return true, err
 }
 
-func (e stackRun) next(ctx context.Context, t *turn.Turn) (step.Step, error) {
-	s := &stackrun.Turn{Turn: t, Live: e.live(), Journal: e.journal(), Recorder: e.recorder(), Nested: stackrun.Nested{
-		CarryOut: func(ctx context.Context, h runlog.Header, wave int, in wave.Operation) (runlog.Op, error) {
-			return e.worker().CarryOut(ctx, operation.Order{RunID: h.RunID, Wave: wave, Epoch: h.Epoch, In: runlog.StatusOpen}, in)
+func (e stackRun) next(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
+	s := &scheduler.StackTurn{Turn: t, Live: e.live(), Journal: e.journal(), Recorder: e.recorder(), Nested: scheduler.Nested{
+		CarryOut: func(ctx context.Context, h runlog.Header, wave int, in runstore.OperationInput) (runlog.Op, error) {
+			return e.worker().CarryOut(ctx, executor.Order{RunID: h.RunID, Wave: wave, Epoch: h.Epoch, In: runlog.StatusOpen}, in)
 		},
-		Nurse: func(ctx context.Context, t *turn.Turn, opID string, child runlog.Header) (bool, error) {
+		Nurse: func(ctx context.Context, t *scheduler.Turn, opID string, child runlog.Header) (bool, error) {
 			return deploymentRun(e).follow(t).Nurse(ctx, opID, child)
 		},
 	}}
@@ -138,9 +136,9 @@ func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) 
 			return Settled{}, err
 		}
 	}
-	var file planning.File
-	err = stored.Get(ctx, e.Objects, stored.PlanKey(h.RunID), &file)
-	if stored.IsAbsent(err) {
+	var file planner.File
+	err = runstore.Get(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
+	if runstore.IsAbsent(err) {
 		return e.header().interrupted(ctx, h) // it died before it had a plan: nothing was touched
 	}
 	if err != nil {
@@ -172,7 +170,7 @@ func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) 
 // closeDead closes a dead run whose work was done, as the run itself would have: it ends with its true result. Without
 // the stack's lock that can't be: somebody else may be at work.
 func (e stackRun) closeDead(ctx context.Context, h runlog.Header) (closed bool, s Settled, err error) {
-	done, err := turn.WorkDone(ctx, e.Objects, h)
+	done, err := scheduler.WorkDone(ctx, e.Objects, h)
 	if err != nil || !done {
 		return false, Settled{}, err
 	}
@@ -188,8 +186,8 @@ func (e stackRun) closeDead(ctx context.Context, h runlog.Header) (closed bool, 
 }
 
 // foldDead folds the results of a dead run and closes it.
-func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planning.File, ops map[string]runlog.Op, lockLost bool) (Settled, error) {
-	l, err := ledger.Load(ctx, e.states().Of(h.State()))
+func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op, lockLost bool) (Settled, error) {
+	l, err := workingstate.Load(ctx, e.states().Of(h.State()))
 	if err != nil {
 		return Settled{}, err
 	}
@@ -227,7 +225,7 @@ func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planning.F
 	}
 	// A stack without state has nothing to roll back. It was destroyed after the run had lost its lock, or nothing was created.
 	if h.Command == runlog.CommandDeploy && l.Stands != nil {
-		if err := (planning.Pending{Objects: e.Objects, Runs: e.runs(), Journal: e.journal()}).Leave(ctx, ops); err != nil {
+		if err := (planner.Pending{Objects: e.Objects, Runs: e.runs(), Journal: e.journal()}).Leave(ctx, ops); err != nil {
 			return Settled{}, err
 		}
 		if err := e.journal().AppendInterrupted(ctx, h, file.Plan, file.Initial, ops); err != nil {

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sweeping"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -104,8 +104,8 @@ func (e sweep) abandoned(ctx context.Context, h runlog.Header) (bool, error) {
 		return true, nil
 	}
 	var req request.Request
-	err := stored.Get(ctx, e.Objects, stored.RequestKey(h.RunID), &req)
-	if stored.IsAbsent(err) {
+	err := runstore.Get(ctx, e.Objects, runstore.RequestKey(h.RunID), &req)
+	if runstore.IsAbsent(err) {
 		return false, nil
 	}
 	return err == nil && req.Holder != "" && !e.Executions.HolderAlive(ctx, req.Holder), err
@@ -141,7 +141,7 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 			out.Waiting = append(out.Waiting, h.RunID)
 		}
 	}
-	left := sweeping.Sweeper{States: e.states(), Runs: e.runs(), Clock: e.Clock, Desk: e.queue().desk(), Vault: e.Vault, Unlock: e.header().unlock}
+	left := lock.Sweeper{States: e.states(), Runs: e.runs(), Clock: e.Clock, Desk: e.queue().desk(), Vault: e.Vault, Unlock: e.header().unlock}
 	failed(left.Locks(ctx))
 	out.Emptied, err = left.Vaults(ctx)
 	failed(err)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/deployment"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -25,7 +25,7 @@ func (e *Engine) Unstarted(ctx context.Context, in PlannerInput) (OperationStatu
 	if err != nil {
 		return none, fmt.Errorf("reading %s of run %s: %w", in.Op, in.RunID, err)
 	}
-	why := runlog.OpError{Kind: provider.KindFailed, Code: deployment.NotStarted, Message: deployment.RefusalText(in.Refusal.Error, in.Refusal.Cause)}
+	why := runlog.OpError{Kind: provider.KindFailed, Code: scheduler.NotStarted, Message: scheduler.RefusalText(in.Refusal.Error, in.Refusal.Cause)}
 	stale := op.ChildRun == "" || op.Status.Ended() || op.Epoch != in.Epoch || h.Status != runlog.StatusOpen
 	if !stale && (op.Error == nil || *op.Error != why) {
 		op.Error = &why

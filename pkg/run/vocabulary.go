@@ -5,15 +5,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/closing"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/facts"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/macros"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/operation"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 )
@@ -47,13 +45,13 @@ type (
 )
 
 // AtWork are the operations that a process is working on. The zero value is ready, and safe for concurrent use.
-type AtWork = operation.AtWork
+type AtWork = executor.AtWork
 
 // Memory is what a process remembers of the runs that it has decided for. The zero value is ready, and safe for concurrent use.
-type Memory = turn.Memory
+type Memory = scheduler.Memory
 
 // Cancellation is who wants a run to end, and since when.
-type Cancellation = turn.Cancellation
+type Cancellation = scheduler.Cancellation
 
 // RequestVersion is the version of request.json.
 const RequestVersion = request.Version
@@ -67,19 +65,19 @@ func ActingOf(ctx context.Context) Acting { return acting.Of(ctx) }
 // What the engine asks AWS by.
 type (
 	// Reports tell the caller of an admitted run what the run log does not hold.
-	Reports = closing.Reports
+	Reports = scheduler.Reports
 	// Publisher publishes assets.
-	Publisher = operation.Publisher
+	Publisher = executor.Publisher
 	// UploadPublisher publishes the assets of requests that came with an upload.
-	UploadPublisher = operation.UploadPublisher
+	UploadPublisher = executor.UploadPublisher
 	// Macros runs the macros of a template in AWS.
-	Macros = macros.Service
+	Macros = resolver.MacroService
 	// Providers chooses the provider of a resource type; *provider.Registry is one.
-	Providers = live.Providers
+	Providers = workingstate.Providers
 	// Facts are what a plan needs to know of AWS, read under the stack's role.
-	Facts = facts.Account
+	Facts = resolver.Account
 	// Attributes is what Facts may tell as well: the attributes that Fn::ValueOf reads in the Rules of a template.
-	Attributes = facts.Attributes
+	Attributes = resolver.Attributes
 )
 
 // What the planner answers to the state machine.
@@ -105,19 +103,19 @@ const (
 )
 
 // TemplateKey is the object that holds a template, by its digest.
-func TemplateKey(digest string) string { return stored.TemplateKey(digest) }
+func TemplateKey(digest string) string { return runstore.TemplateKey(digest) }
 
 // WrittenOnce reports whether what stands under a key stays as it is until it is removed.
-func WrittenOnce(key string) bool { return stored.WrittenOnce(key) }
+func WrittenOnce(key string) bool { return runstore.WrittenOnce(key) }
 
 // DivideParameters divides the values that a stack is given into those that may be stored and those that may not: of
 // NoEcho parameters, and of parameters that the template does not declare.
 func DivideParameters(source []byte, values map[string]string) (plain, secret map[string]string, err error) {
-	return sensitive.DivideParameters(source, values)
+	return secrets.DivideParameters(source, values)
 }
 
 // SealParameters divides the values that a stack is given: those of NoEcho parameters go into the vault of the
 // root run, and only their handles come back. A plane calls it before it stores a request.
 func (e *Engine) SealParameters(ctx context.Context, root string, source []byte, values map[string]string) (plain, handles map[string]string, err error) {
-	return sensitive.SealParameters(ctx, e.Vault, root, source, values)
+	return secrets.SealParameters(ctx, e.Vault, root, source, values)
 }

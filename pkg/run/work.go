@@ -3,7 +3,7 @@ package run
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/turn"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -14,7 +14,7 @@ type work interface {
 	// open plans the run, and prepares all that it needs.
 	open(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error)
 	// next decides what comes now.
-	next(ctx context.Context, t *turn.Turn) (step.Step, error)
+	next(ctx context.Context, t *scheduler.Turn) (step.Step, error)
 	// conclude finishes what the run leaves, and says how it has ended; the header gets counts and problems.
 	conclude(ctx context.Context, h *runlog.Header) (runlog.Result, error)
 	// settle ends a run whose execution has died, after its header was fenced.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 
-	"github.com/slipway-cdk/slipway/internal/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
-	"github.com/slipway-cdk/slipway/internal/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/race"
+	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 )
 
 func TestManyMayBeTheFirstToOpenADirectory(t *testing.T) {

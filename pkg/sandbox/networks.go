@@ -4,7 +4,7 @@ import (
 	"database/sql"
 	"net/netip"
 
-	"github.com/slipway-cdk/slipway/internal/ipblock"
+	"github.com/slipway-cdk/slipway/internal/model/ipblock"
 )
 
 // misplaced refuses the block of a new VPC or subnet as EC2 does: for its size, and a subnet's where it does not lie in its VPC

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/slipway-cdk/slipway/internal/typesource"
+	"github.com/slipway-cdk/slipway/internal/model/typesource"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/schema"

@@ -16,8 +16,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	"github.com/aws/aws-sdk-go-v2/service/kms/types"
 
-	"github.com/slipway-cdk/slipway/internal/memory"
-	"github.com/slipway-cdk/slipway/internal/race"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 

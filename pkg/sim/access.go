@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"

@@ -90,7 +90,7 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 func callerOf(function string) (string, bool) {
 	_, name, ok := strings.Cut(function, "/slipway/pkg/")
 	if !ok {
-		_, name, ok = strings.Cut(function, "/slipway/internal/stackstate.")
+		_, name, ok = strings.Cut(function, "/slipway/internal/model/stackstate.")
 		name = "stackstate." + name
 	}
 	if !ok || strings.HasPrefix(name, "sim.") || strings.HasPrefix(name, "asl.") {

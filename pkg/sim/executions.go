@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/functionroles"
-	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/assembly"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/internal/race"
+	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 )
 
 // stack saves a record with outputs and imports.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/intercept"
-	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/shapes"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 )
 
 func TestJSONSchemas(t *testing.T) {

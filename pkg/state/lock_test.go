@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/internal/race"
+	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 )
 
 const (

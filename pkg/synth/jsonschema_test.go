@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/shapes"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/input"
 )
 

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/assetname"
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/slipway-cdk/slipway/internal/contract"
-	"github.com/slipway-cdk/slipway/internal/race"
+	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
+	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

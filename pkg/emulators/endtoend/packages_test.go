@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/version"
+	"github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

@@ -21,9 +21,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/callback/callbacktest"
-	"github.com/slipway-cdk/slipway/internal/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/remote"
 )

@@ -19,7 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/internal/cfn"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 )
 
 const (

@@ -30,7 +30,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"golang.org/x/tools/txtar"
 
-	"github.com/slipway-cdk/slipway/internal/cfn/client"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	bucket "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/state"

@@ -31,8 +31,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
-	"github.com/slipway-cdk/slipway/internal/rollouts/durable"
-	"github.com/slipway-cdk/slipway/internal/rollouts/hosted"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/clock"

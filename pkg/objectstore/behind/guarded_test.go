@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/intercept"
-	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"

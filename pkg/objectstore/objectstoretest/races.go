@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/contract"
-	"github.com/slipway-cdk/slipway/internal/race"
+	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
+	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/contract"
+	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )

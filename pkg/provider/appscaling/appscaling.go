@@ -7,7 +7,7 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/autoscaling/types"
 	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
 
-	"github.com/slipway-cdk/slipway/internal/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	ec2provider "github.com/slipway-cdk/slipway/pkg/provider/ec2"
 )

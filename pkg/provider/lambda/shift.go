@@ -8,9 +8,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
-	"github.com/slipway-cdk/slipway/internal/awscall"
-	"github.com/slipway-cdk/slipway/internal/jsonapi"
-	"github.com/slipway-cdk/slipway/internal/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 

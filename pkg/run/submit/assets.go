@@ -3,7 +3,7 @@ package submit
 import (
 	"cmp"
 
-	"github.com/slipway-cdk/slipway/internal/assetname"
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planning"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -92,5 +92,5 @@ func (d Desk) prefetchDestinations(ctx context.Context, req run.Request) (wait f
 	if !d.Engine.Together {
 		return func() {}
 	}
-	return planning.PrefetchDestinations(ctx, d.Engine.AssetTargets, req)
+	return planner.PrefetchDestinations(ctx, d.Engine.AssetTargets, req)
 }

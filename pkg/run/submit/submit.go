@@ -11,10 +11,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/audit"
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -77,7 +77,7 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		}
 		templates = append(templates, req.Stacks[i].TemplateKey) // the key has the digest of the template without its secrets
 	}
-	req.Audit.Assembly = names.Digest(templates...)
+	req.Audit.Assembly = runstore.Digest(templates...)
 	return req, nil
 }
 

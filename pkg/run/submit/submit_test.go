@@ -12,12 +12,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/internal/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -86,7 +86,7 @@ func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 			{ID: "code.222222222222.us-east-1", Asset: stacks[1].Assets[0]},
 		},
 	}
-	want.Audit = &runlog.Audit{Name: "me", Assembly: names.Digest(want.Stacks[0].TemplateKey, want.Stacks[1].TemplateKey)}
+	want.Audit = &runlog.Audit{Name: "me", Assembly: runstore.Digest(want.Stacks[0].TemplateKey, want.Stacks[1].TemplateKey)}
 	for _, s := range want.Stacks {
 		want.Audit.Stacks = append(want.Audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: d.Role.ARN})
 	}

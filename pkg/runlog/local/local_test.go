@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/runlog/local"

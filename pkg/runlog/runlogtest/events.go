@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/contract"
-	"github.com/slipway-cdk/slipway/internal/race"
+	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
+	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/contract"
+	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/contract"
+	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 

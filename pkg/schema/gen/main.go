@@ -14,7 +14,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/slipway-cdk/slipway/internal/typesource"
+	"github.com/slipway-cdk/slipway/internal/model/typesource"
 	"github.com/slipway-cdk/slipway/pkg/schema/internal/archive"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )

@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/rehearsal"
+	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/run"

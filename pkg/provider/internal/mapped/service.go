@@ -1,5 +1,5 @@
 // Package mapped makes a direct.Kind of a mapping: which calls of a service create, read and delete a type, and what they call the resource.
-// It serves the services that speak JSON, through internal/jsonapi, and links no client of theirs. What is special about a type is a
+// It serves the services that speak JSON, through internal/aws/jsonapi, and links no client of theirs. What is special about a type is a
 // function in its own package.
 package mapped
 
@@ -16,7 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/internal/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 )
 
 // Runs that wait for the lock of a stack stand in a line: a ticket for each, an object below the stack's own prefix
@@ -30,7 +30,7 @@ type ticket struct {
 // ArrivalKey is where it is written when a run began to wait.
 func ArrivalKey(runID string) string { return "slipway/runs/" + runID + "/queue.json" }
 
-func (d Desk) ticketKey(r Run, a arrival) string {
+func (d Locker) ticketKey(r Run, a arrival) string {
 	return fmt.Sprintf("%s%013d~%s.json", d.States.Of(r.Stack).QueuePrefix(), a.At.UnixMilli(), r.ID)
 }
 
@@ -42,7 +42,7 @@ func runOfTicket(key string) string {
 
 // look counts the runs that are ahead in the line for the lock, and removes the tickets that don't count any more. own is the
 // key of this run's ticket, wherever it stands or would stand; "" for a run that has not begun to wait.
-func (d Desk) look(ctx context.Context, r Run) (ahead int, own string, err error) {
+func (d Locker) look(ctx context.Context, r Run) (ahead int, own string, err error) {
 	infos, err := d.Objects.List(ctx, d.States.Of(r.Stack).QueuePrefix())
 	if err != nil {
 		return 0, "", fmt.Errorf("listing the runs that wait for stack %s: %w", r.Stack.Name, err)
@@ -61,17 +61,17 @@ func (d Desk) look(ctx context.Context, r Run) (ahead int, own string, err error
 			others = append(others, info.Key)
 			continue
 		}
-		if err := stored.Drop(ctx, d.Objects, info.Key); err != nil {
+		if err := runstore.Drop(ctx, d.Objects, info.Key); err != nil {
 			return 0, "", err
 		}
 	}
 	if own == "" && len(others) > 0 {
 		var a arrival
-		err := stored.Get(ctx, d.Objects, ArrivalKey(r.ID), &a)
+		err := runstore.Get(ctx, d.Objects, ArrivalKey(r.ID), &a)
 		switch {
 		case err == nil:
 			own = d.ticketKey(r, a)
-		case !stored.IsAbsent(err):
+		case !runstore.IsAbsent(err):
 			return 0, "", err
 		}
 	}
@@ -84,40 +84,40 @@ func (d Desk) look(ctx context.Context, r Run) (ahead int, own string, err error
 }
 
 // waits reads a ticket and reports whether its run still waits.
-func (d Desk) waits(ctx context.Context, key string) (bool, error) {
+func (d Locker) waits(ctx context.Context, key string) (bool, error) {
 	obj, err := d.Objects.Get(ctx, key)
-	if stored.IsAbsent(err) {
+	if runstore.IsAbsent(err) {
 		return false, nil
 	}
 	if err != nil {
 		return false, fmt.Errorf("reading %s: %w", key, err)
 	}
 	var t ticket
-	if stored.Unmarshal(obj.Body, &t) != nil || !d.Clock.Now().Before(t.Until) {
+	if runstore.Unmarshal(obj.Body, &t) != nil || !d.Clock.Now().Before(t.Until) {
 		return false, nil // its time is over, or it is no ticket
 	}
 	return d.Waits(ctx, runOfTicket(key))
 }
 
 // arrive puts a run into the line, unless it stands there.
-func (d Desk) arrive(ctx context.Context, r Run) (arrival, error) {
+func (d Locker) arrive(ctx context.Context, r Run) (arrival, error) {
 	at := d.Clock.Now().UTC().Truncate(time.Millisecond)
 	a := arrival{At: at, Until: at.Add(r.Patience)}
-	if err := stored.PutOnce(ctx, d.Objects, ArrivalKey(r.ID), &a); err != nil {
+	if err := runstore.PutOnce(ctx, d.Objects, ArrivalKey(r.ID), &a); err != nil {
 		return a, err
 	}
-	return a, stored.PutOnce(ctx, d.Objects, d.ticketKey(r, a), &ticket{RunID: r.ID, arrival: a})
+	return a, runstore.PutOnce(ctx, d.Objects, d.ticketKey(r, a), &ticket{RunID: r.ID, arrival: a})
 }
 
 // Leave gives up a run's place in the line, if it has one.
-func (d Desk) Leave(ctx context.Context, r Run) error {
+func (d Locker) Leave(ctx context.Context, r Run) error {
 	var a arrival
-	err := stored.Get(ctx, d.Objects, ArrivalKey(r.ID), &a)
-	if stored.IsAbsent(err) {
+	err := runstore.Get(ctx, d.Objects, ArrivalKey(r.ID), &a)
+	if runstore.IsAbsent(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return stored.Drop(ctx, d.Objects, d.ticketKey(r, a))
+	return runstore.Drop(ctx, d.Objects, d.ticketKey(r, a))
 }

@@ -6,11 +6,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -25,13 +25,13 @@ type Run struct {
 	Patience time.Duration
 }
 
-// Of is the run of a header, without patience.
-func Of(h runlog.Header) Run {
+// RunOf is the run of a header, without patience.
+func RunOf(h runlog.Header) Run {
 	return Run{ID: h.RunID, Stack: h.State(), Owner: h.Owner, Operation: string(h.Command)}
 }
 
-// Desk is where locks are taken.
-type Desk struct {
+// Locker is where locks are taken.
+type Locker struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
 	Clock   clock.Clock
@@ -44,8 +44,8 @@ type Desk struct {
 	Header func(ctx context.Context, runID string) (runlog.Header, error)
 }
 
-// Answer is what has come of a try.
-type Answer struct {
+// Result is what has come of a try.
+type Result struct {
 	// Taken: the run has the lock.
 	Taken bool
 	// Seconds is how long to wait before the next try. 0 without Taken: the run doesn't get the lock.
@@ -59,30 +59,30 @@ type Answer struct {
 }
 
 // Take takes the lock when it is the run's turn.
-func (d Desk) Take(ctx context.Context, r Run) (Answer, error) {
+func (d Locker) Take(ctx context.Context, r Run) (Result, error) {
 	ahead, own, err := d.look(ctx, r)
 	if err != nil {
-		return Answer{}, err
+		return Result{}, err
 	}
 	held, wait, err := d.inTurn(ctx, r, ahead)
 	switch {
 	case err != nil || wait > 0:
-		return Answer{Seconds: wait}, err
+		return Result{Seconds: wait}, err
 	case held == nil && ahead == 0 && own == "":
-		return Answer{Taken: true}, nil
+		return Result{Taken: true}, nil
 	case held == nil && ahead == 0:
-		return Answer{Taken: true}, stored.Drop(ctx, d.Objects, own)
+		return Result{Taken: true}, runstore.Drop(ctx, d.Objects, own)
 	case held != nil && held.Holder.Owner == r.Owner:
 		// It has the lock since an earlier try, which may have died before it gave up its ticket.
-		return Answer{Taken: true}, d.Leave(ctx, r)
+		return Result{Taken: true}, d.Leave(ctx, r)
 	}
-	no := Answer{Held: held, Ahead: ahead}
+	no := Result{Held: held, Ahead: ahead}
 	if r.Patience <= 0 {
 		return no, nil
 	}
 	a, err := d.arrive(ctx, r)
 	if err != nil {
-		return Answer{}, err
+		return Result{}, err
 	}
 	now := d.Clock.Now()
 	if !now.Before(a.Until) {
@@ -94,7 +94,7 @@ func (d Desk) Take(ctx context.Context, r Run) (Answer, error) {
 }
 
 // Free reports whether nobody has the lock, and nobody stands in the line for it. What can't be read is not free.
-func (d Desk) Free(ctx context.Context, r Run) bool {
+func (d Locker) Free(ctx context.Context, r Run) bool {
 	ctx = ahead.Read(ctx, d.Objects, d.States.Of(r.Stack).LockKey())
 	line, err := d.Objects.List(ctx, d.States.Of(r.Stack).QueuePrefix())
 	_, held := d.States.Of(r.Stack).ReadLock(ctx)
@@ -103,7 +103,7 @@ func (d Desk) Free(ctx context.Context, r Run) bool {
 
 // inTurn takes the lock where nobody is ahead; else it only looks who has it. held is the lock that stands, nil where this run has
 // taken it or none stands.
-func (d Desk) inTurn(ctx context.Context, r Run, ahead int) (held *state.LockedError, wait int, err error) {
+func (d Locker) inTurn(ctx context.Context, r Run, ahead int) (held *state.LockedError, wait int, err error) {
 	if ahead == 0 {
 		return d.acquire(ctx, r)
 	}
@@ -123,7 +123,7 @@ func (d Desk) inTurn(ctx context.Context, r Run, ahead int) (held *state.LockedE
 
 // acquire takes the stack's lock for a run. A lock that an earlier run of ours has left is taken over once that run is settled;
 // wait says for how many seconds that can't be. held is the lock when somebody else is at work.
-func (d Desk) acquire(ctx context.Context, r Run) (held *state.LockedError, wait int, err error) {
+func (d Locker) acquire(ctx context.Context, r Run) (held *state.LockedError, wait int, err error) {
 	var locked *state.LockedError
 	for range 3 {
 		_, err := d.States.Of(r.Stack).Acquire(ctx, r.Owner, r.Operation)
@@ -148,7 +148,7 @@ func (d Desk) acquire(ctx context.Context, r Run) (held *state.LockedError, wait
 }
 
 // renew goes on with the lock that a run has.
-func (d Desk) renew(ctx context.Context, r Run) error {
+func (d Locker) renew(ctx context.Context, r Run) error {
 	lock, err := d.States.Of(r.Stack).Attach(ctx, r.Owner)
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 )
 
 // InTheWay says why a run can't have the lock: who holds it, and how many came before.
-func (desk Desk) InTheWay(ctx context.Context, stack string, no Answer) *diag.Diagnostic {
+func (desk Locker) InTheWay(ctx context.Context, stack string, no Result) *diag.Diagnostic {
 	holder := desk.holdingRun(ctx, no.Held)
 	d := &diag.Diagnostic{Severity: diag.Error, Stack: stack, Summary: "stack " + stack + " is locked", Next: "Run the command again when the other run is done, or let it wait with --wait-for-lock 10m."}
 	switch {
@@ -38,7 +38,7 @@ func (desk Desk) InTheWay(ctx context.Context, stack string, no Answer) *diag.Di
 
 // holdingRun returns the run that holds a lock, or its deployment if it has one. The result is "" unless this engine knows that run. It
 // then recovers the run if it dies, so the lock never has to be removed by hand.
-func (desk Desk) holdingRun(ctx context.Context, held *state.LockedError) string {
+func (desk Locker) holdingRun(ctx context.Context, held *state.LockedError) string {
 	if held == nil {
 		return ""
 	}

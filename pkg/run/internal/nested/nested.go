@@ -13,9 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/live"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -23,7 +22,7 @@ import (
 )
 
 // Type is the resource type of nested stacks.
-const Type = wave.NestedStack
+const Type = runstore.NestedStack
 
 // OutputPrefix begins the attribute that an output of a nested stack is to the stack around it.
 const OutputPrefix = "Outputs."
@@ -38,7 +37,7 @@ func Finishes(op plan.Operation) bool {
 
 // RunOf is the run that a step of an operation of another run is, by the step's token.
 func RunOf(parent, salt, token string) string {
-	return names.ChildRun(parent+salt, token, runlog.StackRef{})
+	return runstore.ChildRunID(parent+salt, token, runlog.StackRef{})
 }
 
 // PhysicalID is what the record of the stack around it calls a nested stack (docs/state-format.md#nested-stacks).
@@ -66,7 +65,7 @@ func StateOf(parent runlog.StateAddress, logicalID string) runlog.StateAddress {
 
 // RunsAgain reports whether a nested stack has to run even where the properties of its resource stay.
 func RunsAgain(req request.Request, parent runlog.StackRef, logicalID string) bool {
-	return slices.Contains(req.Again, names.Stack(RefOf(parent, logicalID)))
+	return slices.Contains(req.Again, runstore.StackID(RefOf(parent, logicalID)))
 }
 
 // Text is the value of a parameter as the nested stack takes it: a list is joined with commas. ok is false for what no parameter
@@ -112,7 +111,7 @@ func Topics(properties map[string]any, around []string) (arns []string, known bo
 }
 
 // Among adds the provider of nested stacks to those of other resources.
-func Among(others live.Providers, own provider.Provider) live.Providers {
+func Among(others workingstate.Providers, own provider.Provider) workingstate.Providers {
 	if others == nil {
 		return nil
 	}
@@ -120,7 +119,7 @@ func Among(others live.Providers, own provider.Provider) live.Providers {
 }
 
 type among struct {
-	live.Providers
+	workingstate.Providers
 	own provider.Provider
 }
 

@@ -7,15 +7,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runs"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -26,7 +24,7 @@ import (
 type Provider struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
-	Runs    runs.Log
+	Runs    runstore.Runs
 	Clock   clock.Clock
 	Vault   *secret.Vault // nil where there is none
 	Fetcher Fetcher
@@ -56,16 +54,16 @@ func (p Provider) Delete(ctx context.Context, req provider.Request) (provider.Pr
 
 // begin prepares the run that a step is: its request, then its header. Both stand once, however often the step is repeated.
 func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	in, a := wave.InputOf(ctx), acting.Of(ctx)
+	in, a := runstore.InputOf(ctx), acting.Of(ctx)
 	var around request.Request
-	if err := stored.Get(ctx, p.Objects, stored.RequestKey(a.RunID), &around); err != nil {
+	if err := runstore.Get(ctx, p.Objects, runstore.RequestKey(a.RunID), &around); err != nil {
 		return provider.Progress{}, passing(err)
 	}
 	child, err := p.request(ctx, around, in, req)
 	if err != nil {
 		return provider.Progress{}, passing(err)
 	}
-	if err := stored.PutOnce(ctx, p.Objects, stored.RequestKey(child.RunID), &child); err != nil {
+	if err := runstore.PutOnce(ctx, p.Objects, runstore.RequestKey(child.RunID), &child); err != nil {
 		return provider.Progress{}, passing(err)
 	}
 	h := runlog.Header{
@@ -85,7 +83,7 @@ func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Pro
 // janitor who ends a dead run ends those that it has begun first.
 func (p Provider) Poll(ctx context.Context, req provider.Request, going provider.Handle) (provider.Progress, error) {
 	var of handle
-	if err := stored.Unmarshal(going.Data, &of); err != nil || of.Run == "" {
+	if err := runstore.Unmarshal(going.Data, &of); err != nil || of.Run == "" {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: "UnknownHandle", Message: "the handle names no run of a nested stack"}
 	}
 	waits := provider.Progress{PhysicalID: req.PhysicalID, Handle: &going, RetryAfter: pause}
@@ -114,7 +112,7 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, going provider
 
 // ended tells what a run has come to.
 func (p Provider) ended(ctx context.Context, req provider.Request, h runlog.Header) (provider.Progress, error) {
-	in := wave.InputOf(ctx)
+	in := runstore.InputOf(ctx)
 	done := provider.Progress{Done: true, PhysicalID: PhysicalID(acting.Of(ctx).Stack, req.LogicalID)}
 	whole := in.Operation.Action == plan.ActionDelete || h.Command == runlog.CommandRollback
 	if h.Result == runlog.ResultFailed || whole && h.Result == runlog.ResultPartial {
@@ -144,7 +142,7 @@ func Attributes(rec *state.Record) map[string]any {
 }
 
 // failure says why a nested stack has failed, and whether it has been brought back to what it was.
-func (p Provider) failure(ctx context.Context, in wave.Operation, h runlog.Header) error {
+func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h runlog.Header) error {
 	failed := &provider.Error{Kind: provider.KindFailed, Code: Failed, Message: "the run of nested stack " + h.Stack.Name + " has failed"}
 	if f := h.Failure; f != nil {
 		failed.Message = "nested stack " + h.Stack.Name + ": " + f.Summary
@@ -160,14 +158,14 @@ func (p Provider) failure(ctx context.Context, in wave.Operation, h runlog.Heade
 		return passing(err)
 	}
 	if left {
-		failed.Code = wave.StackUnfinished
+		failed.Code = runstore.CodeStackUnfinished
 	}
 	return failed
 }
 
 // unfinished reports whether a nested stack is another one than it was before an operation that has failed: one that was to be made or
 // removed still has a record, and one that was to be changed has something in its rollback journal that was not taken back.
-func (p Provider) unfinished(ctx context.Context, in wave.Operation, ref runlog.StateAddress) (bool, error) {
+func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, ref runlog.StateAddress) (bool, error) {
 	if in.Creates() || in.Operation.Action == plan.ActionDelete {
 		_, _, err := p.States.Of(ref).Load(ctx)
 		if state.IsNotFound(err) {
@@ -205,7 +203,7 @@ func passing(err error) error {
 	if errors.As(err, &known) {
 		return err
 	}
-	if _, lasting := stored.Refusal(err); lasting == nil {
+	if _, lasting := runstore.AsDiagnostics(err); lasting == nil {
 		return &provider.Error{Kind: provider.KindInvalid, Code: Failed, Err: err}
 	}
 	return &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Err: err}

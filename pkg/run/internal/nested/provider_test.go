@@ -4,12 +4,12 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/memory"
-	"github.com/slipway-cdk/slipway/internal/stackstate"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -34,12 +34,12 @@ func TestANestedStackIsThereAsLongAsItsRecord(t *testing.T) {
 		t.Errorf("%+v, %v", found, err)
 	}
 	for action, want := range map[plan.Action]bool{plan.ActionCreate: true, plan.ActionDelete: true, plan.ActionUpdate: false} {
-		if left, err := p.unfinished(t.Context(), wave.Operation{Operation: plan.Operation{Action: action}}, ref); err != nil || left != want {
+		if left, err := p.unfinished(t.Context(), runstore.OperationInput{Operation: plan.Operation{Action: action}}, ref); err != nil || left != want {
 			t.Errorf("a %s that has failed leaves it unfinished: %v, %v", action, left, err)
 		}
 	}
-	create := wave.Operation{Operation: plan.Operation{Action: plan.ActionCreate}}
-	for epoch, want := range []string{Failed, wave.StackUnfinished} {
+	create := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionCreate}}
+	for epoch, want := range []string{Failed, runstore.CodeStackUnfinished} {
 		failed, _ := errors.AsType[*provider.Error](p.failure(t.Context(), create, runlog.Header{Stack: ref.StackRef, Epoch: epoch}))
 		if failed.Code != want {
 			t.Errorf("a create whose run has failed in epoch %d has the code %s, want %s", epoch, failed.Code, want)

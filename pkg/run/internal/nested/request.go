@@ -9,22 +9,20 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/assetname"
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/wave"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // request is what the run of a step is asked to do. around is the request of the run that the step belongs to.
-func (p Provider) request(ctx context.Context, around request.Request, in wave.Operation, step provider.Request) (request.Request, error) {
+func (p Provider) request(ctx context.Context, around request.Request, in runstore.OperationInput, step provider.Request) (request.Request, error) {
 	a, parent := acting.Of(ctx), around.Stacks[0]
 	req := around
 	req.RunID, req.Root = RunOf(a.RunID, in.Salt, step.Token), around.VaultRun()
@@ -81,7 +79,7 @@ func (p Provider) undo(ctx context.Context, runID string, parent request.Stack, 
 	var file struct {
 		Replay plan.Replay `json:"replay"`
 	}
-	if err := stored.Get(ctx, p.Objects, stored.PlanKey(runID), &file); err != nil {
+	if err := runstore.Get(ctx, p.Objects, runstore.PlanKey(runID), &file); err != nil {
 		return err
 	}
 	passed.Deployment = DeploymentUndoneBy(file.Replay, back.ID)
@@ -131,7 +129,7 @@ func (p Provider) template(ctx context.Context, root string, s *request.Stack, o
 	known, _ := clear.(map[string]any)
 	values := map[string]string{}
 	var hidden []string
-	for _, name := range names.Sorted(passed) {
+	for _, name := range runstore.Sorted(passed) {
 		value := passed[name]
 		if isSealed(value) {
 			hidden, value = append(hidden, name), known[name]
@@ -151,11 +149,11 @@ func (p Provider) template(ctx context.Context, root string, s *request.Stack, o
 		if source, err = withNoEcho(source, hidden); err != nil {
 			return fmt.Errorf("reading the template of nested stack %s: %w", s.Name, err)
 		}
-		if s.TemplateKey, err = stored.KeepTemplate(ctx, p.Objects, source, "template of nested stack "+s.Name); err != nil {
+		if s.TemplateKey, err = runstore.KeepTemplate(ctx, p.Objects, source, "template of nested stack "+s.Name); err != nil {
 			return err
 		}
 	}
-	s.Parameters, s.NoEcho, err = sensitive.SealParameters(ctx, p.Vault, root, source, values)
+	s.Parameters, s.NoEcho, err = secrets.SealParameters(ctx, p.Vault, root, source, values)
 	return err
 }
 
@@ -174,13 +172,13 @@ func isSealed(v any) bool {
 func withNoEcho(source []byte, parameters []string) ([]byte, error) {
 	var sections map[string]json.RawMessage
 	var declared map[string]map[string]any
-	if err := stored.Unmarshal(source, &sections); err != nil {
+	if err := runstore.Unmarshal(source, &sections); err != nil {
 		return nil, err
 	}
 	if len(sections["Parameters"]) == 0 {
 		return source, nil
 	}
-	if err := stored.Unmarshal(sections["Parameters"], &declared); err != nil {
+	if err := runstore.Unmarshal(sections["Parameters"], &declared); err != nil {
 		return nil, err
 	}
 	for name, p := range declared {

@@ -12,9 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/sensitive"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/stored"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -51,27 +50,27 @@ func (f Fetcher) Fetch(ctx context.Context, req request.Request, stack, url stri
 	// The stack is part of the key, because another stack's role may not be allowed to read the object.
 	outermost, _, _ := strings.Cut(stack, "~")
 	ref := acting.Of(ctx).Stack
-	digest := names.Digest(ref.Account, ref.Region, outermost, url)
+	digest := runstore.Digest(ref.Account, ref.Region, outermost, url)
 	var pin fetched
-	err := stored.Get(ctx, f.Objects, stored.FetchedKey(req.VaultRun(), digest), &pin)
-	if !stored.IsAbsent(err) {
+	err := runstore.Get(ctx, f.Objects, runstore.FetchedKey(req.VaultRun(), digest), &pin)
+	if !runstore.IsAbsent(err) {
 		return pin.Template, err
 	}
-	pin.Version = stored.Version
+	pin.Version = runstore.Version
 	if pin.Template, err = f.read(ctx, req.VaultRun(), stack, url); err != nil {
 		return request.Nested{}, err
 	}
 	if planRun := cmp.Or(req.PlanRun, req.ShownIn); planRun != "" {
 		var shown fetched
-		switch err := stored.Get(ctx, f.Objects, stored.FetchedKey(planRun, digest), &shown); {
-		case stored.IsAbsent(err): // the plan did not know the URL
+		switch err := runstore.Get(ctx, f.Objects, runstore.FetchedKey(planRun, digest), &shown); {
+		case runstore.IsAbsent(err): // the plan did not know the URL
 		case err != nil:
 			return request.Nested{}, err
 		case shown.Template.TemplateKey != pin.Template.TemplateKey:
 			return request.Nested{}, refusal("the template of the nested stack has changed since its plan was shown", "", "Run the command again and look at the new plan.")
 		}
 	}
-	err = stored.PutOnce(ctx, f.Objects, stored.FetchedKey(req.VaultRun(), digest), &pin)
+	err = runstore.PutOnce(ctx, f.Objects, runstore.FetchedKey(req.VaultRun(), digest), &pin)
 	return pin.Template, err
 }
 
@@ -95,8 +94,8 @@ func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.N
 		// The reason is left out: it may quote an object that the caller is not allowed to read.
 		return n, refusal("the object at the TemplateURL is not a template in JSON or YAML", "", "Correct the URL or the template.")
 	}
-	if body, n.Defaults, err = sensitive.SealDefaults(ctx, f.Vault, root, body); err == nil {
-		n.TemplateKey, err = stored.KeepTemplate(ctx, f.Objects, body, "template of nested stack "+stack)
+	if body, n.Defaults, err = secrets.SealDefaults(ctx, f.Vault, root, body); err == nil {
+		n.TemplateKey, err = runstore.KeepTemplate(ctx, f.Objects, body, "template of nested stack "+stack)
 	}
 	return n, err
 }

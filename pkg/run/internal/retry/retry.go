@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -195,7 +195,7 @@ func jittered(base, limit time.Duration) func(runlog.Op, int) time.Duration {
 
 // chance is a number in [0, 1), the same one for the same seed.
 func chance(seed string, i int) float64 {
-	sum, err := hex.DecodeString(names.Digest(seed, strconv.Itoa(i)))
+	sum, err := hex.DecodeString(runstore.Digest(seed, strconv.Itoa(i)))
 	if err != nil {
 		return 0 // a digest is hexadecimal
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/names"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -23,7 +23,7 @@ func real(pause time.Duration) time.Duration { return pause }
 // failedOp is an operation whose nth failure of a kind this is.
 func failedOp(action plan.Action, kind provider.Kind, n int) runlog.Op {
 	return runlog.Op{
-		OpID: "A", Status: runlog.OpFailed, Action: string(action), Attempt: n, FinishedAt: failedAt, Token: names.Token("run", "A", string(action), n),
+		OpID: "A", Status: runlog.OpFailed, Action: string(action), Attempt: n, FinishedAt: failedAt, Token: runstore.IdempotencyToken("run", "A", string(action), n),
 		Failures: map[provider.Kind]int{kind: n - 1}, Error: &runlog.OpError{Kind: kind},
 	}
 }
@@ -168,7 +168,7 @@ func TestThoseRefusedTogetherDoNotComeBackTogether(t *testing.T) {
 	seconds := map[time.Duration]int{}
 	for i := range 40 {
 		op := failedOp(plan.ActionCreate, provider.KindThrottled, 4)
-		op.Token = names.Token("run", string(rune('A'+i)), "create", 4)
+		op.Token = runstore.IdempotencyToken("run", string(rune('A'+i)), "create", 4)
 		seconds[At(op, real).Sub(failedAt).Truncate(time.Second)]++
 	}
 	for at, n := range seconds {

@@ -1,0 +1,52 @@
+package accounts
+
+import (
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+var _ cfn.Connector = macros{}
+
+// CloudFormation implements cfn.Connector: stacks are handed over as macros are run, under the stack's role.
+func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, []byte) (string, error)) cfn.Service {
+	at := run.ActingOf(ctx).Stack
+	cfg := m.aws.Config(at.Account, at.Region)
+	return client.Client{
+		API: cloudformation.NewFromConfig(cfg), S3: s3.NewClient(cfg, at.Region), Account: at.Account,
+		URL: func(ctx context.Context, body []byte) (string, error) {
+			key, err := keep(ctx, body)
+			if err != nil {
+				return "", err
+			}
+			return m.templates.URL(ctx, key)
+		},
+	}
+}
+
+// Identifiers lists the resources of a type, for an import by name or tag.
+func (f facts) Identifiers(ctx context.Context, account, region, typeName string) ([]string, error) {
+	cfg := f.aws.Config(account, region)
+	if typeName == "AWS::SQS::Queue" { // the one type that needs this for a mere name: it takes no permission for Cloud Control
+		urls, err := awscall.All(ctx, sqs.NewListQueuesPaginator(sqs.NewFromConfig(cfg), &sqs.ListQueuesInput{MaxResults: aws.Int32(1000)}),
+			func(page *sqs.ListQueuesOutput) []string { return page.QueueUrls })
+		return urls, client.Refused("sqs:ListQueues", err)
+	}
+	pages := cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(cfg), &cloudcontrol.ListResourcesInput{TypeName: &typeName})
+	ids, err := awscall.All(ctx, pages, func(page *cloudcontrol.ListResourcesOutput) (ids []string) {
+		for _, r := range page.ResourceDescriptions {
+			ids = append(ids, aws.ToString(r.Identifier))
+		}
+		return ids
+	})
+	return ids, client.Refused("cloudformation:ListResources of "+typeName, err)
+}

@@ -1,0 +1,191 @@
+package accounts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ecr"
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// maxAsset is the most that one PutObject takes, in bytes
+// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/upload-objects.html).
+const maxAsset = 5 << 30
+
+// checkStaysValid is how long a bucket or repository that a check has found is not checked again. A deploy is checked twice,
+// once for its plan and once when it starts.
+const checkStaysValid = time.Minute
+
+// AssetStorage checks the buckets and repositories of assets, and stores files in S3. It uses buckets of the account that
+// run.Acting names, or of the process's own, in any region. It refuses a bucket of that name in another account, because the
+// names of the CDK's asset buckets can be guessed.
+type AssetStorage struct {
+	aws        *Accounts
+	ownStorage bool
+
+	mu      sync.Mutex
+	clients map[ownedBucket]*sdk.Client
+	found   map[asset.Target]time.Time
+}
+
+// NewAssetStorage returns the asset storage of all accounts. ownStorage says that deploys to the process's own account use the
+// storage that `bootstrap --assets` creates, which decides the command that an error suggests.
+func NewAssetStorage(a *Accounts, ownStorage bool) *AssetStorage {
+	return &AssetStorage{aws: a, ownStorage: ownStorage, clients: map[ownedBucket]*sdk.Client{}, found: map[asset.Target]time.Time{}}
+}
+
+type ownedBucket struct{ bucket, owner string }
+
+// owner is the account whose buckets are meant.
+func (b *AssetStorage) owner(ctx context.Context) string {
+	return cmp.Or(asset.ForeignOf(ctx).Account, run.ActingOf(ctx).Stack.Account, b.aws.Own)
+}
+
+var (
+	_ asset.Bucket        = (*AssetStorage)(nil)
+	_ asset.TargetChecker = (*AssetStorage)(nil)
+)
+
+// CheckTarget implements asset.TargetChecker.
+func (b *AssetStorage) CheckTarget(ctx context.Context, t asset.Target) error {
+	now := cmp.Or[clock.Clock](b.aws.Clock, clock.Real{}).Now()
+	b.mu.Lock()
+	at, ok := b.found[t]
+	b.mu.Unlock()
+	if ok && now.Sub(at) < checkStaysValid {
+		return nil
+	}
+	var err error
+	action := "s3:ListBucket"
+	if t.Repository != "" {
+		action, err = "ecr:DescribeRepositories", b.findRepository(ctx, t)
+	} else {
+		_, err = b.findBucket(ctx, t)
+	}
+	var role *RoleError
+	switch {
+	case err == nil:
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.found[t] = now
+		return nil
+	case errors.As(err, &role):
+		return role
+	case isDenied(err) || statusOf(err) == http.StatusForbidden && t.Bucket != "": // the response to a HEAD request has no error code
+		return &asset.CheckDeniedError{Target: t, Action: action, Err: err}
+	}
+	return err
+}
+
+func (b *AssetStorage) findRepository(ctx context.Context, t asset.Target) error {
+	_, err := ecr.NewFromConfig(b.aws.Config(t.Account, t.Region)).DescribeRepositories(ctx, &ecr.DescribeRepositoriesInput{RepositoryNames: []string{t.Repository}})
+	if awscall.Code(err) == "RepositoryNotFoundException" {
+		return b.missing(ctx, t)
+	}
+	if err != nil {
+		return fmt.Errorf("looking for repository %s: %w", t.Repository, err)
+	}
+	return nil
+}
+
+// missing returns the error for a target that does not exist. Assets are redirected only in the stack's own account and region.
+func (b *AssetStorage) missing(ctx context.Context, t asset.Target) error {
+	stack := run.ActingOf(ctx).Stack
+	redirected := b.ownStorage && t.Account == b.aws.Own && t.Account == stack.Account && t.Region == stack.Region
+	return &asset.MissingTargetError{Target: t, Next: assetstore.HowToCreate(t, redirected)}
+}
+
+// statusOf returns the HTTP status of a failed request, or 0 if there was no response.
+func statusOf(err error) int {
+	var response *smithyhttp.ResponseError
+	if errors.As(err, &response) {
+		return response.HTTPStatusCode()
+	}
+	return 0
+}
+
+// Exists implements asset.Bucket.
+func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, error) {
+	owner := b.owner(ctx)
+	client, err := b.client(ctx, ownedBucket{bucket, owner})
+	if err != nil {
+		return false, err
+	}
+	_, err = client.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &bucket, Key: &key, ExpectedBucketOwner: &owner})
+	if statusOf(err) == http.StatusNotFound {
+		return false, nil // the bucket itself was there a moment ago
+	}
+	if err != nil {
+		return false, fmt.Errorf("looking for an object in bucket %s: %w", bucket, err)
+	}
+	return true, nil
+}
+
+// Put implements asset.Bucket. The key holds the content's hash: a second put of the same writes the same.
+func (b *AssetStorage) Put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64) error {
+	if size > maxAsset {
+		return fmt.Errorf("an asset of %d bytes is larger than the %d that one upload takes", size, int64(maxAsset))
+	}
+	owner := b.owner(ctx)
+	client, err := b.client(ctx, ownedBucket{bucket, owner})
+	if err != nil {
+		return err
+	}
+	_, err = client.PutObject(ctx, &sdk.PutObjectInput{
+		Bucket: &bucket, Key: &key, Body: body, ContentLength: aws.Int64(size), ExpectedBucketOwner: &owner,
+	})
+	if err != nil {
+		return fmt.Errorf("writing an object to bucket %s: %w", bucket, err)
+	}
+	return nil
+}
+
+// client returns the client for a bucket's region. That the bucket exists and whose it is has then been seen.
+func (b *AssetStorage) client(ctx context.Context, at ownedBucket) (*sdk.Client, error) {
+	b.mu.Lock()
+	client, ok := b.clients[at]
+	b.mu.Unlock()
+	if ok {
+		return client, nil
+	}
+	region := cmp.Or(run.ActingOf(ctx).Stack.Region, b.aws.Base.Region)
+	if m := regionInName().FindStringSubmatch(at.bucket); m != nil {
+		region = m[1]
+	}
+	return b.findBucket(ctx, asset.Target{Account: at.owner, Region: region, Bucket: at.bucket})
+}
+
+// regionInName finds the region in the name that the CDK gives an asset bucket.
+var regionInName = lazy.Regexp(`^cdk-[a-z0-9]+-assets-[0-9]{12}-([a-z0-9-]+)$`)
+
+// findBucket asks S3 for the region of a bucket, and keeps a client for that region.
+func (b *AssetStorage) findBucket(ctx context.Context, t asset.Target) (*sdk.Client, error) {
+	region, err := s3.BucketRegion(ctx, s3.NewClient(b.aws.Config(t.Account, b.aws.Base.Region), ""), t.Bucket, t.Account)
+	if statusOf(err) == http.StatusNotFound {
+		return nil, b.missing(ctx, t)
+	}
+	if err != nil {
+		return nil, err
+	}
+	client := s3.NewClient(b.aws.Config(t.Account, region), region)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.clients[ownedBucket{t.Bucket, t.Account}] = client
+	return client, nil
+}

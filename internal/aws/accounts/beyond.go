@@ -1,0 +1,112 @@
+package accounts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/statebucket"
+)
+
+// CloudFormationExports tells a plan of the exports that no record has.
+func (f facts) CloudFormationExports(ctx context.Context, account, region string) (map[string]any, error) {
+	pages := cloudformation.NewListExportsPaginator(cloudformation.NewFromConfig(f.aws.Config(account, region)), &cloudformation.ListExportsInput{})
+	list, err := awscall.All(ctx, pages, func(out *cloudformation.ListExportsOutput) []types.Export { return out.Exports })
+	if err != nil {
+		return nil, fmt.Errorf("listing CloudFormation's exports in %s: %w", region, err)
+	}
+	values := map[string]any{}
+	for _, e := range list {
+		values[aws.ToString(e.Name)] = aws.ToString(e.Value)
+	}
+	return values, nil
+}
+
+// CloudFormationOutputs tells a plan of the outputs of a stack that has no record.
+func (f facts) CloudFormationOutputs(ctx context.Context, account, role, region, stack string) (map[string]any, error) {
+	cfg, err := f.through(ctx, account, role, region)
+	if err != nil {
+		return nil, err
+	}
+	out, err := cloudformation.NewFromConfig(cfg).DescribeStacks(ctx, &cloudformation.DescribeStacksInput{StackName: &stack})
+	if awscall.Code(err) == "ValidationError" && strings.Contains(err.Error(), "does not exist") {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("describing the CloudFormation stack: %w", err)
+	}
+	values := map[string]any{}
+	for _, s := range out.Stacks {
+		for _, o := range s.Outputs {
+			values[aws.ToString(o.OutputKey)] = aws.ToString(o.OutputValue)
+		}
+	}
+	return values, nil
+}
+
+// StateBucketOf gives a plan the records of the account of a role.
+func (f facts) StateBucketOf(ctx context.Context, account, role, region, prefix string) (objectstore.Store, error) {
+	of, err := arn.Parse(role)
+	if err != nil {
+		return nil, fmt.Errorf("the role %s: %w", role, err)
+	}
+	cfg, err := f.through(ctx, account, role, region)
+	if err != nil {
+		return nil, err
+	}
+	found, err := statebucket.Resolve(ctx, cfg, of.AccountID, region, statebucket.Choice{Prefix: prefix})
+	if errors.Is(err, statebucket.ErrNone) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &s3.Store{Client: s3.NewClient(cfg, found.Region), Bucket: found.Name, Owner: found.Owner, Clock: clock.Real{}}, nil
+}
+
+// AssumeRole tells a plan whether its stack may use a role that the template names.
+func (f facts) AssumeRole(ctx context.Context, account, role, region string) (denied string, err error) {
+	_, err = f.through(ctx, account, role, region)
+	if why, ok := errors.AsType[notAssumed](err); ok {
+		return string(why), nil
+	}
+	return "", err
+}
+
+// notAssumed says why a stack may not assume a role.
+type notAssumed string
+
+func (e notAssumed) Error() string { return string(e) }
+
+// through is the configuration of a role that a template names, which the stack's own role assumes. The functions of a control plane
+// don't do that themselves: whoever uploads would choose among the roles that trust them.
+func (f facts) through(ctx context.Context, account, role, region string) (aws.Config, error) {
+	cfg, acting := f.aws.Config(account, region), run.ActingOf(ctx)
+	if role == "" {
+		return cfg, nil
+	}
+	if !f.aws.Direct && acting.Role.ARN == "" {
+		return cfg, notAssumed("only an execution role can assume " + role + ", and the control plane's policy gives the stack none")
+	}
+	cfg.Credentials = aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg), role, func(o *stscreds.AssumeRoleOptions) {
+		o.RoleSessionName = "slipway-" + acting.RunID
+	}))
+	_, err := cfg.Credentials.Retrieve(ctx)
+	if isDenied(err) {
+		err = notAssumed("role " + role + " can't be assumed: access is denied")
+	}
+	return cfg, err
+}

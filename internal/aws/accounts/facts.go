@@ -1,0 +1,75 @@
+package accounts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// facts reads from AWS what a plan needs to know.
+type facts struct{ aws *Accounts }
+
+var _ run.Facts = facts{}
+
+// Zones implements run.Facts. Local and Wavelength zones are left out, as Fn::GetAZs leaves them out.
+func (f facts) Zones(ctx context.Context, account, region string) ([]string, error) {
+	out, err := f.aws.ec2(account, region).DescribeAvailabilityZones(ctx, &ec2.DescribeAvailabilityZonesInput{
+		Filters: []ec2types.Filter{
+			{Name: aws.String("state"), Values: []string{"available"}},
+			{Name: aws.String("zone-type"), Values: []string{"availability-zone"}},
+		},
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing the availability zones of %s: %w", region, err)
+	}
+	zones := make([]string, 0, len(out.AvailabilityZones))
+	for _, z := range out.AvailabilityZones {
+		zones = append(zones, aws.ToString(z.ZoneName))
+	}
+	slices.Sort(zones)
+	return zones, nil
+}
+
+// SSMParameter implements run.Facts. A SecureString is refused, as CloudFormation refuses it for a template's
+// parameter (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-supplied-parameter-types.html):
+// its value would stand in the plan.
+func (f facts) SSMParameter(ctx context.Context, account, region, name string) (string, error) {
+	out, err := f.aws.ssm(account, region).GetParameter(ctx, &ssm.GetParameterInput{Name: &name})
+	if err != nil {
+		return "", fmt.Errorf("reading SSM parameter %s in %s: %w", name, region, err)
+	}
+	if out.Parameter == nil {
+		return "", fmt.Errorf("reading SSM parameter %s in %s: the response has no parameter", name, region)
+	}
+	if out.Parameter.Type == ssmtypes.ParameterTypeSecureString {
+		return "", errors.New("SSM parameter " + name + " is a SecureString: use a dynamic reference, {{resolve:ssm-secure:…}}, instead")
+	}
+	return aws.ToString(out.Parameter.Value), nil
+}
+
+// TypeSchema tells the plan of a type that is registered or activated in the account. Its client is made here: few stacks have one.
+func (f facts) TypeSchema(ctx context.Context, account, region, typeName string) ([]byte, error) {
+	out, err := cloudformation.NewFromConfig(f.aws.Config(account, region)).DescribeType(ctx, &cloudformation.DescribeTypeInput{
+		Type: "RESOURCE", TypeName: &typeName,
+	})
+	switch {
+	case awscall.Code(err) == "TypeNotFoundException":
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("describing the type in %s: %w", region, err)
+	case out.DeprecatedStatus == "DEPRECATED" || out.Schema == nil:
+		return nil, nil // it has been deregistered
+	}
+	return []byte(*out.Schema), nil
+}

@@ -1,0 +1,137 @@
+package accounts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// Templates reads the templates of nested stacks from S3, under the role of the stack that the context acts for.
+func (a *Accounts) Templates() run.TemplateSource { return templates{aws: a} }
+
+type templates struct{ aws *Accounts }
+
+// s3Host matches S3's endpoints, with the bucket and the region where the host names them.
+// https://docs.aws.amazon.com/AmazonS3/latest/userguide/VirtualHosting.html
+var s3Host = lazy.Regexp(`^(?:([a-z0-9.-]+)\.)?s3(?:\.dualstack)?(?:[.-]([a-z]{2,4}(?:-[a-z]+)+-\d+))?\.amazonaws\.com(?:\.cn)?$`)
+
+// Template implements run.TemplateSource. No error quotes the query of the URL, which may be a signature.
+func (t templates) Template(ctx context.Context, address string) ([]byte, error) {
+	u, err := url.Parse(address)
+	var host []string
+	if err == nil && u.Scheme == "https" && u.User == nil {
+		host = s3Host().FindStringSubmatch(strings.ToLower(u.Host))
+	}
+	if host == nil {
+		return nil, unreadable("it is not the https URL of an object in S3", "Use a URL such as https://BUCKET.s3.REGION.amazonaws.com/KEY.")
+	}
+	bucket, region, key := host[1], host[2], strings.TrimPrefix(u.Path, "/")
+	if bucket == "" {
+		bucket, key, _ = strings.Cut(key, "/")
+	}
+	acting := run.ActingOf(ctx)
+	cfg := t.aws.Config(acting.Stack.Account, acting.Stack.Region)
+	var body io.ReadCloser
+	switch query := u.Query(); {
+	case bucket == "" || key == "":
+		return nil, unreadable("it names no bucket or no key", "Correct the URL.")
+	case query.Has("X-Amz-Signature") || query.Has("Signature"): // as the Serverless Application Repository writes it
+		body, err = getPresigned(ctx, cfg, u)
+	case acting.Role.ARN == "" && !t.aws.Direct:
+		// The function's own role can read the state of every stack.
+		return nil, unreadable("the stack has no execution role, and a control plane does not read objects for callers with its own",
+			"Name an execution role for the stack in the admission policy, and allow it s3:GetObject on the template.")
+	default:
+		body, err = getObject(ctx, cfg, region, &sdk.GetObjectInput{Bucket: &bucket, Key: &key, VersionId: optional(query.Get("versionId"))})
+	}
+	if response, ok := errors.AsType[interface {
+		error
+		HTTPStatusCode() int
+	}](err); ok && lasting(response.HTTPStatusCode()) {
+		return nil, unreadable(fmt.Sprintf("S3 returned %s for s3://%s/%s", cmp.Or(awscall.Code(err), http.StatusText(response.HTTPStatusCode())), bucket, key),
+			"Check the URL, and allow s3:GetObject on the object for the role that deploys the stack.")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading s3://%s/%s: %w", bucket, key, err)
+	}
+	defer body.Close()
+	text, err := io.ReadAll(io.LimitReader(body, limits.Template+1))
+	if len(text) > limits.Template {
+		return nil, unreadable(fmt.Sprintf("the template has more than %d MiB", limits.Template>>20), "Split it.")
+	}
+	return text, err
+}
+
+func optional(text string) *string {
+	if text == "" {
+		return nil
+	}
+	return &text
+}
+
+func lasting(status int) bool {
+	return status >= http.StatusMultipleChoices && status < http.StatusInternalServerError && status != http.StatusTooManyRequests
+}
+
+// getObject reads an object. It follows the bucket into another region, which a URL need not name.
+func getObject(ctx context.Context, cfg aws.Config, region string, in *sdk.GetObjectInput) (io.ReadCloser, error) {
+	out, err := s3.NewClient(cfg, region).GetObject(ctx, in)
+	if moved, ok := errors.AsType[*awshttp.ResponseError](err); ok && moved.Response != nil {
+		if actual := moved.Response.Header.Get("X-Amz-Bucket-Region"); actual != "" && actual != cmp.Or(region, cfg.Region) {
+			out, err = s3.NewClient(cfg, actual).GetObject(ctx, in)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return out.Body, nil
+}
+
+// statusError is an HTTP status other than 200.
+type statusError int
+
+func (s statusError) Error() string       { return http.StatusText(int(s)) }
+func (s statusError) HTTPStatusCode() int { return int(s) }
+
+// getPresigned reads a URL that carries its own signature. It sends no credentials.
+func getPresigned(ctx context.Context, cfg aws.Config, u *url.URL) (io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), http.NoBody)
+	if err != nil {
+		return nil, statusError(http.StatusBadRequest)
+	}
+	client := cfg.HTTPClient
+	if client == nil {
+		client = awshttp.NewBuildableClient()
+	}
+	response, err := client.Do(req)
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		err = withURL.Err
+	}
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode != http.StatusOK {
+		return nil, errors.Join(statusError(response.StatusCode), response.Body.Close())
+	}
+	return response.Body, nil
+}
+
+func unreadable(why, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Path: "Properties.TemplateURL", Summary: "the TemplateURL of the nested stack can't be read", Detail: why, Next: next}}
+}

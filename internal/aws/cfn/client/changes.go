@@ -1,0 +1,120 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	sdk "github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+)
+
+// mostInline is the size of the largest template that a call takes
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateChangeSet.html).
+const mostInline = 51_200
+
+// Propose implements cfn.Service.
+func (c Client) Propose(ctx context.Context, name string, change cfn.Change) (string, error) {
+	in := &sdk.CreateChangeSetInput{
+		StackName: &change.Stack, ChangeSetName: &name, ChangeSetType: types.ChangeSetTypeUpdate, TemplateBody: aws.String(string(change.Template)),
+		Capabilities: types.Capability("").Values(),
+	}
+	if len(change.Template) > mostInline {
+		url, err := c.URL(ctx, change.Template)
+		if err != nil {
+			return "", err
+		}
+		in.TemplateBody, in.TemplateURL = nil, &url
+	}
+	if change.New {
+		in.ChangeSetType = types.ChangeSetTypeCreate
+	}
+	for _, r := range change.Imports {
+		in.ChangeSetType = types.ChangeSetTypeImport
+		in.ResourcesToImport = append(in.ResourcesToImport, types.ResourceToImport{LogicalResourceId: &r.LogicalID, ResourceType: &r.Type, ResourceIdentifier: r.Identifier})
+	}
+	for _, key := range slices.Sorted(maps.Keys(change.Parameters)) {
+		in.Parameters = append(in.Parameters, types.Parameter{ParameterKey: &key, ParameterValue: aws.String(change.Parameters[key])})
+	}
+	for _, key := range change.Kept {
+		in.Parameters = append(in.Parameters, types.Parameter{ParameterKey: &key, UsePreviousValue: aws.Bool(true)})
+	}
+	for _, key := range slices.Sorted(maps.Keys(change.Tags)) {
+		in.Tags = append(in.Tags, types.Tag{Key: &key, Value: aws.String(change.Tags[key])})
+	}
+	in.NotificationARNs = append(in.NotificationARNs, change.Topics...)
+	out, err := c.API.CreateChangeSet(ctx, in)
+	if awscall.Code(err) == "AlreadyExistsException" {
+		if made, err := c.API.DescribeChangeSet(ctx, &sdk.DescribeChangeSetInput{StackName: &change.Stack, ChangeSetName: &name}); err == nil {
+			return aws.ToString(made.ChangeSetId), nil
+		}
+	}
+	if err != nil {
+		return "", Refused("cloudformation:CreateChangeSet", err)
+	}
+	return aws.ToString(out.Id), nil
+}
+
+// Proposal implements cfn.Service.
+func (c Client) Proposal(ctx context.Context, id string) (cfn.Proposal, error) {
+	var p cfn.Proposal
+	changes, err := awscall.All(ctx, sdk.NewDescribeChangeSetPaginator(c.API, &sdk.DescribeChangeSetInput{ChangeSetName: &id}),
+		func(page *sdk.DescribeChangeSetOutput) []types.Change {
+			p.Status, p.Execution, p.Reason = string(page.Status), string(page.ExecutionStatus), aws.ToString(page.StatusReason)
+			return page.Changes
+		})
+	if awscall.Code(err) == "ChangeSetNotFound" {
+		return cfn.Proposal{}, nil
+	}
+	for _, change := range changes {
+		r := change.ResourceChange
+		if r == nil || aws.ToString(r.ResourceType) == cfn.MetadataType {
+			continue
+		}
+		if r.Action == types.ChangeActionRemove || r.Replacement == types.ReplacementTrue {
+			p.Lost = append(p.Lost, aws.ToString(r.LogicalResourceId))
+		}
+		if slices.ContainsFunc(r.Details, edits) {
+			p.Edited = append(p.Edited, aws.ToString(r.LogicalResourceId))
+		}
+	}
+	return p, Refused("cloudformation:DescribeChangeSet", err)
+}
+
+func edits(d types.ResourceChangeDetail) bool {
+	return d.Target != nil && d.Target.Attribute == types.ResourceAttributeProperties &&
+		d.ChangeSource == types.ChangeSourceDirectModification && d.Evaluation == types.EvaluationTypeStatic
+}
+
+// Execute implements cfn.Service.
+func (c Client) Execute(ctx context.Context, id string) error {
+	_, err := c.API.ExecuteChangeSet(ctx, &sdk.ExecuteChangeSetInput{ChangeSetName: &id})
+	if awscall.Code(err) == "InvalidChangeSetStatus" {
+		return nil // an answer was lost, or the next look tells what else
+	}
+	return Refused("cloudformation:ExecuteChangeSet", err)
+}
+
+// Delete implements cfn.Service.
+func (c Client) Delete(ctx context.Context, stack string) error {
+	_, err := c.API.DeleteStack(ctx, &sdk.DeleteStackInput{StackName: &stack})
+	return Refused("cloudformation:DeleteStack", err)
+}
+
+// Protect implements cfn.Service.
+func (c Client) Protect(ctx context.Context, stack string) error {
+	_, err := c.API.UpdateTerminationProtection(ctx, &sdk.UpdateTerminationProtectionInput{StackName: &stack, EnableTerminationProtection: aws.Bool(true)})
+	return Refused("cloudformation:UpdateTerminationProtection", err)
+}
+
+// Publish implements cfn.Service.
+func (c Client) Publish(ctx context.Context, bucket, key string, body []byte) error {
+	_, err := c.S3.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(body), ExpectedBucketOwner: &c.Account})
+	return Refused("s3:PutObject in "+bucket, err)
+}

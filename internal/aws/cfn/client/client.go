@@ -1,0 +1,165 @@
+// Package client is cfn.Service over AWS's SDK.
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	sdk "github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// Client calls CloudFormation in one account and region.
+type Client struct {
+	API     *sdk.Client
+	S3      *s3.Client
+	Account string
+	// URL tells where CloudFormation can read a template that is too large for a call.
+	URL func(ctx context.Context, body []byte) (string, error)
+}
+
+var _ cfn.Service = Client{}
+
+// Refused makes a diagnostic of what AWS will answer again, and names the action in any error.
+func Refused(action string, err error) error {
+	if err == nil {
+		return nil
+	}
+	code := awscall.Code(err)
+	if code == "" || retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err).Bool() {
+		return fmt.Errorf("%s: %w", action, err)
+	}
+	d := diag.Diagnostic{Severity: diag.Error, Summary: "AWS refuses " + action, Detail: err.Error()}
+	if _, message, ok := strings.Cut(d.Detail, code+": "); ok {
+		d.Detail = code + ": " + message
+	}
+	if strings.HasPrefix(code, "AccessDenied") {
+		d.Next = "Allow it to the stack's execution role, or with --direct to yourself."
+	}
+	return diag.Diagnostics{d}
+}
+
+// says reports whether CloudFormation, which has one code for nearly all, has refused with these words.
+func says(err error, words string) bool {
+	return awscall.Code(err) == "ValidationError" && strings.Contains(err.Error(), words)
+}
+
+// Stack implements cfn.Service.
+func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
+	out, err := c.API.DescribeStacks(ctx, &sdk.DescribeStacksInput{StackName: &name})
+	if says(err, "does not exist") {
+		return nil, nil
+	}
+	if err != nil || len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete {
+		return nil, Refused("cloudformation:DescribeStacks", err)
+	}
+	from := out.Stacks[0]
+	s := &cfn.Stack{
+		ID: aws.ToString(from.StackId), Name: aws.ToString(from.StackName), Status: string(from.StackStatus), Parent: aws.ToString(from.ParentId),
+		Protected: aws.ToBool(from.EnableTerminationProtection), Topics: from.NotificationARNs,
+		Parameters: map[string]string{}, Resolved: map[string]string{}, Tags: map[string]string{},
+	}
+	for _, p := range from.Parameters {
+		if s.Parameters[aws.ToString(p.ParameterKey)] = aws.ToString(p.ParameterValue); p.ResolvedValue != nil {
+			s.Resolved[aws.ToString(p.ParameterKey)] = *p.ResolvedValue
+		}
+	}
+	for _, tag := range from.Tags {
+		s.Tags[aws.ToString(tag.Key)] = aws.ToString(tag.Value)
+	}
+	for _, o := range from.Outputs {
+		if name := aws.ToString(o.ExportName); name != "" {
+			s.Exports = append(s.Exports, name)
+		}
+	}
+	return s, nil
+}
+
+// Template implements cfn.Service.
+func (c Client) Template(ctx context.Context, stack string) ([]byte, error) {
+	out, err := c.API.GetTemplate(ctx, &sdk.GetTemplateInput{StackName: &stack, TemplateStage: types.TemplateStageProcessed})
+	if err != nil {
+		return nil, Refused("cloudformation:GetTemplate", err)
+	}
+	body := []byte(aws.ToString(out.TemplateBody))
+	if json.Valid(body) {
+		return body, nil
+	}
+	if body, err = template.FromYAML(body); err != nil {
+		return nil, diag.From(err)
+	}
+	return body, nil
+}
+
+// Resources implements cfn.Service.
+func (c Client) Resources(ctx context.Context, stack string) (map[string]string, error) {
+	all, err := awscall.All(ctx, sdk.NewListStackResourcesPaginator(c.API, &sdk.ListStackResourcesInput{StackName: &stack}),
+		func(page *sdk.ListStackResourcesOutput) []types.StackResourceSummary {
+			return page.StackResourceSummaries
+		})
+	ids := map[string]string{}
+	for _, r := range all {
+		if aws.ToString(r.ResourceType) != cfn.MetadataType && r.ResourceStatus != types.ResourceStatusDeleteComplete {
+			ids[aws.ToString(r.LogicalResourceId)] = aws.ToString(r.PhysicalResourceId)
+		}
+	}
+	return ids, Refused("cloudformation:ListStackResources", err)
+}
+
+// Importers implements cfn.Service.
+func (c Client) Importers(ctx context.Context, export string) ([]string, error) {
+	all, err := awscall.All(ctx, sdk.NewListImportsPaginator(c.API, &sdk.ListImportsInput{ExportName: &export}),
+		func(page *sdk.ListImportsOutput) []string { return page.Imports })
+	if says(err, "is not imported") {
+		return nil, nil
+	}
+	return all, Refused("cloudformation:ListImports", err)
+}
+
+// Owner implements cfn.Service.
+func (c Client) Owner(ctx context.Context, typeName, physicalID string) (string, error) {
+	out, err := c.API.DescribeStackResources(ctx, &sdk.DescribeStackResourcesInput{PhysicalResourceId: &physicalID})
+	if says(err, "does not exist") {
+		return "", nil
+	}
+	if err != nil {
+		return "", Refused("cloudformation:DescribeStackResources", err)
+	}
+	for _, r := range out.StackResources {
+		left := r.ResourceStatus == types.ResourceStatusDeleteSkipped || r.ResourceStatus == types.ResourceStatusDeleteComplete
+		if aws.ToString(r.ResourceType) == typeName && aws.ToString(r.PhysicalResourceId) == physicalID && !left {
+			return aws.ToString(r.StackName), nil
+		}
+	}
+	return "", nil
+}
+
+// Failure implements cfn.Service: the first failure since the last operation began.
+func (c Client) Failure(ctx context.Context, stack string) (logicalID, reason string, err error) {
+	out, err := c.API.DescribeStackEvents(ctx, &sdk.DescribeStackEventsInput{StackName: &stack})
+	if err != nil {
+		return "", "", Refused("cloudformation:DescribeStackEvents", err)
+	}
+	for _, e := range out.StackEvents { // newest first
+		said, own := aws.ToString(e.ResourceStatusReason), aws.ToString(e.PhysicalResourceId) == aws.ToString(e.StackId)
+		switch {
+		case own && said == "User Initiated":
+			return logicalID, reason, nil
+		case own && reason == "":
+			reason = said
+		case !own && strings.HasSuffix(string(e.ResourceStatus), "_FAILED"):
+			logicalID, reason = aws.ToString(e.LogicalResourceId), said
+		}
+	}
+	return logicalID, reason, nil
+}

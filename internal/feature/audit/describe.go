@@ -1,0 +1,41 @@
+package audit
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+)
+
+// OptionNames returns the JSON names of the options that are set, sorted. It leaves out the values, which can be users' data.
+func OptionNames(o request.Options) []string {
+	var names []string
+	if o.Task != nil && o.Task.DryRun {
+		names = append(names, "dryRun")
+	}
+	o.Task = nil
+	if o.Concurrency == plan.MapWidth {
+		o.Concurrency = 0 // the command line always sends the default
+	}
+	if o.Stacks == request.StacksAtOnce {
+		o.Stacks = 0
+	}
+	var set map[string]json.RawMessage
+	body, _ := json.Marshal(o) // the options have no value that can't be encoded
+	_ = json.Unmarshal(body, &set)
+	return slices.Sorted(slices.Values(slices.AppendSeq(names, maps.Keys(set))))
+}
+
+var commitPattern = lazy.Regexp(`^[0-9a-f]{7,64}(-dirty)?$`)
+
+// Commit returns a git commit in lower case, or "" if the text is not a valid commit.
+func Commit(text string) string {
+	if text = strings.ToLower(strings.TrimSpace(text)); commitPattern().MatchString(text) {
+		return text
+	}
+	return ""
+}

@@ -1,0 +1,142 @@
+package console
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// causesSent bounds the failures on top of the page; all are in its table.
+const causesSent = 20
+
+// routineAttempts are no reason for alarm: most new roles are refused at first.
+const routineAttempts = 3
+
+// examineEvery is in milliseconds.
+const examineEvery = 10_000
+
+type watchedRun struct {
+	*timeline.Chronicle
+	// reading tells this chronicle from an earlier one of the run, whose revisions were others.
+	reading string
+	// sources are source lines as the reader finds them.
+	sources map[string]string
+	// examined is when it was last asked whether anything carries the run.
+	examined int64
+}
+
+// news is what has changed in a run since a revision: all of it, for who comes from another reading.
+type news struct {
+	Reading  string `json:"reading"`
+	Revision int    `json:"revision"`
+	Now      int64  `json:"now"`
+	Over     bool   `json:"over"`
+	// Problem is why this may not be the latest.
+	Problem string            `json:"problem,omitempty"`
+	Link    string            `json:"link,omitempty"`
+	Runs    []heading         `json:"runs,omitempty"`
+	Ops     []timeline.Op     `json:"ops,omitempty"`
+	Report  *diagnosis.Report `json:"report,omitempty"`
+	// Events are sent to who says how many it has.
+	Events []line `json:"events,omitempty"`
+}
+
+// line is an event as it is listed.
+type line struct {
+	Time int64            `json:"time"`
+	Type runlog.EventType `json:"type"`
+	Run  string           `json:"run"`
+	Op   string           `json:"op"`
+	Text string           `json:"text"`
+}
+
+func lineOf(e runlog.Event) line {
+	parts := []string{e.Action, string(e.Result), e.Message}
+	switch {
+	case e.Error != nil:
+		parts = append(parts, e.Error.Code, e.Error.Message)
+	case e.Failure != nil:
+		parts = append(parts, e.Failure.Summary)
+	default:
+		parts = append(parts, e.PhysicalID)
+	}
+	return line{Time: millis(e.Time), Type: e.Type, Run: e.RunID, Op: e.Subject(), Text: strings.TrimSpace(strings.Join(parts, " "))}
+}
+
+// watch reads on in a run, which the caller has to release whatever the error is.
+func (s *Server) watch(ctx context.Context, id string) (w *watchedRun, release func(), err error) {
+	w, release = s.runs.hold(id)
+	if w.Chronicle == nil {
+		*w = watchedRun{Chronicle: timeline.New(id), reading: rand.Text(), sources: map[string]string{}}
+	}
+	if err = w.ReadOn(ctx, s.plane.Log()); errors.Is(err, runlog.ErrNotFound) {
+		err = refusal{http.StatusNotFound, "There is no run " + id + " here."}
+	}
+	if now := s.now(); err == nil && now-w.examined > examineEvery {
+		w.examined, err = now, w.FindAbandoned(ctx, s.can.Dead)
+	}
+	return w, release, err
+}
+
+func (s *Server) run(ctx context.Context, r *http.Request) (any, error) {
+	w, release, err := s.watch(ctx, r.PathValue("id"))
+	defer release()
+	if w.Revision == 0 {
+		return nil, err
+	}
+	n := news{Reading: w.reading, Revision: w.Revision, Now: s.now(), Over: w.Over()}
+	if err != nil {
+		n.Problem = sentence(err)
+	}
+	since, events := 0, 0
+	if r.URL.Query().Get("reading") == w.reading {
+		since, events = number(r, "since"), min(number(r, "events"), len(w.Events))
+	}
+	if r.URL.Query().Has("events") {
+		for _, e := range w.Events[events:] {
+			n.Events = append(n.Events, lineOf(e))
+		}
+	}
+	if since < w.Revision {
+		s.changes(&n, w, since)
+	}
+	return n, nil
+}
+
+func (s *Server) changes(n *news, w *watchedRun, since int) {
+	report := s.options.Reader.Diagnose(w.Chronicle)
+	report.Causes = slices.DeleteFunc(report.Causes, func(c diagnosis.Cause) bool { return c.Retrying && c.Attempts <= routineAttempts })
+	report.Causes = report.Causes[:min(len(report.Causes), causesSent)]
+	n.Report = &report
+	if top := w.Runs[0]; s.can.Reports != nil && top.Kind == runlog.KindDeployment {
+		n.Link = s.can.Reports.Link(top.RunID, top.Command)
+	}
+	names := w.Stacks()
+	for _, run := range w.Runs {
+		if run.Status != "" {
+			h := headingOf(run)
+			if names.SeveralAccounts() {
+				h.Label = names.Label(run.Stack)
+			}
+			n.Runs = append(n.Runs, h)
+		}
+		for _, op := range run.Ops {
+			if op.Revision <= since {
+				continue
+			}
+			if _, known := w.sources[op.Source]; !known {
+				w.sources[op.Source] = s.options.Reader.Source(op.Origin)
+			}
+			sent := *op
+			sent.Source = w.sources[op.Source]
+			n.Ops = append(n.Ops, sent)
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// stackRuns are the runs of stacks in a run, without their operations.
+func (s *Server) stackRuns(ctx context.Context, id string) (list []timeline.Run, err error) {
+	w, release, err := s.watch(ctx, id)
+	defer release()
+	for _, r := range w.Runs {
+		if r.Kind == runlog.KindStack {
+			list = append(list, timeline.Run{Header: r.Header, PlanRun: r.PlanRun})
+		}
+	}
+	return list, err
+}
+
+// difference is a changed property. Values are text: a browser would round numbers.
+type difference struct {
+	Path     string `json:"path"`
+	Old      string `json:"old"`
+	New      string `json:"new"`
+	Replaces bool   `json:"replaces"`
+}
+
+func valueText(v any) string {
+	text, err := format.Marshal(v)
+	if v == nil || err != nil {
+		return ""
+	}
+	return string(text)
+}
+
+// diff has the redacted values that a run changes, by "{run}/{logical id}". A control plane tells them only to who has asked for the plan.
+func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
+	runs, err := s.stackRuns(ctx, r.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	out, planRun, read := map[string][]difference{}, "", map[string][]plan.StackView{}
+	for _, run := range runs {
+		planRun = cmp.Or(run.PlanRun, planRun) // nested stacks are in the plan of those before them
+		changes, err := s.changesOf(ctx, run, planRun, read)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range changes {
+			key := run.RunID + "/" + c.LogicalID
+			for _, p := range c.Changes {
+				d := difference{p.Path, valueText(p.Old), valueText(p.New), p.Replacement == schema.ReplaceAlways}
+				if p.Unknown {
+					d.New = "(known after the deploy)"
+				}
+				out[key] = append(out[key], d)
+			}
+		}
+	}
+	return out, nil
+}
+
+// changesOf finds the changes of one stack. read are the plans that have been asked for.
+func (s *Server) changesOf(ctx context.Context, run timeline.Run, planRun string, read map[string][]plan.StackView) ([]diff.Change, error) {
+	from := run.RunID
+	if s.can.Reports != nil {
+		if from = planRun; from == "" {
+			return nil, nil
+		}
+	}
+	if _, asked := read[from]; !asked {
+		views, err := s.plane.PlanViews(ctx, from)
+		if err != nil && !errors.Is(err, objectstore.ErrNotFound) && !errors.As(err, new(diag.Diagnostics)) {
+			return nil, err
+		}
+		read[from] = views
+	}
+	for _, v := range read[from] {
+		if from == run.RunID || run.Stack == (runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
+			return v.Changes, nil
+		}
+	}
+	return nil, nil
+}
+
+// recorded is a resource or an output of a stack, or a note in their place. Properties are not shown: another tool may have left
+// secrets among them.
+type recorded struct {
+	Stack string `json:"stack"`
+	Name  string `json:"name"`
+	Type  string `json:"type"`
+	Value string `json:"value"`
+}
+
+// state lists what is recorded now of the stacks of a run.
+func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
+	runs, err := s.stackRuns(ctx, r.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	list, seen := []recorded{}, map[runlog.StackRef]bool{}
+	var names addrs.Set
+	for _, run := range runs {
+		names.Add(run.Stack)
+	}
+	for _, run := range runs {
+		if seen[run.Stack] {
+			continue
+		}
+		seen[run.Stack] = true
+		stack := names.Label(run.Stack)
+		rec, note, err := s.record(ctx, run.Header)
+		if err != nil {
+			return nil, err
+		}
+		if note != "" {
+			list = append(list, recorded{Stack: stack, Value: note})
+		}
+		for _, name := range slices.Sorted(maps.Keys(rec.Outputs)) {
+			list = append(list, recorded{stack, name, "output", valueText(rec.Outputs[name])})
+		}
+		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+			res := rec.Resources[id]
+			list = append(list, recorded{stack, construct.NewOrigin(res.ConstructPath(), "").Label(id), res.ResourceType, res.PhysicalID})
+		}
+	}
+	return list, nil
+}
+
+// record is as much of a stack's record as can be had, and why that is not all.
+func (s *Server) record(ctx context.Context, h runlog.Header) (rec *state.Record, note string, err error) {
+	if s.can.Reports != nil {
+		outputs, err := s.can.Reports.Outputs(ctx, h.RunID)
+		return &state.Record{Outputs: outputs}, "Callers of a control plane see only the outputs of their own runs. Use --direct to read the state.", err
+	}
+	files, err := stackstate.New(s.plane.States(), s.plane.Log()).Find(ctx, h.Stack)
+	if err != nil {
+		return nil, "", err
+	}
+	rec, _, warnings, err := files.LoadLenient(ctx)
+	if state.IsNotFound(err) {
+		return &state.Record{}, "The stack has no state.", nil
+	}
+	if len(warnings) > 0 {
+		note = warnings[0].Error()
+	}
+	return rec, note, err
+}

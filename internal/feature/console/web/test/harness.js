@@ -1,0 +1,113 @@
+// What the tests and the benchmark share: Chromium, and programs that serve the page.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+
+/** @import { Browser, Page } from "playwright-core" */
+
+export const root = fileURLToPath(new URL("../../../../..", import.meta.url));
+
+export function launch() {
+  const candidates = (process.env.PATH ?? "")
+    .split(delimiter)
+    .flatMap((dir) => ["chromium", "chromium-browser", "google-chrome"].map((name) => join(dir, name)));
+  const executablePath = process.env.CHROMIUM ?? candidates.find(existsSync);
+  assert.ok(executablePath, "there is no Chromium: install it, or name it in CHROMIUM");
+  const offline = [
+    "--disable-quic",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-sync",
+    "--no-proxy-server",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+  ];
+  return chromium.launch({ executablePath, args: [...offline, "--disable-gpu", "--no-first-run", "--disable-lcd-text"] });
+}
+
+/** A directory that goes with this process. */
+export function scratch() {
+  const dir = mkdtempSync(join(tmpdir(), "slipway-console-"));
+  process.on("exit", () => rmSync(dir, { recursive: true, force: true, maxRetries: 5 }));
+  return dir;
+}
+
+/** Starts a program that prints links. @param {string} program @param {string[]} args @param {{ cwd: string, env?: NodeJS.ProcessEnv }} options */
+export async function serve(program, args, options) {
+  const child = spawn(join(root, program), args, options);
+  const ended = once(child, "close");
+  let said = "";
+  child.stderr.on("data", (text) => {
+    said += text;
+  });
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  /** @returns {Promise<string>} */
+  const next = async () => (await lines.next()).value ?? assert.fail(`${program} has ended: ${said}`);
+  return {
+    link: await next(),
+    /** Has the stand-in carry out an order, and returns an unused link. @param {object} order */
+    tell(order) {
+      child.stdin.write(`${JSON.stringify(order)}\n`);
+      return next();
+    },
+    async stop() {
+      child.kill("SIGINT");
+      return (await ended)[0];
+    },
+  };
+}
+
+export const standin = () => serve(".cache/standin", [], { cwd: scratch() });
+
+/**
+ * Uses the page in a profile of its own. An error in it is a failure, and so is anything that its security policy has had to stop.
+ * @template T
+ * @param {Browser} browser
+ * @param {string} link
+ * @param {(page: Page) => Promise<T>} use
+ */
+export async function visit(browser, link, use) {
+  const page = await browser.newPage({ viewport: { width: 1200, height: 720 }, locale: "en-GB", timezoneId: "UTC" });
+  /** @type {string[]} */
+  const errors = [];
+  page.setDefaultTimeout(60_000);
+  page.on("pageerror", (error) => errors.push(`${error.stack}`));
+  page.on("console", (line) => line.type() === "error" && !line.text().startsWith("Failed to load resource") && errors.push(line.text()));
+  try {
+    await page.goto(link);
+    return await use(page);
+  } finally {
+    await page.close();
+    assert.deepEqual(errors, []);
+  }
+}
+
+export const tabs = ["Timeline", "Graph", "Resources", "Events", "Diff", "State"];
+
+/** Opens a tab, and returns what is in it once that has something. @param {Page} page @param {string} name */
+export async function openTab(page, name) {
+  await page.getByRole("tab", { name }).click();
+  const content = page.locator(`[aria-label=${name}]`);
+  await content.locator("[role=gridcell], [role=option]").first().waitFor();
+  return content;
+}
+
+/** Holds the page against the rules of axe: names, roles, contrast. @param {Page} page */
+export async function accessible(page) {
+  await page.evaluate(`if (!window.axe) { ${axe.source} }`);
+  /** @type {axe.Result[]} */
+  const violations = await page.evaluate("axe.run({ preload: false, resultTypes: ['violations'] }).then((r) => r.violations)");
+  assert.deepEqual(
+    violations.map((v) => `${v.id}: ${v.nodes[0].html} ${v.nodes[0].failureSummary}`),
+    [],
+  );
+}
+
+/** Takes a picture. `make screenshots` puts some into the manual. @param {Page} page @param {string} name */
+export const screenshot = (page, name) => page.screenshot({ path: join(root, ".cache/screenshots", `console-${name}.png`) });

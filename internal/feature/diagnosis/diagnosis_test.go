@@ -1,0 +1,201 @@
+package diagnosis
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+var update = flag.Bool("update", false, "rewrite the golden file")
+
+const manifest = `{"version": "48.0.0", "artifacts": {"Shop": {
+	"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "shop.json"},
+	"metadata": {
+		"/Shop/Jobs/Resource": [{"type": "aws:cdk:logicalId", "data": "Jobs1"}, {"type": "aws:cdk:creationStack", "data": ["new Shop (/ci/lib/shop.ts:12:5)"]}],
+		"/Shop/In.NestedStack/In.NestedStackResource": [{"type": "aws:cdk:logicalId", "data": "In"}],
+		"/Shop/In/Jobs/Resource": [{"type": "aws:cdk:logicalId", "data": "Jobs1", "trace": ["new In (/ci/lib/shop.ts:40:5)"]}]}}}}`
+
+// The resources of the cases. Jobs1 is the one that fails.
+const (
+	queue  = `"First": {"Type": "AWS::SNS::Topic"}, "Jobs1": {"Type": "AWS::SQS::Queue", "DependsOn": "First"}, "Last": {"Type": "AWS::SNS::Topic", "DependsOn": "Jobs1"}`
+	twins  = `"First": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "jobs"}}, "Jobs1": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Fn::GetAtt": ["First", "QueueName"]}}}`
+	nested = `"In": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "in.json"}, "Properties": {"TemplateURL": "https://s3.amazonaws.com/b/in.json"}}`
+	custom = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {}}},
+		"Fn": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "seed", "Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Runtime": "nodejs22.x", "Handler": "index.h", "Code": {"ZipFile": "1"}}},
+		"Jobs1": {"Type": "Custom::Seed", "Properties": {"ServiceToken": {"Fn::GetAtt": ["Fn", "Arn"]}}}`
+	denied = "User: arn:aws:sts::111122223333:assumed-role/deployer/s is not authorized to perform: sqs:CreateQueue on resource: arn:aws:sqs:us-east-1:111122223333:jobs"
+)
+
+// refusing answers for Jobs1 what the simulated AWS never would.
+type refusing struct {
+	provider.Provider
+	create, delete *provider.Error
+}
+
+func (p refusing) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if req.LogicalID == "Jobs1" && p.create != nil {
+		return provider.Progress{}, p.create
+	}
+	return p.Provider.Create(ctx, req)
+}
+
+func (p refusing) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if req.LogicalID != "Last" && p.delete != nil {
+		return provider.Progress{}, p.delete
+	}
+	return p.Provider.Delete(ctx, req)
+}
+
+func said(kind provider.Kind, code, message string) *provider.Error {
+	return &provider.Error{Kind: kind, Code: code, Message: message}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// failed deploys resources, and destroys them if that has succeeded. It returns the chronicle of the run that has not.
+func failed(t *testing.T, resources string, aws refusing) *timeline.Chronicle {
+	ctx, dir := t.Context(), t.TempDir()
+	for name, text := range map[string]string{"manifest.json": manifest, "shop.json": `{"Resources": {` + resources + `}}`, "in.json": `{"Resources": {` + twins + `}}`} {
+		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	asm, err := assembly.Read(dir)
+	check(t, err)
+	p, err := local.Open(ctx, local.Options{Dir: t.TempDir(), WrapProvider: func(p provider.Provider) provider.Provider { return refusing{p, aws.create, aws.delete} }})
+	check(t, err)
+	defer func() { check(t, p.Close()) }()
+	for _, command := range []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy} {
+		id, err := p.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command})
+		check(t, err)
+		h, err := p.Wait(ctx, id)
+		check(t, err)
+		if c := timeline.New(id); h.Result != runlog.ResultSucceeded {
+			check(t, c.ReadOn(ctx, p.Log()))
+			return c
+		}
+	}
+	t.Fatal("nothing has failed")
+	return nil
+}
+
+func TestFromAFailedRunToItsCause(t *testing.T) {
+	inUse := said(provider.KindDependencyViolation, "DependencyViolation", "resource has a dependent object")
+	var got strings.Builder
+	for _, c := range []struct {
+		kind, resources string
+		aws             refusing
+	}{
+		{"permission", queue, refusing{create: said(provider.KindAccessDenied, "AccessDenied", denied)}},
+		{"permission", queue, refusing{create: said(provider.KindFailed, "GeneralServiceException", denied+" with an explicit deny in a service control policy")}},
+		{"credentials", queue, refusing{create: said(provider.KindAccessDenied, "ExpiredToken", "The security token included in the request is expired")}},
+		{"name-taken", twins, refusing{}},
+		{"name-taken", nested, refusing{}},
+		{"name-taken", twins, refusing{delete: inUse}},
+		{"quota", queue, refusing{create: said(provider.KindFailed, "ServiceLimitExceeded", "You have too many of them")}},
+		{"unsupported", queue, refusing{create: said(provider.KindUnsupported, "TypeNotFoundException", "The type cannot be found.")}},
+		{"timeout", queue, refusing{create: said(provider.KindTimeout, "NotStabilized", "Exceeded attempts to wait")}},
+		{"handler", custom, refusing{create: said(provider.KindFailed, provider.CodeHandlerFailed, denied)}},
+		{"handler-silent", custom, refusing{create: said(provider.KindTimeout, "NoResponse", "the handler has not responded")}},
+		{"bad-value", queue, refusing{create: said(provider.KindInvalid, "InvalidAttributeValue", "Invalid value for the parameter Policy.")}},
+		{"refused", `"Jobs1": {"Type": "AWS::SQS::Queue", "Properties": {"QueueNmae": "a"}}`, refusing{}},
+		{"missing", queue, refusing{create: said(provider.KindNotFound, "NotFoundException", "Alias alias/jobs is not found.")}},
+		{"in-use", queue, refusing{delete: inUse}},
+		{"protected", queue, refusing{delete: said(provider.KindProtected, "ValidationException", "Resource cannot be deleted as it is currently protected against deletion.")}},
+	} {
+		report := Reader{Checkout: fstest.MapFS{"lib/shop.ts": {}}}.Diagnose(failed(t, c.resources, c.aws))
+		root := report.Causes[0]
+		if root.Kind != c.kind || root.LogicalID != "Jobs1" || root.Source == "" || c.aws.create != nil && !strings.Contains(root.Said.Message, c.aws.create.Message) {
+			t.Errorf("%s: the root cause is %+v", c.kind, root)
+		}
+		for _, cause := range report.Causes {
+			fmt.Fprintf(&got, "%s: %s [%s %s]\n  %s\n", cause.Kind, cause.Summary, cause.ConstructPath, cause.Source, cause.Advice)
+			for _, command := range cause.Commands {
+				timeless, _, _ := strings.Cut(command, " --since")
+				fmt.Fprintln(&got, "  $", timeless)
+			}
+		}
+		fmt.Fprintf(&got, "%s %q\n\n", report.Standing, report.Aftermath)
+	}
+	const golden = "testdata/causes.txt"
+	if *update {
+		check(t, os.WriteFile(golden, []byte(got.String()), 0o600))
+	}
+	want, err := os.ReadFile(golden)
+	check(t, err)
+	if d := cmp.Diff(string(want), got.String()); d != "" {
+		t.Errorf("%s (-want +got):\n%s", golden, d)
+	}
+}
+
+func TestWhatHasFailedComesBeforeWhatIsStillTried(t *testing.T) {
+	c := timeline.New("r")
+	c.Runs[0].Ops = []*timeline.Op{
+		{Status: timeline.Retrying, Start: 1, Error: &runlog.OpError{Kind: provider.KindThrottled, Code: "RequestLimitExceeded", Message: "Request limit exceeded."}},
+		{Status: timeline.Failed, End: 2, Error: &runlog.OpError{Kind: provider.KindImmutable}},
+	}
+	got := Reader{}.Diagnose(c).Causes
+	if len(got) != 2 || got[0].Kind != "immutable" || got[1].Kind != "throttled" || !got[1].Retrying || got[0].Commands[0] != "slipway runs watch r" {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestARunThatWasCutShort(t *testing.T) {
+	for want, end := range map[string]func(*timeline.Run){
+		"cancelled [slipway deploy Shop]":      func(r *timeline.Run) { r.Failure = &runlog.Failure{Summary: runlog.SummaryCancelled} },
+		"interrupted [slipway deploy Shop]":    func(r *timeline.Run) { r.Abandoned = true },
+		"interrupted [slipway rollout show 7]": func(r *timeline.Run) { r.Abandoned, r.Owner = true, "me by rollout 7" },
+		"interrupted [slipway runs show r]":    func(r *timeline.Run) { r.Abandoned, r.Command = true, runlog.CommandDestroy },
+	} {
+		c := timeline.New("r")
+		c.Runs[0].Header = runlog.Header{RunID: "r", Root: "r", Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "Shop~In"}}
+		c.Runs[0].Ops = []*timeline.Op{{Status: timeline.Unfinished, Error: &runlog.OpError{Kind: provider.KindConflict}}}
+		end(c.Runs[0])
+		if root := (Reader{}).Diagnose(c).Causes[0]; fmt.Sprint(root.Kind, " ", root.Commands) != want {
+			t.Errorf("%+v, want %s", root, want)
+		}
+	}
+}
+
+func TestAShellTakesNamesAsTheyAre(t *testing.T) {
+	const name = "it's $(echo a) `echo b`; *~"
+	out, err := exec.Command("sh", "-c", commandLine([]string{"printf", "%s", name})).Output()
+	if err != nil || string(out) != name {
+		t.Errorf("%q, %v", out, err)
+	}
+}
+
+func TestTheCleanupAfterAFailureIsNotCountedAsSkipped(t *testing.T) {
+	op := func(id, action string, status timeline.Status) *timeline.Op {
+		return &timeline.Op{PlannedOp: runlog.PlannedOp{ID: id, Action: action}, Name: id, Status: status}
+	}
+	r := &timeline.Run{Header: runlog.Header{Kind: runlog.KindStack, Result: runlog.ResultFailed}, Ops: []*timeline.Op{
+		op("A", "replace", timeline.Failed), op("A.old", "delete", timeline.Skipped),
+		op("B", "replace", timeline.Skipped), op("B.old", "delete", timeline.Skipped),
+	}}
+	if got, want := aftermath(r, "Shop"), "Shop: 0 done, 1 skipped."; got != want {
+		t.Errorf("a stack: %q, want %q", got, want)
+	}
+	r.Kind, r.Ops[0].Action, r.Ops[2].Action = runlog.KindDeployment, "deploy", "deploy"
+	if got, want := aftermath(r, "Shop"), "Skipped: B."; got != want {
+		t.Errorf("a deployment: %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,41 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Home is where the reader's commands look for a stack unless a flag says otherwise. A suggested command gets the flags that lead to the
+// right stack from there. The zero value adds none.
+type Home struct {
+	Account, Region string
+	// PlaneRegion is the region of the control plane, or "" without one.
+	PlaneRegion string
+}
+
+// AppFlags returns the flags for a command that takes the stack from the app, such as deploy. among are the stacks of the same run.
+func (h Home) AppFlags(stack runlog.StackRef, among *addrs.Set) []string {
+	if h.Account == "" || stack.Account == "" || stack.Account == h.Account && !among.SeveralAccounts() {
+		return nil
+	}
+	return []string{"--account=" + stack.Account}
+}
+
+// StateFlags returns the flags for a command that finds the stack by its name, such as rollback. Callers of a control plane can't search
+// the state, so they have to name every region but the default one.
+func (h Home) StateFlags(stack runlog.StackRef, among *addrs.Set) []string {
+	flags := h.AppFlags(stack, among)
+	otherRegion := func(other runlog.StackRef) bool {
+		return other.Account == stack.Account && other.Region != stack.Region
+	}
+	switch {
+	case h.Account == "" || stack.Region == "":
+	case h.PlaneRegion != "" && stack.Region != h.Region:
+		flags = append(flags, "--region="+stack.Region, "--plane-region="+h.PlaneRegion)
+	case h.PlaneRegion == "" && slices.ContainsFunc(among.Named(stack.Name), otherRegion):
+		flags = append(flags, "--region="+stack.Region)
+	}
+	return flags
+}

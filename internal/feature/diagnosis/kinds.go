@@ -1,0 +1,125 @@
+package diagnosis
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// finding is what a refusal means. Unlike the engine it may go by the words of a message: it is advice, and shown beside them.
+type finding struct {
+	kind, why, advice string
+	commands          []string
+}
+
+var byKind = map[provider.Kind]struct{ kind, why, advice string }{
+	provider.KindAlreadyExists:       {"name-taken", "its name is already in use", "Choose another name, or remove the name so that one is generated. To manage the existing resource in this stack, import it."},
+	provider.KindRecentlyDeleted:     {"name-not-free", "its name belongs to something that was just deleted", "Wait until the service releases the name, or choose another."},
+	provider.KindInvalid:             {"bad-value", "a value is not accepted", "Correct the value that the message names in the construct's properties."},
+	provider.KindImmutable:           {"immutable", "a property can't be changed in place", "Revert the change, or give the construct another ID. A new ID creates a new resource, without the data of this one."},
+	provider.KindNotFound:            {"missing", "it, or something that it refers to, does not exist", "Check the names and ARNs in its properties, and whether a resource was deleted outside of Slipway."},
+	provider.KindDependencyViolation: {"in-use", "it is still in use, or not empty", "Remove the resources that use it, or empty it."},
+	provider.KindProtected:           {"protected", "its deletion protection is on", "Turn the protection off first, or retain the resource."},
+	provider.KindConflict:            {"busy", "something else is changing it", "Wait until the other change has ended."},
+	provider.KindThrottled:           {"throttled", "the service keeps throttling", "Try again when the account is less busy."},
+	provider.KindUnavailable:         {"unavailable", "the service fails or can't be reached", "Check https://health.aws.amazon.com/health/status and your network, then try again."},
+	provider.KindPropagation:         {"role-unusable", "the service can't use a role, policy or key that it is given", "Check that the role trusts the service and allows what the message names, and that the resource depends on its policy."},
+	provider.KindUnsupported:         {"unsupported", "the resource type does not support this here", "Check that the type and this feature exist in the region."},
+	provider.KindTimeout:             {"timeout", "it did not stabilize in time", "Check in its service what it is waiting for, such as a health check, a validation record or capacity. --no-rollback keeps the other resources."},
+}
+
+var (
+	expired      = regexp.MustCompile(`^(ExpiredToken|InvalidClientTokenId|UnrecognizedClient|InvalidCredentials|SignatureDoesNotMatch)`)
+	quota        = regexp.MustCompile(`(?i)(limit|quota) ?(exceeded|reached)|^TooMany|exceed(s|ed)? (the |your )?quota|maximum number of .* reached`)
+	deniedAction = regexp.MustCompile(`not authorized to perform:? ([\w-]+:\w+)`)
+	deniedRole   = regexp.MustCompile(`:assumed-role/([\w+=,.@-]+)/`)
+	deniedBy     = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
+)
+
+func (to Reader) explain(r *timeline.Run, op *timeline.Op) finding {
+	e, region := op.Error, r.Stack.Region
+	if f, ok := assetStorage(e.Message); ok && op.Action == string(plan.ActionPublish) {
+		return f
+	}
+	usual, known := byKind[e.Kind]
+	f := finding{kind: usual.kind, why: usual.why, advice: usual.advice}
+	switch {
+	case expired.MatchString(e.Code):
+		return finding{"credentials", "the credentials have expired or are not valid", "Sign in again.", to.aws(region, "sts", "get-caller-identity")}
+	case e.Code == "NotInvoked":
+		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{to.slipway("doctor")}}
+	case provider.IsCustom(op.Type) && e.Kind == provider.KindTimeout:
+		return finding{"handler-silent", "its handler never responded",
+			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3.", to.handlerLog(r, op)}
+	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
+		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", to.handlerLog(r, op)}
+	case e.Kind == provider.KindAccessDenied, !known && deniedAction.MatchString(e.Message):
+		return permission(e.Message)
+	case e.Kind != provider.KindThrottled && (quota.MatchString(e.Code) || quota.MatchString(e.Message)), quotaOfThrottled(e.Message):
+		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", to.quotas(region, op.Type)}
+	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
+		f.commands = []string{to.onState("drift", r.Stack)}
+	case !known:
+		return finding{kind: "failed", why: "the call has failed", advice: "Read the error message. AWS Support can look up the request ID."}
+	}
+	return f
+}
+
+// quotaOfThrottled: some services have one code for too many calls and for too many resources.
+func quotaOfThrottled(message string) bool {
+	lower := strings.ToLower(message)
+	return quota.MatchString(message) && !strings.Contains(lower, "request") && !strings.Contains(lower, "rate")
+}
+
+func permission(message string) finding {
+	who, what := "the role that deploys", "the call"
+	f := finding{kind: "permission", why: "a permission is missing"}
+	if m := deniedRole.FindStringSubmatch(message); m != nil {
+		who = "the role " + m[1]
+	}
+	if m := deniedAction.FindStringSubmatch(message); m != nil {
+		what, f.why = m[1], m[1]+" is not allowed"
+	}
+	switch by := deniedBy.FindString(message); {
+	case by != "":
+		f.advice = "A " + by + " blocks the call: change it to allow " + what + " to " + who + "."
+	case strings.Contains(message, "explicit deny"):
+		f.advice = "Remove the statement that denies " + what + " to " + who + "."
+	default:
+		f.advice = "Allow " + what + " to " + who + "."
+	}
+	return f
+}
+
+// handlerLog reads the log of a custom resource's function, where the run tells which that is.
+func (to Reader) handlerLog(r *timeline.Run, op *timeline.Op) []string {
+	var commands []string
+	for _, id := range op.After {
+		if f := r.Op(id); f != nil && f.Type == "AWS::Lambda::Function" && f.PhysicalID != "" {
+			since := time.UnixMilli(op.Start).UTC().Format(time.RFC3339)
+			commands = append(commands, to.aws(r.Stack.Region, "logs", "tail", "/aws/lambda/"+f.PhysicalID, "--since", since)...)
+		}
+	}
+	return commands
+}
+
+var (
+	// quotaServices have the same name in Service Quotas as in their types. The quotas of networks are not among EC2's.
+	quotaServices = strings.Fields("apigateway autoscaling dynamodb ec2 ecr ecs eks events kinesis kms lambda logs rds s3 secretsmanager sns sqs ssm")
+	network       = regexp.MustCompile(`^AWS::EC2::(VPC|Subnet|Route|NatGateway|InternetGateway|SecurityGroup|Network)`)
+)
+
+func (to Reader) quotas(region, resourceType string) []string {
+	service, _, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(resourceType, "AWS::")), "::")
+	if network.MatchString(resourceType) {
+		service = "vpc"
+	} else if !slices.Contains(quotaServices, service) {
+		return nil
+	}
+	return to.aws(region, "service-quotas", "list-service-quotas", "--service-code", service)
+}

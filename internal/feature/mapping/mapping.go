@@ -1,0 +1,139 @@
+// Package mapping reads what people write to say which resource is which: for an import, in the files of cdk import and of cdkd,
+// and for a refactoring, in that of cdk refactor. What the names mean only the templates and the records tell.
+package mapping
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/input"
+)
+
+// entries visits the members of a JSON object, also those of one name.
+func entries(text []byte, visit func(key string, value json.RawMessage) error) error {
+	d := json.NewDecoder(bytes.NewReader(text))
+	if first, err := d.Token(); err != nil || first != json.Delim('{') {
+		return errors.New("the resources must be a JSON object")
+	}
+	for d.More() {
+		var value json.RawMessage
+		key, err := d.Token()
+		if err = cmp.Or(err, d.Decode(&value)); err == nil {
+			err = visit(fmt.Sprint(key), value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Resources are those of an import.
+type Resources map[string]tasks.Selector
+
+// AddFile adds those of a file: {"ID": "what it is called"}, or {"ID": {"part of its identifier": "value"}}.
+func (r Resources) AddFile(body []byte) error {
+	text, err := input.JSON(body)
+	if err != nil {
+		return err
+	}
+	return entries(text, func(id string, value json.RawMessage) error {
+		var s tasks.Selector
+		if json.Unmarshal(value, &s.Called) != nil && json.Unmarshal(value, &s.Identifier) != nil {
+			return fmt.Errorf("%s must be a string, or an object of strings", id)
+		}
+		return r.add(id, s)
+	})
+}
+
+// Add adds "ID=VALUE".
+func (r Resources) Add(pair string) error {
+	id, called, _ := strings.Cut(pair, "=")
+	return r.add(id, tasks.Selector{Called: called})
+}
+
+func (r Resources) add(id string, s tasks.Selector) (err error) {
+	id, s.Called = strings.TrimSpace(id), strings.TrimSpace(s.Called)
+	if _, twice := r[id]; twice {
+		return fmt.Errorf("%s is named twice", id)
+	}
+	if id == "" || s.Called == "" && len(s.Identifier) == 0 {
+		return fmt.Errorf("%q needs a logical ID and the resource's name or ID", id+s.Called)
+	}
+	if tag, byTag := strings.CutPrefix(s.Called, "tag:"); byTag {
+		s.Called = ""
+		s.Tags, err = Tags(tag)
+	}
+	r[id] = s
+	return err
+}
+
+// Tags reads "KEY=VALUE".
+func Tags(pairs ...string) (map[string]string, error) {
+	tags := map[string]string{}
+	for _, pair := range pairs {
+		key, value, ok := strings.Cut(pair, "=")
+		switch _, twice := tags[key]; {
+		case !ok || key == "":
+			return nil, fmt.Errorf("the tag %q is not KEY=VALUE", pair)
+		case twice:
+			return nil, fmt.Errorf("the tag %s is named twice", key)
+		case strings.HasPrefix(key, "aws:"):
+			return nil, fmt.Errorf("%s is an AWS-reserved tag, which can't be searched", key)
+		}
+		tags[key] = value
+	}
+	return tags, nil
+}
+
+var location = regexp.MustCompile(`^[^.\s]+\.[A-Za-z0-9]+$`)
+
+// Move reads "STACK.ID=STACK.ID".
+func Move(pair string) (tasks.Move, error) {
+	from, to, _ := strings.Cut(pair, "=")
+	m := tasks.Move{From: strings.TrimSpace(from), To: strings.TrimSpace(to)}
+	if !location.MatchString(m.From) || !location.MatchString(m.To) {
+		return m, fmt.Errorf("%q is not STACK.ID=STACK.ID", pair)
+	}
+	return m, nil
+}
+
+// Moves reads {"STACK.ID": "STACK.ID"}, alone or as the resources of {"environments": [{"account", "region", "resources"}]}.
+func Moves(body []byte) (moves []tasks.Move, err error) {
+	text, err := input.JSON(body)
+	if err != nil {
+		return nil, err
+	}
+	type environment struct {
+		Account, Region string
+		Resources       json.RawMessage
+	}
+	file := struct{ Environments []environment }{}
+	if json.Unmarshal(text, &file) == nil && file.Environments == nil {
+		file.Environments = []environment{{Resources: text}}
+	} else if err := input.DecodeKnown(text, &file); err != nil {
+		return nil, err
+	}
+	for _, e := range file.Environments {
+		err := entries(e.Resources, func(from string, value json.RawMessage) error {
+			var to string
+			if json.Unmarshal(value, &to) != nil {
+				return fmt.Errorf("%s must be a string", from)
+			}
+			m, err := Move(from + "=" + to)
+			m.Account, m.Region = e.Account, e.Region
+			moves = append(moves, m)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return moves, nil
+}

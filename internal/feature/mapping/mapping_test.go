@@ -1,0 +1,49 @@
+package mapping
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+)
+
+func TestMappingsAreReadAsPeopleWriteThem(t *testing.T) {
+	got := Resources{}
+	err := errors.Join(got.AddFile([]byte("\ufeff{\"A\": \" a \", // first\r\n\"B\": {\"Name\": \"b\"},}")), got.Add("Kid/C=tag:k=v=w"))
+	want := Resources{"A": {Called: "a"}, "B": {Identifier: map[string]string{"Name": "b"}}, "Kid/C": {Tags: map[string]string{"k": "v=w"}}}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%v, %v", got, err)
+	}
+	moves, err := Moves([]byte(`{"environments": [{"account": "1", "region": "r", "resources": {"A.X": "B~Kid.Y"}}]}`))
+	if err != nil || !slices.Equal(moves, []tasks.Move{{From: "A.X", To: "B~Kid.Y", Account: "1", Region: "r"}}) {
+		t.Errorf("%v, %v", moves, err)
+	}
+}
+
+func TestBadMappingsAreRefused(t *testing.T) {
+	resources := func(body []byte) error { return Resources{}.AddFile(body) }
+	moves := func(body []byte) error { _, err := Moves(body); return err }
+	for _, c := range []struct {
+		read       func([]byte) error
+		body, want string
+	}{
+		{resources, `[]`, "must be a JSON object"},
+		{resources, `{"A": "a"`, "line 1"},
+		{resources, `{"A": 1}`, "A must be a string"},
+		{resources, `{"A": null}`, `"A" needs`},
+		{resources, `{"A": "a", "A": "b"}`, "A is named twice"},
+		{resources, `{"A": "tag:team"}`, "not KEY=VALUE"},
+		{resources, `{"A": "tag:aws:x=y"}`, "AWS-reserved"},
+		{moves, `null`, "must be a JSON object"},
+		{moves, `{"A.X": 1}`, "A.X must be a string"},
+		{moves, `{"X": "Y"}`, "not STACK.ID"},
+		{moves, `{"environments": [{"resource": {}}]}`, `"resource"`},
+	} {
+		if err := c.read([]byte(c.body)); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %v, want %q", c.body, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,202 @@
+// Package onboarding prepares an AWS account for deploys from elsewhere. It creates an execution role and asset storage with
+// direct calls to IAM, S3 and ECR, so it needs neither CloudFormation nor a state bucket.
+//
+// The storage gets the names that `cdk bootstrap` gives it. CDK apps already publish to those names, so no template is
+// rewritten, and nothing has to be registered in the state bucket, which the onboarded account can't write to.
+//
+// The package keeps no state. It tags what it creates, and it changes or deletes only what has that tag. Plan reads the account
+// and returns the steps that are missing, so repeating an interrupted command completes it.
+package onboarding
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// The tag of every resource that this package creates.
+const (
+	tagKey   = "slipway:created-by"
+	tagValue = "onboard"
+)
+
+// None removes the role's permissions boundary or its trusted principals, where an empty value would keep them.
+const None = "none"
+
+// Request describes what the account should have. For a role that exists, a setting that is left empty keeps its value.
+type Request struct {
+	// Account is the account of the credentials.
+	Account string
+	// Regions get asset storage. There must be at least one.
+	Regions []string
+	// Qualifier is part of the storage's names; "" is the CDK's default.
+	Qualifier string
+	// OwnStorage adds Slipway's own storage to the one that Qualifier names.
+	OwnStorage bool
+	// AssetsOnly leaves the role alone.
+	AssetsOnly bool
+
+	// RoleName may begin with a path: "team/deploy".
+	RoleName string
+	// PlaneAccount and Plane identify the control plane that the role trusts. PlaneRoles replaces the patterns for the names of
+	// its function roles.
+	PlaneAccount, Plane string
+	PlaneRoles          []string
+	// Local is the control plane if it is in the same account. The role is then denied changes to it.
+	Local *bootstrap.Installation
+	// ExternalID is what the control plane must send. A role that has none gets a random one.
+	ExternalID string
+	// Principals may assume the role with --direct: ARNs of roles and users, or account IDs.
+	Principals []string
+	// Policies are the ARNs of the role's managed policies, and Boundary is the ARN of its permissions boundary.
+	Policies []string
+	Boundary string
+
+	// Destroy removes what onboarding created. Storage that contains assets stays unless DeleteAssets is set.
+	Destroy, DeleteAssets bool
+}
+
+// DefaultRoleName returns a name that the default ExecutionRoleNames of a control plane allows.
+func DefaultRoleName(plane string) string { return RoleNamePrefix + plane }
+
+// RoleNamePrefix is how the name of a role must begin unless the control plane has other ExecutionRoleNames.
+const RoleNamePrefix = "slipway-execution-"
+
+var (
+	accountID  = lazy.Regexp(`^[0-9]{12}$`)
+	regionName = lazy.Regexp(`^[a-z]{2,8}(-[a-z]+)+-[0-9]+$`)
+	qualifier  = lazy.Regexp(`^[a-z0-9]{0,10}$`)
+	roleName   = lazy.Regexp(`^([\w+=,.@-]+/)*[\w+=,.@-]{1,64}$`)
+	rolesLike  = lazy.Regexp(`^[\w+=,.@-][\w+=,.@/*?-]*$`)
+	externalID = lazy.Regexp(`^[\w+=,.@:/-]{8,1000}$`)
+)
+
+// Check reports the first invalid value, in terms of the command's flags. It ignores Account and needs no region.
+func (r Request) Check() error {
+	invalid := func(value, what, next string) error {
+		return diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("%q is not %s", value, what), Next: next}}
+	}
+	for _, region := range r.Regions {
+		if !regionName().MatchString(region) {
+			return invalid(region, "a valid region", "A region looks like eu-west-1. Repeat --asset-region for each one.")
+		}
+	}
+	for _, pattern := range r.PlaneRoles {
+		if !rolesLike().MatchString(pattern) {
+			return invalid(pattern, "a valid pattern for role names", "Begin it with the name of the control plane's stack, as in MyControlPlane-*.")
+		}
+	}
+	for _, p := range r.Principals {
+		if !validPrincipal(p) && (p != None || len(r.Principals) > 1) {
+			return invalid(p, "a valid principal", "Give --trust-principal the ARN of an IAM role or user, or an account ID.")
+		}
+	}
+	switch {
+	case !qualifier().MatchString(r.Qualifier):
+		return invalid(r.Qualifier, "a valid qualifier", "A qualifier has at most 10 lowercase letters and digits.")
+	case r.PlaneAccount != "" && !accountID().MatchString(r.PlaneAccount):
+		return invalid(r.PlaneAccount, "a valid account ID", "Give --trust the 12 digits of the control plane's account.")
+	case !r.AssetsOnly && !roleName().MatchString(r.RoleName):
+		return invalid(r.RoleName, "a valid role name", "A name has at most 64 letters, digits and characters of +=,.@_-, and may follow a path: team/deploy.")
+	case r.ExternalID != "" && !externalID().MatchString(r.ExternalID):
+		return invalid(r.ExternalID, "a valid external ID", "Use at least 8 letters, digits and characters of +=,.@:/_-, or leave out --external-id to get a random one.")
+	case r.Boundary != "" && r.Boundary != None:
+		return bootstrap.CheckPolicies(append([]string{r.Boundary}, r.Policies...))
+	}
+	return bootstrap.CheckPolicies(r.Policies)
+}
+
+func validPrincipal(p string) bool {
+	a, err := arn.Parse(p)
+	if err != nil {
+		return accountID().MatchString(p)
+	}
+	named := strings.HasPrefix(a.Resource, "role/") || strings.HasPrefix(a.Resource, "user/") || a.Resource == "root"
+	return a.Service == "iam" && accountID().MatchString(a.AccountID) && named && !strings.ContainsAny(p, "*?")
+}
+
+// Action is what a step does with its resource.
+type Action string
+
+// The actions.
+const (
+	Create Action = "create"
+	Update Action = "update"
+	Delete Action = "delete"
+	Keep   Action = "keep"
+)
+
+// Step is what happens to one resource.
+type Step struct {
+	Action Action
+	// Type is "role", "bucket" or "repository". A role has no Region.
+	Type, Name, Region string
+	// Details say what is set, or why the resource is kept.
+	Details []string
+
+	apply func(context.Context) error
+}
+
+// Plan has a step for each resource, in the order in which they are applied.
+type Plan struct {
+	Steps []Step
+	// Role is the role as it will be; nil for a request that is AssetsOnly or Destroy.
+	Role *Role
+}
+
+// NewPlan reads the account and returns what a request would change. It changes nothing.
+func NewPlan(ctx context.Context, cfg aws.Config, clk clock.Clock, r Request) (*Plan, error) {
+	p := &Plan{}
+	if !r.AssetsOnly {
+		if err := p.addRole(ctx, cfg, clk, r); err != nil {
+			return nil, err
+		}
+	}
+	for _, region := range sorted(r.Regions) {
+		storages := []assetstore.Storage{assetstore.CDKNames(r.Qualifier, r.Account, region)}
+		if r.OwnStorage {
+			storages = append(storages, assetstore.OnboardedNames(r.Account, region))
+		}
+		for _, names := range slices.Compact(storages) {
+			if err := p.addStorage(ctx, cfg, r, region, names); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return p, nil
+}
+
+// Changes reports whether applying the plan would change anything.
+func (p *Plan) Changes() bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action != Keep })
+}
+
+// Apply carries out the steps, and calls done after each that has changed something. It stops at the first error.
+func (p *Plan) Apply(ctx context.Context, done func(Step)) error {
+	for _, s := range p.Steps {
+		if s.Action == Keep {
+			continue
+		}
+		if err := s.apply(ctx); err != nil {
+			return diag.Diagnostics{{
+				Severity: diag.Error, Summary: fmt.Sprintf("could not %s %s %s", s.Action, s.Type, s.Name), Detail: err.Error(),
+				Next: "Fix the cause and repeat the command. It continues with what is missing.",
+			}}
+		}
+		done(s)
+	}
+	return nil
+}
+
+// sorted returns a sorted copy without duplicates.
+func sorted(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }

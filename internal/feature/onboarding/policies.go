@@ -1,0 +1,205 @@
+package onboarding
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/slipway-cdk/slipway/internal/aws/accounts"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+)
+
+// Trust says who may assume the role.
+type Trust struct {
+	// PlaneAccount is the account of the control plane; "" if the role trusts none.
+	PlaneAccount string
+	// PlaneRoles are patterns for the names of the control plane's function roles.
+	PlaneRoles []string
+	ExternalID string
+	// SourceIdentity says that the control plane may set the source identity of its sessions.
+	SourceIdentity bool
+	// Principals are the ARNs of those who use the role with --direct.
+	Principals []string
+}
+
+// The Sids by which a later command finds the settings in the trust policy.
+const (
+	sidPlane      = "ControlPlane"
+	sidIdentity   = "ControlPlaneSourceIdentity"
+	sidPrincipals = "Direct"
+)
+
+// functionRoles returns patterns for the names of the roles of a control plane's functions. The trigger, the state machines and
+// the role for responses never assume an execution role, and are left out. The names end in a suffix that is unknown here.
+func functionRoles(plane string) []string {
+	var patterns []string
+	for _, id := range []string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"} {
+		patterns = append(patterns, bootstrap.GeneratedPrefix("AWS::IAM::Role", plane, id)+"*")
+	}
+	return sorted(patterns)
+}
+
+// document returns the trust policy. It matches the function roles by name, because their ARNs can't be read from this account.
+// Anyone who may create a role in the control plane's account could choose such a name, which is why the external ID is required.
+func (t Trust) document(partition string) iampolicy.Document {
+	allow := func(sid string, principals []string, actions ...string) iampolicy.Statement {
+		return iampolicy.Statement{Sid: sid, Effect: "Allow", Principal: map[string]any{"AWS": principals}, Action: actions}
+	}
+	ourTags := func(s iampolicy.Statement) iampolicy.Statement {
+		return s.If("ForAllValues:StringEquals", "aws:TagKeys", accounts.RunTag, accounts.StackTag)
+	}
+	var statements []iampolicy.Statement
+	if t.PlaneAccount != "" {
+		iam := "arn:" + partition + ":iam::" + t.PlaneAccount + ":"
+		var roles []string
+		for _, pattern := range t.PlaneRoles {
+			roles = append(roles, iam+"role/"+pattern)
+		}
+		root := []string{iam + "root"}
+		statements = append(statements,
+			allow(sidPlane, root, "sts:AssumeRole").If("ArnLike", "aws:PrincipalArn", roles...).If("StringEquals", "sts:ExternalId", t.ExternalID),
+			ourTags(allow(sidPlane+"Tags", root, "sts:TagSession").If("ArnLike", "aws:PrincipalArn", roles...)))
+		if t.SourceIdentity {
+			statements = append(statements, allow(sidIdentity, root, "sts:SetSourceIdentity").If("ArnLike", "aws:PrincipalArn", roles...))
+		}
+	}
+	if len(t.Principals) > 0 {
+		statements = append(statements, ourTags(allow(sidPrincipals, t.Principals, "sts:AssumeRole", "sts:TagSession")))
+	}
+	return iampolicy.New(statements...)
+}
+
+// trustOf reads the settings back from a trust policy.
+func trustOf(d iampolicy.Document) Trust {
+	var t Trust
+	for _, s := range d.Statement {
+		switch s.Sid {
+		case sidPrincipals:
+			t.Principals = principalsOf(s)
+		case sidIdentity:
+			t.SourceIdentity = true
+		case sidPlane:
+			for _, role := range sorted(s.Condition["ArnLike"]["aws:PrincipalArn"]) {
+				if a, err := arn.Parse(role); err == nil {
+					t.PlaneAccount, t.PlaneRoles = a.AccountID, append(t.PlaneRoles, strings.TrimPrefix(a.Resource, "role/"))
+				}
+			}
+			if ids := s.Condition["StringEquals"]["sts:ExternalId"]; len(ids) > 0 {
+				t.ExternalID = ids[0]
+			}
+		}
+	}
+	return t
+}
+
+// principalsOf returns the AWS principals of a statement, sorted. IAM returns a list of one as a string.
+func principalsOf(s iampolicy.Statement) []string {
+	kinds, _ := s.Principal.(map[string]any)
+	switch of := kinds["AWS"].(type) {
+	case string:
+		return []string{of}
+	case []string:
+		return sorted(of)
+	case []any:
+		var list []string
+		for _, one := range of {
+			text, _ := one.(string)
+			list = append(list, text)
+		}
+		return sorted(list)
+	}
+	return nil
+}
+
+// samePolicy compares two policies. It ignores the order within lists, which IAM does not preserve.
+func samePolicy(a, b iampolicy.Document) bool {
+	return slices.EqualFunc(a.Statement, b.Statement, func(a, b iampolicy.Statement) bool { return reflect.DeepEqual(normalized(a), normalized(b)) })
+}
+
+func normalized(s iampolicy.Statement) iampolicy.Statement {
+	if kinds, _ := s.Principal.(map[string]any); len(kinds) == 1 && kinds["AWS"] != nil {
+		s.Principal = principalsOf(s)
+	}
+	s.Action, s.Resource, s.NotAction, s.NotResource = sorted(s.Action), sorted(s.Resource), sorted(s.NotAction), sorted(s.NotResource)
+	conditions := map[string]map[string][]string{}
+	for operator, keys := range s.Condition {
+		conditions[operator] = map[string][]string{}
+		for key, values := range keys {
+			conditions[operator][key] = sorted(values)
+		}
+	}
+	s.Condition = conditions
+	return s
+}
+
+// inlinePolicyName is the name of the role's policy that BasePolicy returns.
+const inlinePolicyName = "slipway"
+
+// BasePolicy returns what Slipway itself needs under the role: to call Cloud Control, which then works with the role's other
+// permissions, to see whether CloudFormation has a stack already, and to publish assets to this account's storage in any region.
+func BasePolicy(partition, account string) iampolicy.Document {
+	var buckets, objects, repositories []string
+	for _, s := range []assetstore.Storage{assetstore.CDKNames("*", account, "*"), assetstore.OwnNames(account, "*")} {
+		bucket := "arn:" + partition + ":s3:::" + s.Bucket
+		buckets, objects = append(buckets, bucket), append(objects, bucket+"/*")
+		repositories = append(repositories, "arn:"+partition+":ecr:*:"+account+":repository/"+s.Repository)
+	}
+	return iampolicy.New(
+		iampolicy.Allow("CloudControl", []string{
+			"cloudformation:CreateResource", "cloudformation:UpdateResource", "cloudformation:DeleteResource",
+			"cloudformation:GetResource", "cloudformation:GetResourceRequestStatus",
+		}, "*"),
+		iampolicy.Allow("FindStacks", []string{"cloudformation:DescribeStacks"}, "arn:"+partition+":cloudformation:*:"+account+":stack/*"),
+		iampolicy.Allow("Zones", []string{"ec2:DescribeAvailabilityZones"}, "*"),
+		iampolicy.Allow("FindAssetBuckets", []string{"s3:ListBucket"}, buckets...).If("StringEquals", "aws:ResourceAccount", account),
+		iampolicy.Allow("PublishAssets", []string{"s3:GetObject", "s3:PutObject"}, objects...).If("StringEquals", "aws:ResourceAccount", account),
+		iampolicy.Allow("LogInToRegistries", []string{"ecr:GetAuthorizationToken"}, "*"),
+		iampolicy.Allow("PublishImages", imageActions(), repositories...),
+	)
+}
+
+// guardOf returns the statement of a role's inline policy that protects the control plane, or nil if it has none.
+func guardOf(inline iampolicy.Document) []iampolicy.Statement {
+	if i := slices.IndexFunc(inline.Statement, func(s iampolicy.Statement) bool { return s.Sid == bootstrap.GuardSid }); i >= 0 {
+		return inline.Statement[i : i+1]
+	}
+	return nil
+}
+
+// imageActions are what it takes to check a repository and push to it
+// (https://docs.aws.amazon.com/AmazonECR/latest/userguide/image-push-iam.html).
+func imageActions() []string {
+	return []string{
+		"ecr:DescribeRepositories", "ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer", "ecr:BatchCheckLayerAvailability",
+		"ecr:InitiateLayerUpload", "ecr:UploadLayerPart", "ecr:CompleteLayerUpload", "ecr:PutImage",
+	}
+}
+
+// PublishCalls returns the requests that publish a file and an image to a storage.
+func PublishCalls(partition, account, region string, s assetstore.Storage) []iampolicy.Call {
+	bucket := "arn:" + partition + ":s3:::" + s.Bucket
+	calls := []iampolicy.Call{
+		{Action: "s3:ListBucket", Resource: bucket}, {Action: "s3:GetObject", Resource: bucket + "/asset.zip"},
+		{Action: "s3:PutObject", Resource: bucket + "/asset.zip"}, {Action: "ecr:GetAuthorizationToken", Resource: "*"},
+	}
+	for _, action := range imageActions() {
+		calls = append(calls, iampolicy.Call{Action: action, Resource: "arn:" + partition + ":ecr:" + region + ":" + account + ":repository/" + s.Repository})
+	}
+	for i := range calls {
+		calls[i].Context = map[string][]string{"aws:ResourceAccount": {account}, "aws:RequestedRegion": {region}, "aws:SecureTransport": {"true"}}
+	}
+	return calls
+}
+
+// repositoryPolicy lets Lambda pull the images of this account's functions, as the repository of `cdk bootstrap` does
+// (https://docs.aws.amazon.com/lambda/latest/dg/images-create.html#gettingstarted-images-permissions).
+func repositoryPolicy(partition, account, region string) iampolicy.Document {
+	return iampolicy.New(iampolicy.Statement{
+		Sid: "LambdaECRImageRetrievalPolicy", Effect: "Allow", Principal: map[string]any{"Service": "lambda.amazonaws.com"},
+		Action: []string{"ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"},
+	}.If("StringLike", "aws:sourceArn", "arn:"+partition+":lambda:"+region+":"+account+":function:*"))
+}

@@ -1,0 +1,378 @@
+package onboarding
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/iam/types"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+)
+
+// Role is the execution role of an onboarded account.
+type Role struct {
+	ARN string
+	Trust
+	// Policies are the ARNs of its managed policies, and Boundary is the ARN of its permissions boundary, if it has one.
+	Policies []string
+	Boundary string
+	// Base is its inline policy.
+	Base iampolicy.Document
+}
+
+// Rule returns the admission rule that lets the callers of the trusted control plane deploy to the account, or nil if the role
+// trusts no control plane.
+func (r *Role) Rule(account string) *admission.Rule {
+	if r.PlaneAccount == "" {
+		return nil
+	}
+	return &admission.Rule{
+		Name: "account " + account, Principals: []string{"*"}, Stacks: []string{"*"}, Accounts: []string{account},
+		Commands: []string{"deploy", "destroy", "rollback", "drift"}, Roles: []admission.Role{{ARN: r.ARN, ExternalID: r.ExternalID, SourceIdentity: r.SourceIdentity}},
+	}
+}
+
+// existingRole is a role as IAM has it.
+type existingRole struct {
+	Role
+	// ours says that onboarding created it. Of any other role only the ARN is read.
+	ours        bool
+	trustPolicy iampolicy.Document
+}
+
+// roleClient works on the role of a request.
+type roleClient struct {
+	*iam.Client
+	clock     clock.Clock
+	partition string
+	// name is the role's name without its path.
+	name string
+}
+
+// addRole adds the step for the role.
+func (p *Plan) addRole(ctx context.Context, cfg aws.Config, clk clock.Clock, r Request) error {
+	c := roleClient{Client: iam.NewFromConfig(cfg), clock: clk, partition: asset.PartitionOf(r.Regions[0]), name: path.Base(r.RoleName)}
+	have, err := c.read(ctx)
+	if err != nil {
+		return fmt.Errorf("reading role %s in account %s: %w", c.name, r.Account, err)
+	}
+	step := Step{Action: Keep, Type: "role", Name: c.name}
+	switch {
+	case r.Destroy && have == nil:
+		return nil
+	case have != nil && !have.ours:
+		return problem("role "+have.ARN+" was not created by slipway onboard", "it does not have the tag "+tagKey+"="+tagValue+", so it is left as it is",
+			"Name another role with --role-name, or pass --assets-only to work on the asset storage alone.")
+	case have != nil && r.PlaneAccount != "" && have.PlaneAccount != "" && r.PlaneAccount != have.PlaneAccount:
+		return problem("role "+have.ARN+" trusts the control plane of account "+have.PlaneAccount, "--trust names account "+r.PlaneAccount,
+			"Each control plane needs its own role. Name it with --role-name.")
+	case r.Destroy:
+		step.Action, step.apply = Delete, func(ctx context.Context) error { return c.delete(ctx, have) }
+		step.Details = []string{"stacks that were deployed under it stay, but Slipway can no longer change them"}
+		p.Steps = append(p.Steps, step)
+		return nil
+	}
+	if p.Role, err = c.wanted(ctx, r, have); err != nil {
+		return err
+	}
+	if have == nil {
+		step.Action, step.apply = Create, func(ctx context.Context) error { return c.create(ctx, r.RoleName, p.Role) }
+		step.Details = differences(&Role{}, p.Role)
+	} else if step.Details = differences(&have.Role, p.Role); len(step.Details) > 0 {
+		step.Action, step.apply = Update, func(ctx context.Context) error { return c.update(ctx, &have.Role, p.Role) }
+	}
+	if have == nil && p.Role.Boundary == "" {
+		step.Details = append(step.Details, "has no permissions boundary")
+	}
+	p.Steps = append(p.Steps, step)
+	return nil
+}
+
+func problem(summary, detail, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
+}
+
+// wanted applies a request to the settings of the role that exists, if one does.
+func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (*Role, error) {
+	want := Role{ARN: "arn:" + c.partition + ":iam::" + r.Account + ":role/" + r.RoleName}
+	if have != nil {
+		want = have.Role
+	}
+	guard := guardOf(want.Base)
+	if r.Local != nil {
+		guard = []iampolicy.Statement{r.Local.Guard()}
+	}
+	want.Base = BasePolicy(c.partition, r.Account)
+	want.Base.Statement = append(want.Base.Statement, guard...)
+	if r.PlaneAccount != "" {
+		want.PlaneAccount, want.PlaneRoles = r.PlaneAccount, functionRoles(r.Plane)
+	}
+	if len(r.PlaneRoles) > 0 {
+		want.PlaneRoles = sorted(r.PlaneRoles)
+	}
+	if want.PlaneAccount != "" {
+		want.ExternalID = cmp.Or(r.ExternalID, want.ExternalID, rand.Text())
+		// A trust policy that was edited in IAM is never replaced, so it does not gain the action.
+		want.SourceIdentity = want.SourceIdentity || have == nil || samePolicy(have.trustPolicy, have.document(c.partition))
+	}
+	if len(r.Principals) > 0 {
+		want.Principals = c.principalARNs(r.Principals)
+	}
+	if len(r.Policies) > 0 {
+		want.Policies = sorted(r.Policies)
+	}
+	if want.Boundary = cmp.Or(r.Boundary, want.Boundary); want.Boundary == None {
+		want.Boundary = ""
+	}
+	switch {
+	case want.PlaneAccount == "" && (r.ExternalID != "" || len(r.PlaneRoles) > 0):
+		return nil, problem("the role trusts no control plane", "--external-id and --control-plane-roles apply to a control plane only", "Add --trust ACCOUNT.")
+	case have != nil && c.sameTrust(want.Trust, have.Trust):
+	case have != nil && !samePolicy(have.trustPolicy, have.document(c.partition)):
+		return nil, problem("the trust policy of role "+have.ARN+" was changed outside Slipway", "replacing it would discard that change",
+			"Edit the trust policy in IAM, or remove the role with --destroy and onboard the account again.")
+	case want.PlaneAccount == "" && len(want.Principals) == 0:
+		return nil, problem("no principal could assume the execution role", "it would trust neither a control plane nor a principal",
+			"Give --trust with the account of your control plane, or --trust-principal for --direct. --assets-only creates no role.")
+	}
+	if len(want.Policies) == 0 {
+		return nil, problem("the policies of the execution role are needed", "they decide which resources stacks may have, and there is no default",
+			"Name them with --execution-policy ARN, which may be repeated.")
+	}
+	return &want, c.policiesExist(ctx, append([]string{want.Boundary}, want.Policies...))
+}
+
+func (c roleClient) sameTrust(a, b Trust) bool {
+	return samePolicy(a.document(c.partition), b.document(c.partition))
+}
+
+// principalARNs spells principals as IAM returns them.
+func (c roleClient) principalARNs(principals []string) []string {
+	var arns []string
+	for _, p := range principals {
+		if accountID().MatchString(p) {
+			p = "arn:" + c.partition + ":iam::" + p + ":root"
+		}
+		if p != None {
+			arns = append(arns, p)
+		}
+	}
+	return sorted(arns)
+}
+
+// policiesExist finds a mistyped ARN before anything is created. A policy that the caller may not read passes.
+func (c roleClient) policiesExist(ctx context.Context, policies []string) error {
+	for _, policy := range policies {
+		if policy == "" {
+			continue
+		}
+		if _, err := c.GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &policy}); awscall.Code(err) == "NoSuchEntity" {
+			return problem("policy "+policy+" does not exist", "a role can use only AWS managed policies and policies of its own account",
+				"Correct the ARN, or create the policy in this account first.")
+		}
+	}
+	return nil
+}
+
+// differences describes what turns one role into another, a line for each change.
+func differences(have, want *Role) []string {
+	var lines []string
+	if !slices.Equal(have.PlaneRoles, want.PlaneRoles) {
+		lines = append(lines, "trusts the control plane's roles in account "+want.PlaneAccount+": "+strings.Join(want.PlaneRoles, ", "))
+	}
+	if have.ExternalID != want.ExternalID {
+		lines = append(lines, "requires a new external ID from the control plane")
+	}
+	if want.SourceIdentity && !have.SourceIdentity {
+		lines = append(lines, "lets the control plane set the source identity of its sessions")
+	}
+	list := func(have, want []string, added, removed string) {
+		for _, one := range without(want, have) {
+			lines = append(lines, added+one)
+		}
+		for _, one := range without(have, want) {
+			lines = append(lines, removed+one)
+		}
+	}
+	list(have.Principals, want.Principals, "trusts ", "no longer trusts ")
+	list(have.Policies, want.Policies, "gets policy ", "loses policy ")
+	list(without([]string{have.Boundary}, []string{""}), without([]string{want.Boundary}, []string{""}), "gets permissions boundary ", "loses permissions boundary ")
+	if !samePolicy(have.Base, want.Base) {
+		lines = append(lines, "gets the inline policy "+inlinePolicyName+": publish files and images, call Cloud Control")
+	}
+	if guard := guardOf(want.Base); !samePolicy(iampolicy.New(guardOf(have.Base)...), iampolicy.New(guard...)) {
+		lines = append(lines, "is denied changes to the control plane and its state bucket")
+	}
+	return lines
+}
+
+func without(list, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(one string) bool { return slices.Contains(others, one) })
+}
+
+// read returns the role, or nil if it does not exist.
+func (c roleClient) read(ctx context.Context) (*existingRole, error) {
+	got, err := c.GetRole(ctx, &iam.GetRoleInput{RoleName: &c.name})
+	if awscall.Code(err) == "NoSuchEntity" {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	have := &existingRole{Role: Role{ARN: aws.ToString(got.Role.Arn)}}
+	have.ours = slices.ContainsFunc(got.Role.Tags, func(t types.Tag) bool { return aws.ToString(t.Key) == tagKey && aws.ToString(t.Value) == tagValue })
+	if !have.ours {
+		return have, nil
+	}
+	if have.trustPolicy, err = parsePolicy(got.Role.AssumeRolePolicyDocument); err != nil {
+		return nil, fmt.Errorf("its trust policy: %w", err)
+	}
+	have.Trust = trustOf(have.trustPolicy)
+	if b := got.Role.PermissionsBoundary; b != nil {
+		have.Boundary = aws.ToString(b.PermissionsBoundaryArn)
+	}
+	pages := iam.NewListAttachedRolePoliciesPaginator(c, &iam.ListAttachedRolePoliciesInput{RoleName: &c.name})
+	attached, err := awscall.All(ctx, pages, func(page *iam.ListAttachedRolePoliciesOutput) []types.AttachedPolicy { return page.AttachedPolicies })
+	if err != nil {
+		return nil, err
+	}
+	for _, policy := range attached {
+		have.Policies = append(have.Policies, aws.ToString(policy.PolicyArn))
+	}
+	inline, err := c.GetRolePolicy(ctx, &iam.GetRolePolicyInput{RoleName: &c.name, PolicyName: aws.String(inlinePolicyName)})
+	if awscall.Code(err) == "NoSuchEntity" {
+		return have, nil
+	}
+	if err == nil {
+		have.Base, err = parsePolicy(inline.PolicyDocument)
+	}
+	return have, err
+}
+
+// parsePolicy parses a policy as IAM returns it, which is URL-encoded.
+func parsePolicy(text *string) (iampolicy.Document, error) {
+	plain, err := url.PathUnescape(aws.ToString(text))
+	if err != nil {
+		return iampolicy.Document{}, err
+	}
+	return iampolicy.Parse([]byte(plain))
+}
+
+// create creates the role with its boundary and its tag in one request, so it never exists without them.
+func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role) error {
+	trust, err := want.document(c.partition).JSON()
+	if err != nil {
+		return err
+	}
+	in := &iam.CreateRoleInput{
+		RoleName: &c.name, Path: aws.String("/" + strings.TrimSuffix(nameWithPath, c.name)), AssumeRolePolicyDocument: aws.String(string(trust)),
+		Description: aws.String("Slipway deploys the stacks of this account under this role"),
+		Tags:        []types.Tag{{Key: aws.String(tagKey), Value: aws.String(tagValue)}},
+	}
+	if want.Boundary != "" {
+		in.PermissionsBoundary = &want.Boundary
+	}
+	if _, err := c.CreateRole(ctx, in); err != nil {
+		return err
+	}
+	// IAM is eventually consistent, and may not find the new role for some seconds
+	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).
+	for pause := time.Second; ; pause *= 2 {
+		err := c.updatePolicies(ctx, &Role{}, want)
+		if awscall.Code(err) != "NoSuchEntity" || pause > longestPause {
+			return err
+		}
+		if err := c.clock.Sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+// longestPause ends the wait for a new role after about half a minute in all.
+const longestPause = 16 * time.Second
+
+// update sets a new boundary first and removes an old one last, so an interruption never leaves policies without their boundary.
+func (c roleClient) update(ctx context.Context, have, want *Role) error {
+	if want.Boundary != have.Boundary && want.Boundary != "" {
+		if _, err := c.PutRolePermissionsBoundary(ctx, &iam.PutRolePermissionsBoundaryInput{RoleName: &c.name, PermissionsBoundary: &want.Boundary}); err != nil {
+			return err
+		}
+	}
+	if err := c.updatePolicies(ctx, have, want); err != nil {
+		return err
+	}
+	if !c.sameTrust(have.Trust, want.Trust) {
+		trust, err := want.document(c.partition).JSON()
+		if err == nil {
+			_, err = c.UpdateAssumeRolePolicy(ctx, &iam.UpdateAssumeRolePolicyInput{RoleName: &c.name, PolicyDocument: aws.String(string(trust))})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if want.Boundary != have.Boundary && want.Boundary == "" {
+		_, err := c.DeleteRolePermissionsBoundary(ctx, &iam.DeleteRolePermissionsBoundaryInput{RoleName: &c.name})
+		return err
+	}
+	return nil
+}
+
+func (c roleClient) updatePolicies(ctx context.Context, have, want *Role) error {
+	if !samePolicy(have.Base, want.Base) {
+		base, err := want.Base.JSON()
+		if err == nil {
+			_, err = c.PutRolePolicy(ctx, &iam.PutRolePolicyInput{RoleName: &c.name, PolicyName: aws.String(inlinePolicyName), PolicyDocument: aws.String(string(base))})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, policy := range without(want.Policies, have.Policies) {
+		if _, err := c.AttachRolePolicy(ctx, &iam.AttachRolePolicyInput{RoleName: &c.name, PolicyArn: &policy}); err != nil {
+			return err
+		}
+	}
+	return c.detach(ctx, without(have.Policies, want.Policies))
+}
+
+func (c roleClient) detach(ctx context.Context, policies []string) error {
+	for _, policy := range policies {
+		if _, err := c.DetachRolePolicy(ctx, &iam.DetachRolePolicyInput{RoleName: &c.name, PolicyArn: &policy}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// delete deletes the role. IAM requires that it has no policies by then.
+func (c roleClient) delete(ctx context.Context, have *existingRole) error {
+	if err := c.detach(ctx, have.Policies); err != nil {
+		return err
+	}
+	pages := iam.NewListRolePoliciesPaginator(c, &iam.ListRolePoliciesInput{RoleName: &c.name})
+	inline, err := awscall.All(ctx, pages, func(page *iam.ListRolePoliciesOutput) []string { return page.PolicyNames })
+	if err != nil {
+		return err
+	}
+	for _, policy := range inline {
+		if _, err := c.DeleteRolePolicy(ctx, &iam.DeleteRolePolicyInput{RoleName: &c.name, PolicyName: &policy}); err != nil {
+			return err
+		}
+	}
+	_, err = c.DeleteRole(ctx, &iam.DeleteRoleInput{RoleName: &c.name})
+	return err
+}

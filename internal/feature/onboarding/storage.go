@@ -1,0 +1,186 @@
+package onboarding
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ecr"
+	ecrtypes "github.com/aws/aws-sdk-go-v2/service/ecr/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+)
+
+// found is what exists of a bucket or repository.
+type found struct {
+	exists bool
+	// ours says that it has the tag of onboarding.
+	ours bool
+	// unfinished says that an onboarding was interrupted before it had configured it.
+	unfinished bool
+	empty      bool
+}
+
+// container is a bucket or a repository.
+type container interface {
+	read(ctx context.Context) (found, error)
+	// create also completes one that is unfinished.
+	create(ctx context.Context) error
+	// delete fails for one that is not empty, unless withAssets is set.
+	delete(ctx context.Context, withAssets bool) error
+}
+
+// addStorage adds the steps for the bucket and the repository of a region.
+func (p *Plan) addStorage(ctx context.Context, cfg aws.Config, r Request, region string, names assetstore.Storage) error {
+	for _, c := range []struct {
+		container
+		typeName, name string
+	}{
+		{bucket{bootstrap.Bucket{Name: names.Bucket, Region: region, Account: r.Account}, cfg, store.NewClient(cfg, region)}, "bucket", names.Bucket},
+		{repository{names.Repository, r.Account, region, ecr.NewFromConfig(cfg, func(o *ecr.Options) { o.Region = region })}, "repository", names.Repository},
+	} {
+		have, err := c.read(ctx)
+		if err != nil {
+			return fmt.Errorf("reading %s %s in %s: %w", c.typeName, c.name, region, err)
+		}
+		step := Step{Action: Keep, Type: c.typeName, Name: c.name, Region: region}
+		switch {
+		case !have.exists && r.Destroy:
+			continue
+		case !have.exists:
+			step.Action, step.apply = Create, c.create
+		case have.unfinished && !r.Destroy:
+			step.Action, step.apply, step.Details = Update, c.create, []string{"an earlier command did not finish configuring it"}
+		case !have.ours:
+			step.Details = []string{"slipway onboard did not create it, and leaves it as it is"}
+		case r.Destroy && !have.empty && !r.DeleteAssets:
+			step.Details = []string{"it contains assets that deployed stacks may need; --delete-assets deletes it with them"}
+		case r.Destroy:
+			step.Action, step.apply = Delete, func(ctx context.Context) error { return c.delete(ctx, r.DeleteAssets) }
+			if !have.empty {
+				step.Details = []string{"the assets in it are deleted too"}
+			}
+		}
+		p.Steps = append(p.Steps, step)
+	}
+	return nil
+}
+
+type bucket struct {
+	bootstrap.Bucket
+	cfg    aws.Config
+	client *s3.Client
+}
+
+func (b bucket) read(ctx context.Context) (found, error) {
+	region, err := store.BucketRegion(ctx, b.client, b.Name, b.Account)
+	var response *smithyhttp.ResponseError
+	switch {
+	case errors.As(err, &response) && response.HTTPStatusCode() == http.StatusNotFound:
+		return found{}, nil
+	case response != nil && response.HTTPStatusCode() == http.StatusForbidden:
+		return found{}, problem("bucket "+b.Name+" exists and can't be used", "it belongs to another account, or your credentials lack s3:ListBucket on it",
+			"If another account owns the name, give your app another qualifier (@aws-cdk/core:bootstrapQualifier) and pass it with --qualifier.")
+	case err != nil:
+		return found{}, err
+	case region != b.Region:
+		return found{exists: true}, nil
+	}
+	var tags []s3types.Tag
+	out, err := b.client.GetBucketTagging(ctx, &s3.GetBucketTaggingInput{Bucket: &b.Name, ExpectedBucketOwner: &b.Account})
+	if err == nil {
+		tags = out.TagSet
+	} else if awscall.Code(err) != "NoSuchTagSet" {
+		return found{}, err
+	}
+	objects, err := b.client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &b.Name, ExpectedBucketOwner: &b.Account, MaxKeys: aws.Int32(1)})
+	if err != nil {
+		return found{}, err
+	}
+	empty := len(objects.Contents) == 0
+	// The tag is set last. CloudFormation tags its buckets too, so an empty bucket without any tag is an unfinished one.
+	return found{
+		exists: true, empty: empty, unfinished: empty && len(tags) == 0,
+		ours: slices.ContainsFunc(tags, func(t s3types.Tag) bool { return aws.ToString(t.Key) == tagKey && aws.ToString(t.Value) == tagValue }),
+	}, nil
+}
+
+func (b bucket) create(ctx context.Context) error {
+	if _, err := b.Make(ctx, b.cfg); err != nil {
+		return err
+	}
+	_, err := b.client.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{
+		Bucket: &b.Name, ExpectedBucketOwner: &b.Account, Tagging: &s3types.Tagging{TagSet: []s3types.Tag{{Key: aws.String(tagKey), Value: aws.String(tagValue)}}},
+	})
+	return err
+}
+
+func (b bucket) delete(ctx context.Context, withAssets bool) error {
+	if withAssets {
+		return b.Remove(ctx, b.cfg)
+	}
+	_, err := b.client.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: &b.Name, ExpectedBucketOwner: &b.Account})
+	return err
+}
+
+type repository struct {
+	name, account, region string
+	client                *ecr.Client
+}
+
+func (r repository) read(ctx context.Context) (found, error) {
+	out, err := r.client.DescribeRepositories(ctx, &ecr.DescribeRepositoriesInput{RepositoryNames: []string{r.name}})
+	if awscall.Code(err) == "RepositoryNotFoundException" || err == nil && len(out.Repositories) == 0 {
+		return found{}, nil
+	}
+	if err != nil {
+		return found{}, err
+	}
+	tags, err := r.client.ListTagsForResource(ctx, &ecr.ListTagsForResourceInput{ResourceArn: out.Repositories[0].RepositoryArn})
+	if err != nil {
+		return found{}, err
+	}
+	if !slices.ContainsFunc(tags.Tags, func(t ecrtypes.Tag) bool { return aws.ToString(t.Key) == tagKey && aws.ToString(t.Value) == tagValue }) {
+		return found{exists: true}, nil
+	}
+	images, err := r.client.ListImages(ctx, &ecr.ListImagesInput{RepositoryName: &r.name, MaxResults: aws.Int32(1)})
+	if err != nil {
+		return found{}, err
+	}
+	have := found{exists: true, ours: true, empty: len(images.ImageIds) == 0}
+	_, err = r.client.GetRepositoryPolicy(ctx, &ecr.GetRepositoryPolicyInput{RepositoryName: &r.name})
+	if have.unfinished = awscall.Code(err) == "RepositoryPolicyNotFoundException"; have.unfinished {
+		err = nil
+	}
+	return have, err
+}
+
+func (r repository) create(ctx context.Context) error {
+	_, err := r.client.CreateRepository(ctx, &ecr.CreateRepositoryInput{
+		RepositoryName: &r.name, ImageTagMutability: ecrtypes.ImageTagMutabilityImmutable,
+		Tags: []ecrtypes.Tag{{Key: aws.String(tagKey), Value: aws.String(tagValue)}},
+	})
+	if err != nil && awscall.Code(err) != "RepositoryAlreadyExistsException" {
+		return err
+	}
+	policy, err := repositoryPolicy(asset.PartitionOf(r.region), r.account, r.region).JSON()
+	if err == nil {
+		_, err = r.client.SetRepositoryPolicy(ctx, &ecr.SetRepositoryPolicyInput{RepositoryName: &r.name, PolicyText: aws.String(string(policy))})
+	}
+	return err
+}
+
+func (r repository) delete(ctx context.Context, withAssets bool) error {
+	_, err := r.client.DeleteRepository(ctx, &ecr.DeleteRepositoryInput{RepositoryName: &r.name, Force: withAssets})
+	return err
+}

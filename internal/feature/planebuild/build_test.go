@@ -1,0 +1,208 @@
+//go:build unix
+
+package planebuild
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/mod/module"
+	"golang.org/x/mod/sumdb/dirhash"
+	"golang.org/x/mod/zip"
+
+	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// miniature has the two programs of Slipway's source that a build runs. The manifest that it writes shows which source
+// and which release were built.
+var miniature = map[string]string{
+	"go.mod": "module " + version.Module + "\n\ngo 1.26\n",
+	"mark":   "committed",
+	"functions/pack/main.go": `package main
+import "os"
+func main() { if os.Rename("mark", os.Args[2]) != nil { panic("there is no mark") } }`,
+	"infra/main.go": `package main
+import "os"
+var release string
+func main() {
+	mark, _ := os.ReadFile("../dist")
+	os.Mkdir(os.Getenv("CDK_OUTDIR"), 0o700)
+	os.WriteFile(os.Getenv("CDK_OUTDIR")+"/manifest.json", append(mark, " "+release...), 0o600)
+}`,
+}
+
+// world is a clone of the miniature and an empty module proxy, both on disk. Nothing is fetched from the network.
+type world struct {
+	*testing.T
+	clone, commit, proxy string
+	builder              Builder
+}
+
+func newWorld(t *testing.T) *world {
+	w := &world{T: t, clone: t.TempDir(), proxy: t.TempDir()}
+	tools := t.TempDir()
+	w.write(filepath.Join(tools, "node"), "")
+	for name, value := range map[string]string{
+		"GOPROXY": "file://" + w.proxy, "GONOPROXY": "none", "GOSUMDB": "off", "GOMODCACHE": filepath.Join(t.TempDir(), "modules"),
+		"GIT_CONFIG_GLOBAL": os.DevNull, "PATH": os.Getenv("PATH") + ":" + tools,
+	} {
+		t.Setenv(name, value)
+	}
+	t.Cleanup(func() { w.must(exec.Command("go", "clean", "-modcache").Run()) }) // Its files are read-only.
+	for name, text := range miniature {
+		w.write(filepath.Join(w.clone, name), text)
+	}
+	w.git("init")
+	w.commit = w.commitAll()
+	w.builder = Builder{Program: version.Build{Commit: w.commit}, Release: "1.2.3", Cache: t.TempDir(), Progress: t.Logf}
+	return w
+}
+
+func (w *world) must(err error) {
+	w.Helper()
+	if err != nil {
+		w.Fatal(err)
+	}
+}
+
+func (w *world) write(path, text string) {
+	w.Helper()
+	w.must(errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700)))
+}
+
+func (w *world) git(args ...string) string {
+	w.Helper()
+	out, err := run(w.Context(), w.clone, nil, append([]string{"git", "-c", "user.name=test", "-c", "user.email=test@example.com"}, args...)...)
+	w.must(err)
+	return strings.TrimSpace(out)
+}
+
+func (w *world) commitAll() string {
+	w.git("add", "-A")
+	w.git("commit", "-m", "test")
+	return w.git("rev-parse", "HEAD")
+}
+
+// publish puts the clone's working tree into the proxy as a version, which the commit resolves to. It returns the checksum.
+func (w *world) publish(v, origin string) string {
+	w.Helper()
+	dir := filepath.Join(w.proxy, version.Module, "@v")
+	for _, query := range []string{v, w.commit} {
+		w.write(filepath.Join(dir, query+".info"), `{"Version":"`+v+`","Origin":{"Hash":"`+origin+`"}}`)
+	}
+	w.write(filepath.Join(dir, v+".mod"), miniature["go.mod"])
+	f, err := os.Create(filepath.Join(dir, v+".zip"))
+	w.must(err)
+	w.must(errors.Join(zip.CreateFromDir(f, module.Version{Path: version.Module, Version: v}, w.clone), f.Close()))
+	sum, err := dirhash.HashZip(f.Name(), dirhash.Hash1)
+	w.must(err)
+	return sum
+}
+
+func (w *world) builds() {
+	w.Helper()
+	dir, err := w.builder.Assembly(w.Context())
+	w.must(err)
+	if got, err := os.ReadFile(filepath.Join(dir, "manifest.json")); string(got) != "committed "+w.builder.Release {
+		w.Errorf("it built %q, %v", got, err)
+	}
+}
+
+func (w *world) refuses(why string) {
+	w.Helper()
+	_, err := w.builder.Assembly(w.Context())
+	if ds := diag.From(err); len(ds) != 1 || !strings.Contains(ds[0].Detail, why) || !strings.Contains(ds[0].Next, "/releases") {
+		w.Errorf("the error is %+v, want %q and where to get a package", ds, why)
+	}
+	w.leftNothing()
+}
+
+func (w *world) leftNothing() {
+	w.Helper()
+	if left, _ := os.ReadDir(w.builder.Cache); len(left) > 0 {
+		w.Errorf("the cache has %v", left)
+	}
+}
+
+func TestTheRecordedCommitIsBuiltWhateverTheCloneHasNow(t *testing.T) {
+	w := newWorld(t)
+	w.write(filepath.Join(w.clone, "mark"), "a later commit")
+	w.git("replace", w.commit, w.commitAll())
+	w.write(filepath.Join(w.clone, "mark"), "an uncommitted change")
+	w.builder.Clones = []string{"", filepath.Join(w.clone, "gone"), t.TempDir(), filepath.Join(w.clone, "infra")}
+	t.Setenv("GOFLAGS", "-mod=vendor")
+	t.Setenv("GOOS", "plan9")
+	w.builds()
+
+	t.Run("and is then cached", func(t *testing.T) {
+		t.Setenv("PATH", "")
+		w.builds()
+	})
+	w.builder.Release = "1.2.4"
+	w.builds()
+}
+
+func TestAModuleIsBuiltOnlyIfItsChecksumMatches(t *testing.T) {
+	w := newWorld(t)
+	sum := w.publish("v1.2.3", "")
+	w.builder.Clones = []string{w.clone}
+	w.builder.Program = version.Build{ModuleVersion: "v1.2.3", Sum: "h1:other"}
+	w.refuses("has the checksum " + sum + ", but this program was built from h1:other")
+	w.builder.Program.Sum = sum
+	w.builds()
+}
+
+func TestWithoutACloneTheCommitIsDownloaded(t *testing.T) {
+	const pseudo, wrong = "v0.0.0-20261225120000-", "is not known to be that commit"
+	for name, check := range map[string]func(*world){
+		"a tag of the commit":                  func(w *world) { w.publish("v1.2.3", w.commit); w.builds() },
+		"a pseudo-version of the commit":       func(w *world) { w.publish(pseudo+w.commit[:12], ""); w.builds() },
+		"a tag of an unknown commit":           func(w *world) { w.publish("v1.2.3", ""); w.refuses(wrong) },
+		"a pseudo-version of another commit":   func(w *world) { w.publish(pseudo+"0123456789ab", ""); w.refuses(wrong) },
+		"a pseudo-version with another origin": func(w *world) { w.publish(pseudo+w.commit[:12], strings.Repeat("0", 40)); w.refuses(wrong) },
+		"a commit that was never published":    func(w *world) { w.refuses("is in no clone here, and downloading the module failed") },
+	} {
+		t.Run(name, func(t *testing.T) { check(newWorld(t)) })
+	}
+}
+
+func TestWhatCannotBeBuiltIsRefusedWithAWayOut(t *testing.T) {
+	for why, prepare := range map[string]func(*world){
+		"uncommitted changes":             func(w *world) { w.builder.Program.Modified = true },
+		"neither a commit nor a checksum": func(w *world) { w.builder.Program = version.Build{} },
+		"needs Go and Node.js in PATH":    func(w *world) { w.Setenv("PATH", "") },
+		"there is no mark": func(w *world) {
+			w.git("rm", "mark")
+			w.builder.Program.Commit = w.commitAll()
+		},
+	} {
+		t.Run(why, func(t *testing.T) {
+			w := newWorld(t)
+			w.builder.Clones = []string{w.clone}
+			prepare(w)
+			w.refuses(why)
+		})
+	}
+}
+
+func TestAnInterruptedBuildLeavesNothing(t *testing.T) {
+	w := newWorld(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	w.builder.Clones = []string{w.clone}
+	w.builder.Progress = func(step string, _ ...any) {
+		if strings.HasPrefix(step, "Synthesizing") {
+			cancel()
+		}
+	}
+	if _, err := w.builder.Assembly(ctx); !errors.Is(err, context.Canceled) {
+		t.Errorf("the error is %v", err)
+	}
+	w.leftNothing()
+}

@@ -1,0 +1,171 @@
+// Package planfile is the file of `slipway plan -o`: what was shown, and digests of what it was made from. It holds no template and no secret.
+// A deploy plans again and goes on only where that comes to the same, so nothing else has to be kept for it.
+package planfile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+)
+
+// Version is that of the files that are written.
+const Version = 1
+
+// File is a plan that is kept for a later deploy.
+type File struct {
+	// Version is that of this format.
+	Version int `json:"version"`
+	// CreatedAt is when the plan was created.
+	CreatedAt time.Time `json:"createdAt"`
+	// Account and Region are where stacks go that name none.
+	Account string `json:"account"`
+	Region  string `json:"region"`
+	// OnlyAccount is the --account that the plan was created with. It takes the place of Account for stacks that name none.
+	OnlyAccount string `json:"onlyAccount,omitempty"`
+	// Simulated says that it is a plan for the simulated AWS.
+	Simulated bool `json:"simulated,omitempty"`
+	// Assembly is the directory of the cloud assembly, and Stacks are the artifact IDs of the stacks to deploy.
+	Assembly string   `json:"assembly"`
+	Stacks   []string `json:"stacks"`
+	// Options are the flags that the deploy gets.
+	Options request.Options `json:"options"`
+	// Parameters are the values of those that are not NoEcho, by artifact ID and name.
+	Parameters map[string]map[string]string `json:"parameters,omitempty"`
+	// Plan has the changes of every stack, and digests of what they were found from.
+	Plan []plan.StackView `json:"plan"`
+}
+
+const planAgain = "Nothing was changed. Create a new plan with `slipway plan`, and review it."
+
+// Read reads a file. The error is diag.Diagnostics.
+func Read(ctx context.Context, path string) (File, error) {
+	var f File
+	body, err := input.FileOrPipe(ctx, path, limits.Document)
+	if err == nil {
+		body, err = input.JSON(body)
+	}
+	if err == nil {
+		err = format.Document{Member: "version", Newest: Version}.Decode(path, body, &struct{}{})
+	}
+	if err == nil {
+		err = input.DecodeKnown(body, &f) // what is not known might be an option
+	}
+	if err == nil && (len(f.Stacks) == 0 || len(f.Plan) == 0 || slices.ContainsFunc(f.Plan, func(v plan.StackView) bool { return v.Outline == nil })) {
+		err = errors.New("it lacks stacks, plan, or the outline of a stack")
+	}
+	if err != nil {
+		return f, diag.Diagnostics{{Severity: diag.Error, Summary: path + " can't be read as a plan", Detail: err.Error(), Next: "`slipway plan -o FILE` writes one."}}
+	}
+	return f, nil
+}
+
+// For refuses a plan that was made for another place.
+func (f File) For(account, region string, simulated bool) error {
+	place := func(account, region string, simulated bool) string {
+		if simulated {
+			account += " of the simulated AWS"
+		}
+		return "account " + account + " in " + region
+	}
+	was, is := place(f.Account, f.Region, f.Simulated), place(account, region, simulated)
+	if was == is {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Stack: f.Plan[0].Stack, Summary: "the plan is for " + was, Detail: "this command works in " + is,
+		Next: "Use the credentials and the --region that the plan was created with, or create a new plan.",
+	}}
+}
+
+// Within refuses a plan that has a stack outside the given account. An empty account allows all.
+func (f File) Within(account string) error {
+	for _, v := range f.Plan {
+		if account != "" && v.Account != account {
+			return diag.Diagnostics{{
+				Severity: diag.Error, Stack: v.Stack, Summary: "the plan has stack " + v.Stack + " in account " + v.Account,
+				Detail: "this command is limited to account " + account,
+				Next:   "Leave out --account and SLIPWAY_ACCOUNT, or create a new plan for that account.",
+			}}
+		}
+	}
+	return nil
+}
+
+// Holds refuses where the plan that is made now is another one, or comes from something else.
+func (f File) Holds(now []plan.StackView) error {
+	key := func(v plan.StackView) string { return v.Account + " " + v.Region + " " + v.Stack }
+	saved := map[string]plan.StackView{}
+	for _, v := range f.Plan {
+		saved[key(v)] = v
+	}
+	var diags diag.Diagnostics
+	names := addrs.OfPlans(f.Plan)
+	refuse := func(v plan.StackView, id, why string) {
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Error, Stack: v.Stack, Account: names.Account(addrs.Planned(v)), LogicalID: id,
+			Summary: "the plan is stale", Detail: why, Next: planAgain,
+		})
+	}
+	for _, v := range now {
+		was, planned := saved[key(v)]
+		delete(saved, key(v))
+		if !planned || v.Outline == nil {
+			refuse(v, "", "it does not have this stack of account "+v.Account+" in "+v.Region)
+			continue
+		}
+		id, other := otherChange(was.Changes, v.Changes)
+		if why := cmp.Or(moved(was.Outline.Basis, v.Outline.Basis), other); why != "" {
+			refuse(v, id, why)
+		}
+	}
+	for _, v := range f.Plan {
+		if _, left := saved[key(v)]; left && len(diags) == 0 {
+			refuse(v, "", "the stack would not be deployed")
+		}
+	}
+	return diags.Err()
+}
+
+func moved(was, is plan.Basis) string {
+	switch {
+	case was.Record != is.Record:
+		return "the stack's state has changed since the plan was created"
+	case was.Template != is.Template:
+		return "the stack has another template, or other tags or settings"
+	case was.Parameters != is.Parameters:
+		return "the parameters have other values; those of NoEcho parameters are not in a plan, and have to be given again"
+	case was.Outside != is.Outside:
+		return "an export, output or SSM parameter that the stack reads has another value"
+	}
+	return ""
+}
+
+// otherChange finds the first resource of which something else would become than the plan says.
+func otherChange(was, is []diff.Change) (id, why string) {
+	actions, key := map[[2]string][2]diff.Action{}, func(c diff.Change) [2]string { return [2]string{c.LogicalID, c.Leftover} }
+	for i, changes := range [][]diff.Change{was, is} {
+		for _, c := range changes {
+			both := actions[key(c)]
+			both[i] = c.Action
+			actions[key(c)] = both
+		}
+	}
+	for _, c := range slices.Concat(is, was) {
+		if both := actions[key(c)]; both[0] != both[1] {
+			return c.LogicalID, fmt.Sprintf("its action is %s, and the plan says %s", cmp.Or(both[1], diff.ActionNone), cmp.Or(both[0], diff.ActionNone))
+		}
+	}
+	return "", ""
+}

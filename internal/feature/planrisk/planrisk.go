@@ -1,0 +1,100 @@
+// Package planrisk finds the changes of a plan that approvals are about, for the command line and for the control plane.
+package planrisk
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Risks are the parts of a plan that an approval is about.
+type Risks struct {
+	// Broadened counts the IAM and security group changes that may allow more than before.
+	Broadened int
+	// Destructive are the changes that delete, replace or orphan a resource, or may do so.
+	Destructive []StackChange
+	// NotCompared are the stacks that the deploy may change and that the plan can't compare.
+	NotCompared []NotCompared
+}
+
+// StackChange is a change and the name of its stack, which includes the account where the plans are for several.
+type StackChange struct {
+	Stack string
+	diff.Change
+}
+
+// NotCompared is a stack whose changes are not known before the deploy.
+type NotCompared struct {
+	Stack, Why string
+	// New is true for a nested stack that the deploy creates. It has no resources to lose.
+	New bool
+}
+
+// Of finds the risks in the plans of all stacks.
+func Of(list []plan.StackView) Risks {
+	var r Risks
+	among := addrs.OfPlans(list)
+	for _, v := range list {
+		stack := among.Label(addrs.Planned(v))
+		r.Broadened += len(v.Broadened)
+		for _, c := range v.Changes {
+			if c.Destructive() {
+				r.Destructive = append(r.Destructive, StackChange{stack, c})
+			}
+		}
+		if why := Undecided(v); why != "" {
+			if action := actionInParent(v, list); action != diff.ActionNone {
+				r.NotCompared = append(r.NotCompared, NotCompared{Stack: stack, Why: why, New: action == diff.ActionCreate})
+			}
+		}
+	}
+	return r
+}
+
+// actionInParent is what the parent's plan does to a nested stack. Every other stack is deployed, which counts as an update.
+func actionInParent(v plan.StackView, list []plan.StackView) diff.Action {
+	parent := slices.IndexFunc(list, func(p plan.StackView) bool {
+		return v.Nested != nil && p.Stack == v.Nested.Parent && p.Account == v.Account && p.Region == v.Region
+	})
+	if parent < 0 {
+		return diff.ActionUpdate
+	}
+	action := diff.ActionNone
+	for _, c := range list[parent].Changes {
+		switch {
+		case c.LogicalID != v.Nested.LogicalID || c.Action == diff.ActionNone:
+		case c.Action != diff.ActionCreate:
+			return c.Action
+		default:
+			action = c.Action
+		}
+	}
+	return action
+}
+
+// MayBroaden reports whether the deploy may allow more than before. What is not compared may.
+func (r Risks) MayBroaden() bool { return r.Broadened > 0 || len(r.NotCompared) > 0 }
+
+// MayDestroy reports whether the deploy may delete, replace or orphan a resource.
+func (r Risks) MayDestroy() bool {
+	return len(r.Destructive) > 0 || slices.ContainsFunc(r.NotCompared, func(n NotCompared) bool { return !n.New })
+}
+
+// Undecided returns why a stack can't be compared before the deploy, or "" if it can.
+func Undecided(v plan.StackView) string {
+	if v.Nested != nil && v.Nested.Undecided != "" {
+		return v.Nested.Undecided
+	}
+	return v.Undecided
+}
+
+// Family returns the plans of a stack and of the stacks that are nested in it.
+func Family(list []plan.StackView, stack runlog.StackRef) []plan.StackView {
+	return slices.DeleteFunc(slices.Clone(list), func(v plan.StackView) bool {
+		return runlog.StackRef{Account: v.Account, Region: v.Region, Name: state.OutermostStack(v.Stack)} != stack
+	})
+}

@@ -1,0 +1,79 @@
+// Package policyfile helps an administrator with the admission policy's file. It finds errors and likely mistakes, replaces the ARNs
+// of principals with their IDs, and compares two versions. The control plane does not use it: package admission reads and applies the policy.
+package policyfile
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// Target is the control plane that a policy is for. A field that is not known is empty.
+type Target struct{ Account, Release string }
+
+// Check parses a policy. It returns an error for each problem that would make the control plane refuse every deploy, and a warning for
+// each likely mistake.
+func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
+	p, err := admission.ParsePolicy(body)
+	if err != nil {
+		return p, diag.Diagnostics{{Severity: diag.Error, Summary: "the admission policy can't be used", Detail: err.Error()}}
+	}
+	found := unknownTo(t.Release, p)
+	for _, plan := range p.Plans {
+		found = append(found, diag.From(planpolicy.Check(plan))...)
+	}
+	for i := range p.Rules {
+		found = slices.Concat(found, principalWarnings(p, i), bypassWarnings(p, i, t.Account))
+	}
+	return p, found
+}
+
+// Missing is the warning for a control plane that has no policy.
+func Missing() diag.Diagnostic {
+	return warning("there is no "+admission.PolicyKey,
+		"every caller may do everything in the control plane's account, with the functions' own permissions",
+		"Write a policy, and store it with `slipway policy put FILE`.")
+}
+
+// RuleName names a rule by its position, which starts at 1, and by its name if it has one.
+func RuleName(p admission.Policy, i int) string {
+	if name := p.Rules[i].Name; name != "" {
+		return fmt.Sprintf("rule %d (%s)", i+1, name)
+	}
+	return fmt.Sprintf("rule %d", i+1)
+}
+
+func warning(summary, detail, next string) diag.Diagnostic {
+	return diag.Diagnostic{Severity: diag.Warning, Summary: summary, Detail: detail, Next: next}
+}
+
+// principalWarnings finds the principals and approvers of a rule that don't match whom they seem to name.
+func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
+	rule, name := p.Rules[i], RuleName(p, i)
+	var approvers []string
+	if rule.Approval != nil {
+		approvers = rule.Approval.By
+	}
+	for _, principal := range slices.Concat(rule.Principals, approvers) {
+		switch {
+		case isARN(principal):
+			found = append(found, warning(name+" names "+principal+" by its ARN", "the control plane knows principals only by their IDs, so an ARN matches no caller",
+				"Store the file with `slipway policy put FILE`, which replaces ARNs with IDs."))
+		case isRoleID(principal):
+			found = append(found, warning(name+" names the role "+principal+" without a session", "a role's callers have IDs such as "+principal+":SESSION, so it matches none",
+				"Write "+principal+":* for all sessions of the role."))
+		}
+	}
+	for _, approver := range approvers {
+		if _, session, ok := strings.Cut(approver, ":"); ok && session != "*" && !isARN(approver) && !rule.Approval.TrustSessionNames {
+			found = append(found, warning(name+" names the approver "+approver+" by a session name",
+				"any user of the role can usually choose that name, and all sessions of one role count as one principal",
+				`Name a role that only approvers can assume. If its users can't choose their session names, as with IAM Identity Center, set "trustSessionNames".`))
+		}
+	}
+	return found
+}

@@ -1,0 +1,49 @@
+package policyfile
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+// ReleasedCommands returns the commands that release 0.2.0 knows, in the order of its first policy.
+func ReleasedCommands() []string {
+	return strings.Fields(`deploy destroy rollback plan cancel approve drift drift-accept drift-revert events events-prune export import
+		migrate orphan refactor scrub state-mv state-pull state-push state-rm`)
+}
+
+const releasedOptions = "* forceStatefulRecreation replace removeProtection deleteRetained skipFinalSnapshot force recreateVia noRollback"
+
+// unknownTo returns an error if a policy uses what came after 0.2.0, and the control plane is not newer than that.
+func unknownTo(release string, p admission.Policy) diag.Diagnostics {
+	if !version.Older(release, "0.3.0-dev") {
+		return nil
+	}
+	var unknown []string
+	note := func(used bool, name string) {
+		if used && !slices.Contains(unknown, `"`+name+`"`) {
+			unknown = append(unknown, `"`+name+`"`)
+		}
+	}
+	note(len(p.CloudControl) > 0, "cloudControl")
+	for _, r := range p.Rules {
+		note(r.Approval != nil, "approval")
+		note(slices.ContainsFunc(r.Roles, func(role admission.Role) bool { return role.SourceIdentity }), "sourceIdentity")
+		for _, command := range r.Commands {
+			note(!slices.Contains(ReleasedCommands(), command), command)
+		}
+		for _, option := range r.Options {
+			note(!slices.Contains(strings.Fields(releasedOptions), option), option)
+		}
+	}
+	if len(unknown) == 0 {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "a control plane of release " + release + " can't use the admission policy",
+		Detail: "that release does not know " + strings.Join(unknown, ", "), Next: "Remove these from the policy, or use a newer control plane.",
+	}}
+}

@@ -1,0 +1,181 @@
+// Package retention finds and deletes what old runs have left: their entries in the run log, their documents, and the templates that
+// were uploaded for them.
+//
+// A deployment goes as a whole, when all its runs have ended before a time and nothing names one of them: no lock, rollback journal,
+// sidecar or rollout. So the last change of every stack stays. Runs of another plane over the same bucket are left to that one.
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Youngest is the least age of what is deleted. A run's header is what keeps its upload from being admitted twice, and notices of an
+// upload are repeated for more than a day.
+const Youngest = 48 * time.Hour
+
+const (
+	ownPrefix        = "slipway/"
+	runsPrefix       = ownPrefix + "runs/"
+	logPrefix        = ownPrefix + "log/"
+	templatesPrefix  = ownPrefix + "templates/"
+	executionsPrefix = logPrefix + "executions/"
+	// abreast is how many objects are read or deleted at once.
+	abreast = 16
+)
+
+const runIDForm = `[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`
+
+var (
+	runID = lazy.Regexp(runIDForm)
+	// named is what a document keeps alive: a run, or the digest of a template.
+	named = lazy.Regexp(runIDForm + `|[0-9a-f]{64}`)
+)
+
+// Found is what can go.
+type Found struct {
+	// Runs are the ids of the runs, oldest first.
+	Runs []string `json:"runs"`
+	// Templates are the keys of the uploaded templates.
+	Templates []string `json:"templates"`
+	// Bytes is the size of their objects.
+	Bytes int64 `json:"bytes"`
+}
+
+// Collection is one search, and the deletion of what it has found.
+type Collection struct {
+	Found
+	objects objectstore.Store
+	log     runlog.Store
+	// going are the headers of the runs that were found, and keys their objects.
+	going map[string]runlog.Header
+	keys  map[string][]string
+
+	// needed are the runs and templates that the documents name whose ETags are in read.
+	needed map[string]bool
+	read   map[string]string
+}
+
+// Find looks for what is older than an age, which is Youngest at least.
+func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now time.Time, age time.Duration) (*Collection, error) {
+	c := &Collection{
+		Found: Found{Runs: []string{}, Templates: []string{}}, objects: objects, log: log,
+		going: map[string]runlog.Header{}, keys: map[string][]string{}, needed: map[string]bool{}, read: map[string]string{},
+	}
+	before := now.Add(-max(age, Youngest))
+	headers, err := log.ListRuns(ctx, runlog.Filter{})
+	if err != nil {
+		return nil, err
+	}
+	infos, err := objects.List(ctx, "")
+	if err != nil {
+		return nil, fmt.Errorf("listing the state bucket: %w", err)
+	}
+	if err := c.learn(ctx, infos, keepsRuns); err != nil {
+		return nil, err
+	}
+	c.chooseRuns(headers, before)
+	var old []objectstore.Info
+	for _, info := range infos {
+		if id := runOf(info.Key); c.going[id].RunID != "" {
+			c.keys[id], c.Bytes = append(c.keys[id], info.Key), c.Bytes+info.Size
+		}
+		if strings.HasPrefix(info.Key, templatesPrefix) && info.LastModified.Before(before) && !c.needsTemplate(info.Key) {
+			old = append(old, info)
+		}
+	}
+	if len(old) == 0 {
+		return c, nil
+	}
+	if err := c.learn(ctx, infos, c.keepsTemplates); err != nil {
+		return nil, err
+	}
+	for _, info := range old {
+		if !c.needsTemplate(info.Key) {
+			c.Templates, c.Bytes = append(c.Templates, info.Key), c.Bytes+info.Size
+		}
+	}
+	return c, nil
+}
+
+func (c *Collection) chooseRuns(newestFirst []runlog.Header, before time.Time) {
+	stays := map[string]bool{}
+	for _, h := range newestFirst {
+		ofRollout := h.Kind != runlog.KindStack && h.Kind != runlog.KindDeployment
+		stays[h.Root] = stays[h.Root] || ofRollout || h.Status != runlog.StatusClosed || !h.FinishedAt.Before(before) || c.needed[h.RunID]
+	}
+	for _, h := range slices.Backward(newestFirst) {
+		if !stays[h.Root] {
+			c.Runs, c.going[h.RunID] = append(c.Runs, h.RunID), h
+		}
+	}
+}
+
+// runOf is the run that an object outside of the run log belongs to, "" for none.
+func runOf(key string) string {
+	if strings.HasPrefix(key, runsPrefix) || strings.HasPrefix(key, executionsPrefix) {
+		return runID().FindString(key)
+	}
+	return ""
+}
+
+func keepsRuns(key string) bool {
+	return strings.HasPrefix(key, ownPrefix+"rollouts/") || slices.Contains([]string{"lock.json", "rollback-journal.json", "sidecar.json"}, path.Base(key))
+}
+
+func (c *Collection) keepsTemplates(key string) bool {
+	id := runOf(key)
+	return id != "" && c.going[id].RunID == "" && slices.Contains([]string{"request.json", "plan.json", "view.json", "result.json"}, path.Base(key))
+}
+
+func (c *Collection) needsTemplate(key string) bool {
+	return c.needed[strings.TrimSuffix(path.Base(key), ".json")]
+}
+
+// learn reads some documents, unless it has, and notes what they name.
+func (c *Collection) learn(ctx context.Context, infos []objectstore.Info, wanted func(key string) bool) error {
+	var keys []string
+	for _, info := range infos {
+		if wanted(info.Key) && c.read[info.Key] != info.ETag {
+			keys, c.read[info.Key] = append(keys, info.Key), info.ETag
+		}
+	}
+	var mu sync.Mutex
+	return each(keys, func(key string) error {
+		obj, err := c.objects.Get(ctx, key)
+		found := named().FindAll(obj.Body, -1)
+		mu.Lock()
+		defer mu.Unlock()
+		for _, name := range found {
+			c.needed[string(name)] = true
+		}
+		return err
+	})
+}
+
+// each does something to objects side by side. One that is gone is no failure.
+func each(keys []string, do func(key string) error) error {
+	var group errgroup.Group
+	group.SetLimit(abreast)
+	for _, key := range keys {
+		group.Go(func() error {
+			if err := do(key); err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+				return fmt.Errorf("%s: %w", key, err)
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}

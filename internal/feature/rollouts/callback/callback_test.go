@@ -1,0 +1,195 @@
+package callback
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// wire is our sender before a receiver. What it sends may be spoilt on the way: a text in the request is replaced by another.
+type wire struct {
+	*callbacktest.Receiver
+	t        *testing.T
+	old, new string
+}
+
+func newWire(t *testing.T) *wire {
+	return &wire{Receiver: callbacktest.New("7", "secret", "eu", "eu-2", "eu/web", "eu/api"), t: t}
+}
+
+func (w *wire) RoundTrip(req *http.Request) (*http.Response, error) {
+	spoil := strings.NewReplacer(w.old, w.new).Replace
+	body, _ := io.ReadAll(req.Body)
+	spoilt := httptest.NewRequest(req.Method, spoil(req.URL.String()), strings.NewReader(spoil(string(body))))
+	for name := range req.Header {
+		spoilt.Header.Set(spoil(name), spoil(req.Header.Get(name)))
+	}
+	return w.Receiver.RoundTrip(spoilt)
+}
+
+func (w *wire) send(key string, e rollout.Event) error {
+	return Receiver{Client: web.Client{Transport: w}, URL: "https://receiver.test/", Rollout: "7", Token: "secret"}.Send(w.t.Context(), key, e)
+}
+
+func (w *wire) takes(events ...rollout.Event) *wire {
+	w.t.Helper()
+	for _, e := range events {
+		if err := w.send(fmt.Sprint("key-", len(w.Events)), e); err != nil {
+			w.t.Fatalf("%s: %v", e.Type, err)
+		}
+	}
+	return w
+}
+
+func same(t *testing.T, got []string, want ...string) {
+	t.Helper()
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// refused checks that an event is taken as we send it, and refused for good when one thing about it is different.
+func refused(t *testing.T, status int, e rollout.Event, old, new string) {
+	t.Helper()
+	w := newWire(t).takes(e)
+	w.old, w.new = old, new
+	if err := w.send("again", e); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), fmt.Sprint(status)) {
+		t.Errorf("with %s for %s it ends with %v", new, old, err)
+	}
+}
+
+func in(environment, event string) rollout.Event {
+	environment, service, _ := strings.Cut(environment, "/")
+	return rollout.Event{Type: event, Data: rollout.Data{Position: []int{0, 1}, Environment: environment, Service: service, Error: "why"}}
+}
+
+var (
+	started   = in("eu", rollout.StepStarted)
+	succeeded = rollout.Event{Type: rollout.RolloutSucceeded}
+	gate      = rollout.Event{Type: rollout.StepStarted, Data: rollout.Data{Position: []int{1}, StepType: "com.gitlab.cd.steps.approval"}}
+	request   = rollout.Event{Type: rollout.ApprovalRequested, Data: rollout.Data{Position: []int{1}, Reason: `<"Go?">`, Reply: "c-1"}}
+)
+
+func TestReceiverNeedsAToken(t *testing.T)             { refused(t, 401, started, "Authorization", "Other") }
+func TestReceiverNeedsTheRolloutsToken(t *testing.T)   { refused(t, 401, started, "secret", "other") }
+func TestReceiverNeedsABearer(t *testing.T)            { refused(t, 401, started, "Bearer ", "") }
+func TestReceiverNeedsAKnownRollout(t *testing.T)      { refused(t, 401, started, "/7", "/8") }
+func TestReceiverNeedsTheTopic(t *testing.T)           { refused(t, 400, started, ".deployment", ".x") }
+func TestReceiverNeedsAPosition(t *testing.T)          { refused(t, 400, started, "position", "x") }
+func TestReceiverNeedsAnIdempotencyKey(t *testing.T)   { refused(t, 400, started, "again", "") }
+func TestReceiverNeedsAReasonToApprove(t *testing.T)   { refused(t, 400, request, "reason", "x") }
+func TestReceiverNeedsAReply(t *testing.T)             { refused(t, 400, request, "reply", "x") }
+func TestReceiverNeedsChannelTokens(t *testing.T)      { refused(t, 400, request, "_tokens", "") }
+func TestReceiverNeedsTheRepliesToken(t *testing.T)    { refused(t, 400, request, `name":"c`, `name":"d`) }
+func TestReceiverRefusesAMalformedValue(t *testing.T)  { refused(t, 400, request, "integer_", "list_") }
+func TestReceiverRefusesAValueOfNoObject(t *testing.T) { refused(t, 400, request, "dict_", "list_") }
+
+func TestReceiverRefusesDataBesideAValue(t *testing.T) {
+	refused(t, 400, request, `"value":`, `"data":{},"value":`)
+}
+
+func TestReceiverRefusesAnExpiredToken(t *testing.T) {
+	w := newWire(t)
+	w.Expired = true
+	if err := w.send("k", started); !errors.Is(err, ErrRefused) {
+		t.Errorf("it ends with %v", err)
+	}
+}
+
+func TestReceiverTakesAnUnknownType(t *testing.T) {
+	same(t, newWire(t).takes(in("eu", "com.example.news")).Changes)
+}
+
+func TestReceiverTakesARedeliveryOnce(t *testing.T) {
+	w := newWire(t).takes(started)
+	if err := w.send("key-0", started); err != nil || len(w.Events) != 1 {
+		t.Errorf("%v, %v", w.Events, err)
+	}
+}
+
+func TestReceiverCompletesARollout(t *testing.T) {
+	w := newWire(t).takes(succeeded)
+	same(t, append(w.Changes, fmt.Sprint(w.Data)), "rollout completed", "[map[]]")
+}
+
+func TestReceiverFollowsAnEnvironment(t *testing.T) {
+	same(t, newWire(t).takes(started, in("eu", rollout.StepSucceeded)).Changes, "eu in_progress", "eu completed")
+}
+
+func TestReceiverFailsEnvironmentAndRollout(t *testing.T) {
+	same(t, newWire(t).takes(in("eu", rollout.StepFailed)).Changes, "eu failed", "rollout failed")
+}
+
+func TestReceiverFailsNoEnvironmentOutsideOfStages(t *testing.T) {
+	same(t, newWire(t).takes(rollout.Event{Type: rollout.StepFailed, Data: rollout.Data{Position: []int{}}}).Changes, "rollout failed")
+}
+
+func TestReceiverFailsARolloutWithItsStage(t *testing.T) {
+	same(t, newWire(t).takes(in("", rollout.StageFailed)).Changes, "rollout failed")
+}
+
+func TestReceiverChangesNothingAfterTheEnd(t *testing.T) {
+	same(t, newWire(t).takes(succeeded, in("eu", rollout.StepFailed)).Changes, "rollout completed")
+}
+
+func TestReceiverTellsEnvironmentsByTheirNames(t *testing.T) {
+	same(t, newWire(t).takes(in("eu-2", rollout.StepStarted), started).Changes, "eu-2 in_progress", "eu in_progress")
+}
+
+func TestReceiverFollowsServices(t *testing.T) {
+	w := newWire(t).takes(in("eu/web", rollout.ServiceStarted), in("eu/web", rollout.ServiceSucceeded), in("eu/api", rollout.ServiceFailed))
+	same(t, w.Changes, "eu/web deploying", "eu/web healthy", "eu/api failed: why")
+}
+
+func TestReceiverPassesOverUnknownNames(t *testing.T) {
+	same(t, newWire(t).takes(in("us", rollout.StepStarted), in("eu/db", rollout.ServiceStarted)).Changes)
+}
+
+func TestReceiverMakesATransitionOnce(t *testing.T) {
+	same(t, newWire(t).takes(started, started).Changes, "eu in_progress")
+}
+
+func TestReceiverOpensAGateOnce(t *testing.T) { same(t, newWire(t).takes(gate, request).Gates, "[1]") }
+
+func TestReceiverOpensNoGateAfterTheEnd(t *testing.T) {
+	same(t, newWire(t).takes(succeeded, gate).Gates)
+}
+
+func TestReceiverReadsAValueAsTheFlatForm(t *testing.T) {
+	w := newWire(t).takes(request, rollout.Event{Type: "flat", Data: request.Data})
+	if d := cmp.Diff(w.Data[1], w.Data[0]); d != "" || w.Data[0]["reason"] != request.Data.Reason {
+		t.Errorf("%v (-flat +value):\n%s", w.Data, d)
+	}
+}
+
+func TestReceiverKeepsTheLastTokenOfAChannel(t *testing.T) {
+	w := newWire(t).takes(request)
+	first := w.Channels["c-1"]
+	w.old, w.new = `token":"c`, `token":"d`
+	same(t, []string{first, w.takes(request).Channels["c-1"]}, "c-1", "d-1")
+}
+
+func TestAnIDStaysInItsPlaceAndNoRedirectionIsFollowed(t *testing.T) {
+	var asked []string
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked = append(asked, r.RequestURI)
+		http.Redirect(w, r, "/elsewhere?"+r.Header.Get("Authorization"), http.StatusTemporaryRedirect)
+	}))
+	err := Receiver{URL: server.URL, Rollout: "../7?x", Token: "secret"}.Send(t.Context(), "k", started)
+	server.Close()
+	if !errors.Is(err, ErrRefused) || strings.Contains(err.Error(), "secret") {
+		t.Errorf("it ends with %v", err)
+	}
+	same(t, asked, "/api/v4/rollouts/%2E%2E%2F7%3Fx")
+}

@@ -1,0 +1,131 @@
+package durable
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// builtin answers a built-in function.
+func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
+	switch c.Function {
+	case builtin.Check:
+		return builtin.Checked(c.Inputs.Calls, func(c builtin.Call) error {
+			_, err := t.allowed(ctx, c)
+			return err
+		})
+	case builtin.Services:
+		services := []string{}
+		for _, target := range t.order.Targets() {
+			if target.Environment == c.Inputs.Environment {
+				services = append(services, target.Service)
+			}
+		}
+		return map[string]any{"services": services}, nil
+	case builtin.Smoke, builtin.Probe:
+		return struct{}{}, t.test(ctx, c)
+	}
+	return t.work(ctx, c)
+}
+
+// allowed returns what a call needs, if it may have that. The functions of the order were asked for when it began.
+func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error) {
+	need, err := c.Need(t.order)
+	switch {
+	case err != nil:
+	case need.Origin != "":
+		err = t.Site.MayReach(ctx, t.order, need.Origin)
+	case need.Work != nil:
+		if err = t.Site.MayWork(ctx, t.order, *need.Work); err == nil {
+			_, err = t.outputs(ctx, need.Work.Place)
+		}
+	}
+	return need, described("not_allowed", err)
+}
+
+// outputs returns the outputs of a stack, none where it is not deployed.
+func (t *turn) outputs(ctx context.Context, at runlog.StackRef) (map[string]any, error) {
+	files, err := stackstate.New(t.Runs.States, t.Runs.Log).Find(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	rec, _, _, err := files.LoadLenient(ctx)
+	if state.IsNotFound(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, unreadable(err)
+	}
+	return rec.Outputs, nil
+}
+
+// unreadable makes a failure of an error in reading a record that another try would meet again.
+func unreadable(err error) error {
+	if _, newer := errors.AsType[*state.VersionError](err); newer || state.IsDamaged(err) {
+		return order.Failf("record_unreadable", "%v", err)
+	}
+	return err
+}
+
+// test runs a smoke test, or one try of a probe.
+func (t *turn) test(ctx context.Context, c builtin.Call) error {
+	need, err := t.allowed(ctx, c)
+	if err != nil {
+		return err
+	}
+	in := c.Inputs
+	if need.Work != nil {
+		outputs, err := t.outputs(ctx, need.Work.Place)
+		if err != nil {
+			return err
+		}
+		value, ok := outputs[in.Output].(string)
+		if !ok {
+			return order.Failf("output_not_found", "%s in %s has no output %s", in.Service, in.Environment, in.Output)
+		}
+		if t.Simulated {
+			t.warn("the output %s of %s is there and was not tested: the simulated AWS runs no code", in.Output, in.Service)
+			return nil
+		}
+		in.URL, need.Function = value, &order.Function{ARN: value}
+	}
+	if c.Function == builtin.Probe {
+		return t.probe(ctx, in)
+	}
+	payload := map[string]any{}
+	maps.Copy(payload, in.Payload)
+	need.Function.Repeatable = need.Function.Repeatable || in.Repeatable
+	_, err = t.call(ctx, *need.Function, payload, func(_ []byte, err error) (any, error) { return nil, err }) // whatever it prints
+	return err
+}
+
+func (t *turn) probe(ctx context.Context, in builtin.Inputs) error {
+	address, origin, err := in.Address(in.URL)
+	if err == nil {
+		err = t.Site.MayReach(ctx, t.order, origin)
+	}
+	if err != nil {
+		return described("not_allowed", err)
+	}
+	status, body, err := t.Web.Do(ctx, http.MethodGet, address, http.Header{}, nil)
+	switch want := cmp.Or(in.Status, http.StatusOK); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		return order.Failf("probe_failed", "%s does not respond: %v", origin, err)
+	case status != want:
+		return order.Failf("probe_failed", "%s responds with status %d, and %d is expected", origin, status, want)
+	case !bytes.Contains(body, []byte(in.Contains)):
+		return order.Failf("probe_failed", "the response of %s does not contain %q", origin, in.Contains)
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+const (
+	// shortWait is the longest wait that a cancellation does not end.
+	shortWait = 10 * time.Second
+	// policyTime is how long the policies may take at each try.
+	policyTime = time.Minute
+	// expired is the result of a decision that nobody has made in time.
+	expired = "expired"
+)
+
+// left is what the pending call has left of a time.
+func (t *turn) left(of time.Duration) time.Duration { return t.j.Pending.Since.Add(of).Sub(t.now()) }
+
+// sleep returns the *step that waits, until the time is over.
+func (t *turn) sleep(c rollout.Call) error {
+	var seconds float64
+	if err := c.Argument("seconds", &seconds); err != nil {
+		return err
+	}
+	d := time.Duration(seconds * float64(time.Second))
+	if scaled, ok := t.Runs.Clock.(interface {
+		Wall(time.Duration) time.Duration
+	}); ok {
+		d = scaled.Wall(d)
+	}
+	switch left := t.left(d); {
+	case d <= 0 || left <= 0:
+		return nil
+	case left > shortWait:
+		return pause(kindPark, left)
+	default:
+		return pause(kindWait, time.Duration(seconds*float64(time.Second)*float64(left)/float64(d)))
+	}
+}
+
+// approval returns the answer to the open request, nil when its time is over.
+func (t *turn) approval(ctx context.Context) (any, error) {
+	request := *t.stands.Approval
+	key := decisionKey(t.order.ID, request.Reply)
+	d, _, err := read[order.Decision](ctx, t.Engine, key)
+	if err == nil && d == nil {
+		if left := t.left(time.Duration(t.order.ApprovalTimeout) * time.Second); left > 0 {
+			return nil, pause(kindPark, left)
+		}
+		// Who decides in this very moment is either heard or told that it is too late.
+		d, err = write(ctx, t.Engine, key, &order.Decision{Reply: request.Reply, Result: expired}, "")
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.tell(story.Event{Type: story.ApprovalDecided, Data: request, Result: d.Result, By: d.Name, Message: d.Comment})
+	if d.Result == expired {
+		return nil, nil
+	}
+	return map[string]any{"position": request.Position, "result": d.Result, "actor": map[string]any{"name": d.Name, "id": d.ID}}, nil
+}
+
+// evaluate asks all policies; the strictest verdict counts. A function that fails is asked again until the deadline. A policy that
+// gives no verdict lets nothing pass.
+func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
+	in := policy.Input{VersionSet: t.order.VersionSet, Caller: t.order.Caller, Time: t.now().Format(time.RFC3339)}
+	boundary, _ := c.Input["context"].(string)
+	if err := errors.Join(c.Argument("trigger", &in.Trigger), c.Argument("resource", &in.Resource), format.Unmarshal([]byte(boundary), &in)); err != nil {
+		return nil, err
+	}
+	input, err := format.Marshal(in)
+	if err != nil {
+		return nil, err
+	}
+	asking, cancel := context.WithTimeout(ctx, policyTime)
+	defer cancel()
+	decided := story.Event{
+		Type: story.PolicyDecided, Trigger: in.Trigger,
+		Data: rollout.Data{Stage: in.Environment.Tier, Resource: in.Resource, DecisionID: fmt.Sprintf("%s-%d", t.order.ID, c.Seq)},
+	}
+	for _, p := range t.order.Policies {
+		answer, err := t.ask(asking, p, input)
+		verdict, reason := policy.Verdict(answer)
+		switch left := t.left(time.Duration(t.order.PolicyTimeout) * time.Second); {
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case err != nil && p.Language == "" && left > 0:
+			return nil, pause(kindPark, min(left, lookAgain))
+		case err != nil:
+			verdict, reason = policy.Unknown, err.Error()
+		}
+		if policy.Stricter(verdict, decided.Result) {
+			decided.Result, decided.By, decided.Message = verdict, p.Name, reason
+		}
+	}
+	t.tell(decided)
+	return map[string]any{"verdict": decided.Result, "decision_id": decided.Data.DecisionID}, nil
+}
+
+func (t *turn) ask(ctx context.Context, p order.Policy, input []byte) (any, error) {
+	if p.Language != "" {
+		return policy.Ask(ctx, p, input)
+	}
+	f, err := t.Site.Function(ctx, t.order, order.Function{ARN: p.Name})
+	if err != nil {
+		return nil, err
+	}
+	return output(f(ctx, input))
+}

@@ -1,0 +1,99 @@
+package durable
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+)
+
+func refused(t *testing.T, err error, why string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), why) {
+		t.Errorf("it is met with %v, want %q", err, why)
+	}
+}
+
+func TestADecisionIsForOneRequestAndTheFirstStands(t *testing.T) {
+	play(t, func(w *world) {
+		w.begin(approval, approval)
+		synctest.Wait()
+		refused(t, w.decide("reply-2", order.Approve), "does not wait for this")
+		for range 2 {
+			w.tell(w.decide("reply-1", order.Approve))
+			synctest.Wait()
+		}
+		refused(t, w.decide("reply-1", order.Reject), "decided already")
+		w.tell(w.decide("reply-2", order.Reject))
+		if s := w.ends("approval_denied", "ann"); !s.FinishedAt.Equal(s.StartedAt) {
+			t.Errorf("it has heard of it after %s", s.FinishedAt.Sub(s.StartedAt))
+		}
+		w.reported("step_started approval_requested step_succeeded step_started approval_requested step_failed")
+	})
+}
+
+func TestAnApprovalEndsAtItsDeadline(t *testing.T) {
+	play(t, func(w *world) {
+		w.begin(approval)
+		if s := w.ends("approval_unavailable", "7200 seconds"); s.FinishedAt.Sub(s.StartedAt) != 2*time.Hour {
+			t.Errorf("it has waited for %s", s.FinishedAt.Sub(s.StartedAt))
+		}
+		refused(t, w.decide("reply-1", order.Approve), "expired")
+		refused(t, w.engine.Cancel(w.t.Context(), id, "ann"), "can't be cancelled any more")
+	})
+}
+
+func TestACancellationEndsEveryWait(t *testing.T) {
+	for _, step := range []string{approval, wait("86400"), wait("99999999999999")} {
+		play(t, func(w *world) {
+			w.begin(stage("staging", step), wait("0"))
+			time.Sleep(time.Minute)
+			w.tell(w.engine.Cancel(w.t.Context(), id, "ann"))
+			if s := w.ends("cancelled", "ann"); s.FinishedAt.Sub(s.StartedAt) != time.Minute || s.Stage != nil {
+				t.Errorf("%s ends as %+v", step, s)
+			}
+		})
+	}
+}
+
+func TestTheStrictestPolicyCountsAndIsRecordedByName(t *testing.T) {
+	play(t, func(w *world) {
+		w.function = func(string) (string, error) {
+			if len(w.calls) < 3 {
+				return "", errors.New("away")
+			}
+			return `{"verdict":"allow"}`, nil
+		}
+		w.order.Policies = []order.Policy{{Name: "f"}, {Name: "p", Language: order.CEL, Source: `size(ledger) == 0 ? "allow" :
+			approval == null ? "require_approval" : approval.actor.name == "ann" ? "allow" : "deny"`}}
+		w.begin(stage("staging", wait("0")), stage("production", wait("0")))
+		time.Sleep(time.Minute)
+		w.tell(w.decide("reply-1", order.Approve))
+		w.ends("SUCCEEDED", "")
+		var decisions []string
+		_, events := w.story()
+		for _, e := range events {
+			if below, named := strings.CutPrefix(e.Data.Resource, "organizations/3/rollouts/"+id); named && e.By != "" {
+				decisions = append(decisions, e.By+" "+e.Result+below)
+			}
+		}
+		if want := []string{"f allow", "f allow/steps/0", "p require_approval/steps/1", "ann approve/steps/1", "f allow/steps/1"}; !slices.Equal(decisions, want) {
+			t.Errorf("the decisions are %q", decisions)
+		}
+	})
+}
+
+func TestAPolicyThatDoesNotAnswerLetsNothingPass(t *testing.T) {
+	play(t, func(w *world) {
+		w.function, w.order.Policies = func(string) (string, error) { return "", errors.New("away") }, []order.Policy{{Name: "f"}}
+		w.begin(wait("0"))
+		if s := w.ends("policy_verdict_unknown", "deployment_requested"); s.FinishedAt.Sub(s.StartedAt) != time.Minute {
+			t.Errorf("it has waited for %s", s.FinishedAt.Sub(s.StartedAt))
+		}
+		w.reported("step_failed")
+	})
+}

@@ -1,0 +1,97 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+const (
+	// awayFor is how long a receiver is waited for, and longestRetry the most between two tries.
+	awayFor      = 24 * time.Hour
+	longestRetry = 5 * time.Minute
+)
+
+// flush saves the journal and hands its new events to the run log and the receiver. How far that has come is saved with the next
+// write: both know an event that they get again.
+func (t *turn) flush(ctx context.Context) error {
+	for {
+		if err := t.j.Save(ctx); err != nil {
+			return err
+		}
+		if err := t.log().Append(ctx, t.order.ID, t.j.Events[t.j.Logged:]...); err != nil {
+			return err
+		}
+		t.j.Logged = len(t.j.Events)
+		if err := t.deliver(ctx); err != nil || t.j.Logged == len(t.j.Events) {
+			return err
+		}
+	}
+}
+
+// deliver sends events in order, as far as the receiver takes them. No step waits for it, and none fails for it.
+func (t *turn) deliver(ctx context.Context) error {
+	j := t.j
+	if t.order.Callback == "" || !slices.ContainsFunc(j.Events[j.Sent:], story.Event.Reported) {
+		j.Sent = len(j.Events)
+		return nil
+	}
+	if t.now().Before(j.Retry) {
+		return nil
+	}
+	if err := t.mayReport(ctx, t.order); err != nil {
+		if _, refused := errors.AsType[diag.Diagnostics](err); !refused {
+			return err
+		}
+		t.giveUp(err)
+		return nil
+	}
+	secrets, err := t.secrets(ctx)
+	if err != nil {
+		return err
+	}
+	to := callback.Receiver{Client: t.Web, URL: t.order.Callback, Rollout: t.order.PublicID(), Token: secrets.Token}
+	for ; j.Sent < len(j.Events) && !t.late(); j.Sent++ {
+		e := j.Events[j.Sent]
+		if !e.Reported() {
+			continue
+		}
+		switch err := to.Send(ctx, fmt.Sprintf("slipway-%s-%d", t.order.ID, e.Number), rollout.Event{Type: e.Type, Data: e.Data}); {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case errors.Is(err, callback.ErrRefused):
+			j.Partial = true
+			t.warn("%s was not reported: %v", e.Type, err)
+		case err != nil:
+			t.postpone(err)
+			return nil
+		}
+		j.Away = time.Time{}
+	}
+	return nil
+}
+
+// postpone waits for a receiver as long again as it has been away.
+func (t *turn) postpone(why error) {
+	if t.j.Away.IsZero() {
+		t.j.Away = t.now()
+		t.warn("the receiver is unavailable, and its events are kept for a day: %v", why)
+	}
+	away := t.now().Sub(t.j.Away)
+	t.j.Retry = t.now().Add(min(max(away, time.Second), longestRetry))
+	if away > awayFor {
+		t.giveUp(why)
+	}
+}
+
+func (t *turn) giveUp(why error) {
+	t.warn("the events from number %d up to here were not reported: %v", t.j.Sent+1, why)
+	t.j.Sent, t.j.Partial = len(t.j.Events), true
+}

@@ -1,0 +1,159 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// What people do to rollouts may be repeated, and a refusal is diag.Diagnostics. The rollout hears of it by Tend or Resume.
+
+// Begin records a rollout, unless its receiver, one of its functions or one of its policies can't be used.
+func (e *Engine) Begin(ctx context.Context, o *order.Order, secrets order.Secrets) error {
+	if err := e.usable(ctx, o); err != nil {
+		return err
+	}
+	sealed, err := secrets.Seal(ctx, e.Runs.Vault.Sealer, openKey(o.ID))
+	if err != nil {
+		return err
+	}
+	o.Hash = rollout.Hash(o.Program())
+	stands, err := write(ctx, e, orderKey(o.ID), o, "")
+	if err != nil {
+		return err
+	}
+	if !stands.CreatedAt.Equal(o.CreatedAt) || stands.Origin.Upload != o.Origin.Upload {
+		return refusal("there is another rollout "+o.ID, "", "Run the command again.")
+	}
+	if _, err := write(ctx, e, openKey(o.ID), &carrier{Sealed: sealed}, ""); err != nil {
+		return err
+	}
+	return e.log().Append(ctx, o.ID, started(o))
+}
+
+func started(o *order.Order) story.Event {
+	return fitted(story.Event{Number: 1, Time: o.CreatedAt, Type: story.Started, Message: o.Name, By: o.Caller, Steps: story.Steps(o.Flow)})
+}
+
+func (e *Engine) usable(ctx context.Context, o *order.Order) error {
+	var functions []order.Function
+	for _, name := range slices.Sorted(maps.Keys(o.Functions)) {
+		functions = append(functions, o.Functions[name])
+	}
+	for _, p := range o.Policies {
+		if p.Language == "" {
+			functions = append(functions, order.Function{ARN: p.Name})
+		} else if err := policy.Check(ctx, p); err != nil {
+			return err
+		}
+	}
+	for _, f := range functions {
+		if _, err := e.Site.Function(ctx, o, f); err != nil {
+			return err
+		}
+	}
+	if o.Callback == "" {
+		return nil
+	}
+	return e.mayReport(ctx, o)
+}
+
+// mayReport says whether events may go to the order's receiver.
+func (e *Engine) mayReport(ctx context.Context, o *order.Order) error {
+	origin, err := callback.Origin(o.Callback)
+	if err != nil {
+		return err
+	}
+	return e.Site.MayReach(ctx, o, origin)
+}
+
+// Order returns what a rollout has begun with.
+func (e *Engine) Order(ctx context.Context, id string) (*order.Order, error) {
+	o, _, err := read[order.Order](ctx, e, orderKey(id))
+	if err == nil && o == nil {
+		err = refusal("there is no rollout "+id, "", "`slipway rollout list` shows the rollouts.")
+	}
+	return o, err
+}
+
+// Decide answers a request for approval. The first answer stands.
+func (e *Engine) Decide(ctx context.Context, id string, d order.Decision) error {
+	j, now, err := e.journal(ctx, id)
+	if err != nil {
+		return err
+	}
+	next := "`slipway rollout show " + id + "` shows its status."
+	var stands *order.Decision
+	switch {
+	case d.Result != order.Approve && d.Result != order.Reject:
+		return refusal("the decision neither approves nor rejects", "", "")
+	case now.Approval != nil && now.Approval.Reply == d.Reply:
+		stands, err = write(ctx, e, decisionKey(id, d.Reply), &d, "")
+	case slices.ContainsFunc(j.Events, func(e story.Event) bool { return e.Data.Reply == d.Reply }):
+		stands, _, err = read[order.Decision](ctx, e, decisionKey(id, d.Reply))
+	}
+	switch {
+	case err != nil:
+		return err
+	case stands == nil:
+		return refusal("rollout "+id+" does not wait for this approval", "", next)
+	case stands.Result != d.Result:
+		return refusal("the approval is decided already", strings.TrimSpace(stands.Name+" "+stands.Result), next)
+	}
+	return nil
+}
+
+// Cancel asks a rollout to end. Its run is cancelled, a function is waited for, nothing new begins and nothing is undone.
+func (e *Engine) Cancel(ctx context.Context, id, by string) error {
+	stop := order.Failf("cancelled", "%s has cancelled the rollout", by)
+	if _, err := write(ctx, e, stopKey(id), stop, ""); err != nil {
+		return err
+	}
+	j, now, err := e.journal(ctx, id)
+	switch {
+	case err != nil:
+		return err
+	case j.Walked && (now.Failure == nil || now.Failure.Reason != stop.Reason):
+		return refusal("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway rollout show "+id+"` shows its result.")
+	case j.Pending != nil && j.Pending.Run != "":
+		return e.cancelRun(ctx, j.Pending.Run, by)
+	}
+	return nil
+}
+
+// Stopped returns why a rollout is to end, nil where it is not.
+func (e *Engine) Stopped(ctx context.Context, id string) (*order.Failure, error) {
+	stop, _, err := read[order.Failure](ctx, e, stopKey(id))
+	return stop, err
+}
+
+func (e *Engine) cancelRun(ctx context.Context, runID, by string) error {
+	if err := e.Runs.Cancel(ctx, runID, by); !errors.Is(err, run.ErrEnded) && !errors.Is(err, runlog.ErrNotFound) {
+		return err
+	}
+	return nil
+}
+
+func refusal(summary, detail, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
+}
+
+// described makes an *order.Failure of a refusal, and leaves any other error as it is.
+func described(code string, err error) error {
+	if list, ok := errors.AsType[diag.Diagnostics](err); ok && len(list) > 0 {
+		return order.Failf(code, "%s", strings.TrimSpace(fmt.Sprintf("%v. %s", list, list[0].Next)))
+	}
+	return err
+}

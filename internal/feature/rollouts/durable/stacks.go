@@ -1,0 +1,167 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// work answers a call that a run on one stack carries out: deploy, destroy or verify.
+func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
+	h, err := t.runOf(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	// Who cancels looks for the run after its word, and this looks for the word after the run is there.
+	stop, err := t.Stopped(ctx, t.order.ID)
+	if stop != nil {
+		err = t.cancelRun(ctx, h.RunID, "rollout "+t.order.ID)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case h.Status == runlog.StatusNew:
+		execution, err := t.Runs.ExecutionOf(ctx, h)
+		if err != nil {
+			return nil, err
+		}
+		return nil, &step{Kind: kindRun, RunID: h.RunID, Execution: execution}
+	case h.Status != runlog.StatusClosed:
+		return nil, pause(kindWait, lookAgain) // it is being settled
+	case h.Result != runlog.ResultSucceeded && stop != nil:
+		return nil, stop
+	case h.Result == runlog.ResultFailed:
+		return nil, order.Failf("run_failed", "%s; `slipway runs show %s` shows the details", cause(h), h.RunID)
+	case h.Result == runlog.ResultPartial:
+		t.j.Partial = true
+		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
+	case c.Function == builtin.Verify:
+		err = t.unchanged(ctx, h.RunID)
+	}
+	return map[string]any{"run": h.RunID}, err
+}
+
+// runOf returns the run of the pending call, and asks for it where that was not done. A run that has gone down with an earlier carrier
+// is followed by another one, which goes on from what that has saved.
+func (t *turn) runOf(ctx context.Context, c builtin.Call) (runlog.Header, error) {
+	p := t.j.Pending
+	if p.Run != "" {
+		h, err := t.Runs.Log.Header(ctx, p.Run)
+		absent := errors.Is(err, runlog.ErrNotFound)
+		settled := h.Status == runlog.StatusClosed && h.Result == runlog.ResultFailed && h.Epoch > 0
+		if (absent || settled) && p.Carrier != t.carrier.Execution {
+			p.Run = ""
+			return h, &step{Kind: kindAgain}
+		}
+		if !absent {
+			return h, err
+		}
+	}
+	need, err := t.allowed(ctx, c)
+	if err != nil {
+		return runlog.Header{}, err
+	}
+	if p.Run == "" {
+		p.Run, p.Carrier = state.DeploymentRunID(t.now(), uint32(t.random())), t.carrier.Execution
+		t.tell(story.Event{Type: story.RunStarted, Run: p.Run, Data: rollout.Data{Environment: need.Work.Environment, Service: need.Work.Service}})
+		if err := t.j.Save(ctx); err != nil {
+			return runlog.Header{}, err
+		}
+	}
+	return t.submit(ctx, *need.Work, p.Run)
+}
+
+func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog.Header, error) {
+	secrets, err := t.secrets(ctx)
+	if err != nil {
+		return runlog.Header{}, err
+	}
+	w.Parameters = secrets.Parameters[w.Environment]
+	req, err := t.Site.Request(ctx, t.order, w, runID)
+	if err != nil {
+		return runlog.Header{}, described("run_failed", err)
+	}
+	if len(req.Stacks) != 1 || req.Stacks[0].StackRef != w.Place {
+		return runlog.Header{}, order.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", w.Place.Name)
+	}
+	if w.Command == runlog.CommandDeploy {
+		if err := t.checkDependencies(ctx, w.Target, req.Stacks[0].DependsOn); err != nil {
+			return runlog.Header{}, err
+		}
+	}
+	if req.Audit != nil {
+		req.Audit.Rollout = t.order.ID
+	}
+	return t.Runs.Submit(ctx, req)
+}
+
+// checkDependencies refuses a stack that depends on one which only other environments have. ids are the stacks that it depends on.
+func (t *turn) checkDependencies(ctx context.Context, target order.Target, ids []string) error {
+	for _, other := range t.order.Targets() {
+		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}
+		if !slices.Contains(ids, other.Stack.ID) || other.Stack.Region != "" || other.Place == here {
+			continue
+		}
+		files, err := stackstate.New(t.Runs.States, t.Runs.Log).Find(ctx, here)
+		if err != nil {
+			return err
+		}
+		switch etag, err := files.ETag(ctx); {
+		case err != nil:
+			return err
+		case etag == "":
+			return order.Failf("stack_not_found", "%s depends on the stack %s, which is not deployed in %s: add it to the services there",
+				target.Service, other.Stack.Path, target.Environment)
+		}
+	}
+	return nil
+}
+
+// cause is why a run has not succeeded.
+func cause(h runlog.Header) string {
+	if f := h.Failure; f != nil {
+		d := diag.Diagnostic{Summary: f.Summary, Detail: f.Detail}
+		if !slices.Contains(strings.Fields(f.Summary), f.LogicalID) {
+			d.LogicalID = f.LogicalID
+		}
+		return d.Error()
+	}
+	return "the run has ended as " + string(h.Result)
+}
+
+// unchanged fails where a plan has something to do.
+func (t *turn) unchanged(ctx context.Context, runID string) error {
+	views, err := t.Runs.PlanViews(ctx, runID)
+	var differences []string
+	for _, v := range views {
+		if v.Undecided != "" {
+			differences = append(differences, v.Undecided)
+		}
+		for _, c := range v.Changes {
+			if c.Action != diff.ActionNone {
+				differences = append(differences, string(c.Action)+" "+c.LogicalID)
+			}
+		}
+		for _, o := range v.Outputs {
+			if o.Kind != "modify" || !o.Unknown {
+				differences = append(differences, o.Kind+" output "+o.Name)
+			}
+		}
+	}
+	if len(differences) > 0 {
+		return order.Failf("stack_differs", "the stack %s is not deployed as the assembly has it: %s", views[0].Stack, strings.Join(differences, ", "))
+	}
+	return err
+}

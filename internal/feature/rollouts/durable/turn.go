@@ -1,0 +1,218 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const (
+	// turnTime is for how long a turn begins new work. With the longest call it stays within what Lambda gives a function.
+	turnTime = 3 * time.Minute
+	// maxCalls ends a program that calls without end, and maxPrinted is how many lines it may print before each call.
+	maxCalls   = 20_000
+	maxPrinted = 20
+	// lookAgain is the pause before another look at what somebody else is at.
+	lookAgain = 5 * time.Second
+)
+
+// turn is one replay of a rollout, and what follows it until there is something to wait for.
+type turn struct {
+	*Engine
+	order   *order.Order
+	carrier *carrier
+	j       *journal.Journal
+	stands  story.Summary
+	began   time.Time
+	printed int
+}
+
+func (e *Engine) advance(ctx context.Context, id string, c *carrier) (next *step, err error) {
+	t := &turn{Engine: e, carrier: c, began: e.Runs.Clock.Now()}
+	if t.order, err = e.Order(ctx, id); err != nil {
+		return nil, err
+	}
+	if t.j, t.stands, err = e.journal(ctx, id); err != nil {
+		return nil, err
+	}
+	if t.calling(ctx) {
+		return pause(kindPark, lookAgain), nil // a write would keep the answer from being recorded
+	}
+	if len(t.j.Events) == 0 {
+		t.tell(started(t.order))
+	}
+	if !t.j.Walked {
+		if next, err = t.walk(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := t.flush(ctx); err != nil {
+		return nil, err
+	}
+	switch retry := pause(kindPark, t.j.Retry.Sub(t.now())); {
+	case t.j.Sent < len(t.j.Events) && (next == nil || next.Kind == kindPark && next.Seconds > retry.Seconds):
+		next = retry
+	case next == nil:
+		return &step{Kind: kindEnded}, t.close(ctx)
+	}
+	return next, t.j.Save(ctx)
+}
+
+func (t *turn) now() time.Time { return t.Runs.Clock.Now().UTC() }
+
+func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
+
+// walk runs the program. It returns what that waits for, nil when it has ended, whichever way.
+func (t *turn) walk(ctx context.Context) (*step, error) {
+	job := isolated.Job{Drivers: t.order.Program(), Arguments: t.order.Arguments(), Recorded: t.j.Replay()}
+	var err error = order.Failf("program_changed", "the rollout was started with a program that differs from this release's")
+	if rollout.Hash(job.Drivers) == t.order.Hash {
+		err = t.Program(ctx, job, rollout.HostFunc(t.answer), t.print)
+	}
+	if next, waits := errors.AsType[*step](err); waits {
+		return next, nil
+	}
+	if failed, ok := errors.AsType[*isolated.Failure](err); ok {
+		if n := len(t.j.Entries); failed.Lost && n > 0 {
+			failed.Message += "; its last recorded call was at " + t.j.Entries[n-1].At
+		}
+		err = order.Failf(failed.Code, "%s", failed.Message)
+	}
+	if failed, ok := errors.AsType[*order.Failure](err); ok {
+		t.tell(t.stands.CloseOut(failed.Reason, failed.Message)...)
+	} else if err != nil {
+		return nil, err
+	}
+	t.j.Walked, t.j.Pending = true, nil
+	return nil, nil
+}
+
+// answer answers a call that is not recorded. An error ends the program: a *step for now, an *order.Failure for good.
+func (t *turn) answer(ctx context.Context, c rollout.Call) (any, error) {
+	if c.Seq >= maxCalls {
+		return nil, order.Failf("program_too_long", "%s: the program has made %d calls", c.At, maxCalls)
+	}
+	if c.Kind == rollout.KindReport || c.Kind == rollout.KindRequest {
+		e, err := c.Event()
+		if err != nil {
+			return nil, order.Failf("program_failed", "%s: %v", c.At, err)
+		}
+		t.tell(story.Event{Type: e.Type, Data: e.Data})
+		return t.record(c, rollout.Accepted()) // the outbox has it
+	}
+	if t.j.Pending == nil {
+		t.j.Pending = &journal.Pending{Since: t.now()}
+	}
+	if t.late() {
+		return nil, &step{Kind: kindAgain}
+	}
+	if err := t.flush(ctx); err != nil {
+		return nil, err
+	}
+	answer, err := t.perform(ctx, c)
+	if err == nil {
+		answer, err = t.record(c, answer)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return answer, t.j.Save(context.WithoutCancel(ctx))
+}
+
+func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
+	stop, err := t.Stopped(ctx, t.order.ID)
+	switch {
+	case err != nil:
+		return nil, err
+	case stop != nil && t.j.Pending.Run == "": // a run is seen to its end
+		return nil, stop
+	case c.Kind == rollout.KindSleep:
+		return nil, t.sleep(c)
+	case c.Kind == rollout.KindReceive:
+		return t.approval(ctx)
+	case c.Kind == rollout.KindEvaluate:
+		return t.evaluate(ctx, c)
+	}
+	return t.function(ctx, c)
+}
+
+// record adds an answer to the journal, and returns it as every replay will have it.
+func (t *turn) record(c rollout.Call, answer any) (any, error) {
+	entry := journal.Entry{Seq: c.Seq, At: c.At}
+	var plain any
+	body, err := format.Marshal(answer)
+	if err == nil {
+		err = format.Unmarshal(body, &plain)
+	}
+	if err == nil {
+		entry.Record, err = rollout.Answered(c, plain)
+	}
+	if t.stands.Step != nil {
+		entry.Step = t.stands.Step.Position
+	}
+	t.j.Entries, t.j.Pending, t.printed = append(t.j.Entries, entry), nil, 0
+	return plain, err
+}
+
+// tell adds events to the journal.
+func (t *turn) tell(events ...story.Event) {
+	for _, e := range events {
+		if e.Number = len(t.j.Events) + 1; e.Time.IsZero() {
+			e.Time = t.now()
+		}
+		e = fitted(e)
+		t.j.Events = append(t.j.Events, e)
+		t.stands.Add(e)
+	}
+}
+
+func fitted(e story.Event) story.Event {
+	e.Data, e.Message, e.By = callback.Fit(e.Data), callback.Cut(e.Message, callback.MaxText), callback.Cut(e.By, callback.MaxText)
+	return e
+}
+
+func (t *turn) warn(text string, args ...any) {
+	t.tell(story.Event{Type: story.Warned, Message: fmt.Sprintf(text, args...)})
+}
+
+// print tells what a driver has printed. What came before a pending call was told when that was begun.
+func (t *turn) print(line string) {
+	if t.printed++; t.j.Pending == nil && t.printed <= maxPrinted {
+		t.tell(story.Event{Type: story.Printed, Message: line})
+	}
+}
+
+func (t *turn) secrets(ctx context.Context) (order.Secrets, error) {
+	return order.Unseal(ctx, t.Runs.Vault.Sealer, t.carrier.Sealed, openKey(t.order.ID))
+}
+
+// close tells the result of a rollout that has nothing left to do or to send, and removes its secrets.
+func (t *turn) close(ctx context.Context) error {
+	result := runlog.ResultSucceeded
+	if !t.stands.Complete {
+		result = runlog.ResultFailed
+	} else if t.j.Partial {
+		result = runlog.ResultPartial
+	}
+	if !t.stands.Over() {
+		t.tell(story.Event{Type: story.Ended, Result: string(result)})
+	}
+	if err := t.flush(ctx); err != nil {
+		return err
+	}
+	if err := t.Runs.Objects.Delete(ctx, openKey(t.order.ID), objectstore.Condition{}); err != nil {
+		return fmt.Errorf("closing rollout %s: %w", t.order.ID, err)
+	}
+	return t.Site.Release(t.order.ID)
+}

@@ -1,0 +1,202 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/asl"
+	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+func TestMain(m *testing.M) {
+	isolated.Serve()
+	os.Exit(m.Run())
+}
+
+const (
+	id      = "261225000000000007"
+	token   = "correct-horse"
+	machine = "arn:aws:states:eu-west-1:111111111111:stateMachine:rollout"
+
+	approval = `{"type":"com.gitlab.cd.steps.approval"}`
+	own      = `{"type":"com.x.own"}`
+)
+
+func wait(seconds string) string {
+	return `{"type":"com.gitlab.cd.steps.wait","seconds":` + seconds + `}`
+}
+
+func stage(name string, steps ...string) string {
+	return `{"type":"com.gitlab.cd.steps.stage","name":"` + name + `","steps":[` + strings.Join(steps, ",") + `]}`
+}
+
+// world is the shipped state machine over stores in memory, with a receiver and one function, f. It has no stacks.
+type world struct {
+	Site
+	run.Executions
+	t        testing.TB
+	engine   *Engine
+	executor *asl.Executor
+	order    *order.Order
+	receiver *callbacktest.Receiver
+
+	// function is f and every policy that is a function. status, when set and not 0, answers a request in place of the receiver.
+	function func(input string) (string, error)
+	status   func(*http.Request) int
+	// twice has every turn taken by two at once.
+	twice bool
+
+	mu    sync.Mutex
+	calls []string
+}
+
+// play runs a test in virtual time.
+func play(t *testing.T, test func(w *world)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) { test(newWorld(t)) })
+}
+
+func newWorld(t testing.TB) *world {
+	w := &world{t: t, receiver: callbacktest.New(id, token), function: func(string) (string, error) { return "{}", nil }}
+	machines, err := shipped.Machines(shipped.Names{RolloutFunction: "rollout", Rollout: machine})
+	w.must(err)
+	w.executor = &asl.Executor{Machines: machines, Functions: w, Store: asl.NewMemoryStore(), Clock: clock.Real{}}
+	t.Cleanup(func() { _ = w.executor.Close() })
+	w.engine = &Engine{
+		Site: w, Executions: InProcess{w.executor, machine}, Program: isolated.Here, Web: web.Client{Transport: w},
+		Runs: &run.Engine{
+			Objects: &memory.Objects{}, Log: &memory.RunLog{}, Clock: clock.Real{}, Executions: w,
+			Vault: &secret.Vault{Sealer: &secret.KeyFile{Path: filepath.Join(t.TempDir(), "key")}},
+		},
+	}
+	w.order = &order.Order{
+		ID: id, Organization: "3", CreatedAt: time.Now(), Environments: map[string]any{}, Callback: "https://receiver.test",
+		ApprovalTimeout: 7200, PolicyTimeout: 60, Functions: map[string]order.Function{"f": {ARN: "f"}},
+	}
+	return w
+}
+
+func (w *world) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *world) Invoke(ctx context.Context, _ string, payload []byte) ([]byte, error) {
+	var twin sync.WaitGroup
+	defer twin.Wait()
+	if w.twice {
+		twin.Go(func() { _, _ = Handle(ctx, payload, w.engine.Do) })
+	}
+	out, err := Handle(ctx, payload, w.engine.Do)
+	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
+		err = &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
+	}
+	return out, err
+}
+
+func (w *world) RoundTrip(req *http.Request) (*http.Response, error) {
+	if w.status != nil {
+		if status := w.status(req); status != 0 {
+			return &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader("well, " + token))}, nil
+		}
+	}
+	return w.receiver.RoundTrip(req)
+}
+
+func (*world) HolderAlive(context.Context, string) bool             { return true }
+func (*world) MayReach(context.Context, *order.Order, string) error { return nil }
+func (*world) Release(string) error                                 { return nil }
+
+func (w *world) Function(context.Context, *order.Order, order.Function) (invoke.Function, error) {
+	return func(_ context.Context, input []byte) ([]byte, error) {
+		w.mu.Lock()
+		w.calls = append(w.calls, string(input))
+		w.mu.Unlock()
+		out, err := w.function(string(input))
+		return []byte(out), err
+	}, nil
+}
+
+// driver gives the steps of the type com.x.own a handler, whose lines are the second and those after it.
+func (w *world) driver(lines ...string) {
+	w.order.Drivers = []rollout.Driver{{Name: "own.star", Source: "def _own(step, environment, services, version_set, report):\n  " +
+		strings.Join(lines, "\n  ") + "\ndef deploy():\n  register('com.x.own', run = _own)\n"}}
+}
+
+func (w *world) begin(steps ...string) {
+	w.t.Helper()
+	w.must(format.Unmarshal([]byte(`{"steps":[`+strings.Join(steps, ",")+`]}`), &w.order.Flow))
+	w.tell(w.engine.Begin(w.t.Context(), w.order, order.Secrets{Token: token}))
+}
+
+// tell lets the rollout hear of what somebody has done.
+func (w *world) tell(err error) {
+	w.t.Helper()
+	w.must(err)
+	w.must(w.engine.Tend(w.t.Context(), id))
+}
+
+func (w *world) decide(reply, result string) error {
+	return w.engine.Decide(w.t.Context(), id, order.Decision{Reply: reply, Result: result, Name: "ann", ID: "1"})
+}
+
+func (w *world) executions(status asl.Status) []asl.Execution {
+	list, err := w.executor.Store.List(w.t.Context(), asl.Query{Status: status})
+	w.must(err)
+	return list
+}
+
+func (w *world) story() (s story.Summary, events []story.Event) {
+	events, err := w.engine.log().Events(w.t.Context(), id, 0)
+	w.must(err)
+	s.Add(events...)
+	return s, events
+}
+
+// ends waits for the end. It checks the result, or the reason and a part of the message of the failure.
+func (w *world) ends(how, message string) story.Summary {
+	w.t.Helper()
+	for _, x := range w.executions(asl.StatusRunning) {
+		_, err := w.executor.Wait(w.t.Context(), x.ARN)
+		w.must(err)
+	}
+	s, _ := w.story()
+	if f := s.Failure; s.Status != how && (s.Status != "FAILED" || !strings.HasSuffix(f.Reason, ".reason."+how) || !strings.Contains(f.Error, message)) {
+		w.t.Fatalf("it is %s, %+v; want %s: %s", s.Status, f, how, message)
+	}
+	if open, _ := w.engine.Runs.Objects.List(w.t.Context(), openPrefix); len(open) > 0 {
+		w.t.Error("its secrets are left")
+	}
+	return s
+}
+
+// reported checks what the receiver has taken.
+func (w *world) reported(want string) {
+	w.t.Helper()
+	if got := strings.Join(w.receiver.Taken(), " "); got != want {
+		w.t.Errorf("the receiver has\n  %s, want\n  %s", got, want)
+	}
+}

@@ -1,0 +1,119 @@
+// Package hosted is the side of rollouts in a control plane: it admits the messages of callers (desk.go), holds all that a rollout does
+// against the admission policy (site.go), and connects package durable to AWS (function.go).
+package hosted
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// maxSkew is how far a caller's clock may be ahead, as for S3. A later date would keep a rollout the latest one, which people approve.
+const maxSkew = 15 * time.Minute
+
+// Desk is an engine that takes messages.
+type Desk struct {
+	Engine    *durable.Engine
+	Admission *admission.Desk
+}
+
+// Do does what a payload of the function asks for.
+func (d Desk) Do(ctx context.Context, in durable.Input) (any, error) {
+	if in.Action != "admit" {
+		return d.Engine.Do(ctx, in)
+	}
+	log := story.Log{Store: d.Engine.Runs.Log}
+	if given, err := log.Receipt(ctx, in.Upload); err != nil || given != nil {
+		return struct{}{}, err
+	}
+	var receipt story.Receipt
+	if err := d.admit(ctx, in.Upload); err != nil && !errors.As(err, &receipt.Refusal) {
+		return nil, err
+	}
+	return struct{}{}, log.Answer(ctx, in.Upload, receipt)
+}
+
+func (d Desk) admit(ctx context.Context, key string) error {
+	grant, err := d.Admission.Grant(ctx, key)
+	if err != nil {
+		return err
+	}
+	var m order.Message
+	switch err = grant.Read(ctx, &m); {
+	case err != nil:
+	case m.Version != order.Documents.Newest:
+		err = unreadable(fmt.Sprintf("its version is %d, and this control plane reads version %d", m.Version, order.Documents.Newest))
+	case !order.ValidID(m.Rollout):
+		err = unreadable("it names no rollout")
+	case m.Order != nil:
+		err = d.begin(ctx, grant, key, m)
+	case m.Decision != nil:
+		if err = d.may(ctx, grant, m.Rollout, admission.Ask{Command: admission.CommandApprove}); err == nil {
+			m.Decision.Name, m.Decision.ID = grant.Caller(m.Caller), grant.Principal()
+			err = d.Engine.Decide(ctx, m.Rollout, *m.Decision)
+		}
+	case m.Cancel:
+		if err = d.may(ctx, grant, m.Rollout, admission.Ask{Command: runlog.CommandCancel, Of: runlog.CommandDeploy}); err == nil {
+			err = d.Engine.Cancel(ctx, m.Rollout, grant.Caller(m.Caller))
+		}
+	default:
+		err = unreadable("it contains no request")
+	}
+	if err != nil {
+		return err
+	}
+	return d.Engine.Tend(ctx, m.Rollout)
+}
+
+func unreadable(why string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "the message can't be read", Detail: why, Next: "Use the release of Slipway that the control plane has."}}
+}
+
+func (d Desk) begin(ctx context.Context, grant *admission.Grant, key string, m order.Message) error {
+	secrets, err := order.Unseal(ctx, d.Engine.Runs.Vault.Sealer, m.Sealed, key)
+	if errors.Is(err, secret.ErrSealed) {
+		return unreadable("its secrets were sealed with another key, or for another message")
+	}
+	if err != nil {
+		return err
+	}
+	o := m.Order
+	if o.CreatedAt.After(d.Engine.Runs.Clock.Now().Add(maxSkew)) {
+		return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is dated in the future", Next: "Set the clock of this machine."}}
+	}
+	o.ID, o.Caller = m.Rollout, grant.Caller(m.Caller)
+	o.Origin = order.Origin{
+		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,
+		Commit: o.Origin.Commit,
+	}
+	return d.Engine.Begin(ctx, o, secrets)
+}
+
+// may asks the policy for every stack of a rollout. One without stacks needs a rule for all of them. Everybody may cancel their own.
+func (d Desk) may(ctx context.Context, grant *admission.Grant, id string, ask admission.Ask) error {
+	o, err := d.Engine.Order(ctx, id)
+	if err != nil || ask.Command == runlog.CommandCancel && grant.Sent(o.Origin.Upload) {
+		return err
+	}
+	targets := o.Targets()
+	if len(targets) == 0 {
+		targets = []order.Target{{Place: runlog.StackRef{Name: "*", Account: o.Origin.Account, Region: o.Origin.Region}}}
+	}
+	for _, t := range targets {
+		ask.Stack = t.Place
+		if err := grant.Stack(ask); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,81 @@
+package hosted
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sfn"
+	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
+
+	"github.com/slipway-cdk/slipway/internal/aws/accounts"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+)
+
+// Serve is the main of the function.
+func Serve() {
+	isolated.Serve()
+	var desk Desk
+	controlplane.ServeOn(func(cfg aws.Config, env controlplane.Environment, logger *slog.Logger) (*controlplane.Plane, error) {
+		if env.RolloutStateMachine == "" || env.UploadsBucket == "" || env.VaultKey == "" {
+			return nil, fmt.Errorf("the environment variables %s, %s and %s are not all set",
+				controlplane.RolloutStateMachineVariable, controlplane.UploadsBucketVariable, controlplane.VaultKeyVariable)
+		}
+		p := controlplane.Stores(cfg, env, logger)
+		desk = New(p, cfg, env)
+		return p, nil
+	}, func(_ *controlplane.Plane, ctx context.Context, payload []byte) ([]byte, error) {
+		return durable.Handle(ctx, payload, desk.Do)
+	})
+}
+
+// New connects rollouts to a control plane. It calls nothing.
+func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Desk {
+	uploads := &admission.Desk{
+		Engine: p.Engine, Bucket: s3.NewClient(cfg, ""), Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
+	}
+	p.Engine.Admission = uploads
+	clients := &controlplane.Accounts{Base: cfg, Own: env.Account()}
+	p.Engine.AssetTargets = accounts.NewAssetStorage(clients, env.OwnStorage)
+	return Desk{Admission: uploads, Engine: &durable.Engine{
+		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: clients.Config}, Program: isolated.Run,
+		Executions: executions{client: sfn.NewFromConfig(cfg), machine: env.RolloutStateMachine, wake: p.Engine.Wake},
+	}}
+}
+
+// executions are the durable.Executions of Step Functions.
+type executions struct {
+	client  *sfn.Client
+	machine string
+	wake    func(context.Context, string) error
+}
+
+func (x executions) Start(ctx context.Context, name string, input []byte) error {
+	_, err := x.client.StartExecution(ctx, &sfn.StartExecutionInput{StateMachineArn: &x.machine, Name: &name, Input: aws.String(string(input))})
+	if awscall.Code(err) == "ExecutionAlreadyExists" {
+		return nil
+	}
+	return err
+}
+
+func (x executions) Ending(ctx context.Context, name string) (string, error) {
+	arn := strings.Replace(x.machine, ":stateMachine:", ":execution:", 1) + ":" + name
+	out, err := x.client.DescribeExecution(ctx, &sfn.DescribeExecutionInput{ExecutionArn: &arn, IncludedData: types.IncludedDataMetadataOnly})
+	if _, absent := errors.AsType[*types.ExecutionDoesNotExist](err); absent {
+		return "", durable.ErrUnstarted
+	}
+	if err != nil || out.Status == types.ExecutionStatusRunning || out.Status == types.ExecutionStatusPendingRedrive {
+		return "", err
+	}
+	return string(out.Status), nil
+}
+
+func (x executions) Wake(ctx context.Context, token string) error { return x.wake(ctx, token) }

@@ -1,0 +1,51 @@
+package policy
+
+import (
+	"context"
+	"encoding/json"
+	"reflect"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+)
+
+// maxCost bounds an evaluation, as Kubernetes does for each of its expressions: about a tenth of a second.
+const maxCost = 1_000_000
+
+// compileCEL compiles one expression, whose variables are the members of Input.
+func compileCEL(p order.Policy) (cel.Program, error) {
+	var variables []cel.EnvOption
+	for member := range reflect.TypeFor[Input]().Fields() {
+		variables = append(variables, cel.Variable(member.Tag.Get("json"), cel.DynType))
+	}
+	env, err := cel.NewEnv(variables...)
+	if err != nil {
+		return nil, err
+	}
+	tree, issues := env.CompileSource(common.NewStringSource(p.Source, p.Name))
+	if err := issues.Err(); err != nil {
+		return nil, err
+	}
+	return env.Program(tree, cel.CostLimit(maxCost), cel.InterruptCheckFrequency(100))
+}
+
+func askCEL(ctx context.Context, p order.Policy, input []byte) (any, error) {
+	program, err := compileCEL(p)
+	if err != nil {
+		return nil, err
+	}
+	var variables map[string]any
+	if err := json.Unmarshal(input, &variables); err != nil {
+		return nil, err
+	}
+	answer, _, err := program.ContextEval(ctx, variables)
+	if err != nil {
+		return nil, err
+	}
+	if answer.Type().TypeName() == "map" {
+		return answer.ConvertToNative(reflect.TypeFor[map[string]any]())
+	}
+	return answer.Value(), nil
+}

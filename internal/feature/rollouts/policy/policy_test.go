@@ -1,0 +1,74 @@
+package policy
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+)
+
+// judged is the verdict of a policy on a stage after some others, with its reason, or why there is none.
+func judged(t *testing.T, p order.Policy, tier, ledger string) string {
+	in := Input{Ledger: json.RawMessage(ledger), Time: "2026-12-25T10:00:00Z"}
+	in.Environment.Tier = tier
+	input, _ := json.Marshal(in)
+	if err := Check(t.Context(), p); err != nil {
+		return err.Error()
+	}
+	answer, err := Ask(t.Context(), p, input)
+	if err != nil {
+		return err.Error()
+	}
+	verdict, reason := Verdict(answer)
+	return strings.TrimSpace(verdict + " " + reason)
+}
+
+func TestPoliciesJudge(t *testing.T) {
+	const ten = "[0,1,2,3,4,5,6,7,8,9].all(x, "
+	for language, others := range map[string]map[string]string{
+		order.CEL: {
+			`approval == null ? "require_approval" : "allow"`:                      "require_approval",
+			`{"verdict": timestamp(time).getDayOfWeek() != 5, "reason": "Friday"}`: "deny Friday",
+			`[true]`:                                "unknown",
+			"true &&\nno":                           "p:2:1: undeclared reference",
+			strings.Repeat(ten, 8) + "true))))))))": "cost limit",
+		},
+		order.Rego: {
+			"package rollout\nverdict := \"deny\"\nreason := input.time":    "deny 2026",
+			"package rollout\nverdict := \"allow\" if input.approval.actor": "unknown",
+			"package other\nverdict := \"allow\"":                           "not of the package rollout",
+			"package rollout\nverdict :=":                                   "rego:2",
+		},
+	} {
+		t.Run(language, func(t *testing.T) {
+			if _, err := exec.LookPath("opa"); err != nil && language == order.Rego {
+				t.Skip("Rego needs the program opa, which is not installed")
+			}
+			example, err := os.ReadFile("../../../../examples/rollout/staging-first." + language)
+			if err != nil {
+				t.Fatal(err)
+			}
+			p := order.Policy{Name: "p", Language: language, Source: string(example)}
+			got := []string{judged(t, p, "", "[]"), judged(t, p, "production", "[]"), judged(t, p, "production", `[{"environment":"staging","outcome":"healthy"}]`)}
+			if strings.Join(got, " ") != "allow deny allow" {
+				t.Errorf("the example says %q", got)
+			}
+			for source, want := range others {
+				p.Source = source
+				if got := judged(t, p, "", "[]"); !strings.Contains(got, want) {
+					t.Errorf("%s: %s, want %s", source, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestRegoIsRefusedWithoutItsProgram(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	if got := judged(t, order.Policy{Language: order.Rego}, "", "[]"); !strings.Contains(got, "need the program opa") {
+		t.Error(got)
+	}
+}

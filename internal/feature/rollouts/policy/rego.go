@@ -1,0 +1,53 @@
+package policy
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+)
+
+// askRego has the program opa evaluate the package rollout of a policy, which is kept from the network and the environment.
+func askRego(ctx context.Context, p order.Policy, input []byte) (any, error) {
+	dir, err := os.MkdirTemp("", "slipway-policy-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	var capabilities map[string]any
+	if err := opa(ctx, dir, nil, &capabilities, "capabilities", "--current"); err != nil {
+		return nil, err
+	}
+	capabilities["allow_net"] = []string{}
+	allowed, err := json.Marshal(capabilities)
+	if err := errors.Join(err,
+		os.WriteFile(filepath.Join(dir, "allowed.json"), allowed, 0o600),
+		os.WriteFile(filepath.Join(dir, "policy.rego"), []byte(p.Source), 0o600)); err != nil {
+		return nil, err
+	}
+	var answer any
+	err = opa(ctx, dir, input, &answer, "eval", "--format=pretty", "--stdin-input", "--capabilities=allowed.json", "--data=policy.rego", "data.rollout")
+	return answer, err
+}
+
+func opa(ctx context.Context, dir string, input []byte, into any, args ...string) error {
+	cmd := exec.CommandContext(ctx, "opa", args...)
+	var said bytes.Buffer
+	cmd.Dir, cmd.Env, cmd.Stdin, cmd.Stderr = dir, []string{}, bytes.NewReader(input), &said
+	out, err := cmd.Output()
+	switch out = bytes.TrimSpace(out); {
+	case errors.Is(err, exec.ErrNotFound):
+		return errors.New("Rego policies need the program opa (https://www.openpolicyagent.org) where the rollout runs, and it is not installed; CEL policies need no program")
+	case err != nil:
+		return fmt.Errorf("opa: %w: %s%s", err, out, bytes.TrimSpace(said.Bytes()))
+	case string(out) == "undefined":
+		return errors.New("it is not of the package rollout")
+	}
+	return json.Unmarshal(out, into)
+}

@@ -1,0 +1,106 @@
+package story
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Log keeps stories in a run log, each entry as the JSON message of an event there. Every write may be repeated.
+type Log struct{ Store runlog.Store }
+
+// index is what the log has the list of rollouts under, in place of a run.
+const index = "rollouts"
+
+func eventsOf(id string) string      { return "rollout-" + id }
+func receiptOf(upload string) string { return fmt.Sprintf("receipt-%x", sha256.Sum256([]byte(upload))) }
+func eventID(number int) string      { return fmt.Sprintf("%08d", number) }
+
+// Append adds events to the story of a rollout. With its first one a rollout is listed.
+func (l Log) Append(ctx context.Context, id string, events ...Event) error {
+	var entries []runlog.Event
+	for _, e := range events {
+		entry, err := entryOf(eventsOf(id), eventID(e.Number), e)
+		if err != nil {
+			return err
+		}
+		entry.Type, entry.Time = runlog.EventType(e.Type), e.Time
+		entries = append(entries, entry)
+		if e.Type == Started {
+			entry.RunID, entry.ID = index, e.Time.UTC().Format("20060102T150405.000")+"-"+id
+			entry.ChildRun = id
+			e.Steps = nil // the list is read as a whole
+			listed, err := entryOf(index, entry.ID, e)
+			if err != nil {
+				return err
+			}
+			entry.Message = listed.Message
+			entries = append(entries, entry)
+		}
+	}
+	if len(entries) == 0 {
+		return nil
+	}
+	return l.Store.Append(ctx, entries...)
+}
+
+func entryOf(run, id string, v any) (runlog.Event, error) {
+	body, err := order.Documents.Encode(v)
+	return runlog.Event{Version: runlog.EventVersion, RunID: run, ID: id, Message: string(body)}, err
+}
+
+// Events returns the events of a rollout after the first few. They end before a gap: a log may get those of one write in any order.
+func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) {
+	entries, err := l.Store.Events(ctx, eventsOf(id), eventID(known))
+	var out []Event
+	for i, entry := range entries {
+		var e Event
+		if err := order.Documents.Decode("an event of rollout "+id, []byte(entry.Message), &e); err != nil {
+			return nil, err
+		}
+		if e.Number != known+i+1 {
+			break
+		}
+		out = append(out, e)
+	}
+	return out, err
+}
+
+// IDs lists the rollouts, newest first.
+func (l Log) IDs(ctx context.Context) ([]string, error) {
+	entries, err := l.Store.Events(ctx, index, "")
+	var ids []string
+	for _, entry := range slices.Backward(entries) {
+		ids = append(ids, entry.ChildRun)
+	}
+	return ids, err
+}
+
+// Receipt is what a control plane answers to a message.
+type Receipt struct {
+	Refusal diag.Diagnostics `json:"refusal,omitempty"`
+}
+
+// Answer gives the receipt for the message under a key. The first one stands.
+func (l Log) Answer(ctx context.Context, upload string, r Receipt) error {
+	entry, err := entryOf(receiptOf(upload), "receipt", r)
+	if err != nil {
+		return err
+	}
+	return l.Store.Append(ctx, entry)
+}
+
+// Receipt returns the receipt for the message under a key, nil while there is none.
+func (l Log) Receipt(ctx context.Context, upload string) (*Receipt, error) {
+	entries, err := l.Store.Events(ctx, receiptOf(upload), "")
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+	r := &Receipt{}
+	return r, order.Documents.Decode("the receipt for "+upload, []byte(entries[0].Message), r)
+}

@@ -1,0 +1,78 @@
+// Package stacklist describes deployed stacks for `slipway state list`, in the command line and in the control plane.
+package stacklist
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Entry is one deployed stack. It has no value of the stack's state.
+type Entry struct {
+	Stack   string `json:"stack"`
+	Account string `json:"account,omitempty"`
+	Region  string `json:"region"`
+	// StatePrefix is the first part of the state's key, which cdkd takes as --state-prefix.
+	StatePrefix  string    `json:"statePrefix,omitempty"`
+	Resources    int       `json:"resources"`
+	LastModified time.Time `json:"lastModified"`
+	// LockedBy is the owner of the stack's lock, or "" if it is not locked.
+	LockedBy string `json:"lockedBy,omitempty"`
+	// Damaged is true if the state file is not valid.
+	Damaged bool `json:"damaged,omitempty"`
+	// Newer is true if a newer Slipway wrote the state, and this one can't read it.
+	Newer bool `json:"newer,omitempty"`
+}
+
+// concurrentReads is how many stacks are read at once.
+const concurrentReads = 16
+
+// Describe reads the state and the lock of each stack. It leaves out a stack that has been destroyed since it was listed.
+func Describe(ctx context.Context, states stackstate.Bucket, stacks []runlog.StateAddress) ([]Entry, error) {
+	entries := make([]Entry, len(stacks))
+	var group errgroup.Group
+	group.SetLimit(concurrentReads)
+	for i, at := range stacks {
+		group.Go(func() (err error) {
+			entries[i], err = describe(ctx, states.Of(at), at.StackRef)
+			return err
+		})
+	}
+	err := group.Wait()
+	return slices.DeleteFunc(entries, func(e Entry) bool { return e.Stack == "" }), err
+}
+
+func describe(ctx context.Context, files stackstate.Files, ref runlog.StackRef) (Entry, error) {
+	e := Entry{Stack: ref.Name, Account: ref.Account, Region: ref.Region, StatePrefix: files.Prefix()}
+	rec, _, err := files.Load(ctx)
+	var newer *state.VersionError
+	switch {
+	case err == nil:
+		e.Resources, e.LastModified = len(rec.Resources), time.UnixMilli(rec.LastModified).UTC()
+	case state.IsNotFound(err):
+		return Entry{}, nil
+	case errors.As(err, &newer) && newer.Newer():
+		e.Newer = true
+	case state.IsDamaged(err), newer != nil:
+		e.Damaged = true
+	default:
+		return e, err
+	}
+	lock, err := files.ReadLock(ctx)
+	switch {
+	case err == nil && lock.Unreadable:
+		e.LockedBy = "an unreadable lock"
+	case err == nil:
+		e.LockedBy = lock.Owner
+	case !state.IsNotFound(err):
+		return e, err
+	}
+	return e, nil
+}

@@ -1,0 +1,68 @@
+// Package addrs parses and prints the addresses of stacks and resources, so that every command accepts what any command prints.
+//
+// A stack is addressed by its name (Dev-Data), its construct path (Dev/Data) or its artifact ID. Each may follow "ACCOUNT/" or
+// "ACCOUNT/REGION/", and a nested stack adds "~LOGICALID". A resource is addressed by its logical ID or its construct path, with or
+// without its stack in front.
+package addrs
+
+import (
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Stack is a parsed stack address. Account and Region are empty if the address does not have them.
+type Stack struct {
+	Account, Region string
+	// Name is the name, construct path or artifact ID of the outermost stack.
+	Name string
+	// Nested is the rest of a nested stack's name, such as "~Inner~Innermost", or "".
+	Nested string
+}
+
+// nestedTitle stands for "~" in headings.
+const nestedTitle = " / nested "
+
+var (
+	environment = lazy.Regexp(`^([0-9]{12})/(?:([a-z]+(?:-[a-z]+)+-[0-9]+)/)?(.+)$`)
+	stackName   = lazy.Regexp(`^[A-Za-z][A-Za-z0-9-]*$`)
+)
+
+// Title returns a stack's name for a heading: "Parent / nested Inner" for "Parent~Inner".
+func Title(name string) string { return strings.ReplaceAll(name, "~", nestedTitle) }
+
+// ParseStack parses a stack address. It accepts any text, because only the app and the state know which stacks exist.
+func ParseStack(text string) Stack {
+	a := Stack{Name: strings.ReplaceAll(text, nestedTitle, "~")}
+	if m := environment().FindStringSubmatch(a.Name); m != nil {
+		a.Account, a.Region, a.Name = m[1], m[2], m[3]
+	}
+	if i := strings.IndexByte(a.Name, '~'); i > 0 {
+		a.Name, a.Nested = a.Name[:i], a.Name[i:]
+	}
+	return a
+}
+
+// IsPath reports whether the address can only be a construct path.
+func (a Stack) IsPath() bool { return strings.Contains(a.Name, "/") }
+
+// DefaultName returns the name that the CDK gives a stack at this path unless the app sets stackName: "Dev-Data" for "Dev/Data". It
+// returns the path itself if that would not be a valid stack name.
+func (a Stack) DefaultName() string {
+	if name := strings.ReplaceAll(a.Name, "/", "-"); stackName().MatchString(name) {
+		return name
+	}
+	return a.Name
+}
+
+// Matches reports whether the address means a stack, or a stack nested in it. aliases are the stack's construct path and artifact ID.
+// An empty account or region of the stack matches any.
+func (a Stack) Matches(stack runlog.StackRef, aliases ...string) bool {
+	named := a.Name == stack.Name
+	for _, alias := range aliases {
+		named = named || a.Name == alias
+	}
+	fits := func(asked, have string) bool { return asked == "" || have == "" || asked == have }
+	return named && fits(a.Account, stack.Account) && fits(a.Region, stack.Region)
+}

@@ -1,0 +1,159 @@
+// Package signals finds the resources of a template whose instances call cfn-init or cfn-signal.
+//
+// Both programs call CloudFormation, so Slipway keeps a small stack there that answers them: the signal receiver. CloudFormation answers
+// a call without credentials only for instances that it has launched itself, so the receiver serves only calls that pass credentials.
+// cdkd measured this on AWS (docs/design/6705-cloudformation-signal-receiver.md in its repository).
+package signals
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// InitKey is the key of a resource's Metadata that cfn-init reads.
+const InitKey = "AWS::CloudFormation::Init"
+
+// Use says how the user data of a template calls the two programs for one resource.
+type Use struct {
+	// Init and Signal are true if it calls cfn-init and cfn-signal.
+	Init   bool `json:"init,omitempty"`
+	Signal bool `json:"signal,omitempty"`
+	// Unsigned is true if one of those calls passes no credentials.
+	Unsigned bool `json:"unsigned,omitempty"`
+}
+
+// Served reports whether the receiver can answer the calls.
+func (u Use) Served() bool { return (u.Init || u.Signal) && !u.Unsigned }
+
+var (
+	call        = lazy.Regexp(`cfn-(init|signal)(?:\.exe)?['"]?\s([^\n;|&]*)`)
+	resource    = lazy.Regexp(`(?:^|\s)(?:--resource|-r)[\s=]+['"]?([A-Za-z0-9]+)`)
+	credentials = lazy.Regexp(`(?:^|\s)(?:--role|--access-key|--credential-file|-f)[\s=]`)
+)
+
+// Uses returns the calls in a template's user data, by the instance or Auto Scaling group that they name.
+func Uses(t *template.Template, conditions map[string]bool) map[string]Use {
+	var uses map[string]Use
+	for _, id := range t.Order {
+		r := t.Resources[id]
+		data := r.Properties["UserData"]
+		if launch, ok := r.Properties["LaunchTemplateData"].(map[string]any); ok {
+			data = launch["UserData"]
+		}
+		if data == nil || !t.Live(id, conditions) {
+			continue
+		}
+		for _, found := range call().FindAllStringSubmatch(strings.NewReplacer("\\\r\n", " ", "\\\n", " ").Replace(script(data)), -1) {
+			named := resource().FindStringSubmatch(found[2])
+			if named == nil || t.Resources[named[1]] == nil || !Receives(t.Resources[named[1]].Type) {
+				continue
+			}
+			if uses == nil {
+				uses = map[string]Use{}
+			}
+			u := uses[named[1]]
+			u.Init, u.Signal = u.Init || found[1] == "init", u.Signal || found[1] == "signal"
+			u.Unsigned = u.Unsigned || !credentials().MatchString(found[2])
+			uses[named[1]] = u
+		}
+	}
+	return uses
+}
+
+// Receives reports whether the receiver serves resources of a type.
+func Receives(typeName string) bool {
+	return typeName == "AWS::EC2::Instance" || typeName == resourcepolicy.Group
+}
+
+// script returns the text of user data, with a placeholder for each value that is computed.
+func script(v any) string {
+	if text, ok := v.(string); ok {
+		return text
+	}
+	call, _ := v.(map[string]any)
+	if inner := call["Fn::Base64"]; inner != nil {
+		return script(inner)
+	}
+	if args, ok := call["Fn::Sub"].([]any); ok && len(args) > 0 {
+		return script(args[0])
+	} else if text, ok := call["Fn::Sub"].(string); ok {
+		return text
+	}
+	args, _ := call["Fn::Join"].([]any)
+	if len(args) != 2 {
+		return "?"
+	}
+	parts, _ := args[1].([]any)
+	texts := make([]string, len(parts))
+	for i, part := range parts {
+		texts[i] = script(part)
+	}
+	return strings.Join(texts, script(args[0]))
+}
+
+// receiverARN matches the receiver, which has the stack's name and an ID that is not known before it exists.
+const receiverARN = "arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*"
+
+// GrantReceiver returns the template with its grants for cfn-init and cfn-signal pointed at the receiver. The CDK grants those calls on
+// AWS::StackId, which names no stack in CloudFormation. It returns t itself if there is no such grant.
+func GrantReceiver(t *template.Template) (*template.Template, error) {
+	body, err := t.Encode()
+	if err != nil {
+		return nil, err
+	}
+	granted, err := template.Parse(body)
+	if err != nil {
+		return nil, err
+	}
+	if !regrant(granted.Document["Resources"]) {
+		return t, nil
+	}
+	if body, err = granted.Encode(); err != nil {
+		return nil, fmt.Errorf("granting the calls to the signal receiver: %w", err)
+	}
+	return template.Parse(body)
+}
+
+// regrant changes the policy statements inside a value, and reports whether it found one.
+func regrant(v any) (found bool) {
+	switch v := v.(type) {
+	case []any:
+		for _, item := range v {
+			found = regrant(item) || found
+		}
+	case map[string]any:
+		if actions, err := json.Marshal(v["Action"]); err == nil && v["Resource"] != nil && grantsCalls(string(actions)) {
+			v["Resource"], found = toReceiver(v["Resource"])
+			return found
+		}
+		for _, field := range v {
+			found = regrant(field) || found
+		}
+	}
+	return found
+}
+
+func grantsCalls(actions string) bool {
+	return slices.ContainsFunc([]string{`"cloudformation:signalresource"`, `"cloudformation:describestackresource"`}, func(action string) bool {
+		return strings.Contains(strings.ToLower(actions), action)
+	})
+}
+
+func toReceiver(v any) (_ any, found bool) {
+	if list, ok := v.([]any); ok {
+		for i := range list {
+			var here bool
+			list[i], here = toReceiver(list[i])
+			found = found || here
+		}
+	} else if call, _ := v.(map[string]any); call["Ref"] == "AWS::StackId" {
+		return map[string]any{"Fn::Sub": receiverARN}, true
+	}
+	return v, found
+}

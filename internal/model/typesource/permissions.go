@@ -1,0 +1,36 @@
+package typesource
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+)
+
+// action is an IAM action. Some schemas have wildcards, names without a service, or the service in capitals.
+var action = lazy.Regexp(`^[a-z0-9-]+:[A-Za-z0-9]+$`)
+
+// Permissions lists the actions of each type's handlers, in one line: those of a list handler left out, as nothing that Slipway does
+// with a resource lists the others.
+func (s *Sources) Permissions() map[string][]byte {
+	out := map[string][]byte{}
+	for name, t := range s.registry.types {
+		var actions []string
+		for handler, h := range t.Handlers {
+			if handler == "list" {
+				continue
+			}
+			for _, p := range h.Permissions {
+				service, operation, _ := strings.Cut(strings.TrimSpace(p), ":")
+				if p = strings.ToLower(service) + ":" + operation; action().MatchString(p) {
+					actions = append(actions, p)
+				}
+			}
+		}
+		slices.Sort(actions)
+		if actions = slices.Compact(actions); len(actions) > 0 {
+			out[name] = []byte(strings.Join(actions, " "))
+		}
+	}
+	return out
+}

@@ -1,0 +1,78 @@
+package guidetest
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/txtar"
+)
+
+const (
+	exampleApp = "examples/orders"
+	assemblies = "internal/testsupport/guidetest/testdata"
+	// dirMark stands for the app's directory in a recorded assembly.
+	dirMark = "@APP@"
+)
+
+var contextFlag = regexp.MustCompile(` -c \S+`)
+
+// unpackAssembly puts the assembly of the current app.ts and these context flags into the directory "recorded".
+func (r *Reader) unpackAssembly(contextFlags string) {
+	sum := sha256.Sum256([]byte(r.file("app.ts") + contextFlags))
+	path := filepath.Join(Root(r.t), assemblies, fmt.Sprintf("%x.txtar", sum[:4]))
+	archive, err := txtar.ParseFile(path)
+	if errors.Is(err, fs.ErrNotExist) && r.Record {
+		archive = r.recordAssembly(contextFlags)
+		err = errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, txtar.Format(archive), 0o600))
+	}
+	if err != nil {
+		r.t.Fatalf("%v\nIf the app has changed, delete %s, run `npm ci` in %s, and run `go test ./cli/command -run TestTheGuides -update`.",
+			err, assemblies, exampleApp)
+	}
+	for _, f := range archive.Files {
+		r.Save("recorded/"+f.Name, strings.ReplaceAll(string(f.Data), dirMark, r.Dir))
+	}
+}
+
+// recordAssembly runs the real app, and keeps the files that a deploy reads.
+func (r *Reader) recordAssembly(contextFlags string) *txtar.Archive {
+	modules := filepath.Join(Root(r.t), exampleApp, "node_modules")
+	if r.shell("ln -sfn "+quote(modules)+" node_modules && slipway synth --local -o real"+contextFlags) != 0 {
+		r.t.Fatal(r.Output)
+	}
+	var manifest map[string]any
+	if err := json.Unmarshal([]byte(r.file("real/manifest.json")), &manifest); err != nil {
+		r.t.Fatal(err)
+	}
+	artifacts, _ := manifest["artifacts"].(map[string]any)
+	delete(artifacts, "aws-cdk-lib/feature-flag-report") // it is half of the assembly
+	delete(artifacts, "Tree")
+	body, err := json.Marshal(manifest)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	archive := &txtar.Archive{
+		Comment: []byte("Recorded from examples/orders by guides_test.go." + contextFlags + "\n"),
+		Files:   []txtar.File{{Name: "manifest.json", Data: body}},
+	}
+	paths, err := filepath.Glob(filepath.Join(r.Dir, "real", "Orders*.json"))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	for _, path := range paths {
+		var compact bytes.Buffer
+		if err := json.Compact(&compact, []byte(strings.ReplaceAll(read(r.t, path), r.Dir, dirMark))); err != nil {
+			r.t.Fatal(err)
+		}
+		archive.Files = append(archive.Files, txtar.File{Name: filepath.Base(path), Data: compact.Bytes()})
+	}
+	return archive
+}

@@ -1,0 +1,141 @@
+// Package manual holds the pages under docs/ together: what the source and the pages cite is there.
+package manual
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const root = "../../.."
+
+var (
+	// cited is a page as source text, help and messages name it: from the root of the repository. That of another project is in a URL.
+	cited = regexp.MustCompile(`(?m)(?:^|[^/\w])docs/([a-z-]+\.md)(#[a-z0-9-]+)?`)
+	// linked is a link of a page, be it under docs/ or beside the code, relative to it.
+	linked = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	// notAnchor are the characters that GitHub leaves out of a heading's anchor.
+	notAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+	fences    = regexp.MustCompile("(?ms)^```.*?^```")
+)
+
+func TestEveryPageThatTheSourceCitesIsThere(t *testing.T) {
+	seen := 0
+	for _, path := range files(t) {
+		text := read(t, path)
+		for _, m := range cited.FindAllStringSubmatch(text, -1) {
+			seen++
+			check(t, path, filepath.Join(root, "docs", m[1]), strings.TrimPrefix(m[2], "#"))
+		}
+	}
+	if seen < 20 {
+		t.Errorf("only %d citations were found: the search misses some", seen)
+	}
+}
+
+func TestEveryLinkOfTheManualLeadsSomewhere(t *testing.T) {
+	pages := 0
+	for _, page := range files(t) {
+		if filepath.Ext(page) != ".md" {
+			continue
+		}
+		pages++
+		for _, m := range linked.FindAllStringSubmatch(fences.ReplaceAllString(read(t, page), ""), -1) {
+			file, anchor, _ := strings.Cut(m[1], "#")
+			if strings.Contains(m[1], "://") {
+				continue
+			}
+			target := page
+			if file != "" {
+				target = filepath.Join(filepath.Dir(page), file)
+			}
+			check(t, page, target, anchor)
+		}
+	}
+	if pages < 10 {
+		t.Errorf("only %d pages were found: the search misses some", pages)
+	}
+}
+
+func TestTheMapNamesEveryPackageAndNothingElse(t *testing.T) {
+	text := read(t, filepath.Join(root, "docs", "architecture.md"))
+	for _, pattern := range []string{"pkg/*", "pkg/run/internal/*", "internal/*", "internal/*/*"} {
+		paths, err := fs.Glob(os.DirFS(root), pattern)
+		if err != nil || len(paths) == 0 {
+			t.Fatalf("nothing matches %s: %v", pattern, err)
+		}
+		for _, name := range paths {
+			if info, err := os.Stat(filepath.Join(root, name)); err == nil && info.IsDir() && !strings.Contains(text, "`"+name+"`") {
+				t.Errorf("the map has no `%s`", name)
+			}
+		}
+	}
+	for _, m := range regexp.MustCompile("`((?:cli|pkg|internal|infra|functions|statemachine)/[^`{]*)`").FindAllStringSubmatch(text, -1) {
+		if _, err := os.Stat(filepath.Join(root, m[1])); err != nil {
+			t.Errorf("the map names `%s`, which is not there", m[1])
+		}
+	}
+}
+
+// check reports a file, or a heading of it, that is cited and does not exist.
+func check(t *testing.T, from, target, anchor string) {
+	t.Helper()
+	if _, err := os.Stat(target); err != nil {
+		t.Errorf("%s cites %s, which is not there", from, target)
+		return
+	}
+	if anchor != "" && !anchors(read(t, target))[anchor] {
+		t.Errorf("%s cites %s#%s, which has no such heading", from, target, anchor)
+	}
+}
+
+// anchors are the anchors of a page's headings, as GitHub makes them.
+func anchors(text string) map[string]bool {
+	found := map[string]bool{}
+	for line := range strings.Lines(fences.ReplaceAllString(text, "")) {
+		if title, ok := strings.CutPrefix(strings.TrimLeft(line, "#"), " "); ok && strings.HasPrefix(line, "#") {
+			title = notAnchor.ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), "")
+			found[strings.ReplaceAll(title, " ", "-")] = true
+		}
+	}
+	return found
+}
+
+// files are the source files of the repository that may name a page.
+func files(t *testing.T) []string {
+	t.Helper()
+	var found []string
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		name := entry.Name()
+		if entry.IsDir() {
+			if path != root && (strings.HasPrefix(name, ".") && name != ".ci" || name == "node_modules" || name == "testdata" || name == "cdk.out" || name == "dist" || name == "bin") {
+				return fs.SkipDir
+			}
+			return nil
+		}
+		switch filepath.Ext(name) {
+		case ".go", ".sh", ".py", ".md", ".yml", ".yaml", ".toml", "":
+			found = append(found, path)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return found
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}

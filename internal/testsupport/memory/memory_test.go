@@ -1,0 +1,19 @@
+package memory_test
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/objectstoretest"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/runlog/runlogtest"
+)
+
+func TestTheObjectsKeepTheContract(t *testing.T) {
+	objectstoretest.Run(t, func(*testing.T) objectstore.Store { return &memory.Objects{} })
+}
+
+func TestTheRunLogKeepsTheContract(t *testing.T) {
+	runlogtest.Run(t, func(*testing.T) runlog.Store { return &memory.RunLog{} })
+}

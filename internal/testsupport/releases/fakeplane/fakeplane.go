@@ -1,0 +1,181 @@
+// Package fakeplane runs a control plane in this process, on a fakeaws.Cloud. The handlers, the stores and the state machines are
+// the real ones. Only Lambda and Step Functions are replaced, by package asl.
+package fakeplane
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/asl"
+	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/image"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// The names of the control plane's parts.
+const (
+	StateBucket    = "team-state"
+	UploadsBucket  = "slipway-uploads"
+	Table          = "slipway-runs"
+	VaultKey       = "arn:aws:kms:" + fakeaws.Region + ":" + fakeaws.Account + ":key/00000000-0000-4000-8000-000000000000"
+	RunMachine     = machinePrefix + "run"
+	RolloutMachine = machinePrefix + "rollout"
+
+	machinePrefix = "arn:aws:states:" + fakeaws.Region + ":" + fakeaws.Account + ":stateMachine:slipway-"
+)
+
+// Config returns the configuration of AWS clients that send every request to a transport, such as a fakeaws.Cloud.
+func Config(transport http.RoundTripper) aws.Config {
+	return aws.Config{
+		Region: fakeaws.Region, Credentials: credentials.NewStaticCredentialsProvider(fakeaws.Account, "test", ""),
+		BaseEndpoint: aws.String("http://aws.invalid"), HTTPClient: &http.Client{Transport: transport},
+	}
+}
+
+// Plane is a running control plane.
+type Plane struct {
+	*controlplane.Plane
+	cloud    *fakeaws.Cloud
+	rollouts hosted.Desk
+	executor *asl.Executor
+}
+
+// New adds Step Functions to a cloud and returns the control plane. Its functions call AWS with cfg, and they publish container
+// images to the directory imageDir instead of ECR.
+func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) {
+	variables := map[string]string{
+		controlplane.StateBucketVariable: StateBucket, controlplane.UploadsBucketVariable: UploadsBucket,
+		controlplane.TableNameVariable: Table, controlplane.VaultKeyVariable: VaultKey,
+		controlplane.RunStateMachineVariable: RunMachine, controlplane.RolloutStateMachineVariable: RolloutMachine,
+	}
+	env, err := controlplane.ReadEnvironment(func(name string) string { return variables[name] })
+	if err != nil {
+		return nil, err
+	}
+	machines, err := shipped.Machines(shipped.Names{
+		Planner: "planner", Provisioner: "provisioner", Publisher: "publisher", Janitor: "janitor", RolloutFunction: "rollout",
+		Run: RunMachine, Settle: machinePrefix + "settle", Rollout: RolloutMachine,
+	})
+	if err != nil {
+		return nil, err
+	}
+	p := &Plane{Plane: controlplane.New(cfg, env, slog.New(slog.DiscardHandler)), cloud: cloud}
+	p.Engine.Uploads.(*admission.Publisher).Registry = image.Folder{Dir: imageDir}
+	p.rollouts = hosted.New(p.Plane, cfg, env)
+	p.rollouts.Engine.Program = isolated.Here // A child process would keep the virtual time of a test from advancing.
+	p.executor = &asl.Executor{Machines: machines, Functions: p, Store: asl.NewMemoryStore(), Clock: clock.Real{}, Ended: p.forget}
+	cloud.Handle("states", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fakeaws.ServeJSON(w, r, p.stepFunctions) }))
+	return p, nil
+}
+
+// Resume continues the executions that were running when the cloud was saved. Each repeats its last step, as it would after a
+// failed invocation. This is what a control plane does when its functions are upgraded while runs are open.
+func (p *Plane) Resume(ctx context.Context) error {
+	var running map[string]fakeaws.Execution
+	p.cloud.With(func(c *fakeaws.Contents) { running = maps.Clone(c.Executions) })
+	for name, x := range running {
+		if _, err := p.executor.Start(ctx, x.Machine, name, x.Input); err != nil && !asl.IsExecutionAlreadyExists(err) {
+			return fmt.Errorf("resuming execution %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// Close stops all executions.
+func (p *Plane) Close() error { return p.executor.Close() }
+
+// Invoke implements asl.Functions.
+func (p *Plane) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
+	p.remember(payload)
+	handle := map[string]func(context.Context, []byte) ([]byte, error){
+		"planner": p.Planner, "provisioner": p.Provisioner, "publisher": p.Publisher, "janitor": p.Janitor,
+		"rollout": func(ctx context.Context, payload []byte) ([]byte, error) {
+			return durable.Handle(ctx, payload, p.rollouts.Do)
+		},
+	}[function]
+	out, err := handle(ctx, payload)
+	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
+		return nil, &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
+	}
+	return out, err
+}
+
+// remember records the step of an execution in the cloud, if the state machine can be started at that step.
+func (p *Plane) remember(payload []byte) {
+	var step struct {
+		Action, Execution, RunID, Rollout string
+		Decision, Turn                    int
+	}
+	if json.Unmarshal(payload, &step) != nil {
+		return
+	}
+	x := fakeaws.Execution{Machine: RunMachine}
+	switch step.Action {
+	case "open":
+		x.Input = fmt.Appendf(nil, `{"runId":%q}`, step.RunID)
+	case "next":
+		x.Input = fmt.Appendf(nil, `{"runId":%q,"decision":%d}`, step.RunID, step.Decision)
+	case "advance":
+		x.Machine, x.Input = RolloutMachine, fmt.Appendf(nil, `{"rollout":%q,"turn":%d}`, step.Rollout, step.Turn)
+	default:
+		return
+	}
+	p.cloud.With(func(c *fakeaws.Contents) { c.Executions[step.Execution] = x })
+}
+
+func (p *Plane) forget(x asl.Execution) {
+	p.cloud.With(func(c *fakeaws.Contents) { delete(c.Executions, x.Name) })
+}
+
+type stepFunctionsRequest struct{ StateMachineArn, Name, Input, ExecutionArn, TaskToken, Output string }
+
+func (p *Plane) stepFunctions(operation string, in stepFunctionsRequest) (any, *fakeaws.Error) {
+	ctx := context.Background()
+	switch operation {
+	case "StartExecution":
+		x, err := p.executor.Start(ctx, in.StateMachineArn, in.Name, []byte(in.Input))
+		if asl.IsExecutionAlreadyExists(err) {
+			return nil, &fakeaws.Error{Code: "ExecutionAlreadyExists"}
+		}
+		if err != nil {
+			return nil, &fakeaws.Error{Code: "ValidationException", Message: err.Error()}
+		}
+		return map[string]string{"executionArn": x.ARN}, nil
+	case "DescribeExecution":
+		// Resume starts the saved executions one after the other. One that it has not reached yet must not look dead to the others.
+		var saved bool
+		p.cloud.With(func(c *fakeaws.Contents) {
+			_, saved = c.Executions[in.ExecutionArn[strings.LastIndexByte(in.ExecutionArn, ':')+1:]]
+		})
+		if saved {
+			return map[string]any{"status": asl.StatusRunning}, nil
+		}
+		x, err := p.executor.Describe(ctx, in.ExecutionArn)
+		if err != nil {
+			return nil, &fakeaws.Error{Code: "ExecutionDoesNotExist"}
+		}
+		return map[string]any{"status": x.Status}, nil
+	case "SendTaskSuccess":
+		if p.executor.SendTaskSuccess(in.TaskToken, []byte(in.Output)) != nil {
+			return nil, &fakeaws.Error{Code: "TaskTimedOut"}
+		}
+		return struct{}{}, nil
+	}
+	return nil, fakeaws.NotImplemented(operation)
+}

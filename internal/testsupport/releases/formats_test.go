@@ -1,0 +1,294 @@
+package releases_test
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+)
+
+// samples says how to find each format of docs/compatibility.md in a release's data. Every pattern of a format must match an
+// entry. A pattern is a regular expression for the whole name of an entry, optionally followed by a space and by text that the
+// entry must contain. See the type entry for both.
+var samples = map[string][]string{
+	"State":               {`s3:cdkd/.*/state.json`, `s3:cdkd/web~Worker/us-east-1/state.json`, `s3:cdkd/.*/eu-west-1/state.json`},
+	"Resolved references": {`s3:cdkd/.*/state.json "slipwayResolved"`},
+	"Unfinished migration from or to CloudFormation": {`s3:cdkd/.*/state.json "slipwayHandover"`},
+	"Former CloudFormation stack ID and name":        {`s3:cdkd/.*/state.json "slipwayFormerly"`},
+	"Stack lock":                                      {`s3:cdkd/[^_].*/lock.json`},
+	"Lock for imports and moves":                      {`s3:cdkd/_owners/global/lock.json`},
+	"Rollback journal":                                {`s3:cdkd/.*/rollback-journal.json`},
+	"Deployment events":                               {`s3:cdkd/.*/deployments/.*.jsonl`, `s3:cdkd/.*/deployments/index.json`},
+	"Resources that a destroy retained":               {`s3:cdkd/.*/retained.json`},
+	"Exports index":                                   {`s3:cdkd/_index/.*/exports.json`},
+	"Asset storage marker":                            {`s3:cdkd-bootstrap/.*.json`},
+	"Sidecar":                                         {`s3:slipway/stacks/.*/sidecar.json`, `s3:slipway/stacks/.*/sidecar.json "account":"` + releases.PartnerAccount},
+	"Sidecar of a stack under `--state-prefix`":       {`s3:slipway/prefixes/team/stacks/.*/sidecar.json`, `s3:team/.*`},
+	"Entry in the queue for a lock":                   {`s3:slipway/stacks/.*/queue/.*.json`},
+	"Resources that a removed control plane retained": {`s3:slipway/kept/.*/state.json`},
+
+	"Documents of a run": {
+		run + `request.json`, run + `plan.json`, run + `rollback.json`, run + `view.json`, run + `queue.json`, run + `cancel.json`,
+		run + `index.json`, run + `waves/\d+.json`, run + `decisions/\d+.json`,
+	},
+	"Progress of a state command":         {run + `task.json`},
+	"Task tokens and early ends of waves": {run + `waits/\d+.json`, run + `waves/\d+.end.json`},
+	"Macro expansion":                     {run + `macros/.*/\d+.json`, run + `macros/.*/result.json`},
+	"Encrypted secrets":                   {run + `vault/.*`},
+	"Template":                            {`s3:slipway/templates/.*.json`},
+	"Event":                               {`dynamodb:run#\d.* "outline"`, `file:project/.*.jsonl`},
+	"Run header and operation":            {`dynamodb:run#.*/header`, `dynamodb:ops#.*`},
+	"Handle of an operation in flight": {
+		`dynamodb:ops#.* "provider":"cloudcontrol"`, `dynamodb:ops#.* "provider":"direct"`, `dynamodb:ops#.* "provider":"custom"`,
+	},
+	"Run log of a control plane": {`dynamodb:run#.*`, `dynamodb:stack#.*`, run + `log/.*`},
+	"Run log of `--direct`":      {`s3:slipway/log/runs/.*`, `s3:slipway/log/list/.*`, `s3:slipway/log/open/.*`, `s3:slipway/heads/.*`},
+	"Executions of `--direct`":   {`s3:slipway/log/executions/.*`, `s3:slipway/log/running/.*`},
+	"Processes of `--direct`":    {`s3:slipway/log/processes/.*`},
+	"Keys of `--direct`":         {`ssm:/slipway/direct/.*`},
+
+	"Rollout definition, journal, approvals and cancellation": {
+		rollout + `order.json`, rollout + `journal/.*`, rollout + `decisions/.*`, rollout + `stop.json`,
+	},
+	"Execution and secrets of an open rollout": {`s3:slipway/rollouts/open/.* "sealed"`},
+	"Cloud assembly of an open rollout":        {`file:project/.slipway/rollouts/.*`, `file:cache/slipway/rollouts/.*`},
+	"Rollout events and receipts":              {`dynamodb:run#rollout-.*`, `dynamodb:run#receipt-.*`},
+	"Rollout messages":                         {uploads + `rollouts/.*`},
+
+	"Descriptor":                         {`ssm:/slipway/control-plane`},
+	"Admission policy":                   {`s3:slipway/policy.json`},
+	"Encrypted key for digests":          {`s3:slipway/keys/digest`},
+	"Submission":                         {uploads + `submissions/.*`},
+	"Report":                             {uploads + `reports/.*`},
+	"Archive of a cloud assembly":        {uploads + `assemblies/.*.zip`, `s3:inbox/.*.zip`, `zip:slipway-index.json`},
+	"Options of an archive in an inbox":  {`zip:slipway.json`},
+	"Newest upload to a key of an inbox": {`s3:slipway/inbox/.*.json`},
+	"Image of an asset":                  {uploads + `images/[^/]*.json`},
+	"Container images, in OCI's formats": {uploads + `images/sha256/.*`, `zip:slipway-images/.*`, `file:project/.slipway/assets/_images/.*`},
+
+	"Local database":             {`file:project/.slipway/slipway.db.*`},
+	"Sandbox database":           {`file:project/.slipway/sandbox.db.*`},
+	"Local keys":                 {`file:project/.slipway/vault.key`},
+	"Saved plan":                 {`file:project/plan.json`},
+	"Rehearsal":                  {`file:cache/slipway/rehearsals/.*`},
+	"Interrupted upload":         {`file:cache/slipway/uploads/.*`},
+	"Last account of `--direct`": {`file:cache/slipway/account`},
+	"Configuration":              {`file:project/cdk.json "stateBucket"`, `file:project/lookup/cdk.json "build"`},
+	"Results of context lookups": {`file:project/lookup/cdk.context.json`},
+}
+
+const (
+	run     = `s3:slipway/runs/[^/]*/`
+	rollout = `s3:slipway/rollouts/\d+/`
+	uploads = `s3:uploads/[^/]*/`
+)
+
+// notFormats matches the entries that need no row.
+var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
+	// The app and its assets.
+	`file:project/(cdk.out|lookup)/.*`, `file:project/(flow.yaml|cancelled.yaml|environments.json)`, `ssm:/aws/service/.*`,
+	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:page.html`, `file:project/.slipway/assets/assets/.*`,
+	// Logs for people, and empty files that are only locked.
+	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
+	// The test environment.
+	`file:(written|aws.json|sandbox/.*|registry/.*)`,
+}, "|") + `)$`)
+
+func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
+	versions, err := releases.Versions("testdata")
+	check(t, err)
+	page, err := os.ReadFile("../../../docs/compatibility.md")
+	check(t, err)
+	rows := parseRows(t, string(page))
+	for name := range samples {
+		if !slices.ContainsFunc(rows, func(r row) bool { return r.format == name }) {
+			t.Errorf("docs/compatibility.md has no row %q; a released format stays in its table", name)
+		}
+	}
+	for _, r := range rows {
+		for _, v := range r.versions {
+			// The data of 0.1.0 is in pkg/local, and does not cover every format.
+			if !slices.Contains(versions, v.since) && !slices.Contains([]string{"0.1.0", "cdkd", "unreleased"}, v.since) {
+				t.Errorf("the row %q names the release %s, which has no data: see docs/compatibility.md#test-data", r.format, v.since)
+			}
+		}
+	}
+	for _, release := range versions {
+		t.Run(release, func(t *testing.T) {
+			entries := readEntries(t, release)
+			described := map[string]bool{}
+			for _, r := range rows {
+				if number, written := r.versionIn(release); written {
+					for _, e := range findSamples(t, r, number, entries) {
+						described[e.name] = true
+					}
+				}
+			}
+			for _, e := range entries {
+				if !described[e.name] && !notFormats.MatchString(e.name) {
+					t.Errorf("no row of docs/compatibility.md describes %s", e.name)
+				}
+			}
+		})
+	}
+}
+
+// findSamples returns the entries of a row's format. It checks that each pattern matches, and that an entry has the version.
+func findSamples(t *testing.T, r row, version string, entries []entry) (found []entry) {
+	if len(samples[r.format]) == 0 {
+		t.Errorf("the row %q has no patterns in the variable samples; if no release writes it yet, mark it as (unreleased)", r.format)
+		return nil
+	}
+	for _, pattern := range samples[r.format] {
+		name, text, _ := strings.Cut(pattern, " ")
+		matches, before := regexp.MustCompile("^"+name+"$"), len(found)
+		for _, e := range entries {
+			if matches.MatchString(e.name) && strings.Contains(e.content, text) {
+				found = append(found, e)
+			}
+		}
+		if len(found) == before {
+			t.Errorf("the format %q has no data that matches %s", r.format, pattern)
+		}
+	}
+	stated := regexp.MustCompile(`"` + r.field + `":` + version + `\b`)
+	if r.field != "none" && !slices.ContainsFunc(found, func(e entry) bool { return stated.MatchString(e.content) }) {
+		t.Errorf("the format %q has no data whose field %s is %s", r.format, r.field, version)
+	}
+	return found
+}
+
+// row is a row of a table of stored formats.
+type row struct {
+	format, field string
+	// versions are in the order of their introduction.
+	versions []formatVersion
+}
+
+// formatVersion is a version of a format. since is the release that introduced it, "unreleased" or "cdkd".
+type formatVersion struct{ number, since string }
+
+// versionIn returns the version that a release writes, if it writes the format.
+func (r row) versionIn(release string) (number string, written bool) {
+	for _, v := range r.versions {
+		if since := releaseNumbers(v.since); since != nil && slices.Compare(since, releaseNumbers(release)) <= 0 {
+			number, written = v.number, true
+		}
+	}
+	return number, written
+}
+
+// releaseNumbers returns nil for a name that is not a version number.
+func releaseNumbers(name string) (numbers []int) {
+	for part := range strings.SplitSeq(name, ".") {
+		n, err := strconv.Atoi(part)
+		if err != nil {
+			return nil
+		}
+		numbers = append(numbers, n)
+	}
+	return numbers
+}
+
+func parseRows(t *testing.T, page string) (rows []row) {
+	_, section, _ := strings.Cut(page, "\n## Stored formats\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	versionCell := regexp.MustCompile(`^(\d+) \((\S+)\)$`)
+	for line := range strings.Lines(section) {
+		if !strings.HasPrefix(line, "|") || strings.HasPrefix(line, "|-") || strings.HasPrefix(line, "| Format |") {
+			continue
+		}
+		cells := strings.Split(strings.Trim(line, "| \r\n"), " | ")
+		if len(cells) != 4 {
+			t.Fatalf("this row does not have four cells: %s", line)
+		}
+		r := row{format: cells[0], field: strings.Trim(cells[2], "`")}
+		for text := range strings.SplitSeq(cells[3], ", ") {
+			m := versionCell.FindStringSubmatch(text)
+			if m == nil {
+				t.Fatalf(`the row %q has the version %q; write "1 (0.2.0)" or "1 (unreleased)"`, r.format, text)
+			}
+			r.versions = append(r.versions, formatVersion{number: m[1], since: m[2]})
+		}
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+// entry is something that a release has stored.
+type entry struct {
+	// name is "file:" and a path in an archive, "s3:" and a key, "zip:" and a path in an S3 object, "ssm:" and a name, or
+	// "dynamodb:" and the two keys of an item.
+	name string
+	// content has no white space. For a SQLite database it is only the user_version, written as a JSON field.
+	content string
+}
+
+// readEntries lists the data of a release in all modes.
+func readEntries(t *testing.T, release string) (entries []entry) {
+	add := func(name string, body []byte) {
+		if bytes.HasPrefix(body, []byte("SQLite format 3\x00")) { // https://www.sqlite.org/fileformat.html#the_database_header
+			body = fmt.Appendf(nil, `"user_version":%d`, binary.BigEndian.Uint32(body[60:]))
+		}
+		entries = append(entries, entry{name, string(bytes.Join(bytes.Fields(body), nil))})
+	}
+	addFiles := func(prefix string, files fs.FS) {
+		check(t, fs.WalkDir(files, ".", func(path string, d fs.DirEntry, err error) error {
+			if err != nil || d.IsDir() {
+				return err
+			}
+			body, err := fs.ReadFile(files, path)
+			add(prefix+path, body)
+			return err
+		}))
+	}
+	for _, mode := range []releases.Mode{releases.Local, releases.Direct, releases.ControlPlane} {
+		dir := t.TempDir()
+		_, err := releases.Unpack("testdata", release, mode, dir)
+		check(t, err)
+		addFiles("file:", os.DirFS(dir))
+		if mode == releases.Local {
+			continue
+		}
+		cloud, err := fakeaws.Load(filepath.Join(dir, "aws.json"))
+		check(t, err)
+		cloud.With(func(c *fakeaws.Contents) {
+			for _, bucket := range c.Buckets {
+				for key, object := range bucket {
+					body := object.Body()
+					add("s3:"+key, body)
+					if strings.HasSuffix(key, ".zip") {
+						archive, err := zip.NewReader(bytes.NewReader(body), int64(len(body)))
+						check(t, err)
+						addFiles("zip:", archive)
+					}
+				}
+			}
+			for name, parameter := range c.Parameters {
+				add("ssm:"+name, []byte(parameter.Value))
+			}
+			for _, item := range c.Items {
+				add(fmt.Sprintf("dynamodb:%s/%s", item["pk"], item["sk"]), []byte(item["body"].String()))
+			}
+		})
+	}
+	return entries
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,184 @@
+//go:build releasedata
+
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/v1/random"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+)
+
+// stack is a stack of the cloud assembly.
+type stack struct {
+	name, template string
+	// environment is "account/region". It is empty for a stack that is environment-agnostic.
+	environment  string
+	dependencies []string
+}
+
+// slowType is the type of the resource that Cloud Control is creating when a deploy is interrupted.
+const slowType = "AWS::CodeDeploy::Application"
+
+// app declares a resource with a name and a description. Its type has no SDK provider, so all modes create it in the sandbox.
+func app(name, description string) string {
+	return fmt.Sprintf(`{"Type": "AWS::AppConfig::Application", "Properties": {"Name": %q, "Description": %s}}`, name, description)
+}
+
+// stacks returns the stacks of a mode. The function deployStacks shows what is done to each of them.
+func stacks(mode releases.Mode) []stack {
+	const (
+		size     = `"Size": {"Type": "String", "Default": "small"}`
+		password = `"Password": {"Type": "String", "NoEcho": true}`
+		partner  = releases.PartnerAccount + "/us-east-1"
+	)
+	// The second resource fails, because the stack network already has a tracker with its name.
+	failing := `{"Resources": {"First": ` + app("first", `"created"`) + `,
+		"Second": {"Type": "AWS::Location::Tracker", "DependsOn": "First", "Properties": {"TrackerName": "taken"}}}}`
+	sized := func(name string) string {
+		return `{"Parameters": {` + size + `}, "Resources": {"App": ` + app(name, `{"Ref": "Size"}`) + `}}`
+	}
+	// The interrupted stack has a macro, and a slow resource for each kind of provider. With --local it has no macro, and its only
+	// slow resource is a database, which the sandbox takes minutes to create.
+	transform, slow := `"Transform": "Unchanged", `, `{"Type": "`+slowType+`"},
+		"Stream": {"Type": "AWS::Kinesis::Stream", "DeletionPolicy": "Delete"},
+		"Custom": {"Type": "Custom::Slow", "Properties": {"ServiceToken": "arn:aws:sns:us-east-1:123456789012:handler"}}`
+	if mode == releases.Local {
+		transform, slow = "", `{"Type": "AWS::RDS::DBInstance", "DeletionPolicy": "Delete", "Properties": {"Engine": "postgres",
+			"DBInstanceClass": "db.t4g.micro", "AllocatedStorage": "20", "MasterUsername": "owner", "ManageMasterUserPassword": true}}`
+	}
+	list := []stack{
+		{name: "network", template: `{"Parameters": {` + size + `}, "Resources": {"App": ` + app("network", `{"Ref": "Size"}`) + `,
+			"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "taken"}}},
+			"Outputs": {"Id": {"Value": {"Ref": "App"}, "Export": {"Name": "network-id"}}}}`},
+		{name: "web", dependencies: []string{"network"}, template: `{"Parameters": {` + password + `}, "Resources": {
+			"Imported": ` + app("web", `{"Fn::ImportValue": "network-id"}`) + `,
+			"Secret": ` + app("web-secret", `{"Ref": "Password"}`) + `,
+			"Resolved": ` + app("web-image", `"{{resolve:ssm:`+imageParameter+`}}"`) + `,
+			"Worker": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "worker.template.json"},
+				"Properties": {"TemplateURL": "https://s3.amazonaws.com/assets/worker.json", "Parameters": {"Size": "nested"}}}}}`},
+		{name: "europe", environment: "unknown-account/eu-west-1", template: sized("europe")},
+		{name: "partner", environment: partner, template: `{"Parameters": {` + password + `},
+			"Resources": {"App": ` + app("partner", `{"Ref": "Password"}`) + `},
+			"Outputs": {"Id": {"Value": {"Ref": "App"}, "Export": {"Name": "partner-id"}}}}`},
+		// This stack imports one export from its own account and one from another account, which 0.2.0 allows.
+		{name: "partner-web", environment: partner, dependencies: []string{"partner", "network"}, template: `{"Resources": {
+			"Own": ` + app("partner-web", `{"Fn::ImportValue": "partner-id"}`) + `,
+			"Foreign": ` + app("partner-network", `{"Fn::ImportValue": "network-id"}`) + `}}`},
+		{name: "failed", template: failing},
+		{name: "rolled-back", template: failing},
+		{name: "retained", template: `{"Resources": {"App": {"Type": "AWS::AppConfig::Application", "DeletionPolicy": "Retain",
+			"Properties": {"Name": "retained"}}}}`},
+		{name: "planned", template: sized("planned")},
+		{name: "service", template: `{"Parameters": {` + password + `}, "Resources": {"App": ` + app("service", `{"Ref": "Password"}`) + `}}`},
+		{name: "interrupted", template: `{` + transform + `"Parameters": {` + password + `}, "Resources": {
+			"First": ` + app("interrupted-first", `"created"`) + `, "Slow": ` + slow + `,
+			"Second": ` + app("interrupted-second", `{"Ref": "First"}`) + `,
+			"Last": {"Type": "AWS::AppConfig::Application", "DependsOn": ["Slow", "Second"],
+				"Properties": {"Name": "interrupted-last", "Description": {"Ref": "Password"}}}}}`},
+	}
+	if mode == releases.Direct {
+		list = append(list, stack{name: "prefixed", template: sized("prefixed")})
+	} else {
+		list = append(list, stack{name: "packaged", dependencies: []string{"packaged.assets"}, template: sized("packaged")})
+	}
+	if mode == releases.ControlPlane {
+		list = append(list, stack{name: "migrated", template: migratedTemplate("migrated")}, stack{name: "migrating", template: migratedTemplate("migrating")})
+	}
+	return list
+}
+
+// imageParameter is a public SSM parameter, which the sandbox has without anyone creating it.
+const imageParameter = "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64"
+
+// migratedTemplate is the template of a stack that CloudFormation has deployed. Its resource depends on the stack's ID there.
+func migratedTemplate(name string) string {
+	return `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "DeletionPolicy": "Retain",
+		"Properties": {"TrackerName": "` + name + `", "Description": {"Ref": "AWS::StackId"}}}}}`
+}
+
+// writeApp writes the cloud assembly, cdk.json and the files of the rollout.
+func (u *user) writeApp() {
+	type artifact struct {
+		Type         string            `json:"type"`
+		Environment  string            `json:"environment,omitempty"`
+		Dependencies []string          `json:"dependencies,omitempty"`
+		Properties   map[string]string `json:"properties"`
+	}
+	artifacts := map[string]artifact{"packaged.assets": {Type: "cdk:asset-manifest", Properties: map[string]string{"file": "packaged.assets.json"}}}
+	for _, s := range stacks(u.mode) {
+		u.write("project/cdk.out/"+s.name+".template.json", s.template)
+		artifacts[s.name] = artifact{
+			Type: "aws:cloudformation:stack", Environment: "aws://" + cmp.Or(s.environment, "unknown-account/unknown-region"),
+			Dependencies: s.dependencies, Properties: map[string]string{"templateFile": s.name + ".template.json"},
+		}
+	}
+	u.write("project/cdk.out/manifest.json", toJSON(map[string]any{"version": "48.0.0", "artifacts": artifacts}))
+	u.write("project/cdk.out/worker.template.json",
+		`{"Parameters": {"Size": {"Type": "String"}}, "Resources": {"App": `+app("worker", `{"Ref": "Size"}`)+`}}`)
+	u.writeAssets()
+	u.write("project/cdk.json", `{"app": "cdk.out", "context": {"slipway": {"stateBucket": "`+fakeplane.StateBucket+`"}}}`)
+	u.writeRollout()
+}
+
+// writeAssets writes a file asset and a container image. The image is a tarball asset, which needs no Docker.
+func (u *user) writeAssets() {
+	u.write("project/cdk.out/packaged.assets.json", `{"version": "48.0.0",
+		"files": {"page": {"source": {"path": "asset.page.html", "packaging": "file"},
+			"destinations": {"d": {"bucketName": "`+assetBucket+`", "objectKey": "page.html"}}}},
+		"dockerImages": {"server": {"source": {"executable": ["sh", "-c",
+			"docker load -i \"$1\" | tail -n 1 | sed \"s/Loaded image[^:]*: //g\"", "cdk-tarball-image-asset", "asset.server.tar"]},
+			"destinations": {"d": {"repositoryName": "images", "imageTag": "server"}}}}}`)
+	u.write("project/cdk.out/asset.page.html", "<html></html>")
+	image := must(random.Image(64, 1, random.WithSource(rand.NewSource(1))))
+	check(tarball.WriteToFile(u.path("project/cdk.out/asset.server.tar"), must(name.NewTag("server:latest")), image))
+}
+
+// writeRollout writes a flow that deploys the stack service to staging and, after two approvals, to production.
+func (u *user) writeRollout() {
+	u.write("project/flow.yaml", `environments:
+  staging: {services: {service: {}}}
+  production: {services: {service: {}}}
+steps:
+  - type: com.gitlab.cd.steps.stage
+    name: staging
+    steps: [{type: com.slipway.steps.deploy, environment: staging}]
+  - {type: com.gitlab.cd.steps.approval, reason: Did the tests pass?}
+  - {type: com.gitlab.cd.steps.approval, reason: Deploy to production?}
+  - type: com.gitlab.cd.steps.stage
+    name: production
+    steps: [{type: com.slipway.steps.deploy, environment: production}]
+`)
+	environment := func(account, region string) map[string]any {
+		e := map[string]any{"account": account, "region": region, "parameters": map[string]string{"Password": releases.Password}}
+		if u.mode != releases.Local {
+			e["role"] = releases.Role(account)
+		}
+		return e
+	}
+	u.write("project/environments.json", toJSON(map[string]any{
+		"staging": environment(releases.StagingAccount, "eu-west-1"), "production": environment(releases.PartnerAccount, "eu-central-1"),
+	}))
+}
+
+// writeLookupApp writes a second app, which asks for the availability zones until its context has them. It counts its runs.
+func (u *user) writeLookupApp() {
+	u.write("project/lookup/cdk.json", `{"app": "sh app.sh", "build": "touch built", "output": "assembly"}`)
+	u.write("project/lookup/app.sh", `echo run >>runs
+case $CDK_CONTEXT_JSON in
+*us-east-1a*) missing= ;;
+*) missing='{"key": "availability-zones:account=123456789012:region=us-east-1", "provider": "availability-zones",
+	"props": {"account": "123456789012", "region": "us-east-1"}}' ;;
+esac
+mkdir -p "$CDK_OUTDIR"
+echo '{"Resources": {}}' >"$CDK_OUTDIR/empty.json"
+echo '{"version": "48.0.0", "missing": ['"$missing"'],
+	"artifacts": {"empty": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "empty.json"}}}}' >"$CDK_OUTDIR/manifest.json"
+`)
+}

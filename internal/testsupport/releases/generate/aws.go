@@ -1,0 +1,115 @@
+//go:build releasedata
+
+package main
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const assetBucket = "assets"
+
+// account is the AWS that --direct and the control plane work in. Some operations never end in it, so that runs stay open: the
+// creation of the slow resources of the stack "interrupted", and the deletion of the CloudFormation stack "migrating".
+type account struct {
+	*fakeaws.Cloud
+	sandbox *sandbox.Sandbox
+	// state is the state bucket.
+	state *s3.Store
+	// deleting is set when the deletion that never ends has been requested.
+	deleting atomic.Bool
+}
+
+// newAccount starts a server on the loopback interface and points the user's commands at it.
+func newAccount(u *user) *account {
+	a := &account{
+		Cloud:   fakeaws.New(fakeplane.StateBucket, fakeplane.UploadsBucket, assetBucket),
+		sandbox: must(sandbox.Open(context.Background(), u.path("sandbox"), sandbox.Options{})),
+	}
+	a.Handle("cloudcontrolapi", http.HandlerFunc(a.cloudControl))
+	a.state = &s3.Store{Client: s3.NewClient(fakeplane.Config(a), ""), Bucket: fakeplane.StateBucket}
+	a.With(func(c *fakeaws.Contents) {
+		c.Stalled = true
+		c.Parameters[imageParameter] = fakeaws.Parameter{Name: imageParameter, Type: "String", Value: "ami-0123456789abcdef0"}
+	})
+	u.env = append(u.env, "AWS_ENDPOINT_URL="+httptest.NewServer(a.Cloud).URL, "AWS_ACCESS_KEY_ID="+fakeaws.Account, "AWS_SECRET_ACCESS_KEY=test")
+	return a
+}
+
+func (a *account) cloudControl(w http.ResponseWriter, r *http.Request) {
+	response := httptest.NewRecorder()
+	a.sandbox.ServeHTTP(response, r)
+	body := response.Body.String()
+	if strings.Contains(body, slowType) {
+		body = strings.ReplaceAll(body, `"SUCCESS"`, `"IN_PROGRESS"`)
+	}
+	w.WriteHeader(response.Code)
+	_, _ = io.WriteString(w, body) // It fails only if the client is gone.
+}
+
+// RoundTrip implements http.RoundTripper for the functions of the control plane.
+func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Body != nil {
+		body := must(io.ReadAll(r.Body))
+		if bytes.Contains(body, []byte("Action=DeleteStack")) && bytes.Contains(body, []byte("migrating")) {
+			a.deleting.Store(true)
+			<-r.Context().Done()
+		}
+		r = r.Clone(r.Context())
+		r.Body = io.NopCloser(bytes.NewReader(body))
+	}
+	return a.Cloud.RoundTrip(r)
+}
+
+// awaitStored waits until the saved contents would match a regular expression. Quotes and backslashes are removed first, because
+// documents are nested in JSON strings.
+func (a *account) awaitStored(pattern string) {
+	wanted, unquote := regexp.MustCompile(pattern), strings.NewReplacer(`"`, "", `\`, "")
+	await(pattern, func() bool { return wanted.MatchString(unquote.Replace(string(must(a.Snapshot())))) })
+}
+
+// awaitSlowResources waits until the slow resources are the only ones of the interrupted stack that are being created.
+func (a *account) awaitSlowResources() {
+	for _, logicalID := range []string{"Slow", "Stream", "Custom"} {
+		a.awaitStored(`logicalId:` + logicalID + `,.*handle:`)
+	}
+	a.awaitStored(`logicalId:Second,.*interrupted-second`)
+	time.Sleep(3 * time.Second)
+}
+
+// rememberRetained does to the stack "retained" what `bootstrap --destroy` does to the control plane's own stack.
+func (a *account) rememberRetained() {
+	check(bootstrap.Remember(context.Background(), &state.Store{Objects: a.state}, "retained", fakeaws.Region, time.Now()))
+}
+
+func (a *account) save(u *user, stop func() error) {
+	u.write("aws.json", string(must(a.Snapshot())))
+	check(stop())
+	check(a.sandbox.Close())
+	u.finish()
+}
+
+func useDirect(u *user) {
+	a := newAccount(u)
+	u.deployStacks(a.rememberRetained)
+	u.run("deploy prefixed --yes --state-prefix team --parameters Size=large")
+	// This is the last step of `bootstrap --assets`.
+	must(assetstore.Write(context.Background(), a.state, "eu-north-1", assetstore.Storage{Bucket: "own-assets", Repository: "own-images"}, time.Now()))
+	u.kill(deployInterrupted, a.awaitSlowResources)
+	a.save(u, func() error { return nil })
+}

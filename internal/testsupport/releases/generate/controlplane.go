@@ -1,0 +1,143 @@
+//go:build releasedata
+
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"log"
+	"log/slog"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
+	"github.com/aws/aws-sdk-go-v2/service/sfn"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/trigger"
+	"github.com/slipway-cdk/slipway/pkg/upload"
+	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
+)
+
+func useControlPlane(u *user) {
+	ctx, a := context.Background(), newAccount(u)
+	plane := must(fakeplane.New(a.Cloud, fakeplane.Config(a), u.path("registry")))
+	a.install(ctx)
+	u.deployStacks(a.rememberRetained)
+	u.run("publish-assets packaged")
+	a.deployFromInbox(ctx, u, plane)
+	a.createInCloudFormation(ctx, "migrated")
+	u.run("import migrated --migrate-from-cloudformation --yes")
+	check(plane.Engine.Log.Append(ctx, runlog.Event{
+		Version: runlog.EventVersion, RunID: releases.LargeEventRun, ID: "1", Type: runlog.RunFinished, Time: time.Now(),
+		Message: strings.Repeat("x", releases.LargeEventSize),
+	}))
+	interruptUpload(ctx, u)
+
+	// These runs stay open: a deploy, a second deploy that waits for its lock, and a migration. A third deploy is cancelled.
+	u.run(deployInterrupted + " --detach")
+	a.awaitSlowResources()
+	var started struct{ Runs []struct{ RunID string } }
+	check(json.Unmarshal([]byte(u.run(deployInterrupted+" --detach --wait-for-lock 2h --json")), &started))
+	cancelled := started.Runs[0].RunID
+	a.awaitStored(`/queue/`)
+	u.run("cancel " + cancelled)
+	await("the cancelled run to close", func() bool { return must(plane.Engine.Log.Header(ctx, cancelled)).Status == runlog.StatusClosed })
+	u.run(deployInterrupted + " --detach --wait-for-lock 2h")
+	a.awaitStored(`/queue/`)
+	a.createInCloudFormation(ctx, "migrating")
+	u.kill("import migrating --migrate-from-cloudformation --yes", func() { await("the deletion in CloudFormation", a.deleting.Load) })
+	a.save(u, plane.Close)
+}
+
+// install writes the descriptor and the admission policy. The policy is the one that `bootstrap` writes, and two more rules.
+func (a *account) install(ctx context.Context) {
+	name := controlplane.DescriptorParameter(controlplane.DefaultName)
+	a.With(func(c *fakeaws.Contents) {
+		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: toJSON(controlplane.Descriptor{
+			Version: controlplane.DescriptorVersion, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+			StateMachine: fakeplane.RunMachine, RolloutStateMachine: fakeplane.RolloutMachine, Table: fakeplane.Table,
+			StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region, UploadsBucket: fakeplane.UploadsBucket,
+			VaultKey: fakeplane.VaultKey, Janitor: "arn:aws:lambda:us-east-1:123456789012:function:slipway-janitor",
+		})}
+	})
+	must(bootstrap.WritePolicy(ctx, a.state, releases.Role(fakeaws.Account)))
+	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, admission.PolicyKey)).Body))
+	policy.Rules = append(policy.Rules, admission.Rule{
+		Name: "other accounts", Principals: []string{fakeaws.UserID}, Stacks: []string{"partner*", "service"},
+		Accounts: []string{releases.StagingAccount, releases.PartnerAccount}, Commands: []string{"deploy", "destroy", "approve"},
+		Roles: []admission.Role{{ARN: releases.Role(releases.StagingAccount)}, {ARN: releases.Role(releases.PartnerAccount), ExternalID: "example"}},
+	}, admission.Rule{Name: "the pipeline", Inboxes: []string{"pipeline"}, Stacks: []string{"packaged"}})
+	must(a.state.Put(ctx, admission.PolicyKey, []byte(toJSON(policy)), objectstore.Condition{}))
+}
+
+// deployFromInbox uploads an archive with a container image and options to an inbox, as a pipeline would.
+func (a *account) deployFromInbox(ctx context.Context, u *user, plane *fakeplane.Plane) {
+	check(os.CopyFS(u.path("project/pipeline"), os.DirFS(u.path("project/cdk.out"))))
+	u.run("synth packaged --images --app pipeline")
+	u.write("project/pipeline/slipway.json",
+		`{"version": 1, "stacks": ["packaged"], "options": {"concurrency": 5}, "parameters": {"packaged": {"Size": "from-inbox"}}}`)
+	var archive bytes.Buffer
+	files := zip.NewWriter(&archive)
+	check(errors.Join(files.AddFS(os.DirFS(u.path("project/pipeline"))), files.Close(), os.RemoveAll(u.path("project/pipeline"))))
+	object := fakeaws.NewObject(archive.Bytes())
+	a.With(func(c *fakeaws.Contents) { c.Buckets[fakeplane.UploadsBucket][releases.InboxKey] = object })
+
+	var event trigger.Event
+	event.Detail.Bucket.Name, event.Detail.Object.Key = fakeplane.UploadsBucket, releases.InboxKey
+	event.Detail.Object.VersionID, event.Detail.Object.Sequencer = object.Version(), releases.InboxSequencer
+	cfg := fakeplane.Config(a)
+	started := must((&trigger.Trigger{
+		Objects: s3.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Notices: plane.Engine.Objects, Clock: clock.Real{}, Logger: slog.New(slog.DiscardHandler),
+		Bucket: fakeplane.UploadsBucket, Account: fakeaws.Account, Machine: fakeplane.RunMachine,
+	}).Handle(ctx, []byte(toJSON(event))))
+	await("the run of the inbox", func() bool {
+		_, err := plane.Engine.Log.Header(ctx, started.RunID)
+		return err == nil
+	})
+	u.run("runs watch " + started.RunID)
+}
+
+// createInCloudFormation creates a stack as CloudFormation would have deployed it from migratedTemplate.
+func (a *account) createInCloudFormation(ctx context.Context, name string) {
+	must(cloudcontrol.NewFromConfig(fakeplane.Config(a)).CreateResource(ctx, &cloudcontrol.CreateResourceInput{
+		TypeName: new("AWS::Location::Tracker"), DesiredState: new(toJSON(map[string]string{"TrackerName": name, "Description": fakeaws.StackID(name)})),
+	}))
+	a.With(func(c *fakeaws.Contents) {
+		c.Stacks[name] = fakeaws.Stack{Template: migratedTemplate(name), Resources: map[string]string{"Tracker": name}}
+	})
+}
+
+// interruptUpload leaves the file with which an interrupted multipart upload is resumed.
+func interruptUpload(ctx context.Context, u *user) {
+	parts := 0
+	bucket := &uploadtest.Bucket{Fail: func(call, _ string) error {
+		if call == "UploadPart" {
+			if parts++; parts > 1 {
+				return errors.New("the connection was lost")
+			}
+		}
+		return nil
+	}}
+	client := &upload.Client{
+		API: bucket, Bucket: fakeplane.UploadsBucket, Owner: fakeaws.Account,
+		Notes: u.path("cache/slipway/uploads"), PartSize: releases.UploadPartSize, Parallel: 1,
+	}
+	body := strings.NewReader(releases.UploadBody)
+	if _, err := client.File(ctx, releases.UploadKey, body, body.Size(), releases.UploadDigest(), nil); err == nil {
+		log.Fatal("the upload was not interrupted")
+	}
+}

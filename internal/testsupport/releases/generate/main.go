@@ -1,0 +1,111 @@
+//go:build releasedata
+
+// Generate uses a release of Slipway in each mode and keeps everything that the release stores:
+//
+//	generate PROGRAM DIRECTORY
+//
+// The script make.sh compiles it against the packages of that release. It stops at the first error.
+package main
+
+import (
+	"encoding/json"
+	"log"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+)
+
+func main() {
+	if len(os.Args) != 3 {
+		log.Fatal("usage: generate PROGRAM DIRECTORY")
+	}
+	useLocal(newUser(releases.Local, "SLIPWAY_LOCAL=1"))
+	useDirect(newUser(releases.Direct, "SLIPWAY_DIRECT=1"))
+	useControlPlane(newUser(releases.ControlPlane))
+}
+
+// user runs the release's program in one mode.
+type user struct {
+	mode releases.Mode
+	// dir is the directory that becomes the archive.
+	dir string
+	env []string
+}
+
+func newUser(mode releases.Mode, env ...string) *user {
+	u := &user{mode: mode, dir: filepath.Join(os.Args[2], string(mode))}
+	u.env = append(env, "PATH="+os.Getenv("PATH"), "USER=root", "HOME="+u.dir, "XDG_CACHE_HOME="+u.path("cache"),
+		"AWS_REGION="+fakeaws.Region, "AWS_EC2_METADATA_DISABLED=true")
+	u.writeApp()
+	return u
+}
+
+func (u *user) path(name string) string { return filepath.Join(u.dir, name) }
+
+func (u *user) write(name, text string) {
+	check(os.MkdirAll(filepath.Dir(u.path(name)), 0o755))
+	check(os.WriteFile(u.path(name), []byte(text), 0o644))
+}
+
+func (u *user) command(line string) *exec.Cmd {
+	log.Printf("%s: slipway %s", u.mode, line)
+	cmd := exec.Command(os.Args[1], strings.Fields(line)...)
+	cmd.Dir, cmd.Env = u.path("project"), u.env
+	return cmd
+}
+
+// run runs a command that must succeed, and returns its standard output.
+func (u *user) run(line string) string { return expect(u.command(line), 0) }
+
+// fail runs a command that must fail.
+func (u *user) fail(line string) { expect(u.command(line), 1) }
+
+// kill starts a command and kills it when wait returns.
+func (u *user) kill(line string, wait func()) {
+	cmd := u.command(line)
+	cmd.Stderr = os.Stderr
+	check(cmd.Start())
+	wait()
+	check(cmd.Process.Kill())
+	_ = cmd.Wait() // It reports the signal.
+}
+
+// finish records the time after the last write.
+func (u *user) finish() { u.write("written", time.Now().UTC().Format(time.RFC3339)+"\n") }
+
+func expect(cmd *exec.Cmd, exitCode int) string {
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if cmd.ProcessState.ExitCode() != exitCode {
+		log.Fatalf("expected exit code %d, got %v:\n%s%s", exitCode, err, out, &stderr)
+	}
+	return string(out)
+}
+
+// await polls until a condition holds.
+func await(what string, holds func() bool) {
+	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(200 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			log.Fatalf("timed out waiting for %s", what)
+		}
+	}
+}
+
+func toJSON(v any) string { return string(must(json.MarshalIndent(v, "", "  "))) }
+
+func check(err error) {
+	if err != nil {
+		log.Panic(err)
+	}
+}
+
+func must[T any](v T, err error) T {
+	check(err)
+	return v
+}

@@ -1,0 +1,89 @@
+//go:build releasedata
+
+package main
+
+import (
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+)
+
+const (
+	withPassword      = " --parameters Password=" + releases.Password
+	deployInterrupted = "deploy interrupted --yes" + withPassword
+)
+
+// deployStacks does what is the same in all modes. It leaves deployed stacks, a rollback journal, a destroyed stack with a retained
+// resource, a saved plan, a rehearsal, a cancelled rollout, and a rollout that waits for its second approval.
+func (u *user) deployStacks(beforeDestroy func()) {
+	var partnerRole, approvalTimeout string
+	if u.mode == releases.Direct {
+		partnerRole = " --role-arn " + releases.Role(releases.PartnerAccount)
+		approvalTimeout = " --approval-timeout 876000h" // The test of this rollout cannot set the clock, so it may wait for 100 years.
+	}
+	u.run("deploy network web europe planned retained --yes --parameters network:Size=large --json-into events.jsonl" + withPassword)
+	u.run("deploy partner partner-web --exclusively --yes" + withPassword + partnerRole)
+	u.fail("deploy failed --yes --no-rollback")
+	u.fail("deploy rolled-back --yes")
+	beforeDestroy()
+	u.run("destroy retained --yes --delete-retained=false")
+	u.run("plan planned --parameters Size=large --out plan.json")
+	u.run("rehearse planned --parameters Size=large")
+
+	// The cancelled rollout starts with an approval, so it deploys nothing.
+	u.write("project/cancelled.yaml", "environments: {}\nsteps: [{type: com.gitlab.cd.steps.approval}]\n")
+	u.run("rollout run cancelled.yaml --environments environments.json --until-approval")
+	u.run("rollout cancel latest")
+	u.fail("rollout watch latest")
+
+	u.run("rollout run flow.yaml --environments environments.json --until-approval" + approvalTimeout)
+	u.run("rollout approve latest --comment passed")
+	u.run("rollout watch latest --until-approval")
+	if u.mode != releases.ControlPlane {
+		u.stopBackgroundProcess()
+	}
+}
+
+// stopBackgroundProcess ends the process that `rollout approve` has started, which would wait for the next approval. Each process
+// has a file whose name starts with its ID, and removes that file when it exits.
+func (u *user) stopBackgroundProcess() {
+	dir := u.path("cache/slipway/processes")
+	if u.mode == releases.Local {
+		dir = u.path("project/.slipway/processes")
+	}
+	time.Sleep(time.Second) // The process records that it is waiting.
+	for _, file := range must(os.ReadDir(dir)) {
+		pid, _, _ := strings.Cut(file.Name(), "-")
+		check(syscall.Kill(must(strconv.Atoi(pid)), syscall.SIGINT))
+	}
+	await("the background process to exit", func() bool { return len(must(os.ReadDir(dir))) == 0 })
+}
+
+func useLocal(u *user) {
+	u.deployStacks(func() {})
+	u.run("deploy packaged --yes --build")
+
+	u.writeLookupApp()
+	synth := u.command("synth --local-dir ../.slipway")
+	synth.Dir = u.path("project/lookup")
+	expect(synth, 0)
+
+	// This must be the last command, because the next one would recover the run.
+	u.kill(deployInterrupted+" --sandbox-speed 1 --json-into interrupted.jsonl", func() {
+		await("the second resource", func() bool {
+			events, _ := os.ReadFile(u.path("project/interrupted.jsonl")) // The file does not exist at first.
+			for line := range strings.Lines(string(events)) {
+				if strings.Contains(line, `"logicalId":"Second"`) && strings.Contains(line, `"physicalId"`) {
+					return true
+				}
+			}
+			return false
+		})
+		time.Sleep(time.Second)
+	})
+	u.finish()
+}

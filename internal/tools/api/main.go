@@ -1,0 +1,179 @@
+// Command api compares the exported names of this module's packages with those of every release. It exits with 1
+// if code that was written for a release would no longer compile. Additions pass.
+//
+//	go run ./internal/tools/api                                  compare the checkout with the releases
+//	go run ./internal/tools/api -dir CHECKOUT -write FILE        record the names of a checkout
+//
+// What can't be imported from outside does not count: main packages and internal ones. When it fails:
+//
+//   - A name has moved or changed: leave it in its old place as an alias, a constant or a wrapper, with a "Deprecated:" line that
+//     names the new one.
+//   - An interface needs another method: put it into an interface of its own, and ask for that one where it is used.
+//   - A constant called "…Version" may change its value, others may not.
+//
+// Each release has a file in released/, which is written from a checkout of that release and never changes.
+package main
+
+import (
+	"bytes"
+	"embed"
+	"encoding/gob"
+	"errors"
+	"flag"
+	"fmt"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/klauspost/compress/zstd"
+	"golang.org/x/tools/go/gcexportdata"
+	"golang.org/x/tools/go/packages"
+)
+
+// released has one file for each release, named for its version, in the format of write.
+//
+//go:embed released/*.bin
+var released embed.FS
+
+func main() {
+	dir := flag.String("dir", ".", "`checkout` whose packages are meant")
+	into := flag.String("write", "", "write the names to `FILE` and compare nothing")
+	flag.Parse()
+	if err := run(*dir, *into); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run(dir, into string) error {
+	if into != "" {
+		return record(dir, into)
+	}
+	files, err := fs.Glob(released, "released/*.bin")
+	failed := []error{err}
+	for _, file := range files {
+		failed = append(failed, compare(dir, file))
+	}
+	return errors.Join(failed...)
+}
+
+func record(dir, into string) error {
+	now, err := load(dir)
+	if err != nil {
+		return err
+	}
+	body, err := write(now)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(into, body, 0o644)
+}
+
+// compare checks the packages in dir against one release. It loads them itself, because breaks adds names to them.
+func compare(dir, file string) error {
+	version := strings.TrimSuffix(path.Base(file), ".bin")
+	now, err := load(dir)
+	if err != nil {
+		return err
+	}
+	body, err := released.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	before, err := read(body)
+	if err != nil {
+		return fmt.Errorf("release %s: %w", version, err)
+	}
+	if broken := breaks(before, now); len(broken) > 0 {
+		return fmt.Errorf(`%s
+Code that was written for %s must still compile. Leave a deprecated alias or wrapper where a name has moved or changed, and
+put new methods into a new interface. See docs/compatibility.md.`, strings.Join(broken, "\n"), version)
+	}
+	fmt.Printf("The exported names of the %d packages of %s are compatible.\n", len(before), version)
+	return nil
+}
+
+// load returns the packages below dir that other modules can import.
+func load(dir string) ([]*types.Package, error) {
+	// Names first: main packages bring along the CDK, which takes minutes to compile.
+	all, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName}, "./...")
+	if err != nil {
+		return nil, fmt.Errorf("listing the packages of %s: %w", dir, err)
+	}
+	var paths []string
+	for _, p := range all {
+		if p.Name != "main" && !slices.Contains(strings.Split(p.PkgPath, "/"), "internal") {
+			paths = append(paths, p.PkgPath)
+		}
+	}
+	if len(paths) == 0 {
+		return nil, fmt.Errorf("%s has no packages that can be imported", dir)
+	}
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes}, paths...)
+	if err != nil {
+		return nil, fmt.Errorf("loading the packages of %s: %w", dir, err)
+	}
+	var list []*types.Package
+	var failed []error
+	for _, p := range loaded {
+		for _, e := range p.Errors {
+			failed = append(failed, fmt.Errorf("loading %s: %w", p.PkgPath, e))
+		}
+		list = append(list, p.Types)
+	}
+	return list, errors.Join(failed...)
+}
+
+// encoded is a package in the file of the release.
+type encoded struct {
+	Path string
+	Data []byte // in the Go toolchain's export format
+}
+
+// write encodes packages.
+func write(list []*types.Package) ([]byte, error) {
+	var all []encoded
+	for _, p := range list {
+		var b bytes.Buffer
+		if err := gcexportdata.Write(&b, token.NewFileSet(), p); err != nil {
+			return nil, fmt.Errorf("encoding the names of %s: %w", p.Path(), err)
+		}
+		all = append(all, encoded{p.Path(), b.Bytes()})
+	}
+	var body bytes.Buffer
+	z, err := zstd.NewWriter(&body, zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithWindowSize(8<<20))
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(gob.NewEncoder(z).Encode(all), z.Close()); err != nil {
+		return nil, fmt.Errorf("packing the names: %w", err)
+	}
+	return body.Bytes(), nil
+}
+
+// read decodes what write has written.
+func read(body []byte) ([]*types.Package, error) {
+	z, err := zstd.NewReader(bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	defer z.Close()
+	var all []encoded
+	if err := gob.NewDecoder(z).Decode(&all); err != nil {
+		return nil, fmt.Errorf("unpacking the released names: %w", err)
+	}
+	var list []*types.Package
+	for _, e := range all {
+		// Each brings along what it needs of others, so each has its own imports: apidiff knows their types by name.
+		p, err := gcexportdata.Read(bytes.NewReader(e.Data), token.NewFileSet(), map[string]*types.Package{}, e.Path)
+		if err != nil {
+			return nil, fmt.Errorf("decoding the released names of %s: %w", e.Path, err)
+		}
+		list = append(list, p)
+	}
+	return list, nil
+}

@@ -1,0 +1,148 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/tools/go/packages"
+
+	"github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
+)
+
+// verdict is what the tests make of a mutant.
+type verdict string
+
+const (
+	killed    verdict = "killed"    // a test fails
+	endless   verdict = "endless"   // a test does not end
+	lived     verdict = "lived"     // all pass
+	unreached verdict = "unreached" // it changes no value in any test
+	unbuilt   verdict = "unbuilt"   // it is no program
+)
+
+// trial is a package with all below it, ready to be judged.
+type trial struct {
+	root, work string
+	sources    map[string][]byte
+	mutants    []*mutant
+	tests      []test
+}
+
+// prepare plants the faults below a directory, and finds out which test meets which.
+func prepare(root, work string) (*trial, error) {
+	loaded, err := packages.Load(&packages.Config{Dir: root, Mode: packages.LoadSyntax}, "./...")
+	if err != nil {
+		return nil, err
+	}
+	if packages.PrintErrors(loaded) > 0 {
+		return nil, fmt.Errorf("%s does not compile", root)
+	}
+	t, planted := &trial{root: root, work: work, sources: map[string][]byte{}}, map[string][]byte{}
+	var p planter
+	for _, pkg := range loaded {
+		for i, name := range pkg.CompiledGoFiles {
+			if t.sources[name], err = os.ReadFile(name); err != nil {
+				return nil, err
+			}
+			planted[name] = p.plant(pkg.Fset, pkg.TypesInfo, pkg.Syntax[i], t.sources[name])
+		}
+	}
+	t.mutants = p.mutants
+	for _, pkg := range loaded {
+		if files, _ := filepath.Glob(filepath.Join(pkg.Dir, "*_test.go")); len(files) == 0 {
+			continue
+		}
+		s, err := compile(work, pkg.Dir, planted)
+		if err != nil {
+			return nil, err
+		}
+		tests, err := s.tests()
+		if err != nil {
+			return nil, err
+		}
+		t.tests = append(t.tests, tests...)
+	}
+	return t, nil
+}
+
+// judge tries a mutant with the tests of its own package, then with those of the root.
+func (t *trial) judge(m *mutant) (v verdict, err error) {
+	v = unreached
+	for _, dir := range slices.Compact([]string{filepath.Dir(m.at.Filename), t.root}) {
+		tests := slices.DeleteFunc(slices.Clone(t.tests), func(x test) bool { return x.dir != dir || m.number > 0 && !x.meets[m.number] })
+		switch {
+		case len(tests) == 0:
+			continue
+		case m.number > 0:
+			v, err = try(tests[0].suite, tests, m.number)
+		default:
+			v, err = t.tryCompiled(m, tests)
+		}
+		if v != lived {
+			break
+		}
+	}
+	return v, err
+}
+
+// tryCompiled is try for a mutant that needs a program of its own.
+func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
+	work, err := os.MkdirTemp(t.work, "")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(work)
+	name, at := m.at.Filename, m.at.Offset
+	text := slices.Concat(t.sources[name][:at], []byte(m.to.String()), t.sources[name][at+len(m.from.String()):])
+	s, err := compile(work, tests[0].dir, map[string][]byte{name: text})
+	switch {
+	case err == nil:
+		return try(s, tests, 0)
+	case strings.Contains(err.Error(), ".go:"):
+		return unbuilt, nil
+	}
+	return "", err
+}
+
+// try runs tests until one fails, more and more of them at a time: first those that are quick, or have noticed other faults.
+func try(s suite, tests []test, number int) (verdict, error) {
+	price := map[string]int64{}
+	for _, x := range tests {
+		price[x.name] = int64(x.cpu) / (1 + 3*x.kills.Load())
+	}
+	slices.SortFunc(tests, func(a, b test) int { return cmp.Compare(price[a.name], price[b.name]) })
+	all := tests
+	left := time.Duration(setting("MUTANT_SECONDS", 3600)) * time.Second
+	for budget := 30 * time.Millisecond; len(tests) > 0 && left > 0; budget = min(2*budget, left) {
+		var names []string
+		var cpu time.Duration
+		for ; len(tests) > 0 && cpu < budget; tests = tests[1:] {
+			names, cpu = append(names, tests[0].name), cpu+tests[0].cpu
+		}
+		out, _, err := s.run(3*cpu+2*time.Second, fmt.Sprint(fault.Chosen, "=", number), "-test.run=^("+strings.Join(names, "|")+")$")
+		var exit *exec.ExitError
+		switch {
+		case err == nil:
+			left -= cpu
+		case !errors.As(err, &exit) || exit.ExitCode() > 2:
+			return "", fmt.Errorf("running the tests of %s: %w", s.dir, err)
+		case exit.Exited():
+			for _, x := range all {
+				if strings.Contains(out, "--- FAIL: "+x.name+" ") {
+					x.kills.Add(1)
+				}
+			}
+			return killed, nil
+		default:
+			return endless, nil
+		}
+	}
+	return lived, nil
+}

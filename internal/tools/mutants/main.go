@@ -1,0 +1,142 @@
+// Command mutants plants faults in packages, and in all below them, and counts how many the tests notice.
+//
+//	go run ./internal/tools/mutants [-again] [pkg/state pkg/run]
+//
+// A fault is one operator put for another, as gremlins (https://gremlins.dev) does by default. That tool compiles a program for each and
+// runs all tests on it. Here all faults are compiled into one program and switched on in turn, and a fault is tried with those tests in which it
+// changes a value, the quickest first. The tree must stay as it is meanwhile.
+//
+//	MUTANT_WORKERS  how many mutants are judged at a time (the number of processors)
+//	MUTANT_FLOOR    the least part that must be noticed, in percent (80)
+//	MUTANT_SECONDS  after how many seconds of tests a mutant counts as not noticed (all are run): quicker, and a lower bound
+//	MUTANT_DIR      where the reports go (.cache/mutants)
+//	MUTANT_ONLY     a file of positions, "file.go:line:column" or "file.go", that are judged again; others keep their last verdict
+package main
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+)
+
+func main() {
+	log.SetFlags(0)
+	again := flag.Bool("again", false, "judge only what was not noticed the last time, or is in a declaration that has changed")
+	flag.Parse()
+	keeps := func(_ *mutant, last verdict) bool { return *again && last != lived && last != unreached }
+	if file := os.Getenv("MUTANT_ONLY"); file != "" {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			log.Fatal(err)
+		}
+		only := strings.Fields(string(text))
+		keeps = func(m *mutant, _ verdict) bool {
+			return !slices.ContainsFunc(only, func(at string) bool { return strings.Contains(m.at.String()+":", "/"+at+":") })
+		}
+	}
+	roots := flag.Args()
+	if len(roots) == 0 {
+		roots = []string{"pkg/state", "pkg/run"}
+	}
+	var failed error
+	for _, root := range roots {
+		report := filepath.Join(cmp.Or(os.Getenv("MUTANT_DIR"), ".cache/mutants"), filepath.Base(root)+".txt")
+		log.Printf("mutants of %s: see %s", root, report)
+		mutants, err := judgeAll(root, report, keeps)
+		if err == nil {
+			err = score(root, mutants)
+		}
+		failed = errors.Join(failed, err)
+	}
+	if failed != nil {
+		log.Fatal(failed)
+	}
+}
+
+// setting is a number of the environment.
+func setting(name string, otherwise int) int {
+	if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
+		return n
+	}
+	return otherwise
+}
+
+// judgeAll gives every mutant a verdict, or leaves it the one of the last report, and writes the report as it goes.
+func judgeAll(root, report string, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
+	root, err := filepath.Abs(root)
+	if err != nil {
+		return nil, err
+	}
+	work, err := os.MkdirTemp("", "slipway-mutants-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(work)
+	t, err := prepare(root, work)
+	if err != nil {
+		return nil, err
+	}
+	last := verdictsIn(report)
+	if err := os.MkdirAll(filepath.Dir(report), 0o755); err != nil {
+		return nil, err
+	}
+	out, err := os.Create(report)
+	if err != nil {
+		return nil, err
+	}
+	var judging errgroup.Group
+	judging.SetLimit(setting("MUTANT_WORKERS", runtime.NumCPU()))
+	// Those come last that have to be compiled.
+	for _, m := range slices.SortedStableFunc(slices.Values(t.mutants), func(a, b *mutant) int { return b.number - a.number }) {
+		if keeps(m, last[m.key]) {
+			m.verdict = cmp.Or(m.verdict, last[m.key])
+		}
+		judging.Go(func() (err error) {
+			if m.verdict == "" {
+				m.verdict, err = t.judge(m)
+			}
+			if err == nil {
+				_, err = fmt.Fprintln(out, m.verdict, m.key, strings.TrimPrefix(m.at.String(), root+"/"), m.from, "→", m.to)
+			}
+			return err
+		})
+	}
+	return t.mutants, errors.Join(judging.Wait(), out.Close())
+}
+
+// verdictsIn reads a report, by the keys of its mutants.
+func verdictsIn(report string) map[string]verdict {
+	text, _ := os.ReadFile(report) // without one all are judged
+	verdicts := map[string]verdict{}
+	for line := range strings.Lines(string(text)) {
+		if words := strings.Fields(line); len(words) > 1 {
+			verdicts[words[1]] = verdict(words[0])
+		}
+	}
+	return verdicts
+}
+
+// score prints which part was noticed of the mutants that are programs, and holds it to the floor.
+func score(root string, mutants []*mutant) error {
+	n := map[verdict]int{}
+	for _, m := range mutants {
+		n[m.verdict]++
+	}
+	noticed, all := n[killed]+n[endless], len(mutants)-n[unbuilt]
+	fmt.Printf("%s: %.1f %% noticed, %d of %d (%d killed, %d endless, %d lived, %d unreached); %d more don't compile\n",
+		root, 100*float64(noticed)/float64(all), noticed, all, n[killed], n[endless], n[lived], n[unreached], n[unbuilt])
+	if floor := setting("MUTANT_FLOOR", 80); 100*noticed < floor*all {
+		return fmt.Errorf("fewer than %d %% of the mutants of %s are noticed", floor, root)
+	}
+	return nil
+}

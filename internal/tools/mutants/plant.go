@@ -1,0 +1,149 @@
+package main
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"go/ast"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+)
+
+const faultPackage = "github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
+
+// wrong are the operators that are put for one: of a comparison its negation, then its other boundary.
+var wrong = map[token.Token][]token.Token{
+	token.EQL: {token.NEQ}, token.NEQ: {token.EQL},
+	token.LSS: {token.GEQ, token.LEQ}, token.LEQ: {token.GTR, token.LSS}, token.GTR: {token.LEQ, token.GEQ}, token.GEQ: {token.LSS, token.GTR},
+	token.ADD: {token.SUB}, token.SUB: {token.ADD}, token.MUL: {token.QUO}, token.QUO: {token.MUL}, token.REM: {token.MUL},
+	token.INC: {token.DEC}, token.DEC: {token.INC},
+}
+
+// mutant is the program with one operator put for another.
+type mutant struct {
+	at       token.Position
+	from, to token.Token
+	// key stays the same as long as the declaration does that it is in.
+	key string
+	// number switches it on. 0: it is in a constant, and has to be compiled.
+	number  int
+	verdict verdict
+}
+
+// planter finds the mutants of files, and writes the files so that each can be switched on.
+type planter struct {
+	mutants []*mutant
+
+	files  *token.FileSet
+	info   *types.Info
+	source []byte
+	decl   ast.Decl
+	edits  []edit
+}
+
+// edit puts a text for so many bytes.
+type edit struct {
+	at, drop int
+	text     string
+}
+
+// plant returns a file with its faults in it. Lines keep their numbers.
+func (p *planter) plant(files *token.FileSet, info *types.Info, file *ast.File, source []byte) []byte {
+	p.files, p.info, p.source, p.edits = files, info, source, nil
+	for _, p.decl = range file.Decls {
+		ast.PreorderStack(p.decl, nil, func(n ast.Node, around []ast.Node) bool {
+			p.visit(n, around)
+			return true
+		})
+	}
+	if len(p.edits) > 0 {
+		p.put(file.Name.End(), 0, "; import fault_ %q", faultPackage)
+	}
+	slices.SortStableFunc(p.edits, func(a, b edit) int { return cmp.Or(a.at-b.at, a.drop-b.drop) })
+	var out []byte
+	done := 0
+	for _, e := range p.edits {
+		out, done = append(append(out, source[done:e.at]...), e.text...), e.at+e.drop
+	}
+	return append(out, source[done:]...)
+}
+
+func (p *planter) visit(node ast.Node, around []ast.Node) {
+	switch x := node.(type) {
+	case *ast.IncDecStmt:
+		n, op := p.add(x.TokPos, x.Tok, true), x.Tok.String()[:1]
+		p.put(x.TokPos, 2, " = fault_.Compute(%d, %s, %q, %q, 1)", n, p.text(x.X), op, wrong[x.Tok][0].String()[:1])
+	case *ast.UnaryExpr:
+		if x.Op != token.SUB {
+			return
+		}
+		if n := p.add(x.OpPos, x.Op, p.switchable(x, around)); n > 0 {
+			p.put(x.OpPos, 1, `fault_.Compute(%d, 0, "-", "+", `, n)
+			p.put(x.End(), 0, ")")
+		}
+	case *ast.BinaryExpr:
+		if wrong[x.Op] != nil {
+			p.binary(x, around)
+		}
+	}
+}
+
+func (p *planter) binary(x *ast.BinaryExpr, around []ast.Node) {
+	if t, ok := p.info.TypeOf(x).Underlying().(*types.Basic); ok && t.Info()&types.IsString != 0 {
+		p.add(x.OpPos, x.Op, false)
+		p.mutants[len(p.mutants)-1].verdict = unbuilt // texts have no difference
+		return
+	}
+	n, width := p.add(x.OpPos, x.Op, p.switchable(x, around)), len(x.Op.String())
+	switch {
+	case n == 0:
+		return
+	case x.Op == token.EQL || x.Op == token.NEQ:
+		p.put(x.Pos(), 0, "(fault_.On(%d) != (", n)
+		p.put(x.End(), 0, ")")
+	case len(wrong[x.Op]) == 2:
+		p.put(x.Pos(), 0, "fault_.Compare(%d, ", n)
+		p.put(x.OpPos, width, ", %q, ", x.Op)
+	default:
+		p.put(x.Pos(), 0, "fault_.Compute(%d, ", n)
+		p.put(x.OpPos, width, ", %q, %q, ", x.Op, wrong[x.Op][0])
+	}
+	p.put(x.End(), 0, ")")
+}
+
+// switchable reports whether a call can stand for an expression: it need not be constant, and would have the same type.
+func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
+	of := p.info.Types[x]
+	if of.Value == nil {
+		return true
+	}
+	constant := slices.ContainsFunc(around, func(n ast.Node) bool {
+		d, _ := n.(*ast.GenDecl)
+		_, length := n.(*ast.ArrayType)
+		return length || d != nil && d.Tok == token.CONST
+	})
+	return !constant && (of.Type == types.Typ[types.Int] || of.Type.String() == "time.Duration" && strings.Contains(p.text(x), "time."))
+}
+
+// add notes the mutants of an operator, and returns the number of the first.
+func (p *planter) add(at token.Pos, op token.Token, switched bool) (first int) {
+	for _, to := range wrong[op] {
+		m := &mutant{at: p.files.Position(at), from: op, to: to}
+		m.key = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, m.at.Filename, p.text(p.decl), at-p.decl.Pos(), to)))
+		if p.mutants = append(p.mutants, m); switched {
+			m.number = len(p.mutants)
+		}
+		first = cmp.Or(first, m.number)
+	}
+	return first
+}
+
+func (p *planter) put(at token.Pos, drop int, format string, args ...any) {
+	p.edits = append(p.edits, edit{p.files.Position(at).Offset, drop, fmt.Sprintf(format, args...)})
+}
+
+func (p *planter) text(n ast.Node) string {
+	return string(p.source[p.files.Position(n.Pos()).Offset:p.files.Position(n.End()).Offset])
+}

@@ -1,0 +1,35 @@
+package version
+
+import (
+	"strings"
+
+	"golang.org/x/mod/semver"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+)
+
+// Older reports whether release a is known to be older than release b. Two builds between the same releases have no order, and
+// neither has a name that is not a version number.
+func Older(a, b string) bool {
+	a, b = numberOf(a), numberOf(b)
+	return a != "" && b != "" && semver.Compare(a, b) < 0
+}
+
+// described matches what `git describe` appends to a tag. Builds of 0.1.0 and 0.2.0 were named by that command.
+var described = lazy.Regexp(`(-[0-9]+-g[0-9a-f]+)?(-dirty)?$`)
+
+// untagged are the names that those releases have when they are built without a tag.
+var untagged = map[string]string{"2baf932": "0.1.0", "f579eef": "0.2.0", "dev": "0.2.0"}
+
+// numberOf returns the semantic version in the name of a release, or "".
+func numberOf(release string) string {
+	release = described().ReplaceAllString(release, "")
+	if number, ok := untagged[release]; ok {
+		release = number
+	}
+	// Package semver accepts v1234567, which here is a commit.
+	if v := "v" + strings.TrimPrefix(release, "v"); strings.Count(v, ".") >= 2 && semver.IsValid(v) {
+		return v
+	}
+	return ""
+}

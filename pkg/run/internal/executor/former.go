@@ -1,0 +1,62 @@
+package executor
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// formerValues returns the live values of the properties that an update is about to add, as a JSON object, or nil if there are none.
+// The previous template says nothing about them, so a rollback could otherwise only guess.
+//
+// It keeps numbers, booleans and the settings that are provider.KeptWhenRemoved. Other values may be large or secret, and a rollback
+// removes them.
+func formerValues(req provider.Request, live provider.Snapshot) json.RawMessage {
+	if req.Repeat || req.Undoing {
+		return nil // In a repeated update, the live values may be the new ones already.
+	}
+	former := map[string]json.RawMessage{}
+	keep := func(name string, live any, always bool) {
+		value, err := format.Marshal(live)
+		if err == nil && len(value) > 0 && !bytes.Contains(value, []byte(secret.Mask)) && (always || isNumberOrBoolean(value)) {
+			former[name] = value
+		}
+	}
+	for name, added := range req.Properties {
+		if req.Previous[name] == nil && !slices.Contains(live.Unread, name) {
+			keep(name, live.Properties[name], provider.KeptWhenRemoved(req.Type, name, added))
+		}
+	}
+	// These are the settings inside properties that a rollback would remove from the template, and that would keep their new values.
+	for _, setting := range provider.RemovedSettings(req.Type, provider.RouteSDK, req.Properties, req.Previous) {
+		if value := valueAt(live.Properties, setting.Path); value != nil && setting.Value == nil && strings.Contains(setting.Path, ".") {
+			keep(setting.Path, value, true)
+		}
+	}
+	if name := provider.RestoredAttribute(req.Type); req.Attributes[name] != nil {
+		keep(name, req.Attributes[name], true)
+	}
+	encoded, err := format.Marshal(former)
+	if err != nil || len(former) == 0 {
+		return nil
+	}
+	return encoded
+}
+
+// valueAt returns the value at a dotted path through objects, or nil.
+func valueAt(value any, path string) any {
+	for name := range strings.SplitSeq(path, ".") {
+		object, _ := value.(map[string]any)
+		value = object[name]
+	}
+	return value
+}
+
+func isNumberOrBoolean(value json.RawMessage) bool {
+	return !bytes.ContainsAny(value[:1], `"{[n`)
+}

@@ -1,0 +1,71 @@
+package executor
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// unfinished records a nested stack that has failed and is not what it was before: as an update, so that the record of the stack around
+// it names it, and the next deploy goes on with it whatever its template says.
+func unfinished(op runlog.Op, input runstore.OperationInput) (runlog.Op, error) {
+	after := &state.Resource{
+		ResourceType: op.Type, Properties: input.Recordable(), Dependencies: input.Dependencies, ProvisionedBy: string(provider.RouteSDK),
+		DeletionPolicy: input.DeletionPolicy, UpdateReplacePolicy: input.UpdateReplacePolicy,
+	}
+	if len(input.Before) > 0 {
+		before := new(state.Resource)
+		if err := runstore.Unmarshal(input.Before, before); err != nil {
+			return op, fmt.Errorf("reading the state of %s: %w", op.LogicalID, err)
+		}
+		if input.Operation.Action == plan.ActionDelete {
+			after = before
+		}
+		after.PhysicalID, after.Attributes = before.PhysicalID, before.Attributes
+	} else {
+		after.PhysicalID = nested.PhysicalID(runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}, op.LogicalID)
+	}
+	after.UnsettledProperties = []string{"TemplateURL"}
+	raw, err := format.Marshal(after)
+	if err != nil {
+		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
+	}
+	op.Action, op.PhysicalID, op.After = string(plan.ActionUpdate), after.PhysicalID, raw
+	return op, nil
+}
+
+// secretOutputs makes secret attributes of the outputs that a nested stack has recorded as "***". It returns the handle under which the
+// vault has those that are known in this deployment, and the digests of all by path.
+func (w Executor) secretOutputs(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
+	var wanted []string
+	for _, attribute := range runstore.Sorted(p.Attributes) {
+		if secrets.HasMask(p.Attributes[attribute]) {
+			wanted = append(wanted, strings.TrimPrefix(attribute, nested.OutputPrefix))
+		}
+	}
+	from := nested.StateOf(input.State(), input.Operation.LogicalID)
+	outputs, err := secrets.Relay{States: w.States, Vault: w.Sealing.Vault}.Take(ctx, input.Root, from, wanted...)
+	if err != nil {
+		return "", nil, err
+	}
+	digests, values := map[string]string{}, map[string]any{}
+	for name, o := range outputs {
+		digests[secrets.AttributePath(nested.OutputPrefix+name).Key()] = o.Digest
+		if o.Value != nil {
+			values[nested.OutputPrefix+name] = o.Value
+		}
+	}
+	if len(values) > 0 {
+		handle, err = w.Sealing.Vault.Put(ctx, input.Root, values)
+	}
+	return handle, digests, err
+}

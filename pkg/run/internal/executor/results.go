@@ -1,0 +1,116 @@
+package executor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// succeed records what the resource is now, without what its provider calls secret.
+func (w Executor) succeed(ctx context.Context, op runlog.Op, input runstore.OperationInput, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
+	conceal := w.Sealing.ConcealAttributes
+	if input.Nested() && secrets.HasMask(p.Attributes) {
+		conceal = w.secretOutputs
+	} else if name := credential(op.Type, before, p); name != "" {
+		conceal = w.concealOnly(name)
+	} else if !p.NoEcho || p.Skipped != "" {
+		return w.succeeded(ctx, op, input, route, before, p)
+	}
+	handle, digests, err := conceal(ctx, input, &p)
+	if err != nil {
+		return op, err
+	}
+	if op, err = w.succeeded(ctx, op, input, route, before, p); err != nil || op.Status != runlog.OpSucceeded {
+		return op, err
+	}
+	op.Attributes, op.Masked = handle, maps.Clone(op.Masked)
+	if op.Masked == nil {
+		op.Masked = map[string]string{}
+	}
+	maps.Copy(op.Masked, digests)
+	return op, nil
+}
+
+func (w Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.OperationInput, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
+	op.Handle, op.Error = nil, nil
+	if p.Skipped != "" {
+		op.Status, op.Reason = runlog.OpSkipped, p.Skipped
+		return op, nil
+	}
+	if input.Operation.Action == plan.ActionReplace && op.Stage == "" && before != nil && before.ResourceType == op.Type &&
+		before.PhysicalID == op.PhysicalID && !provider.IsCustom(op.Type) && !provider.Namesakes(op.Type, before.Properties, input.Recordable()) {
+		// Nothing of it may be removed: it is the old half.
+		op.PhysicalID = ""
+		return Failed(op, &provider.Error{
+			Kind: provider.KindFailed, Code: "SameResource",
+			Message: "the service returned the existing resource instead of creating a replacement: give it another name",
+		}), nil
+	}
+	op.Status, op.Reason = runlog.OpSucceeded, p.Warning
+	if input.Operation.Action == plan.ActionDelete {
+		op.After = nil
+		return op, nil
+	}
+	after := &state.Resource{
+		PhysicalID: op.PhysicalID, ResourceType: op.Type,
+		Properties: input.Recordable(), Attributes: p.Attributes, ObservedProperties: p.Observed,
+		Dependencies: input.Dependencies, ProvisionedBy: string(route),
+		DeletionPolicy: input.DeletionPolicy, UpdateReplacePolicy: input.UpdateReplacePolicy,
+		NameGeneration: input.NameGeneration,
+	}
+	if p.Effective != nil {
+		after.Properties = p.Effective
+	}
+	if after.Properties == nil {
+		after.Properties = map[string]any{}
+	}
+	if before != nil && input.Operation.Action == plan.ActionUpdate {
+		before.AfterUpdate(after)
+		if after.Attributes == nil {
+			after.Attributes = before.Attributes
+		}
+		if after.PhysicalID == "" {
+			after.PhysicalID = before.PhysicalID
+		}
+	}
+	if input.Operation.Type == nested.Type && plan.RoleOf(input.Operation.ID).Undo && len(p.Attributes) == 0 {
+		// No deploy of it has ever come to its outputs: the next one has to.
+		after.UnsettledProperties = []string{"TemplateURL"}
+	}
+	after.SetConstructPath(input.Origin.ConstructPath)
+	if state.MarksNoEcho(input.Format) {
+		after.MarkNoEcho(input.Secrets != nil, p.NoEcho)
+		if name, _ := provider.SecretAttribute(op.Type); name != "" && after.Attributes[name] == secret.Mask {
+			after.NoEchoAttributeNames = []string{name}
+		}
+	}
+	after.SetResolved(w.Sealing.Plain(ctx, input.Root, input.Role, secret.Where{Account: input.Account, Region: input.Region}, after.Properties))
+	recordBaseline(after, before, input, op, p)
+	raw, err := format.Marshal(after)
+	if err != nil {
+		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
+	}
+	op.PhysicalID, op.After = after.PhysicalID, raw
+	if input.Secrets != nil {
+		op.Masked = input.Secrets.Masked
+	}
+	return op, nil
+}
+
+// unsupportedSnapshot refuses to delete a recorded resource whose policy asks for a snapshot that there can't be.
+func unsupportedSnapshot(op runlog.Op) *provider.Error {
+	return &provider.Error{
+		Kind: provider.KindUnsupported, Code: "FinalSnapshot",
+		Message: op.Type + " has no snapshots, and its policy requires one, so it was not deleted: repeat the command with --skip-final-snapshot to delete it without",
+	}
+}

@@ -1,0 +1,32 @@
+package executor
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func TestWhichLayerAnOperationAsksFor(t *testing.T) {
+	const database = "AWS::RDS::DBInstance"
+	recorded := func(action plan.Action, snapshot string) runstore.OperationInput {
+		return runstore.OperationInput{Operation: plan.Operation{Action: action}, Route: provider.RouteCloudControl, FinalSnapshot: snapshot}
+	}
+	for name, c := range map[string]struct {
+		input runstore.OperationInput
+		op    runlog.Op
+		want  provider.Route
+	}{
+		"a create that an earlier release has begun": {runstore.OperationInput{}, runlog.Op{Type: database, Status: runlog.OpRunning, Handle: &provider.Handle{Provider: "cloudcontrol"}}, provider.RouteCloudControl},
+		"an update of what it has made":              {recorded(plan.ActionUpdate, ""), runlog.Op{Type: database}, provider.RouteCloudControl},
+		"its deletion":                               {recorded(plan.ActionDelete, ""), runlog.Op{Type: database}, provider.RouteCloudControl},
+		"its deletion with a snapshot":               {recorded(plan.ActionDelete, "last"), runlog.Op{Type: database}, provider.RouteSDK},
+		"that of a type without a direct provider":   {recorded(plan.ActionDelete, "last"), runlog.Op{Type: "AWS::Redshift::Cluster"}, provider.RouteCloudControl},
+	} {
+		if got := routeOf(c.input, c.op); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}

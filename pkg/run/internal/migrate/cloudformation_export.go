@@ -1,0 +1,241 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// ToCloudFormation hands a stack over to CloudFormation.
+func ToCloudFormation(ctx context.Context, s *statecmd.Session) error {
+	ctx, h, err := open(ctx, s, "export")
+	if err != nil {
+		return err
+	}
+	if h.root.Ledger.Stands == nil {
+		if there, err := h.cfn.Stack(ctx, h.in.Name); err != nil || !there.Steady() {
+			return cmp.Or(err, h.root.Deployed())
+		}
+		h.report(nil, false, nil) // it was handed over before
+		return nil
+	}
+	family, err := s.Family(ctx, h.root)
+	if err != nil {
+		return err
+	}
+	if h.mark != nil {
+		if h.in.Name, h.in.Custom = h.mark.Stacks[0], true; h.in.Abort || h.mark.Undoing {
+			return h.takeBack(ctx, family)
+		}
+	}
+	p, err := h.plan(ctx)
+	if err == nil && h.mark == nil {
+		err = h.begin(ctx, p, family)
+	}
+	if err != nil {
+		return err
+	}
+	if s.DryRun {
+		h.report(family, false, fate)
+		return nil
+	}
+	done, err := h.give(ctx, p, family)
+	switch {
+	case done:
+		if err := h.markExported(ctx); err != nil {
+			return err
+		}
+		for _, st := range family {
+			st.Remove = true
+		}
+		h.report(family, true, fate)
+		return nil
+	case h.mark.Decided:
+		refused, err := h.explained(err, "CloudFormation has the resources. Run the command again to finish.")
+		return cmp.Or(err, p.redacted(refused).Err())
+	}
+	refused, err := h.explained(err, "The stack stays with Slipway.")
+	if len(refused) == 0 {
+		return err
+	}
+	s.Note(p.redacted(refused)...)
+	return h.takeBack(ctx, family)
+}
+
+// markExported records where the stack has gone before its state is removed, so that a later deploy is refused.
+func (h *handover) markExported(ctx context.Context) error {
+	s, err := h.cfn.Stack(ctx, h.in.Name)
+	if err != nil || s == nil {
+		return err
+	}
+	return h.root.Files().MarkExported(ctx, s.ID)
+}
+
+// begin marks the records, where the names of the new stacks are free.
+func (h *handover) begin(ctx context.Context, p *exportPlan, family []*statecmd.Stack) error {
+	for _, name := range p.stacks {
+		taken, err := h.cfn.Stack(ctx, name)
+		if err != nil {
+			return err
+		}
+		if taken != nil {
+			return h.root.Refusal("", "CloudFormation has a stack "+name+" already", "Choose another name with --cfn-stack-name.")
+		}
+	}
+	h.mark = &state.Handover{Version: state.HandoverVersion, Command: "export", RunID: p.runID, Stacks: p.stacks}
+	for _, st := range family {
+		setMark(st, h.mark)
+	}
+	return nil
+}
+
+// give carries the plan out.
+func (h *handover) give(ctx context.Context, p *exportPlan, family []*statecmd.Stack) (bool, error) {
+	if err := h.save(ctx); err != nil {
+		return false, err
+	}
+	if done, err := h.each("publish", len(p.files), func(_ string, i int) (bool, error) {
+		return true, h.cfn.Publish(ctx, p.files[i].bucket, p.files[i].key, p.files[i].body)
+	}); !done {
+		return false, err
+	}
+	if !h.mark.Decided {
+		if done, err := h.each("import", len(p.steps), func(step string, i int) (bool, error) { return h.step(ctx, step, i+1, p.steps[i]) }); !done {
+			return false, err
+		}
+		h.mark.Decided = true
+		if err := h.save(ctx); err != nil {
+			return false, err
+		}
+	}
+	done, err := h.each("finish", 1, func(step string, _ int) (bool, error) { return h.finish(ctx, step, p.final, family) })
+	if done && h.root.Ledger.Protected(h.root.TerminationProtection) {
+		err = h.cfn.Protect(ctx, h.in.Name)
+	}
+	return done && err == nil, err
+}
+
+// reached describes a stack, and tells which step of this export has given it its template: 0 for none.
+func (h *handover) reached(ctx context.Context, name string) (s *cfn.Stack, step int, err error) {
+	if s, err = h.cfn.Stack(ctx, name); err != nil || s == nil || s.Busy() || s.Empty() {
+		return s, 0, err
+	}
+	body, err := h.cfn.Template(ctx, s.ID)
+	return s, stepOf(body, h.mark.RunID), err
+}
+
+// step takes the nth step further, unless its stack has come beyond it.
+func (h *handover) step(ctx context.Context, name string, n int, c cfn.Change) (bool, error) {
+	s, reached, err := h.reached(ctx, c.Stack)
+	switch {
+	case err != nil, s.Busy():
+		return false, err
+	case reached >= n && s.Steady():
+		return true, nil
+	case reached == 0 && s.Steady():
+		return false, h.foreign(s)
+	}
+	for _, r := range c.Imports {
+		if r.Type != cfn.NestedType {
+			continue
+		}
+		inner, err := h.cfn.Stack(ctx, r.Identifier["StackId"]) // the plan knows its name alone
+		if err != nil {
+			return false, err
+		}
+		if inner != nil {
+			r.Identifier["StackId"] = inner.ID
+		}
+	}
+	c.New = s == nil || s.Empty()
+	return h.cfn.Apply(ctx, name, c)
+}
+
+func (h *handover) foreign(s *cfn.Stack) error {
+	return h.root.Refusal("", "someone else has deployed CloudFormation's stack "+s.Name+" meanwhile",
+		"If it has the resources, remove Slipway's state with `slipway state rm "+h.root.Name+" --force`.")
+}
+
+// finish gives the stack the app's own template.
+func (h *handover) finish(ctx context.Context, name string, c cfn.Change, family []*statecmd.Stack) (bool, error) {
+	s, reached, err := h.reached(ctx, c.Stack)
+	switch {
+	case err != nil, s.Busy():
+		return false, err
+	case s == nil:
+		return false, h.root.Refusal("", "someone has deleted CloudFormation's stack "+c.Stack, "Keep the stack with --abort.")
+	case reached == 0 && s.Steady():
+		return true, nil
+	case !h.memo.Done["policies"] && s.Steady():
+		if h.memo.Done["policies"], err = dropPolicies(ctx, family); !h.memo.Done["policies"] {
+			return false, err
+		}
+	}
+	return h.cfn.Apply(ctx, name, c)
+}
+
+// dropPolicies deletes the inline policies that have stand-ins by now, which are to get their names.
+func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err error) {
+	for _, st := range family {
+		for _, id := range runstore.Sorted(st.Ledger.Record.Resources) {
+			r := st.Ledger.Record.Resources[id]
+			if r.ResourceType != inlinePolicy {
+				continue
+			}
+			p, req, err := st.Call(id, r)
+			var progress provider.Progress
+			if err == nil {
+				progress, err = p.Delete(ctx, req)
+			}
+			if err != nil {
+				return false, st.Refusal(id, "the policy can't be removed so that CloudFormation can create its own: "+err.Error(), "")
+			}
+			if !progress.Done {
+				return false, nil
+			}
+		}
+	}
+	return true, nil
+}
+
+// takeBack deletes the stacks that the export has made, whose templates retain what is Slipway's, and removes the marks.
+func (h *handover) takeBack(ctx context.Context, family []*statecmd.Stack) error {
+	if h.mark.Decided {
+		if s, err := h.cfn.Stack(ctx, h.in.Name); err != nil || s != nil {
+			return cmp.Or(err, h.root.Refusal("", "CloudFormation has all resources already", "Finish the export, without --abort. `slipway import --migrate-from-cloudformation` then returns the stack to Slipway.").Err())
+		}
+	}
+	if h.report(family, false, always(tasks.Aborted)); h.DryRun {
+		return nil
+	}
+	h.mark.Undoing = true
+	if err := h.save(ctx); err != nil {
+		return err
+	}
+	done, err := h.each("undo", len(h.mark.Stacks), func(_ string, i int) (bool, error) {
+		s, reached, err := h.reached(ctx, h.mark.Stacks[i])
+		if err != nil || s == nil || s.Busy() {
+			return s == nil, err
+		}
+		if reached == 0 && !s.Empty() {
+			return false, h.foreign(s)
+		}
+		return h.cfn.Remove(ctx, s.ID)
+	})
+	if !done {
+		return err
+	}
+	for _, st := range family {
+		setMark(st, nil)
+	}
+	if !h.in.Abort {
+		h.Note(h.root.Refusal("", "the export was aborted", "Run the command again to start over.")...)
+	}
+	return nil
+}

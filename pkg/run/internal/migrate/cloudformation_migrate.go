@@ -1,0 +1,116 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+)
+
+// FromCloudFormation takes a stack over from CloudFormation.
+func FromCloudFormation(ctx context.Context, s *statecmd.Session) error {
+	ctx, h, err := open(ctx, s, "import")
+	if err != nil {
+		return err
+	}
+	var family []*statecmd.Stack
+	if h.mark == nil {
+		family, err = h.record(ctx)
+	} else {
+		family, err = s.Family(ctx, h.root)
+	}
+	switch {
+	case err != nil:
+		return err
+	case h.in.Abort:
+		return h.leave(ctx, family)
+	case s.DryRun || h.mark == nil:
+		h.report(family, false, always(tasks.Imported))
+		return nil
+	}
+	done, err := h.retire(ctx, family)
+	switch {
+	case done:
+		for _, st := range family {
+			setMark(st, nil)
+		}
+		h.report(family, true, always(tasks.Imported))
+		return nil
+	case h.mark.Decided:
+		refused, err := h.explained(err, "The resources are in the state. Run the command again to retire the old stack, or with --abort.")
+		return cmp.Or(err, refused.Err())
+	}
+	refused, err := h.explained(err, "The stack stays with CloudFormation.")
+	if len(refused) == 0 {
+		return err
+	}
+	s.Note(refused...)
+	return h.leave(ctx, family)
+}
+
+// leave takes a migration back, which takes a stack that CloudFormation has not begun to delete.
+func (h *handover) leave(ctx context.Context, family []*statecmd.Stack) error {
+	old, err := h.cfn.Stack(ctx, h.mark.Stacks[0])
+	if err != nil {
+		return err
+	}
+	if old == nil || strings.HasPrefix(old.Status, "DELETE_") {
+		return h.root.Refusal("", "CloudFormation has let go of the stack already", "Finish the import, without --abort. `slipway export` then hands it back.")
+	}
+	for _, st := range family {
+		st.Remove = true
+	}
+	h.Note(diag.Diagnostic{Severity: diag.Warning, Stack: h.root.Name, Summary: "CloudFormation may retain every resource of the stack until the next cdk deploy"})
+	h.report(family, true, always(tasks.Aborted))
+	return nil
+}
+
+// retire has the old stacks retain everything, and deletes them.
+func (h *handover) retire(ctx context.Context, family []*statecmd.Stack) (bool, error) {
+	if err := h.save(ctx); err != nil {
+		return false, err
+	}
+	if !h.mark.Decided {
+		if done, err := h.each("retain", len(family), func(step string, i int) (bool, error) { return h.retain(ctx, step, family[i]) }); !done {
+			return false, err
+		}
+		h.mark.Decided = true
+		if err := h.save(ctx); err != nil {
+			return false, err
+		}
+	}
+	return h.each("delete", len(family), func(step string, i int) (bool, error) {
+		if retains, err := h.retain(ctx, step, family[i]); !retains { // somebody may have deployed it since
+			return false, err
+		}
+		return h.cfn.Remove(ctx, family[i].Ledger.Record.Handover().Stacks[0])
+	})
+}
+
+// retain is done when the old stack retains the very resources that were recorded.
+func (h *handover) retain(ctx context.Context, step string, st *statecmd.Stack) (bool, error) {
+	mark := st.Ledger.Record.Handover()
+	if mark == nil || len(mark.Stacks) == 0 {
+		return false, st.Refusal("", "another tool has written the state of stack "+st.Name, "")
+	}
+	if done, err := h.cfn.Retain(ctx, step, mark.Stacks[0]); !done {
+		return false, err
+	}
+	old, err := h.cfn.Stack(ctx, mark.Stacks[0])
+	if err != nil || !old.Steady() {
+		return err == nil, err
+	}
+	ids, err := h.cfn.Resources(ctx, old.ID)
+	if err == nil && digest(ids) != mark.Resources {
+		err = st.Refusal("", "CloudFormation has changed the resources of its stack "+old.Name+" since they were imported", "")
+	}
+	return err == nil, err
+}
+
+// digest is that of physical IDs by logical ID. A map is printed in the order of its keys.
+func digest(ids map[string]string) string { return runstore.Digest(fmt.Sprintf("%q", ids)) }

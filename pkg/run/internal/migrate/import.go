@@ -1,0 +1,146 @@
+// Package adoption takes resources that exist into a stack's record, and lets go of recorded ones. It only reads from AWS.
+package migrate
+
+import (
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Import records the resources of a template that exist already.
+func Import(ctx context.Context, s *statecmd.Session) error {
+	im := importer{Adopter: NewAdopter(s), used: map[string]bool{}, differing: map[*state.Resource][]string{}}
+	st, err := OpenSoleStack(ctx, s, &im.in)
+	if err != nil {
+		return err
+	}
+	if err := st.Settled(ctx); err != nil {
+		return err
+	}
+	if err := s.LockOwners(ctx); err != nil {
+		return err
+	}
+	root, err := (&Walk{Session: s, Claim: im.claim}).Stack(ctx, st)
+	if err != nil {
+		return err
+	}
+	if err := im.rest(st.Context(ctx), root); err != nil {
+		return err
+	}
+	report := tasks.EditReport{Edits: []tasks.Edit{}}
+	for _, d := range root.Family() {
+		if len(d.Added) == 0 {
+			continue
+		}
+		if err := im.Apply(ctx, d); err != nil {
+			return err
+		}
+		for _, id := range runstore.Sorted(d.Added) {
+			e := DescribeEdit(d.Stack, tasks.Imported, id, d.Added[id])
+			e.Members = im.differing[d.Added[id]]
+			report.Edits = append(report.Edits, EmitEdit(d.Stack, e))
+		}
+	}
+	s.Report = report
+	return nil
+}
+
+type importer struct {
+	*Adopter
+	in tasks.ImportInput
+	// used are the entries of the mapping that have met their resource.
+	used map[string]bool
+	// differing are the properties that the next deploy sends.
+	differing map[*state.Resource][]string
+}
+
+// selector is what the mapping says of a resource.
+func (im importer) selector(d *Draft, want *Wanted) (tasks.Selector, bool) {
+	path := ConstructPath(want.Resource)
+	for _, key := range []string{Address(d.Name, want.LogicalID), path, strings.TrimSuffix(path, "/Resource")} {
+		if selector, given := im.in.Resources[key]; given && key != "" {
+			im.used[key] = true
+			return selector, true
+		}
+	}
+	return tasks.Selector{}, false
+}
+
+func (im importer) claim(ctx context.Context, d *Draft, want *Wanted) (*state.Resource, error) {
+	selector, given := im.selector(d, want)
+	if !given && (provider.IsCustom(want.Type) || !im.in.ByName && len(im.in.Tags) == 0) {
+		return nil, nil
+	}
+	q, err := im.search(ctx, d, want)
+	if err != nil {
+		return nil, err
+	}
+	var f *found
+	switch {
+	case given:
+		f, err = q.selected(ctx, selector)
+	case im.in.ByName && q.Name() != "":
+		f, err = q.called(ctx, q.Name())
+	case len(im.in.Tags) > 0 && want.Schema.TagProperty != "":
+		f, err = q.tagged(ctx, im.in.Tags)
+	}
+	if err != nil || f == nil {
+		return nil, err
+	}
+	if !q.hasName(f) {
+		return nil, q.refusal(f.PhysicalID+" has another name than the template gives it", "Give it its name in the app, or none.")
+	}
+	r, err := q.record(f)
+	if err != nil {
+		return nil, err
+	}
+	if err := q.refuseReplacement(r, f); err != nil {
+		return nil, err
+	}
+	im.differing[r] = append(q.reconcile(r, f), want.Unknown...)
+	if err := im.own(ctx, d, want.LogicalID, r); err != nil {
+		return nil, err
+	}
+	return r, im.notCloudFormations(ctx, d, r)
+}
+
+// rest looks at the entries of the mapping that nothing was imported by. One that says what the record says is a repetition.
+func (im importer) rest(ctx context.Context, root *Draft) error {
+	var refused diag.Diagnostics
+	for _, d := range root.Family() {
+		for _, id := range runstore.Sorted(d.Wanted) {
+			selector, given := im.selector(d, d.Wanted[id])
+			recorded := d.Ledger.Record.Resources[id]
+			if given && d.Wanted[id].Type == nested.Type {
+				refused = append(refused, d.Refusal(id, id+" is a nested stack", "Name its resources: "+Address(d.Name, id)+"/ID.")...)
+				continue
+			}
+			if !given || recorded == nil || recorded.PhysicalID == selector.Called {
+				continue
+			}
+			q, err := im.search(ctx, d, d.Wanted[id])
+			if err != nil {
+				return err
+			}
+			if f, err := q.selected(ctx, selector); err != nil {
+				return err
+			} else if f.PhysicalID != recorded.PhysicalID {
+				refused = append(refused, d.Refusal(id, id+" is "+recorded.PhysicalID+" already",
+					"Remove that resource from the stack with `slipway orphan "+root.Name+" "+Address(d.Name, id)+"`, which leaves it in AWS. Then import the other one.")...)
+			}
+		}
+	}
+	for _, key := range runstore.Sorted(im.in.Resources) {
+		if !im.used[key] {
+			refused = append(refused, root.Refusal(key, "the template has no resource "+key, "Name each resource once, by its logical ID or construct path: `slipway diff` lists those that are not deployed.")...)
+		}
+	}
+	return refused.Err()
+}

@@ -1,0 +1,129 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// Orphan takes resources out of a stack's record, and leaves them in AWS.
+func Orphan(ctx context.Context, s *statecmd.Session) error {
+	var in tasks.OrphanInput
+	root, err := OpenSoleStack(ctx, s, &in)
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(root.Deployed(), root.Settled(ctx)); err != nil {
+		return err
+	}
+	o := orphaner{session: s, met: map[string]bool{}}
+	for _, name := range in.Resources {
+		o.met[strings.TrimSuffix(name, "/")] = false
+	}
+	if err := o.stack(ctx, root, request.Nested{TemplateKey: root.TemplateKey, Nested: root.Nested}); err != nil {
+		return err
+	}
+	var refused diag.Diagnostics
+	for _, name := range runstore.Sorted(o.met) {
+		if !o.met[name] {
+			refused = append(refused, root.Refusal(name, "the state has no resource "+name, "`slipway state show "+root.Name+"` lists the logical IDs.")...)
+		}
+	}
+	if len(refused) > 0 {
+		return refused
+	}
+	if len(o.declared) > 0 {
+		s.Note(diag.Diagnostic{
+			Severity: diag.Warning, Stack: root.Name, Summary: "the app still has " + strings.Join(o.declared[:min(len(o.declared), 10)], ", "),
+			Next: "Remove the orphaned resources from the app, or the next deploy creates them again.",
+		})
+	}
+	s.Report = o.report
+	return nil
+}
+
+type orphaner struct {
+	session *statecmd.Session
+	// met tells of each name whether it has meant a resource.
+	met      map[string]bool
+	declared []string
+	report   tasks.EditReport
+}
+
+// means reports whether a path is named, or a construct around it.
+func (o *orphaner) means(path string) (meant bool) {
+	for ; path != ""; path = path[:max(strings.LastIndexByte(path, '/'), 0)] {
+		if _, named := o.met[path]; named {
+			o.met[path], meant = true, true
+		}
+	}
+	return meant
+}
+
+// releaseUnused releases the orphans and pending deletions that are named by physical ID or by logical ID.
+func (o *orphaner) releaseUnused(st *statecmd.Stack) {
+	for _, name := range runstore.Sorted(o.met) {
+		id := name[strings.LastIndexByte(name, '/')+1:]
+		if Address(st.Name, id) != name {
+			id = name
+		}
+		for _, unused := range st.Ledger.Unused(id) {
+			if unused.Resource.PhysicalID == name || Address(st.Name, unused.LogicalID) == name {
+				o.met[name] = true
+				st.Ledger.Release(unused.Resource)
+				o.report.Edits = append(o.report.Edits, EmitEdit(st, DescribeEdit(st, tasks.Forgotten, unused.LogicalID, unused.Resource)))
+			}
+		}
+	}
+}
+
+func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request.Nested) error {
+	var declared map[string]*template.Resource
+	if source.TemplateKey != "" {
+		t, err := runstore.Template(ctx, o.session.Planner.Objects, source.TemplateKey)
+		if _, failed := runstore.AsDiagnostics(err); failed != nil {
+			return failed
+		} else if err == nil { // else logical IDs still do
+			declared = t.Resources
+		}
+	}
+	o.releaseUnused(st)
+	for _, id := range runstore.Sorted(st.Ledger.Record.Resources) {
+		r, wanted, address := st.Ledger.Record.Resources[id], declared[id], Address(st.Name, id)
+		byPath := wanted != nil && o.means(ConstructPath(wanted))
+		meant := o.means(address) || byPath || st.Remove
+		if statecmd.IsNested(r) {
+			inner, err := o.session.Stack(ctx, st.NestedRef(id))
+			if err != nil {
+				return err
+			}
+			inner.Remove = meant
+			if err := o.stack(ctx, inner, source.Nested[id]); err != nil {
+				return err
+			}
+		}
+		if !meant {
+			continue
+		}
+		if wanted != nil {
+			o.declared = append(o.declared, address)
+		}
+		st.Ledger.Forget(id)
+		o.report.Edits = append(o.report.Edits, EmitEdit(st, DescribeEdit(st, tasks.Forgotten, id, r)))
+	}
+	if !st.Remove {
+		return nil
+	}
+	importers, _, err := st.Files().FindImporters(ctx, nil)
+	if len(importers) > 0 {
+		return st.Refusal("", "stack "+importers[0].Stack+" imports "+importers[0].ExportName, "Deploy that stack without the import first.")
+	}
+	return err
+}

@@ -1,0 +1,84 @@
+package migrate
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// mapping checks the given moves, and returns where each resource comes from.
+func (r *refactoring) mapping(moves []tasks.Move) (map[place]place, error) {
+	mapped, taken := map[place]place{}, map[place]bool{}
+	var refused diag.Diagnostics
+	for _, m := range moves {
+		from, problem := r.find(m, m.From)
+		to, another := r.find(m, m.To)
+		if problem = append(problem, another...); len(problem) > 0 {
+			refused = append(refused, problem...)
+			continue
+		}
+		if from.recorded() == nil && to.recorded() != nil {
+			r.warn(from, "the state has no "+from.id+", and "+m.To+" is in the state, so it is assumed to have moved already", "")
+			continue
+		}
+		if _, twice := mapped[to]; twice || taken[from] {
+			problem = to.stack.Refusal(to.id, "the mapping names "+m.From+" or "+m.To+" twice", "A resource has one place, and a place one resource.")
+		} else {
+			problem = r.check(from, to)
+		}
+		mapped[to], taken[from], refused = from, true, append(refused, problem...)
+	}
+	return mapped, refused.Err()
+}
+
+// find reads "Stack.LogicalID".
+func (r *refactoring) find(m tasks.Move, text string) (place, diag.Diagnostics) {
+	name, id, _ := strings.Cut(text, ".")
+	meant := slices.DeleteFunc(slices.Clone(r.stacks), func(st *statecmd.Stack) bool {
+		return st.Name != name || cmp.Or(m.Account, st.Account) != st.Account || cmp.Or(m.Region, st.Region) != st.Region
+	})
+	if len(meant) == 1 {
+		return place{meant[0], id}, nil
+	}
+	d := diag.Diagnostic{
+		Severity: diag.Error, Stack: name, LogicalID: id, Summary: "stack " + name + " is not among those that are refactored",
+		Next: "Select it too. A stack that is given up stays in the app, empty, until its resources have moved.",
+	}
+	if len(meant) > 1 {
+		var candidates []string
+		d.Summary, d.Next = "stack "+name+" is in several regions", "Select one of them, or name the environment in the mapping."
+		for _, st := range meant {
+			if candidates = append(candidates, "account "+st.Account+" in "+st.Region); st.Account != meant[0].Account {
+				d.Summary, d.Next = "stack "+name+" is in several accounts", "Choose one with --account, or name the environment in the mapping."
+			}
+		}
+		d.Detail = strings.Join(candidates, ", ")
+	}
+	return place{}, diag.Diagnostics{d}
+}
+
+func (r *refactoring) check(from, to place) diag.Diagnostics {
+	was, d := from.recorded(), r.drafts[to.stack]
+	switch {
+	case was == nil:
+		return from.stack.Refusal(from.id, "the state has no resource "+from.id, "`slipway state show "+from.stack.Name+"` lists the logical IDs.")
+	case statecmd.IsNested(was):
+		return from.stack.Refusal(from.id, from.id+" is a nested stack", "Move its resources: "+state.NestedStackName(from.stack.Name, from.id)+".ID.")
+	case d == nil || d.Wanted[to.id] == nil:
+		return to.stack.Refusal(to.id, "the template has no resource "+to.id, "Change the app first.")
+	case to.recorded() != nil:
+		return to.stack.Refusal(to.id, to.id+" is "+to.recorded().PhysicalID+" already", "Choose a logical ID that is new.")
+	case !r.left(from):
+		return from.stack.Refusal(from.id, "the template still has "+from.id+", so the resource would have two owners", "Take it out of the app there.")
+	case was.ResourceType != d.Wanted[to.id].Type:
+		return to.stack.Refusal(to.id, "its Type is "+d.Wanted[to.id].Type+", and "+from.String()+" is "+was.ResourceType, "Correct the mapping.")
+	case from.stack.Account != to.stack.Account || from.stack.Region != to.stack.Region:
+		return to.stack.Refusal(to.id, from.String()+" is in another account or region", "Create it again here.")
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package planner
+
+import (
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// assets returns the assets of every resource of the template. It reads them before values are resolved, because the state has
+// user data in Base64 and redacts text that contains a secret. It returns nil for a request of an earlier release.
+func (c *comparison) assets() map[string][]string {
+	if c.stack.AssetNames == nil {
+		return nil
+	}
+	t, names := c.template, assetname.NewSet(c.stack.AssetNames)
+	shared := []any{t.Mappings}
+	for name, p := range t.Parameters {
+		if value, given := c.facts.Given[name]; given {
+			shared = append(shared, value)
+		} else if p != nil {
+			shared = append(shared, p.Default)
+		}
+	}
+	for _, o := range t.Outputs {
+		shared = append(shared, o.Value)
+	}
+	lists := map[string][]string{"": names.In(shared...)}
+	for id, r := range t.Resources {
+		if t.Live(id, c.facts.Conditions) {
+			// A nested stack that doesn't change has no run, so its parent lists its assets too.
+			lists[id] = assetname.Union(names.In(r.Properties, r.Metadata), c.stack.Nested[id].AssetNames)
+		}
+	}
+	return lists
+}
+
+// BeginAssets tells a ledger which assets the run deploys.
+func (f File) BeginAssets(l *workingstate.State) {
+	l.Assets.Template = f.Assets
+	// The journal of a nested stack can span several successful runs of it, and only the assets of the last two are listed.
+	name := l.Record.StackName
+	l.Assets.RollsBack = f.Replay != nil && (f.Of != "" || state.OutermostStack(name) == name)
+}
+
+// EndAssets lets a ledger drop the assets of earlier deploys if every create and update has succeeded.
+func (f File) EndAssets(l *workingstate.State, ops map[string]runlog.Op) {
+	f.BeginAssets(l)
+	for _, op := range f.Plan.Operations {
+		if op.Phase == plan.PhaseForward && ops[op.ID].Status != runlog.OpSucceeded {
+			return
+		}
+	}
+	l.Assets.Deployed = true
+}

@@ -1,0 +1,100 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+)
+
+// checkCloudFormation looks in CloudFormation for the stacks that a deploy would create. plans has the plan of every stack of the request.
+func (planner Planner) checkCloudFormation(ctx context.Context, req request.Request, plans []*Stack) (diag.Diagnostics, error) {
+	if planner.CloudFormation == nil {
+		return nil, nil
+	}
+	var group errgroup.Group
+	group.SetLimit(checksAtOnce)
+	for i, s := range req.Stacks {
+		if plans[i].isNew {
+			group.Go(func() error {
+				diags, err := planner.checkNewStack(s.Acting(ctx, req.RunID), s, req.Options)
+				plans[i].inCloudFormation = inAccount(s, diags.InStack(s.Name))
+				return err
+			})
+		}
+	}
+	err := group.Wait()
+	return InCloudFormation(plans), err
+}
+
+// InCloudFormation returns what the check in CloudFormation has found. The runs of the stacks don't repeat that check.
+func InCloudFormation(plans []*Stack) (diags diag.Diagnostics) {
+	for _, p := range plans {
+		diags = append(diags, p.inCloudFormation...)
+	}
+	return diags
+}
+
+// checkNewStack refuses a stack that was exported to CloudFormation, and warns of one whose name CloudFormation has. In both
+// cases the deploy would create a second copy of every resource.
+func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o request.Options) (diag.Diagnostics, error) {
+	exported, err := planner.States.Of(s.State()).ExportedTo(ctx)
+	if err != nil {
+		return runstore.AsDiagnostics(err)
+	}
+	service := planner.CloudFormation.CloudFormation(ctx, nil)
+	if exported != "" {
+		there, err := service.Stack(ctx, exported)
+		if err != nil || there != nil {
+			return exportedRefusal(s, cfn.Name(exported), o.Severity(), err)
+		}
+	}
+	if o.NoCloudFormation {
+		return nil, nil
+	}
+	switch there, err := service.Stack(ctx, s.Name); {
+	case err != nil && !o.Lenient: // a diff often runs with few permissions, and creates nothing
+		return diag.Diagnostics{{
+			Severity: diag.Warning, Summary: "it could not be checked whether CloudFormation already has this stack",
+			Detail: cmp.Or(diag.From(err)[0].Detail, err.Error()),
+			Next:   "Allow cloudformation:DescribeStacks for the role that deploys the stack. The deploy goes on without this check.",
+		}}, nil
+	case there != nil && !there.Empty():
+		return diag.Diagnostics{{
+			Severity: diag.Warning, Summary: "CloudFormation already has a stack named " + s.Name + " in this account and region",
+			Detail: "Slipway has no state for it, so this deploy creates a second copy of its resources",
+			Next:   "To take over the existing resources instead, run `" + migration(s, s.Name) + "`.",
+		}}, nil
+	}
+	return nil, nil
+}
+
+// exportedRefusal describes an exported stack. unread is the error with which CloudFormation did not say whether it still has it.
+func exportedRefusal(s request.Stack, name string, severity diag.Severity, unread error) (diag.Diagnostics, error) {
+	d := diag.Diagnostic{
+		Severity: severity, Summary: "stack " + s.Name + " was exported to CloudFormation",
+		Detail: "CloudFormation manages its resources in stack " + name + ", and this deploy would create a second copy of them",
+		Next:   "Deploy it with `cdk deploy`, or return it to Slipway with `" + migration(s, name) + "`.",
+	}
+	if _, err := runstore.AsDiagnostics(unread); err != nil {
+		return nil, err
+	}
+	if unread != nil {
+		d.Next += " If that stack has been deleted, allow cloudformation:DescribeStacks for the role that deploys, so that Slipway can see it."
+	}
+	return diag.Diagnostics{d}, nil
+}
+
+// migration returns the command that takes over CloudFormation's stack of the given name.
+func migration(s request.Stack, name string) string {
+	command := "slipway import " + s.Name + " --migrate-from-cloudformation"
+	if name != s.Name {
+		command += " --cfn-stack-name " + name
+	}
+	return command
+}

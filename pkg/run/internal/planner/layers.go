@@ -1,0 +1,130 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// recreated are the resources of a stack that are to be made again by another layer, by logical id. One that the layer
+// can't make, or has made, is refused.
+func (planner Planner) recreated(via map[string]provider.Route, t *template.Template, rec *state.Record) (map[string]string, diag.Diagnostics) {
+	var diags diag.Diagnostics
+	out := map[string]string{}
+	for _, id := range runstore.Sorted(via) {
+		res, before := t.Resources[id], workingstate.Entry(rec, id)
+		if res == nil || before == nil {
+			continue // it is another stack's, or nobody's: unmatched tells
+		}
+		refuse := func(summary, detail string) {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, LogicalID: id, Summary: summary, Detail: detail, Next: "Leave " + id + " out of the resources to recreate.",
+			})
+		}
+		_, route, err := planner.Providers.For(res.Type, via[id], provider.Given(res.Type, res.Properties))
+		switch {
+		case provider.IsCustom(res.Type):
+			refuse(id+" can't be recreated with another provider", "only its handler can create a custom resource")
+		case provider.Route(before.ProvisionedBy) == via[id]:
+			refuse(id+" already has that provider", "its state says "+before.ProvisionedBy)
+		case err != nil || route != via[id]:
+			refuse(id+" can't be recreated with that provider", "there is no "+layers[via[id]]+" for "+res.Type)
+		default:
+			out[id] = string(via[id])
+		}
+	}
+	return out, diags
+}
+
+// layers are what the two routes of the state format are called.
+var layers = map[provider.Route]string{provider.RouteSDK: "SDK provider", provider.RouteCloudControl: "Cloud Control handler"}
+
+// unmatched refuses resources to recreate that no planned stack has in its template and its record.
+func unmatched(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, id := range runstore.Sorted(via) {
+		found := slices.ContainsFunc(plans, func(p *Stack) bool {
+			return slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
+				return c.LogicalID == id && c.Action == diff.ActionReplace
+			})
+		})
+		if !found {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, LogicalID: id, Summary: "there is no " + id + " to recreate",
+				Detail: "no selected stack has a resource with this logical ID in its template and in its state",
+				Next:   "`slipway state show STACK` lists the logical IDs.",
+			})
+		}
+	}
+	return diags
+}
+
+// PrefersCloudControl reports whether the options send a resource through Cloud Control.
+func PrefersCloudControl(o request.Options, logicalID, typeName string) bool {
+	if !o.CloudControl.Match(typeName) || o.RecreateVia[logicalID] == provider.RouteSDK {
+		return false
+	}
+	t, known := schema.Lookup(typeName)
+	return known && t.Provisionable && typeName != nested.Type && !provider.IsCustom(typeName)
+}
+
+// route returns the route through which a resource is written with some properties.
+func (planner Planner) route(o request.Options, rec *state.Record, id, typeName string, properties map[string]any) (provider.Route, error) {
+	var recorded provider.Route
+	if before := workingstate.Entry(rec, id); before != nil && before.ResourceType == typeName {
+		recorded = cmp.Or(o.RecreateVia[id], provider.Route(before.ProvisionedBy))
+	}
+	_, route, err := planner.Providers.For(typeName, recorded, provider.Given(typeName, properties))
+	if err == nil && PrefersCloudControl(o, id, typeName) {
+		return provider.RouteCloudControl, nil
+	}
+	return route, err
+}
+
+// routes refuses the changes that no provider can make, before anything is touched: a type that nobody can provision,
+// a property that nobody can set. In the simulated AWS, which provisions every type, it warns of such types.
+func (c *comparison) routes() diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, change := range c.result.Changes {
+		if change.RecordOnly || change.Action != diff.ActionCreate && change.Action != diff.ActionUpdate && change.Action != diff.ActionReplace {
+			continue
+		}
+		route, err := c.route(c.req.Options, c.ledger.Stands, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
+		found := append(diag.From(err), fixedProperties(change, c.req.Options.Severity())...)
+		if c.Closed && route == provider.RouteSDK && !provider.IsCustom(change.Type) && change.Type != nested.Type && coverage.Load()[change.Type] == nil {
+			found = append(found, diag.Diagnostic{
+				Severity: diag.Warning, Summary: change.Type + " is only simulated, and a deploy to AWS will be refused",
+				Detail: "Cloud Control cannot provision this type and Slipway has no SDK provider for it",
+			})
+		}
+		for _, d := range found {
+			d.LogicalID = change.LogicalID
+			diags = append(diags, d)
+		}
+	}
+	return diags
+}
+
+// fixedProperties refuses an update that would fail, because nothing can change one of its properties.
+func fixedProperties(change diff.Change, severity diag.Severity) (diags diag.Diagnostics) {
+	for _, pc := range change.Changes {
+		if change.Action == diff.ActionUpdate && !change.Speculative && provider.Fixed(change.Type, pc.Path) {
+			diags = append(diags, diag.Diagnostic{
+				Severity: severity, Path: "Properties." + pc.Path, Summary: pc.Path + " of " + change.Type + " can't be updated",
+				Next: "Revert the change, or give the resource a new logical ID, which creates a new resource and deletes this one.",
+			})
+		}
+	}
+	return diags
+}

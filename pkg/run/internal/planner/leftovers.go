@@ -1,0 +1,95 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// leftoverChanges returns a change for each resource that awaits deletion, in the same order. The old resource of a replacement obeys the
+// UpdateReplacePolicy that its logical ID has now. What a failed create left was never in use, and is always deleted.
+func leftoverChanges(pending []state.OldHalf, rec *state.Record, changes []diff.Change) []diff.Change {
+	var out []diff.Change
+	for _, old := range pending {
+		policy := old.Resource.UpdateReplacePolicy
+		if current := workingstate.Entry(rec, old.LogicalID); current != nil && !old.Remnant {
+			policy = current.UpdateReplacePolicy
+		}
+		wanted := func(c diff.Change) bool { return c.LogicalID == old.LogicalID && c.Action != diff.ActionDelete }
+		if i := slices.IndexFunc(changes, wanted); i >= 0 && !old.Remnant {
+			policy = changes[i].UpdateReplacePolicy
+		}
+		out = append(out, diff.Change{
+			LogicalID: old.LogicalID, Type: old.Resource.ResourceType, Action: diff.ActionDelete, Leftover: old.Resource.PhysicalID,
+			UpdateReplacePolicy: policy, Retain: policy == "Retain" && !old.Remnant, Stateful: !old.Remnant && diff.Stateful(old.Resource),
+		})
+	}
+	return out
+}
+
+// leftovers describes the same resources to package plan.
+func leftovers(pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
+	list := (&workingstate.State{Cleanup: pending}).Leftovers()
+	for i, c := range changes {
+		list[i].Policy, list[i].Retain = c.UpdateReplacePolicy, c.Retain
+	}
+	return list
+}
+
+// guardDisplaced is guardStateful for the resources that make way for one which is taken back.
+func guardDisplaced(displaced []diff.Change, severity diag.Severity) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, c := range displaced {
+		if c.Stateful && !c.Retain {
+			diags = append(diags, diag.Diagnostic{
+				Severity: severity, LogicalID: c.LogicalID,
+				Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
+				Detail:  "the template fits an earlier resource, which is used again; " + c.Leftover + " would be deleted",
+				Next:    "Pass --force-stateful-recreation if that is meant, or set UpdateReplacePolicy: Retain to keep both.",
+			})
+		}
+	}
+	return diags
+}
+
+// inTheWayFirst marks the old halves that have the name which a resource of a plan is to get: they go before it comes, not
+// with the cleanup after it. That happens when a replacement is taken back before its old half was cleaned up. A
+// resource that is made where none is recorded may get the name of any old half of its logical id.
+func inTheWayFirst(types schema.Registered, list []plan.Leftover, pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
+	for _, c := range changes {
+		for i, old := range list {
+			if old.LogicalID != c.LogicalID || old.Type != c.Type {
+				continue
+			}
+			switch c.Action {
+			case diff.ActionCreate:
+				list[i].DeleteFirst = true
+			case diff.ActionReplace:
+				list[i].DeleteFirst = old.DeleteFirst || namedAs(types, c, old.PhysicalID, pending[i].Resource.Properties)
+			}
+		}
+	}
+	return list
+}
+
+// namedAs reports whether a change gives its resource a name that the old half with these properties has.
+func namedAs(types schema.Registered, c diff.Change, physicalID string, properties map[string]any) bool {
+	var names []string
+	if rule, ok := provider.NameRuleOf(c.Type); ok {
+		names = append(names, rule.Property)
+	}
+	if t, ok := types.Lookup(c.Type); ok {
+		names = append(names, t.PrimaryIdentifier...)
+	}
+	return slices.ContainsFunc(c.Changes, func(p diff.PropertyChange) bool {
+		name, ok := p.New.(string)
+		return ok && name != "" && slices.Contains(names, p.Path) && (name == properties[p.Path] || name == physicalID)
+	})
+}

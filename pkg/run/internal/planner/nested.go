@@ -1,0 +1,370 @@
+package planner
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// nestedStack is a nested stack as the plan of its parent leaves it.
+type nestedStack struct {
+	logicalID string
+	// gone: it is in the record of the parent only. retained: and its resources stay in AWS.
+	gone, retained bool
+	parameters     map[string]string
+	unknown, same  []string
+	tags           map[string]string
+	topics         []string
+	topicsPending  bool
+	// url is its TemplateURL. It is empty if that is secret, or if urlPending says that it is known only after the deploy of its parent.
+	url        string
+	urlPending bool
+	// undecided says why nothing is known of its parameters.
+	undecided string
+	// reverts are the deployments whose changes a rollback reverts in it.
+	reverts []string
+}
+
+// nestedIn finds the nested stacks of a template, with what it passes to them, and those that only the record has
+// (docs/state-format.md#nested-stacks).
+func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]nestedStack, diag.Diagnostics) {
+	var found []nestedStack
+	var diags diag.Diagnostics
+	live := map[string]bool{}
+	for _, id := range v.Template.Order {
+		r := v.Template.Resources[id]
+		if r == nil || r.Type != nested.Type || !v.Template.Live(id, v.Unmarked.Conditions) {
+			continue
+		}
+		live[id] = true
+		n := nestedStack{logicalID: id}
+		diags = append(diags, n.notifies(result.Desired[id], result.SecretPaths(id), v.Stack.NotificationARNs)...)
+		diags = append(diags, n.take(result.Desired[id], result.SecretPaths(id))...)
+		if !slices.ContainsFunc(result.SecretPaths(id), func(p secret.Path) bool { return p[0] == "TemplateURL" }) {
+			n.url, _ = result.Desired[id]["TemplateURL"].(string)
+			_, n.urlPending = result.Desired[id]["TemplateURL"].(intrinsic.Unknown)
+		}
+		n.same = passedAsBefore(id, n.unknown, result.Changes)
+		found = append(found, n)
+	}
+	if rec == nil {
+		return found, diags
+	}
+	for _, id := range runstore.Sorted(rec.Resources) {
+		if rec.Resources[id].ResourceType != nested.Type || live[id] {
+			continue
+		}
+		i := slices.IndexFunc(result.Changes, func(c diff.Change) bool { return c.LogicalID == id })
+		found = append(found, nestedStack{logicalID: id, gone: true, retained: i >= 0 && result.Changes[i].Retain})
+	}
+	return found, diags
+}
+
+// take reads what the resolved properties of a nested stack pass to it. A secret stays here: the nested template may
+// use it anywhere, and need not say that its parameter is NoEcho.
+func (n *nestedStack) take(properties map[string]any, secrets []secret.Path) diag.Diagnostics {
+	hidden := func(name string) bool {
+		return slices.ContainsFunc(secrets, func(p secret.Path) bool {
+			return p[0] == "Parameters" && (len(p) == 1 || p[1] == name)
+		})
+	}
+	n.tags = nested.Tags(properties["Tags"])
+	var diags diag.Diagnostics
+	switch values := properties["Parameters"].(type) {
+	case nil:
+	case map[string]any:
+		n.parameters = map[string]string{}
+		for _, name := range runstore.Sorted(values) {
+			text, scalar := nested.Text(values[name])
+			_, unknown := values[name].(intrinsic.Unknown)
+			switch {
+			case unknown, hidden(name), strings.Contains(text, secret.Mask):
+				n.unknown = append(n.unknown, name)
+			case scalar:
+				n.parameters[name] = text
+			default:
+				diags = append(diags, diag.Diagnostic{
+					Severity: diag.Error, LogicalID: n.logicalID, Path: "Properties.Parameters." + name,
+					Summary: "the parameter " + name + " of a nested stack must be a text or a list of texts",
+				})
+			}
+		}
+	default:
+		n.undecided = "its Parameters are known after the deploy of its parent"
+	}
+	return diags
+}
+
+// passedAsBefore are those of some parameters of a nested stack that no change of its parent touches.
+func passedAsBefore(id string, parameters []string, changes []diff.Change) []string {
+	same := slices.Clone(parameters)
+	for _, c := range changes {
+		if c.LogicalID != id {
+			continue
+		}
+		if c.Action == diff.ActionCreate || c.Action == diff.ActionReplace {
+			return nil
+		}
+		for _, pc := range c.Changes {
+			same = slices.DeleteFunc(same, func(name string) bool {
+				return pc.Path == "Parameters" || strings.HasPrefix(pc.Path+".", "Parameters."+name+".")
+			})
+		}
+	}
+	return same
+}
+
+// notifies reads the NotificationARNs of a nested stack. They stand in its request, where no secret may.
+func (n *nestedStack) notifies(properties map[string]any, secrets []secret.Path, around []string) diag.Diagnostics {
+	if slices.ContainsFunc(secrets, func(p secret.Path) bool { return p[0] == "NotificationARNs" }) {
+		return diag.Diagnostics{{
+			Severity: diag.Error, LogicalID: n.logicalID, Path: "Properties.NotificationARNs",
+			Summary: "the topics of a nested stack can't be derived from a secret", Next: "Pass the value as one of its Parameters.",
+		}}
+	}
+	var known bool
+	n.topics, known = nested.Topics(properties, around)
+	n.topicsPending = !known
+	return nil
+}
+
+// readsTopics reports whether a template, or one that is nested in it, refers to its NotificationARNs.
+func (planner Planner) readsTopics(ctx context.Context, key string, inner map[string]request.Nested) bool {
+	// What can't be read here is refused where it is planned.
+	found, err := planner.Objects.Get(ctx, key)
+	return err == nil && bytes.Contains(found.Body, []byte("AWS::NotificationARNs")) ||
+		slices.ContainsFunc(runstore.Sorted(inner), func(id string) bool { return planner.readsTopics(ctx, inner[id].TemplateKey, inner[id].Nested) })
+}
+
+// nestedRequest describes a nested stack as if it had been selected itself. Its ID is that of the outermost stack, which is what
+// other stacks wait for.
+func nestedRequest(s request.Stack, n nestedStack) request.Stack {
+	inner := s.Nested[n.logicalID]
+	return request.Stack{
+		StackRef: nested.RefOf(s.StackRef, n.logicalID), AccountPrefix: s.AccountPrefix, Label: s.ID(), DisplayName: s.DisplayName + "/" + n.logicalID,
+		TemplateKey: inner.TemplateKey, Defaults: inner.Defaults, Nested: inner.Nested, Parameters: n.parameters, Tags: n.tags,
+		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown, Same: n.same}, Constructs: s.Constructs.In(n.logicalID),
+	}
+}
+
+// planNested plans the nested stacks of a planned stack, and the stacks nested in them. Their plans are only looked
+// at: no run carries them out.
+func (planner Planner) planNested(ctx context.Context, req request.Request, s request.Stack, p *Stack, earlier *resolver.EarlierStacks) (diag.Diagnostics, error) {
+	return planner.planBelow(ctx, req, s, p, earlier, new(int))
+}
+
+// planBelow is planNested for one level. A few templates can describe thousands of nested stacks, whose plans are all held in memory, so
+// kept adds up the sizes of their values. The first exceeded limit ends the planning.
+func (planner Planner) planBelow(ctx context.Context, req request.Request, s request.Stack, p *Stack, earlier *resolver.EarlierStacks, kept *int) (diag.Diagnostics, error) {
+	var diags diag.Diagnostics
+	for _, n := range p.nested {
+		ctx = planner.ahead(ctx, nestedRequest(s, n))
+	}
+	for _, n := range p.nested {
+		child := nestedRequest(s, n)
+		fetched := child.TemplateKey == "" && n.url != ""
+		if fetched {
+			if more, err := planner.fetchNested(ctx, req, s.Name, &child, n); err != nil || more.HasErrors() {
+				return append(diags, more...), err
+			}
+		}
+		cp, more, err := planner.planOneNested(ctx, req, child, n, earlier)
+		if err != nil {
+			return nil, fmt.Errorf("planning nested stack %s: %w", child.Name, err)
+		}
+		if !more.HasErrors() {
+			if *kept += cp.size(); *kept > limits.NestedValues {
+				more = append(more, budget.TooMuchNested(s.Name, n.logicalID))
+			}
+		}
+		if diags = append(diags, more...); budget.Exceeded(more) != nil {
+			return diags, nil
+		}
+		if more.HasErrors() {
+			continue
+		}
+		if cp.View.Nested == nil {
+			cp.View.Nested = &plan.NestedView{}
+		}
+		cp.View.Nested.Parent, cp.View.Nested.LogicalID, cp.View.Nested.Gone = s.Name, n.logicalID, n.gone && cp.View.Command == string(runlog.CommandDeploy)
+		if cp.View.Nested.Undecided == "" && !n.gone {
+			diags = append(diags, unreadable(s.Name, n.logicalID, p.file.Attributes[n.logicalID], cp.Outputs, cp.hidden, req.Options.Severity())...)
+		}
+		p.Children = append(p.Children, cp)
+		cp.nestIn(p)
+		cp.announce(child, earlier)
+		more, err = planner.planBelow(ctx, req, child, cp, earlier, kept)
+		if err != nil {
+			return nil, err
+		}
+		// Templates in S3 may name each other, so the first error in one of them ends the planning too.
+		if diags = append(diags, more...); budget.Exceeded(more) != nil || fetched && more.HasErrors() {
+			return diags, nil
+		}
+		p.Children, p.Reads = append(p.Children, cp.Children...), append(p.Reads, cp.Reads...)
+	}
+	return diags, nil
+}
+
+// fetchNested gives a nested stack the template at its URL. A plan that is only looked at goes on without it.
+func (planner Planner) fetchNested(ctx context.Context, req request.Request, parent string, child *request.Stack, n nestedStack) (diag.Diagnostics, error) {
+	source, err := planner.Fetcher.Fetch(ctx, req, child.Name, n.url)
+	child.TemplateKey, child.Defaults = source.TemplateKey, source.Defaults
+	diags, err := runstore.AsDiagnostics(err)
+	for i := range diags {
+		diags[i].Severity, diags[i].Stack, diags[i].LogicalID = req.Options.Severity(), parent, n.logicalID
+	}
+	return diags, err
+}
+
+// size is the size of the properties and outputs that a plan holds.
+func (p *Stack) size() (n int) {
+	for _, properties := range p.desired {
+		n += budget.Measure(properties).Total()
+	}
+	for _, value := range p.Outputs.Values {
+		n += budget.Measure(value).Total()
+	}
+	return n
+}
+
+// unreadable refuses to read outputs that a nested stack does not have, or that hold what a service has echoed of a secret.
+func unreadable(parent, id string, attributes []string, outputs diff.OutputSet, hidden secrets.Outputs, severity diag.Severity) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, attribute := range attributes {
+		name, isOutput := strings.CutPrefix(attribute, nested.OutputPrefix)
+		_, relayed := hidden[name]
+		value, known := outputs.Values[name]
+		text, _ := value.(string)
+		d := diag.Diagnostic{Severity: severity, Stack: parent, LogicalID: id}
+		switch {
+		case !isOutput, relayed:
+			continue
+		case strings.Contains(text, secret.Mask):
+			d.Summary = "the output " + name + " of the nested stack reads a secret back from a resource, so its value is not kept"
+			d.Next = "Refer to the NoEcho parameter itself in the output, or take a dynamic reference to a secret."
+		case !known && !slices.Contains(outputs.Unknown, name) && !slices.Contains(outputs.Failed, name):
+			d.Summary = "the nested stack has no output " + name
+			d.Next = "Add it to the nested template, or correct the name."
+		default:
+			continue
+		}
+		diags = append(diags, d)
+	}
+	return diags
+}
+
+func (planner Planner) planOneNested(ctx context.Context, req request.Request, child request.Stack, n nestedStack, earlier *resolver.EarlierStacks) (*Stack, diag.Diagnostics, error) {
+	switch {
+	case n.gone && n.reverts != nil:
+		return planner.planRevertedAndGone(ctx, req, child, n, earlier)
+	case n.gone:
+		return planner.planGone(ctx, req, child, n, nil)
+	case n.reverts != nil:
+		return planner.planReverted(ctx, req, child, n, earlier)
+	}
+	why := n.undecided
+	if child.TemplateKey == "" && !n.urlPending && !req.Options.Lenient {
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Stack: strings.TrimSuffix(child.Name, "~"+n.logicalID), LogicalID: n.logicalID, Path: "Properties.TemplateURL",
+			Summary: "the template of the nested stack is not in the cloud assembly", Detail: "its TemplateURL is missing, or is derived from a secret",
+			Next: "Give it the URL of a template in S3, or use NestedStack of the CDK.",
+		}}, nil
+	}
+	if n.topicsPending && planner.readsTopics(ctx, child.TemplateKey, child.Nested) {
+		why = "its NotificationARNs are known after the deploy of its parent"
+	}
+	if child.TemplateKey == "" {
+		why = "its template is not in the cloud assembly"
+		if n.urlPending {
+			why = "its TemplateURL is known after the deploy of its parent"
+		}
+	}
+	if why == "" {
+		cp, diags, err := planner.Stack(ctx, req, child, runlog.CommandDeploy, earlier)
+		if cp != nil {
+			why = cp.undecided
+		}
+		if why == "" || err != nil {
+			for i := range diags {
+				if strings.HasPrefix(diags[i].Path, "Parameters.") {
+					diags[i].Next = "Correct the Parameters of " + n.logicalID + " in the stack around it."
+				}
+			}
+			return cp, diags, err
+		}
+	}
+	cp := &Stack{View: viewOf(child)}
+	cp.View.Nested = &plan.NestedView{Undecided: why}
+	if !req.Options.Lenient {
+		return cp, nil, nil // its own run will compare it
+	}
+	return cp, diag.Diagnostics{{
+		Severity: diag.Warning, Stack: child.Name, Summary: "the nested stack can't be compared", Detail: why,
+	}}, nil
+}
+
+func viewOf(s request.Stack) plan.StackView {
+	return plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(runlog.CommandDeploy)}
+}
+
+// planGone plans a nested stack that its parent does not have any more: everything goes, unless the parent's
+// DeletionPolicy keeps the nested stack. after is the rollback that precedes the deletion, or nil.
+func (planner Planner) planGone(ctx context.Context, req request.Request, child request.Stack, n nestedStack, after *plan.Replay) (*Stack, diag.Diagnostics, error) {
+	l, warnings, err := planner.ledger(ctx, child.State(), req.Options.Lenient)
+	if err != nil {
+		diags, err := runstore.AsDiagnostics(err)
+		return nil, diags.InStack(child.Name), err
+	}
+	if after != nil {
+		assumeReverted(l, *after)
+	}
+	cp := &Stack{View: viewOf(child)}
+	if command := cmp.Or(req.Of, req.Command); command == runlog.CommandDestroy || command == runlog.CommandRollback {
+		cp.View.Command = string(command)
+	}
+	warnings = append(warnings, cp.destroy(l, destroys(req) && req.Options.DeleteRetained)...)
+	_, cp.gone = residents(nil, child.Name, cp.View.Changes, l.Stands, nil)
+	for i := range cp.View.Changes {
+		c := &cp.View.Changes[i]
+		c.Retain = c.Retain || n.retained
+	}
+	cp.nested = cp.goneNested()
+	more, err := planner.spareSlots(ctx, req, child, cp)
+	return cp, append(warnings, more...).InStack(child.Name), err
+}
+
+// destroys reports whether a request is to destroy its stacks, or for the plan of that.
+func destroys(req request.Request) bool {
+	return req.Command == runlog.CommandDestroy || req.Of == runlog.CommandDestroy
+}
+
+// goneNested are the nested stacks that go with everything else.
+func (p *Stack) goneNested() []nestedStack {
+	var out []nestedStack
+	for _, c := range p.View.Changes {
+		if c.Type == nested.Type && (c.Leftover == "" || workingstate.Entry(p.stands, c.LogicalID) == nil) {
+			out = append(out, nestedStack{logicalID: c.LogicalID, gone: true, retained: c.Retain})
+		}
+	}
+	return out
+}

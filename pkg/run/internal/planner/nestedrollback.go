@@ -1,0 +1,81 @@
+package planner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// nestedInReplay finds the nested stacks that a rollback reverts or deletes, so that its plan can show what happens inside them.
+func nestedInReplay(replay plan.Replay) (found []nestedStack) {
+	for _, op := range replay.Plan.Operations {
+		if op.Type != nested.Type || plan.RoleOf(op.ID) != (plan.Role{Undo: true}) || op.Action == plan.ActionRecord {
+			continue
+		}
+		at := slices.IndexFunc(found, func(n nestedStack) bool { return n.logicalID == op.LogicalID })
+		if at < 0 {
+			at, found = len(found), append(found, nestedStack{logicalID: op.LogicalID})
+		}
+		switch n := &found[at]; op.Action {
+		case plan.ActionDelete, plan.ActionForget:
+			n.gone, n.retained = true, op.Action == plan.ActionForget
+		default:
+			n.reverts = append(n.reverts, nested.DeploymentUndoneBy(replay, op.ID))
+		}
+	}
+	return found
+}
+
+// planReverted plans the rollback of a nested stack, as the runs that its parent's rollback starts will carry it out.
+func (planner Planner) planReverted(ctx context.Context, req request.Request, child request.Stack, n nestedStack, earlier *resolver.EarlierStacks) (*Stack, diag.Diagnostics, error) {
+	req.Options.Orphans = nil // they name resources of the outermost stack
+	child.Passed.Deployments = n.reverts
+	return planner.Stack(ctx, req, child, runlog.CommandRollback, earlier)
+}
+
+// planRevertedAndGone plans a nested stack that one failed deploy has created and a later one has changed. The rollback first reverts
+// the changes, and then deletes what is left under the policies that it has restored.
+func (planner Planner) planRevertedAndGone(ctx context.Context, req request.Request, child request.Stack, n nestedStack, earlier *resolver.EarlierStacks) (*Stack, diag.Diagnostics, error) {
+	reverted, diags, err := planner.planReverted(ctx, req, child, n, earlier)
+	if err != nil || diags.HasErrors() {
+		return nil, diags, err
+	}
+	gone, diags, err := planner.planGone(ctx, req, child, n, reverted.file.Replay)
+	if err != nil || diags.HasErrors() {
+		return nil, diags, err
+	}
+	gone.View.Changes = append(reverted.View.Changes, gone.View.Changes...)
+	for _, inner := range reverted.nested {
+		if at := slices.IndexFunc(gone.nested, func(n nestedStack) bool { return n.logicalID == inner.logicalID }); at >= 0 {
+			gone.nested[at].reverts = inner.reverts
+		} else {
+			gone.nested = append(gone.nested, inner)
+		}
+	}
+	return gone, diags, nil
+}
+
+// assumeReverted changes a ledger that is never saved to what it will be after a rollback.
+func assumeReverted(l *workingstate.State, replay plan.Replay) {
+	if l.Stands == nil {
+		return
+	}
+	l.Stands = workingstate.CopyRecord(l.Stands, runlog.StackRef{})
+	for id, before := range workingstate.Restored(replay) {
+		if before == nil {
+			delete(l.Stands.Resources, id)
+			continue
+		}
+		l.Stands.Resources[id] = before
+		l.Cleanup = slices.DeleteFunc(l.Cleanup, func(old state.OldHalf) bool { return workingstate.SameResource(old.Resource, before) })
+	}
+	l.Record = workingstate.CopyRecord(l.Stands, runlog.StackRef{})
+}

@@ -1,0 +1,151 @@
+// Package obstacles looks in an account for what would make a planned deploy fail: names that are taken, quotas that are used up. It only
+// reads, and only for a rehearsal.
+package planner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// abreast is how many resources are looked for at once.
+const abreast = 8
+
+// Preflight looks at the stacks of one deployment, in their order.
+type Preflight struct {
+	Providers workingstate.Providers
+	Account   resolver.Account
+
+	// named are the resources that get a fixed name, and grown by how many earlier stacks change a kind.
+	named map[name]string
+	grown map[kind]int
+	mu    sync.Mutex
+	lists map[kind]func() ([]string, error)
+}
+
+// kind is a type in the place where AWS counts it and tells its names apart.
+type kind struct{ account, region, typeName string }
+
+type name struct {
+	kind
+	fixed string
+}
+
+func kindOf(v plan.StackView, typeName string) kind {
+	if typeName == "AWS::S3::Bucket" || strings.HasPrefix(typeName, "AWS::IAM::") || strings.HasPrefix(typeName, "AWS::CloudFront::") {
+		return kind{v.Account, "", typeName}
+	}
+	return kind{v.Account, v.Region, typeName}
+}
+
+// Of returns what is in the way of a stack's plan: errors for what will fail, warnings for what may, or can't be told.
+func (s *Preflight) Of(ctx context.Context, v plan.StackView, wanted map[string]map[string]any, types schema.Registered) diag.Diagnostics {
+	if s.named == nil {
+		s.named, s.grown, s.lists = map[name]string{}, map[kind]int{}, map[kind]func() ([]string, error){}
+	}
+	found := make([]diag.Diagnostics, len(v.Changes))
+	var looking errgroup.Group
+	looking.SetLimit(abreast)
+	for i, c := range v.Changes {
+		t, known := types.Lookup(c.Type)
+		if !known || !adds(c) {
+			continue
+		}
+		property, fixed := diff.FixedName(t, wanted[c.LogicalID])
+		if fixed == "" || strings.Contains(fixed, secret.Mask) || secret.HasReference(fixed) {
+			continue
+		}
+		d := diag.Diagnostic{
+			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + property,
+			Summary: "the name " + physical.Text(wanted[c.LogicalID][property]) + " is taken", Next: "Give it another name.",
+		}
+		key := name{kindOf(v, c.Type), fixed}
+		if other, twice := s.named[key]; twice {
+			d.Detail = other + " gets it, too"
+			found[i] = diag.Diagnostics{d}
+			continue
+		}
+		s.named[key] = c.LogicalID + " of stack " + v.Stack
+		looking.Go(func() error {
+			found[i] = s.taken(ctx, v, physical.Described{Type: t, Account: v.Account, Region: v.Region, Properties: wanted[c.LogicalID]}, d)
+			return nil
+		})
+	}
+	_ = looking.Wait() // nothing fails
+	return append(slices.Concat(found...), s.beyondQuotas(ctx, v)...).InStack(v.Stack)
+}
+
+// adds reports whether a change makes a resource beside all that are there.
+func adds(c diff.Change) bool {
+	return c.Action == diff.ActionCreate && !c.Adopted || c.Action == diff.ActionReplace && !c.DeleteFirst && !c.Speculative
+}
+
+// taken completes d where AWS has a resource of the name.
+func (s *Preflight) taken(ctx context.Context, v plan.StackView, r physical.Described, d diag.Diagnostic) diag.Diagnostics {
+	switch id, err := s.find(ctx, v, r); {
+	case err != nil:
+		d.Severity, d.Summary, d.Detail, d.Next = diag.Warning, "it is not known whether "+d.Summary, err.Error(), ""
+	case id == "":
+		return nil
+	default:
+		d.Detail, d.Next = fmt.Sprintf("%s %s is there", r.Type.Name, id), "Give it another name, or take that one over with `slipway import`."
+	}
+	return diag.Diagnostics{d}
+}
+
+// find returns the ID of the resource that has the name of a described one, "" for none.
+func (s *Preflight) find(ctx context.Context, v plan.StackView, r physical.Described) (string, error) {
+	called := r.Name()
+	if r.Type.Name == "AWS::SQS::Queue" || strings.HasPrefix(r.Type.Name, "AWS::ElasticLoadBalancingV2::") { // a name does not tell their IDs
+		ids, err := s.list(ctx, v, r.Type.Name)
+		if i := slices.IndexFunc(ids, func(id string) bool { return r.Means(id, called) }); i >= 0 {
+			return ids[i], nil
+		}
+		return "", err
+	}
+	p, route, err := s.Providers.For(r.Type.Name, "", provider.Given(r.Type.Name, r.Properties))
+	guesses := r.Guesses(called, route)
+	if err != nil || called == "" || len(guesses) == 0 {
+		return "", err
+	}
+	known := maps.Clone(r.Properties)
+	maps.DeleteFunc(known, func(_ string, v any) bool { return intrinsic.HasUnknown(v) != nil })
+	_, err = p.Read(ctx, provider.Request{Stack: v.Stack, Account: v.Account, Region: v.Region, Type: r.Type.Name, PhysicalID: guesses[0], Previous: known})
+	if provider.IsNotFound(err) {
+		return "", nil
+	}
+	return guesses[0], err
+}
+
+// list lists a kind, once.
+func (s *Preflight) list(ctx context.Context, v plan.StackView, typeName string) ([]string, error) {
+	inventory, can := s.Account.(resolver.Inventory)
+	if !can {
+		return nil, errors.New("resources can't be listed here")
+	}
+	k := kindOf(v, typeName)
+	s.mu.Lock()
+	if s.lists[k] == nil {
+		s.lists[k] = sync.OnceValues(func() ([]string, error) { return inventory.Identifiers(ctx, v.Account, v.Region, typeName) })
+	}
+	list := s.lists[k]
+	s.mu.Unlock()
+	return list()
+}

@@ -1,0 +1,157 @@
+package planner
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// guardStateful refuses replacements that lose data, or warns of them where a plan is only
+// looked at.
+func guardStateful(changes []diff.Change, severity diag.Severity) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, c := range diff.StatefulReplacements(changes) {
+		diags = append(diags, diag.Diagnostic{
+			Severity: severity, LogicalID: c.LogicalID,
+			Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
+			Detail:  "a property that can't be changed in place has changed: " + strings.Join(replacingPaths(c), ", "),
+			Next:    "Pass --force-stateful-recreation if that is meant, set UpdateReplacePolicy: Retain, or revert the change.",
+		})
+	}
+	for _, c := range changes {
+		for _, index := range c.RebuiltIndexes {
+			diags = append(diags, diag.Diagnostic{
+				Severity: severity, LogicalID: c.LogicalID,
+				Summary: fmt.Sprintf("the index %s of %s would be deleted and rebuilt", index, c.LogicalID),
+				Detail:  "the keys and the projection of an index can't be changed in place, and its queries fail until it is backfilled",
+				Next:    "Add the new index under another name, or pass --force-stateful-recreation to accept the outage.",
+			})
+		}
+	}
+	return diags
+}
+
+func replacingPaths(c diff.Change) []string {
+	var paths []string
+	for _, pc := range c.Changes {
+		if pc.Replacement != "" {
+			paths = append(paths, pc.Path)
+		}
+	}
+	if len(paths) == 0 {
+		return []string{"Type"}
+	}
+	return paths
+}
+
+// checkClaims refuses work on a stack that cdkd has a claim on: one whose resources it has begun to move to another stack,
+// and a new one whose name it has deployed under another prefix of the bucket. Where a plan is only looked at, this is a
+// warning.
+func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *workingstate.State, o request.Options) (diag.Diagnostics, error) {
+	severity := o.Severity()
+	if h := l.Stands.Handover(); h != nil {
+		return h.Refusal(s.Name, severity), nil
+	}
+	files := planner.States.Of(s.State())
+	moving, err := files.Refactoring(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if moving || l.Stands != nil && len(l.Stands.Moves()) > 0 {
+		return diag.Diagnostics{{
+			Severity: severity, Summary: "resources of stack " + s.Name + " are being moved to or from another stack",
+			Detail: "cdkd refactor has begun the move and not finished it",
+			Next:   "Run cdkd refactor again to finish the move, or with --revert to revert it.",
+		}}, nil
+	}
+	if l.Stands != nil {
+		return nil, nil
+	}
+	prefix, err := files.PrefixOf(ctx)
+	if err != nil || prefix == "" || prefix == files.Prefix() {
+		return nil, err
+	}
+	return diag.Diagnostics{{
+		Severity: severity, Summary: fmt.Sprintf("stack %s is deployed under the prefix %s of this bucket", s.Name, prefix),
+		Detail: "the stack would have two states, each with some of its resources",
+		Next:   "Destroy it there, give this stack another name, or use the other prefix.",
+	}}, nil
+}
+
+// checkProtection refuses to destroy a protected stack.
+func checkProtection(l *workingstate.State, s request.Stack, o request.Options) diag.Diagnostics {
+	if o.RemoveProtection || !l.Protected(s.TerminationProtection) {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "stack " + s.Name + " is protected against termination",
+		Next: "Set terminationProtection to false in the app and deploy it, or pass --remove-protection.",
+	}}
+}
+
+// checkStackName refuses a new stack whose name AWS would refuse. One that stands keeps its name, and a nested stack has no name
+// of its own.
+func checkStackName(s request.Stack, l *workingstate.State) diag.Diagnostics {
+	if l.Stands != nil || s.Passed != nil || state.ValidStackName(s.Name) {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the name of the stack is not allowed", Detail: "it must be a letter, then letters, digits and hyphens, 128 characters at most",
+		Next: "Give the stack another stackName.",
+	}}
+}
+
+const PolicySnapshot = "Snapshot"
+
+// checkSnapshots refuses a policy of Snapshot for types that have no snapshots, as CloudFormation does
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
+func checkSnapshots(t *template.Template, conditions map[string]bool) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, id := range t.Order {
+		r := t.Resources[id]
+		if !t.Live(id, conditions) || provider.CanSnapshot(r.Type) {
+			continue
+		}
+		for _, policy := range []struct {
+			name  string
+			value any
+		}{{"DeletionPolicy", r.DeletionPolicy}, {"UpdateReplacePolicy", r.UpdateReplacePolicy}} {
+			if policy.value == PolicySnapshot {
+				diags = append(diags, diag.Diagnostic{
+					Severity: diag.Error, LogicalID: id, Path: policy.name,
+					Summary: r.Type + " has no snapshots", Detail: "its " + policy.name + " is Snapshot",
+					Next: "Choose Delete, Retain or RetainExceptOnCreate.",
+				})
+			}
+		}
+	}
+	return diags
+}
+
+// checkDependsOn refuses a resource that depends on one which its condition leaves out, as CloudFormation does.
+func checkDependsOn(t *template.Template, conditions map[string]bool) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, id := range t.Order {
+		if !t.Live(id, conditions) {
+			continue
+		}
+		for _, on := range slices.Compact(slices.Sorted(slices.Values(t.Resources[id].DependsOn))) {
+			if r := t.Resources[on]; r != nil && !t.Live(on, conditions) {
+				diags = append(diags, diag.Diagnostic{
+					Severity: diag.Error, LogicalID: id, Path: "DependsOn", Summary: id + " depends on " + on + ", which is not created",
+					Detail: "the condition " + r.Condition + " does not hold", Next: "Give " + id + " the same condition, or take the DependsOn out.",
+				})
+			}
+		}
+	}
+	return diags
+}

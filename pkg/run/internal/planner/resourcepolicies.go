@@ -1,0 +1,127 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// Followed resolves the UpdatePolicy or the CreationPolicy of a resource, and splits it as resourcepolicy.Split does. It is stored with
+// the operation, so that it may hold no secret.
+func Followed(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any) (follow map[string]any, ignored []string, err error) {
+	if policy == nil {
+		return nil, nil, nil
+	}
+	resolved, marks, err := resolver.ResolveMarked(policy, name)
+	members, _ := resolved.(map[string]any)
+	follow, ignored = resourcepolicy.Split(res.Type, members)
+	if err == nil && follow != nil && slices.ContainsFunc(marks, func(m intrinsic.Mark) bool { return !m.Past }) {
+		err = diag.Diagnostics{{Severity: diag.Error, Path: name, Summary: name + " holds a secret", Next: "Give the value plainly, or by a parameter without NoEcho."}}
+	}
+	if err != nil {
+		return nil, nil, intrinsic.InResource(err, res.LogicalID)
+	}
+	return follow, ignored, nil
+}
+
+const waitCondition = "AWS::CloudFormation::WaitCondition"
+
+// resourcePolicies refuses policies that can't be read, and warns wherever a change will be made otherwise than its policy says.
+func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
+	resolver := sync.OnceValue(func() *intrinsic.Resolver { return intrinsic.NewResolver(c.places.Scope()) })
+	for _, change := range c.result.Changes {
+		res := c.template.Resources[change.LogicalID]
+		creates := change.Action == diff.ActionCreate || change.Action == diff.ActionReplace
+		if res == nil || change.RecordOnly || change.Action == diff.ActionDelete {
+			continue
+		}
+		diags = append(diags, c.checkInit(resolver, res)...)
+		switch {
+		case creates && res.Type == waitCondition:
+			diags = append(diags, c.waitCondition(res)...)
+		case creates && res.CreationPolicy != nil:
+			diags = append(diags, c.resourcePolicy(resolver(), res, "CreationPolicy", res.CreationPolicy)...)
+		case change.Action == diff.ActionUpdate && res.UpdatePolicy != nil:
+			diags = append(diags, c.resourcePolicy(resolver(), res, "UpdatePolicy", res.UpdatePolicy)...)
+		}
+	}
+	return diags
+}
+
+func (c *comparison) waitCondition(res *template.Resource) diag.Diagnostics {
+	d := diag.Diagnostic{Severity: diag.Warning, LogicalID: res.LogicalID, Summary: "the wait condition is met at once", Detail: "nothing signals in the sandbox; on AWS it waits"}
+	if res.Properties["Handle"] == nil {
+		d.Path, d.Summary, d.Detail = "Properties.Handle", "a wait condition without a Handle can't be signalled on AWS", "only instances and Auto Scaling groups receive cfn-signal --resource"
+		d.Next = "Give it a Handle and a Timeout, and signal the handle's address."
+	} else if !c.Closed {
+		return nil
+	}
+	if !c.Closed {
+		d.Severity = diag.Error
+	}
+	return diag.Diagnostics{d}
+}
+
+func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any) (diags diag.Diagnostics) {
+	say := func(severity diag.Severity, summary, detail, next string) {
+		diags = append(diags, diag.Diagnostic{Severity: severity, LogicalID: res.LogicalID, Path: name, Summary: summary, Detail: detail, Next: next})
+	}
+	follow, ignored, err := Followed(resolver, res, name, policy)
+	if err != nil {
+		return diag.From(err)
+	}
+	if len(ignored) > 0 {
+		say(diag.Warning, strings.Join(ignored, ", ")+" of the "+name+" is not followed", "the change is made as if it were not there", "")
+	}
+	if follow == nil {
+		return diags
+	}
+	desired := c.result.Desired[res.LogicalID]
+	if why := c.throughCloudControl(res, name, desired); why != "" {
+		say(diag.Warning, "the "+name+" is not followed", "the resource goes through Cloud Control, "+why, "")
+		return diags
+	}
+	if len(intrinsic.HasUnknown(follow)) > 0 {
+		return diags // its provider reads it when it is known
+	}
+	signals, unreadSignals := resourcepolicy.SignalsOf(follow)
+	rolling, unreadRolling := resourcepolicy.RollingOf(follow)
+	_, unreadShift := resourcepolicy.ShiftOf(follow)
+	use := c.plan.file.Signals[res.LogicalID]
+	maxSize, _ := strconv.Atoi(fmt.Sprint(desired["MaxSize"]))
+	switch err := cmp.Or(unreadSignals, unreadRolling, unreadShift, rolling.Fits(maxSize)); {
+	case err != nil:
+		say(diag.Error, "the "+name+" can't be followed", err.Error(), "Correct it in the app.")
+	case rolling.WaitOnResourceSignals:
+		say(diag.Warning, "the "+name+" waits for health checks, not for signals", "signals are received only while a group is created", "")
+	case signals.Count > 0 && !(use.Served() && use.Signal):
+		why, next := c.whyUnserved(res)
+		say(diag.Warning, "the "+name+" waits for health checks, not for signals", why, next)
+	}
+	return diags
+}
+
+// throughCloudControl tells why a resource does not reach the provider that follows its policy, "" when it does.
+func (c *comparison) throughCloudControl(res *template.Resource, policy string, desired map[string]any) string {
+	if c.Providers != nil {
+		if _, route, _ := c.Providers.For(res.Type, "", provider.Given(res.Type, desired)); route == provider.RouteCloudControl {
+			return "as it has a property that its SDK provider can't set"
+		}
+	}
+	before, takenOver := workingstate.Entry(c.ledger.Stands, res.LogicalID), policy == "UpdatePolicy" && provider.SharesID(res.Type)
+	if before != nil && !takenOver && cmp.Or(c.req.Options.RecreateVia[res.LogicalID], provider.Route(before.ProvisionedBy)) == provider.RouteCloudControl {
+		return "until --recreate-via-sdk-provider moves it"
+	}
+	return ""
+}

@@ -1,0 +1,101 @@
+// Package serving knows the resources that go on serving their old configuration after AWS has accepted an update: ECS services and
+// CloudFront distributions. A deploy does not wait for them, unless it would otherwise delete something that they still use.
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+const (
+	service        = "AWS::ECS::Service"
+	distribution   = "AWS::CloudFront::Distribution"
+	taskDefinition = "AWS::ECS::TaskDefinition"
+	function       = "AWS::Lambda::Function"
+)
+
+// ServesOldConfiguration reports whether resources of a type serve their old configuration for minutes after an update.
+func ServesOldConfiguration(typeName string) bool {
+	return typeName == service || typeName == distribution
+}
+
+// MayFailLate reports whether an operation can still fail after AWS has accepted it, so that only a full wait shows its result.
+//
+// A circuit breaker or an alarm fails the deployment of a service, and CloudFormation then fails the stack. A new function is Pending
+// while Lambda creates its network interfaces or optimizes its image, and ends as Failed if it can't
+// (https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html). A replacement gets the traffic of the old function.
+func MayFailLate(op plan.Operation, properties map[string]any) bool {
+	switch op.Type {
+	case service:
+		deployment, _ := properties["DeploymentConfiguration"].(map[string]any)
+		return enabled(deployment["DeploymentCircuitBreaker"]) || enabled(deployment["Alarms"])
+	case function:
+		code, _ := properties["Code"].(map[string]any)
+		return op.Action == plan.ActionReplace || op.Action == plan.ActionCreate && (properties["VpcConfig"] != nil || code["ImageUri"] != nil)
+	}
+	return false
+}
+
+// enabled takes a value that is not known yet for true.
+func enabled(setting any) bool {
+	fields, _ := setting.(map[string]any)
+	return fields["Enable"] != nil && !strings.EqualFold(fmt.Sprint(fields["Enable"]), "false")
+}
+
+// DeletesInUse returns the deletes among ops that remove something which a deployed resource uses: the resource itself, whatever it refers to
+// directly or not, and the policies and rules that are attached to those.
+func DeletesInUse(rec *state.Record, user string, ops []plan.Operation) []plan.Operation {
+	used := map[string]bool{}
+	for queue := []string{user}; len(queue) > 0; queue = queue[1:] {
+		if r := rec.Resources[queue[0]]; r != nil && !used[queue[0]] {
+			used[queue[0]], queue = true, append(queue, r.Dependencies...)
+		}
+	}
+	var deletes []plan.Operation
+	for _, op := range ops {
+		r := rec.Resources[op.LogicalID]
+		attached := r != nil && isGrant(r.ResourceType) && slices.ContainsFunc(r.Dependencies, func(id string) bool { return used[id] })
+		if op.Action == plan.ActionDelete && (used[op.LogicalID] || attached) {
+			deletes = append(deletes, op)
+		}
+	}
+	return deletes
+}
+
+// GrantFirst moves the creation of a policy before the update of the distribution that it names. The policy of a new origin refers to
+// the distribution, which exists already, and the edge locations need it from the moment when they switch. A rollback then switches back
+// before it deletes the policy.
+func GrantFirst(p *plan.Plan) {
+	ops := p.Operations
+	for user := range ops {
+		if ops[user].Type != distribution || ops[user].Action != plan.ActionUpdate {
+			continue
+		}
+		for policy := range ops {
+			if ops[policy].Action != plan.ActionCreate || !isGrant(ops[policy].Type) || !slices.Contains(ops[policy].DependsOn, ops[user].ID) {
+				continue
+			}
+			wasUser, wasPolicy := ops[user].DependsOn, ops[policy].DependsOn
+			rest := slices.DeleteFunc(slices.Concat(wasPolicy, wasUser), func(id string) bool { return id == ops[user].ID })
+			ops[user].DependsOn, ops[policy].DependsOn = append(slices.Clone(wasUser), ops[policy].ID), slices.Compact(slices.Sorted(slices.Values(rest)))
+			if p.Validate() != nil { // the policy also needs something that comes after the distribution
+				ops[user].DependsOn, ops[policy].DependsOn = wasUser, wasPolicy
+			}
+		}
+	}
+}
+
+func isGrant(typeName string) bool {
+	return !strings.HasSuffix(typeName, "ScalingPolicy") &&
+		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
+}
+
+// WorthWaiting reports whether some deletes justify the wait for a deployment. Task definitions alone don't: every new image leaves one,
+// and it costs nothing to keep it until the next deploy.
+func WorthWaiting(deletes []plan.Operation) bool {
+	return slices.ContainsFunc(deletes, func(op plan.Operation) bool { return op.Type != taskDefinition })
+}

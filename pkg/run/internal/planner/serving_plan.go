@@ -1,0 +1,162 @@
+package planner
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// A resource is not deleted while an ECS service or a distribution may still use it. Either the deploy waits for the update of that user,
+// or it leaves the delete out and notes the user in the sidecar. A later deploy then reads the user, and deletes once it is stable.
+
+// spareServing marks the operations that are awaited in full, and takes the deletes that have to wait for a later deploy out of the plan.
+func (c *comparison) spareServing(ctx context.Context) {
+	if c.Providers == nil {
+		return
+	}
+	file := &c.plan.file
+	GrantFirst(&file.Plan)
+	ops := file.Plan.Operations
+	cleanup := slices.DeleteFunc(slices.Clone(ops), func(op plan.Operation) bool { return !isCleanup(op) || op.Action != plan.ActionDelete })
+	earlier := c.postponedEarlier(cleanup)
+	held := c.awaitUsers(ops, cleanup, earlier)
+	for _, user := range runstore.Sorted(earlier) {
+		if why := c.stillUses(ctx, user, earlier[user]); why != "" {
+			held[user] = append(held[user], earlier[user]...)
+			c.warnPostponed(user, earlier[user], why)
+		}
+	}
+	file.postpone(held)
+}
+
+// awaitUsers marks the operations that are awaited in full, and takes the resources that they update out of earlier. It returns the deletes
+// that the other operations hold up, by logical ID.
+func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[string][]plan.Operation) map[string][]plan.Operation {
+	held := map[string][]plan.Operation{}
+	for i, op := range ops {
+		if op.Phase != plan.PhaseForward || op.Action == plan.ActionRecord || op.Action == plan.ActionDelete {
+			continue
+		}
+		deletes := c.deletesUsedBy(op, cleanup, earlier[op.LogicalID])
+		wanted := WorthWaiting(deletes) || MayFailLate(op, c.result.Desired[op.LogicalID])
+		ops[i].Await = wanted && c.req.Options.Wait == provider.WaitDefault
+		switch {
+		case !ServesOldConfiguration(op.Type):
+		case ops[i].Await || c.req.Options.Wait == provider.WaitFull || c.handlerWaits(op):
+			if !op.Speculative {
+				delete(earlier, op.LogicalID)
+			}
+		case len(deletes) > 0:
+			held[op.LogicalID] = deletes
+			if WorthWaiting(deletes) {
+				c.warnPostponed(op.LogicalID, deletes, "--no-wait does not wait for the update of "+op.LogicalID)
+			}
+		}
+	}
+	return held
+}
+
+// handlerWaits reports whether an operation goes through Cloud Control, whose handlers wait as CloudFormation does.
+func (c *comparison) handlerWaits(op plan.Operation) bool {
+	route, _ := c.route(c.req.Options, c.ledger.Stands, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
+	return route == provider.RouteCloudControl
+}
+
+// postponedEarlier returns the deletes that an earlier deploy has postponed, by the resource that used them and stays in the stack.
+func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]plan.Operation {
+	byUser := map[string][]plan.Operation{}
+	for _, op := range cleanup {
+		if current := workingstate.Entry(c.ledger.Record, op.LogicalID); plan.RoleOf(op.ID).Old && current != nil && current.PhysicalID == op.PhysicalID {
+			continue // this deploy replaces it
+		}
+		for _, user := range c.ledger.Sidecar.InUse[op.LogicalID] {
+			if _, stays := c.result.Desired[user]; stays && workingstate.Entry(c.ledger.Stands, user) != nil {
+				byUser[user] = append(byUser[user], op)
+			}
+		}
+	}
+	return byUser
+}
+
+// deletesUsedBy returns the deletes that must not come before an operation has taken full effect, except those of earlier deploys.
+func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Operation) []plan.Operation {
+	switch {
+	case c.ledger.Stands == nil, !ServesOldConfiguration(op.Type) && op.Type != nested.Type:
+		return nil
+	case op.Action == plan.ActionCreate && op.Type == nested.Type:
+		return nil
+	case op.Action == plan.ActionCreate:
+		// It may be the same service under a new logical ID.
+		return slices.DeleteFunc(slices.Clone(cleanup), func(d plan.Operation) bool { return d.Type != op.Type })
+	}
+	// Record is what is deployed. In Stands, the resources that this deploy uses again have taken the place of the current ones.
+	return slices.DeleteFunc(DeletesInUse(c.ledger.Record, op.LogicalID, cleanup), func(d plan.Operation) bool {
+		return slices.ContainsFunc(earlier, func(e plan.Operation) bool { return e.ID == d.ID })
+	})
+}
+
+// stillUses reads a service or a distribution, and says why it may still need some resources. It returns "" if it does not.
+func (c *comparison) stillUses(ctx context.Context, user string, deletes []plan.Operation) string {
+	found, err := workingstate.LiveReader{Providers: c.Providers}.Read(ctx, c.stack.StackRef, c.ledger.Stands.Resources[user], provider.Request{Wait: provider.WaitFull})
+	switch {
+	case provider.IsNotFound(err):
+		return ""
+	case err != nil:
+		return fmt.Sprintf("%s could not be read (%s)", user, provider.KindOf(err))
+	case found.Unstable:
+		return "the last update of " + user + " is still in progress, or has failed"
+	}
+	why := ""
+	secret.Leaves(found.Properties, func(leaf any) any {
+		if slices.ContainsFunc(deletes, func(d plan.Operation) bool { return d.PhysicalID != "" && leaf == d.PhysicalID }) {
+			why = fmt.Sprintf("%s still uses %s", user, leaf)
+		}
+		return leaf
+	})
+	return why
+}
+
+func (c *comparison) warnPostponed(user string, deletes []plan.Operation, why string) {
+	var ids []string
+	for _, op := range deletes {
+		ids = append(ids, op.LogicalID)
+	}
+	slices.Sort(ids)
+	c.add(diag.Diagnostics{{
+		Severity: diag.Warning, LogicalID: user, Summary: "this deploy does not delete " + strings.Join(slices.Compact(ids), ", ") + " yet", Detail: why,
+		Next: "Deploy again when " + user + " is stable. That deploy deletes them.",
+	}})
+}
+
+// postpone removes deletes from the plan, by their user, and with them the operations that have to come after them.
+func (f *File) postpone(byUser map[string][]plan.Operation) {
+	if len(byUser) == 0 {
+		return
+	}
+	f.InUse = map[string][]string{}
+	dropped := map[string]bool{}
+	for _, user := range runstore.Sorted(byUser) {
+		var ids []string
+		for _, op := range byUser[user] {
+			ids = append(ids, op.ID)
+		}
+		behind := f.Plan.WithDependents(ids)
+		maps.Copy(dropped, behind)
+		for _, op := range f.Plan.Operations {
+			if behind[op.ID] && !slices.Contains(f.InUse[op.LogicalID], user) {
+				f.InUse[op.LogicalID] = append(f.InUse[op.LogicalID], user)
+			}
+		}
+	}
+	f.Plan.Operations = slices.DeleteFunc(f.Plan.Operations, func(op plan.Operation) bool { return dropped[op.ID] })
+}

@@ -1,0 +1,138 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// ViewsToStore returns what a plan run stores: the plans that people see, and what a later run is held to.
+func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
+	views := runstore.PlanViews{Bindings: map[string]runstore.PlanBinding{}, Deletions: map[string][]runstore.PlannedDeletion{}}
+	for i, root := range plans {
+		views.Bindings[runstore.StackID(req.Stacks[i].StackRef)] = root.Binding
+		for _, p := range append([]*Stack{root}, root.Children...) {
+			views.Views = append(views.Views, p.View)
+			// A stack that could not be compared was shown as such, and its own run decides.
+			if p.View.Undecided == "" && (p.View.Nested == nil || p.View.Nested.Undecided == "") {
+				views.Deletions[runstore.StackID(p.ref())] = p.deletions()
+			}
+		}
+	}
+	return views
+}
+
+// deletions lists the existing resources that a plan deletes or may delete.
+func (p *Stack) deletions() []runstore.PlannedDeletion {
+	list := []runstore.PlannedDeletion{}
+	for _, c := range p.View.Changes {
+		if c.Retain || c.Action != diff.ActionDelete && c.Action != diff.ActionReplace || slices.Contains(p.ownLeftovers, c.Leftover) {
+			continue
+		}
+		d := runstore.PlannedDeletion{LogicalID: c.LogicalID, PhysicalID: c.Leftover}
+		if current := workingstate.Entry(p.stands, c.LogicalID); current != nil {
+			d.PhysicalID = cmp.Or(c.Leftover, current.PhysicalID)
+		}
+		list = append(list, d)
+	}
+	return list
+}
+
+// leftByDeployment returns the physical IDs of what failed creates of a request's own deployment have left. All runs of one deployment
+// have IDs that begin with the same time.
+func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []string) {
+	began, _, _ := strings.Cut(req.RunID, "-")
+	for _, old := range pending {
+		if old.Remnant && strings.HasPrefix(old.RunID, began+"-") {
+			ids = append(ids, old.Resource.PhysicalID)
+		}
+	}
+	return ids
+}
+
+// checkShown holds a stack's own run to the plan that was shown for it. The run plans again, under the lock and with the values that
+// other stacks have published since. It is refused if it starts from other state, or would delete something that was not shown.
+func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req request.Request, p *Stack) (diag.Diagnostics, error) {
+	s, planRun := req.Stacks[0], cmp.Or(req.PlanRun, req.ShownIn)
+	if planRun == "" || s.Passed != nil && h.Command != runlog.CommandDeploy { // the parent's run has checked the nested stack's removal
+		return nil, nil
+	}
+	var views runstore.PlanViews
+	if err := runstore.Get(ctx, planner.Objects, runstore.ViewsKey(planRun), &views); runstore.IsAbsent(err) {
+		return notShown(req, s, "", "run "+planRun+" has no plan", "it ended without a plan, or it is not a plan run"), nil
+	} else if err != nil {
+		return nil, err
+	}
+	key := runstore.StackID(s.StackRef)
+	if was, ok := views.Bindings[key]; ok && req.PlanRun != "" && was != p.Binding {
+		return changedSince(req, s), nil
+	}
+	// The values that a stack reads can only be held to the approved plan if no earlier stack of the deployment may have changed them.
+	for _, v := range views.Views {
+		same := v.Stack == s.Name && v.Account == s.Account && v.Region == s.Region && v.Outline != nil && v.Undecided == ""
+		if same && s.Approval != nil && req.PlanRun != "" && len(s.DependsOn) == 0 && v.Outline.Basis.Outside != p.file.Facts.OutsideDigest() {
+			return notShown(req, s, "", "the plan of stack "+s.Name+" is stale", "an export, output or SSM parameter that it reads has another value"), nil
+		}
+	}
+	approved, listed := views.Deletions[key]
+	known := make(map[runstore.PlannedDeletion]bool, len(approved))
+	for _, d := range approved {
+		known[d] = true
+	}
+	for _, d := range p.deletions() {
+		if listed && !known[d] {
+			return notShown(req, s, d.LogicalID, "the run would delete "+cmp.Or(d.PhysicalID, d.LogicalID)+", and the plan that was shown does not",
+				"a value that the stack reads has changed since, or another run has left the resource"), nil
+		}
+	}
+	return nil, nil
+}
+
+// CheckBases refuses a deployment whose plans start from other state, templates or parameters than those that its caller was shown.
+func (planner Planner) CheckBases(ctx context.Context, req request.Request, now runstore.PlanViews) (diag.Diagnostics, error) {
+	if req.PlanRun == "" {
+		return nil, nil
+	}
+	var views runstore.PlanViews
+	if err := runstore.Get(ctx, planner.Objects, runstore.ViewsKey(req.PlanRun), &views); err != nil && !runstore.IsAbsent(err) {
+		return nil, err
+	}
+	for _, s := range req.Stacks {
+		if key := runstore.StackID(s.StackRef); views.Bindings[key] != now.Bindings[key] {
+			return changedSince(req, s), nil
+		}
+	}
+	return nil, nil
+}
+
+func changedSince(req request.Request, s request.Stack) diag.Diagnostics {
+	return notShown(req, s, "", "stack "+s.Name+" has changed since its plan was shown",
+		"another run has written its state, or the template or its parameters have changed")
+}
+
+// notShown refuses a run that would do something other than the plan that was shown.
+func notShown(req request.Request, s request.Stack, logicalID, summary, detail string) diag.Diagnostics {
+	next := "Run the command again and look at the new plan."
+	if req.Options.WaitForLock > 0 && s.Approval == nil {
+		next += " With --yes, a run that has waited for the lock plans again, whatever the run before it has done."
+	}
+	return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, LogicalID: logicalID, Summary: summary, Detail: detail, Next: next}}
+}
+
+// Operations returns the number of operations in the plan of the stack, and in that of each of its nested stacks.
+func (p *Stack) Operations() []int {
+	counts := []int{len(p.file.Plan.Operations)}
+	for _, child := range p.Children {
+		counts = append(counts, len(child.file.Plan.Operations))
+	}
+	return counts
+}

@@ -1,0 +1,333 @@
+package planner
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/slot"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// SlotOutcome is what the holders of slots mean for the plan of a stack.
+type SlotOutcome struct {
+	// Edits have to be applied to the state. If there are any, the stack has to be compared and decided again, and the rest of the
+	// outcome does not count.
+	Edits []SlotEdit
+	// HeldBy has the resources that must not be deleted, by logical ID, and names the resource that holds their slot from now on.
+	HeldBy map[string]string
+	Diags  diag.Diagnostics
+}
+
+// decision is the working memory of Decide.
+type decision struct {
+	*StackSlots
+	SlotOutcome
+	// holders has the holdings of this stack and of the others, by key.
+	holders map[string][]holding
+	// announced has the keys that the deployment knows this stack to give up.
+	announced map[string]bool
+}
+
+// Decide finds out what happens to the slots of the stack. stored are the holders that a Search has found, and planned are those that
+// the deployment has passed on. Either may be empty, and may include holders of this stack.
+func (s *StackSlots) Decide(stored, planned []request.SlotHolder) SlotOutcome {
+	d := &decision{StackSlots: s, SlotOutcome: SlotOutcome{HeldBy: map[string]string{}}, holders: map[string][]holding{}, announced: map[string]bool{}}
+	for _, h := range s.holdings {
+		d.holders[h.Key] = append(d.holders[h.Key], h)
+	}
+	for _, h := range slices.Concat(stored, planned) {
+		d.note(holding{SlotHolder: h})
+	}
+	var resources [][]holding
+	for i, h := range s.holdings {
+		switch {
+		case h.Inline:
+		case i > 0 && sameResource(s.holdings[i-1], h):
+			resources[len(resources)-1] = append(resources[len(resources)-1], h)
+		default:
+			resources = append(resources, []holding{h})
+		}
+	}
+	for _, held := range resources {
+		d.claim(held)
+	}
+	if len(d.Edits) > 0 {
+		return d.SlotOutcome
+	}
+	for _, held := range resources {
+		d.release(held)
+		d.warnOfRivals(held)
+	}
+	return d.SlotOutcome
+}
+
+// note adds a holder of another stack. What the deployment plans for a holder completes what the state says of it.
+func (d *decision) note(h holding) {
+	if d.has(h.SlotHolder) {
+		d.announced[h.Key] = d.announced[h.Key] || h.leaves()
+		return
+	}
+	list := d.holders[h.Key]
+	i := slices.IndexFunc(list, func(known holding) bool { return sameResource(known, h) })
+	if i < 0 {
+		d.holders[h.Key] = append(list, h)
+		return
+	}
+	if list[i].Change = h.Change; list[i].Resource == nil {
+		list[i].Resource = h.Resource
+	}
+}
+
+// rivals returns the other resources that have or want the slot of a holding.
+func (d *decision) rivals(h holding) []holding {
+	return slices.DeleteFunc(slices.Clone(d.holders[h.Key]), func(other holding) bool {
+		return sameResource(h, other) || other.Change == request.SlotEmptied
+	})
+}
+
+// claim decides on the slots that a resource is about to fill.
+func (d *decision) claim(held []holding) {
+	id := held[0].LogicalID
+	if held[0].Change == request.SlotCreated {
+		if from, ok := d.predecessor(held); ok {
+			d.takeOver(id, from, held[0].slot.Shared)
+			return
+		}
+	}
+	for _, h := range held {
+		if c := d.changes[id]; h.Change == request.SlotKept && c.OldType != "" && !h.slot.Secret {
+			d.refuse(h, id+" can't change its type while it keeps its slot", "the old and the new resource would both be the "+h.slot.String(), inTwoDeploys(id, id))
+			return
+		}
+		if h.arrives() && (d.refuseSecret(h) || d.refuseRival(h)) {
+			return
+		}
+	}
+}
+
+// predecessor returns the holder whose state entry a new resource can take over.
+func (d *decision) predecessor(held []holding) (holding, bool) {
+	var best holding
+	for _, h := range held {
+		for _, from := range d.rivals(h) {
+			switch {
+			case from.Resource == nil || from.Resource.ResourceType != d.wanted[h.LogicalID].Type || d.taken(from):
+			case from.Change == request.SlotRemoved && (h.slot.Shared || d.soleSuccessor(held, from)):
+				return from, true
+			case h.slot.Shared && best.Resource == nil:
+				best = from
+			}
+		}
+	}
+	return best, best.Resource != nil
+}
+
+// taken reports whether another resource has taken over an entry of this stack already.
+func (d *decision) taken(from holding) bool {
+	return d.has(from.SlotHolder) && slices.ContainsFunc(d.Edits, func(e SlotEdit) bool { return e.From == from.LogicalID })
+}
+
+// soleSuccessor reports whether no third resource wants a slot of a removed resource, or has one of the new resource's other slots.
+func (d *decision) soleSuccessor(held []holding, from holding) bool {
+	inherited := map[string]bool{}
+	for _, sl := range slot.Of(from.Region, from.Resource.ResourceType, from.Resource.Properties) {
+		key := keyOf(d.ref.Account, sl)
+		inherited[key] = true
+		if slices.ContainsFunc(d.holders[key], func(other holding) bool { return other.arrives() && !sameResource(other, held[0]) }) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(held, func(h holding) bool { return !inherited[h.Key] && len(d.rivals(h)) > 0 })
+}
+
+// takeOver gives a new resource the entry of the holder of its slot.
+func (d *decision) takeOver(id string, from holding, shared bool) {
+	want := d.wanted[id]
+	e := SlotEdit{LogicalID: id, ConstructPath: want.ConstructPath}
+	if from.remains() {
+		e.Shares = d.name(from)
+	} else {
+		e.Replaces = d.name(from)
+	}
+	if d.has(from.SlotHolder) && from.Change == request.SlotRemoved {
+		e.From = from.LogicalID
+	} else {
+		entry := *from.Resource
+		entry.Dependencies = slices.DeleteFunc(slices.Clone(want.Dependencies), func(on string) bool { return workingstate.Entry(d.record, on) == nil })
+		e.Resource = &entry
+	}
+	if shared {
+		e.Properties = respelled(from.Resource, want.Properties, from.remains())
+	}
+	d.Edits = append(d.Edits, e)
+}
+
+// respelled returns the properties of a shared slot as the new holder spells them, so that "6" for "tcp" is not a replacement. A new
+// Description is an update, unless the other holder stays: the two would then overwrite each other.
+func respelled(was *state.Resource, wanted map[string]any, otherStays bool) map[string]any {
+	properties := maps.Clone(wanted)
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(wanted)), []string{"Description"}) {
+		_, pending := wanted[name].(slot.Placeholder)
+		if pending || intrinsic.HasUnknown(wanted[name]) != nil || wanted[name] == secret.Mask || name == "Description" && !otherStays {
+			if properties[name] = was.Properties[name]; properties[name] == nil {
+				delete(properties, name)
+			}
+		}
+	}
+	return properties
+}
+
+// refuseRival reports the error if a slot that a resource is about to fill has another holder.
+func (d *decision) refuseRival(h holding) bool {
+	id, rivals := h.LogicalID, d.rivals(h)
+	for _, other := range rivals {
+		detail := "both would be the " + h.slot.String()
+		switch {
+		case h.slot.Shared && (h.Change == request.SlotCreated || other.arrives() || other.Inline):
+			continue // the run lets identical new resources share the slot
+		case h.slot.Shared:
+			d.refuse(h, id+" would become identical to "+d.name(other), detail, "Give "+id+" a new logical ID. A new resource can share the slot.")
+		case other.leaves():
+			d.refuse(h, id+" can't take over a slot of "+d.name(other)+" in one deploy",
+				detail+", and a slot is handed over only from one removed resource to one new resource of the same type", inTwoDeploys(d.name(other), id))
+		case other.arrives() && len(rivals) == 1 && d.has(other.SlotHolder) && !other.Inline && other.LogicalID > id:
+			continue // the other one gets the error
+		default:
+			next := "Merge the two into one resource, or give one of them another name or target."
+			if !d.has(other.SlotHolder) && !other.arrives() {
+				next += " If the resource has moved, deploy both stacks with one command, or run `slipway refactor` first."
+			}
+			d.refuse(h, id+" would overwrite "+d.name(other), detail+", and a slot has only one owner", next)
+		}
+		return true
+	}
+	return false
+}
+
+// refuseSecret reports the error if a new resource and a removed one may have the same slot, and a NoEcho value hides whether they do.
+func (d *decision) refuseSecret(h holding) bool {
+	if h.Change != request.SlotCreated || h.slot.Pending {
+		return false
+	}
+	for _, other := range d.holdings {
+		if other.Change == request.SlotRemoved && (h.slot.Secret || other.slot.Secret) && other.slot.Kind == h.slot.Kind && !d.changes[other.LogicalID].Retain {
+			d.refuse(h, "deleting "+other.LogicalID+" might also delete "+h.LogicalID,
+				"a NoEcho value hides whether both are the same "+h.slot.Kind, refactorOrSplit(other, h))
+			return true
+		}
+	}
+	return false
+}
+
+func refactorOrSplit(old, h holding) string {
+	return "If they are the same, run `slipway refactor --move " + old.Stack + "." + old.LogicalID + "=" + h.Stack + "." + h.LogicalID +
+		"` first. If not, add the new resource in one deploy and remove the old one in the next."
+}
+
+func inTwoDeploys(old, id string) string {
+	return "Take the slot away from " + old + " in one deploy, and give it to " + id + " in the next. The slot is empty in between."
+}
+
+func (d *decision) refuse(h holding, summary, detail, next string) {
+	d.Diags = append(d.Diags, diag.Diagnostic{Severity: diag.Error, Stack: d.ref.Name, LogicalID: h.LogicalID, Summary: summary, Detail: detail, Next: next})
+}
+
+func (d *decision) warn(id, summary, detail, next string) {
+	d.Diags = append(d.Diags, diag.Diagnostic{Severity: diag.Warning, Stack: d.ref.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next})
+}
+
+// successor returns the resource that holds a slot after this stack has given it up. When all holders leave, each deletes the slot.
+// A holder in another stack counts as leaving only if the deployment knows that this one leaves too: a nested stack that is destroyed by a
+// rollback must not rely on the rest of the deployment.
+func (d *decision) successor(h holding) (holding, bool) {
+	rivals := d.rivals(h)
+	i := slices.IndexFunc(rivals, holding.remains)
+	if i < 0 && !d.announced[h.Key] {
+		i = slices.IndexFunc(rivals, func(other holding) bool { return !d.has(other.SlotHolder) })
+	}
+	if i < 0 {
+		return holding{}, false
+	}
+	return rivals[i], true
+}
+
+// release decides on the slots that a resource gives up.
+func (d *decision) release(held []holding) {
+	id := held[0].LogicalID
+	change, was := d.changes[id], workingstate.Entry(d.record, id)
+	replaced := change.Action == diff.ActionReplace
+	var kept []slot.Slot
+	var by string
+	old := 0
+	for _, h := range held {
+		if h.arrives() {
+			continue
+		}
+		old++
+		switch next, ok := d.successor(h); {
+		case h.Change == request.SlotKept && replaced && !change.DeleteFirst && !change.Speculative && !h.slot.Secret && d.keepsForCertain(id, h):
+			kept, by = append(kept, h.slot), "its replacement"
+		case !h.leaves() || !ok:
+		case h.Change == request.SlotRemoved && next.Change == request.SlotCreated && !next.Inline:
+			d.HeldBy[id] = d.name(next) // it takes over the whole entry
+			return
+		default:
+			kept, by = append(kept, h.slot), d.name(next)
+			d.restore(h, next)
+		}
+	}
+	if len(kept) == 0 {
+		return
+	}
+	if len(kept) == old && (replaced || change.Action == diff.ActionDelete) {
+		d.HeldBy[id] = by
+	} else if rest, ok := slot.Without(was.Properties, kept); ok {
+		d.Edits = append(d.Edits, SlotEdit{LogicalID: id, Properties: rest})
+	}
+}
+
+// keepsForCertain reports whether a resource is known to want a slot, rather than having a value that is not known yet.
+func (d *decision) keepsForCertain(id string, h holding) bool {
+	return slices.ContainsFunc(slot.Of(d.ref.Region, d.wanted[id].Type, d.wanted[id].Properties), h.slot.Same)
+}
+
+// document is the property that holds the content of the slots which can have two owners: their services overwrite without an error.
+const document = "PolicyDocument"
+
+// restore handles the removal of one of two owners. The slot has the content of whichever was deployed last.
+func (d *decision) restore(h, next holding) {
+	if h.slot.Shared || next.arrives() || next.Resource == nil || reflect.DeepEqual(h.Resource.Properties[document], next.Resource.Properties[document]) {
+		return
+	}
+	switch {
+	case !d.has(next.SlotHolder) || next.Inline:
+		d.warn(h.LogicalID, "the policy of "+h.LogicalID+" may stay in force", "the "+h.slot.String()+" is not deleted, because "+d.name(next)+" holds it too",
+			"Run `slipway drift "+next.Stack+" --revert` afterwards to restore the policy of "+next.LogicalID+".")
+	case !slices.Contains(next.Resource.UnsettledProperties, document):
+		d.Edits = append(d.Edits, SlotEdit{LogicalID: next.LogicalID, Rewrite: document})
+	}
+}
+
+// warnOfRivals warns of an exclusive slot that has two deployed owners.
+func (d *decision) warnOfRivals(held []holding) {
+	for _, h := range held {
+		if h.Change != request.SlotKept || h.slot.Shared {
+			continue
+		}
+		for _, other := range d.rivals(h) {
+			if other.Change != request.SlotKept || d.has(other.SlotHolder) && !other.Inline && other.LogicalID > h.LogicalID {
+				continue
+			}
+			d.warn(h.LogicalID, h.LogicalID+" and "+d.name(other)+" overwrite each other", "both are the "+h.slot.String()+", and only the one that was deployed last is in force",
+				"Merge the two into one resource and remove the other. Removing one does not empty the slot.")
+			return
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// SlotEdit is a change to the state that a run makes before its first operation. It sends nothing to AWS.
+type SlotEdit struct {
+	LogicalID string `json:"logicalId"`
+	// From is the logical ID whose entry is renamed, and Resource is the entry that is copied from another resource. At most one is set.
+	From     string          `json:"from,omitempty"`
+	Resource *state.Resource `json:"resource,omitempty"`
+	// Properties and ConstructPath replace those of the entry, if they are set.
+	Properties    map[string]any `json:"properties,omitempty"`
+	ConstructPath string         `json:"constructPath,omitempty"`
+	// Rewrite is a property that AWS may no longer have, so that the run has to send it again.
+	Rewrite string `json:"rewrite,omitempty"`
+
+	// Replaces and Shares name the other holder for the plan. The one leaves the slot, the other stays.
+	Replaces string `json:"-"`
+	Shares   string `json:"-"`
+}
+
+// ApplySlotEdits makes the edits in a ledger. It is idempotent.
+func ApplySlotEdits(l *workingstate.State, edits []SlotEdit) {
+	for _, e := range edits {
+		entries := l.Record.Resources
+		switch {
+		case entries[e.LogicalID] != nil:
+		case e.Resource != nil:
+			entries[e.LogicalID] = e.Resource
+		case entries[e.From] != nil:
+			l.Rename(e.From, e.LogicalID)
+		default:
+			continue // another tool has removed the entry
+		}
+		entry := *entries[e.LogicalID]
+		if e.Properties != nil {
+			entry.Properties = e.Properties
+		}
+		if e.Rewrite != "" && !slices.Contains(entry.UnsettledProperties, e.Rewrite) {
+			entry.UnsettledProperties = append(slices.Clone(entry.UnsettledProperties), e.Rewrite)
+		}
+		entry.SetConstructPath(e.ConstructPath)
+		entries[e.LogicalID], l.Changed = &entry, true
+	}
+}
+
+// ShowSlotEdits marks the changes of a plan that was made from the edited state. An edited resource that has no change gets one of the state only.
+func ShowSlotEdits(result *diff.Result, record *state.Record, edits []SlotEdit, heldBy map[string]string) {
+	for _, e := range edits {
+		entry := workingstate.Entry(record, e.LogicalID)
+		if entry == nil {
+			continue
+		}
+		at := slices.IndexFunc(result.Changes, func(c diff.Change) bool { return c.LogicalID == e.LogicalID })
+		if at < 0 {
+			at = len(result.Changes)
+			result.Changes = append(result.Changes, diff.Change{
+				LogicalID: e.LogicalID, Type: entry.ResourceType, Action: diff.ActionNone, RecordOnly: true,
+				DeletionPolicy: entry.DeletionPolicy, UpdateReplacePolicy: entry.UpdateReplacePolicy,
+			})
+			result.Unchanged--
+		}
+		if e.Replaces != "" || e.Shares != "" {
+			result.Changes[at].TakesOver, result.Changes[at].SharedWith = e.Replaces, e.Shares
+		}
+	}
+	for i := range result.Changes {
+		if c := &result.Changes[i]; heldBy[c.LogicalID] != "" && c.Leftover == "" {
+			c.HeldBy, c.Retain, c.DeleteFirst = heldBy[c.LogicalID], true, false
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package planner
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/slot"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// slotPlan is what the plan of a stack knows about slots.
+type slotPlan struct {
+	// asked describes the plan before any edit of the state.
+	asked *StackSlots
+	// errors wait until all stacks of the deployment are planned, because a later stack may give up the slot.
+	errors diag.Diagnostics
+	// between is request.Request.Slots.
+	between []request.SlotHolder
+}
+
+// All plans every stack of a deployment. If a slot changes hands between two of them, it plans them a second time, each with the
+// knowledge of what the others do.
+func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
+	planner.holders, req.Slots = &SlotSearch{States: planner.States}, nil
+	plans, diags, err := planner.inOrder(ctx, req)
+	if err != nil {
+		return nil, nil, err
+	}
+	var asked []*StackSlots
+	for _, p := range withNested(plans) {
+		if p.slots.asked != nil {
+			asked = append(asked, p.slots.asked)
+		}
+	}
+	var changing bool
+	if req.Slots, changing = planner.holders.Between(asked); changing {
+		if plans, diags, err = planner.inOrder(ctx, req); err != nil {
+			return nil, nil, err
+		}
+		orderSharers(req, plans)
+	}
+	diags = append(diags, HiddenSlotConflicts(asked, req.Options.Severity())...)
+	for _, p := range withNested(plans) {
+		p.slots.between, diags = req.Slots, append(diags, p.slots.errors...)
+	}
+	return plans, diags, nil
+}
+
+// SlotHolders returns request.Request.Slots for the runs of a deployment's stacks.
+func SlotHolders(plans []*Stack) []request.SlotHolder {
+	if len(plans) == 0 {
+		return nil
+	}
+	return plans[0].slots.between
+}
+
+// orderSharers lets stacks that create the same shared slot run one after the other.
+func orderSharers(req request.Request, plans []*Stack) {
+	if len(plans) != len(req.Stacks) {
+		return // a stack has errors
+	}
+	for i, p := range plans {
+		for j := range i {
+			for _, later := range withNested(plans[i : i+1]) {
+				if slices.ContainsFunc(withNested(plans[j:j+1]), func(earlier *Stack) bool {
+					return later.slots.asked != nil && earlier.slots.asked != nil && later.slots.asked.Follows(earlier.slots.asked)
+				}) {
+					p.Reads = append(p.Reads, req.Stacks[j].ID())
+				}
+			}
+		}
+	}
+}
+
+// decideSlots decides on the slots of one stack. search is nil in the stack's own run. The state of other stacks is read only if the
+// plan depends on it, and once in each deployment for the warning about two owners.
+func (planner Planner) decideSlots(ctx context.Context, req request.Request, account string, s *StackSlots, search *SlotSearch) (SlotOutcome, error) {
+	if !s.NeedsSearch() && (planner.holders == nil || !s.HoldsForeignSlots()) {
+		return s.Decide(nil, req.Slots), nil
+	}
+	stored, warnings, err := search.Holders(ctx, account)
+	if err != nil {
+		return SlotOutcome{}, err
+	}
+	outcome := s.Decide(stored, req.Slots)
+	outcome.Diags = append(outcome.Diags, warnings...)
+	return outcome, nil
+}
+
+// slotSearch returns the search of the deployment, or a new one in the stack's own run.
+func (planner Planner) slotSearch() *SlotSearch {
+	if planner.holders != nil {
+		return planner.holders
+	}
+	return &SlotSearch{States: planner.States}
+}
+
+// slotRounds bounds the comparisons of one stack: as it is, after takeovers, and after slots were left to other holders.
+const slotRounds = 3
+
+// compareWithSlots is compare for the state as it will be once resources have taken over the slots of others.
+func (c *comparison) compareWithSlots(ctx context.Context) error {
+	loaded, diags, search := *c.ledger, c.diags, c.slotSearch()
+	var edits []SlotEdit
+	for round := 1; ; round++ {
+		if err := c.compare(ctx); err != nil || c.diags.HasErrors() {
+			return err
+		}
+		s := SlotsOf(c.stack.StackRef, c.ledger.Stands, c.wantedSlots(), c.result.Changes)
+		if round == 1 {
+			c.plan.slots.asked = s
+		}
+		outcome, err := c.decideSlots(ctx, c.req, c.stack.Account, s, search)
+		if err != nil {
+			return err
+		}
+		if len(outcome.Edits) == 0 || round == slotRounds {
+			c.plan.file.Slots = edits
+			ShowSlotEdits(&c.result, c.ledger.Stands, edits, outcome.HeldBy)
+			c.reportSlots(outcome.Diags)
+			return nil
+		}
+		edits = append(edits, outcome.Edits...)
+		*c.ledger, c.diags = loaded, diags
+		c.ledger.Record, c.ledger.Masked = workingstate.CopyRecord(loaded.Stands, c.stack.StackRef), maps.Clone(loaded.Masked)
+		ApplySlotEdits(c.ledger, edits)
+		c.ledger.Stands = c.ledger.Record
+	}
+}
+
+func (c *comparison) reportSlots(diags diag.Diagnostics) {
+	from := &origins{tree: c.stack.Constructs, template: c.template}
+	for _, d := range diags {
+		if d.Severity == diag.Error {
+			d.Severity = c.req.Options.Severity()
+		}
+		if d.Severity == diag.Error && c.holders != nil {
+			c.plan.slots.errors = append(c.plan.slots.errors, inAccount(c.stack, from.locate(diag.Diagnostics{d}))...)
+		} else {
+			c.diags = append(c.diags, d)
+		}
+	}
+}
+
+// wantedSlots describes the resources of the template for package slots.
+func (c *comparison) wantedSlots() map[string]WantedSlot {
+	from := &origins{tree: c.stack.Constructs, template: c.template}
+	wanted := make(map[string]WantedSlot, len(c.result.Desired))
+	for id, properties := range c.masked() {
+		r := c.template.Resources[id]
+		w := WantedSlot{Type: r.Type, Properties: properties, Dependencies: c.result.Dependencies[id]}
+		if slot.Occupies(r.Type) {
+			w.Properties, w.ConstructPath = maps.Clone(properties), from.of(id).ConstructPath
+			w.ReadsNested = slices.ContainsFunc(w.Dependencies, func(on string) bool {
+				return workingstate.TypeOf(workingstate.Entry(c.ledger.Stands, on)) == nested.Type
+			})
+			for name, value := range properties {
+				w.Properties[name] = c.withPlaceholders(value, r.Properties[name], id+"."+name)
+			}
+		}
+		wanted[id] = w
+	}
+	return wanted
+}
+
+// withPlaceholders replaces an unknown value, or the unknown items of a list. Two placeholders are equal if they come from the same
+// expression over the same references. A value whose expression is not known gets one that is unique to its place.
+func (c *comparison) withPlaceholders(value, expression any, place string) any {
+	switch value := value.(type) {
+	case intrinsic.Unknown:
+		source, err := json.Marshal(expression)
+		if err != nil || expression == nil {
+			return slot.Placeholder(runstore.Digest(runstore.StackID(c.stack.StackRef), place))
+		}
+		scope := c.stack.Region
+		if slices.ContainsFunc(value.Refs, func(ref string) bool { return !intrinsic.Foreign(ref) }) {
+			scope = runstore.StackID(c.stack.StackRef)
+		}
+		return slot.Placeholder(runstore.Digest(scope, strings.Join(value.Refs, " "), string(source)))
+	case []any:
+		expressions, _ := expression.([]any)
+		if len(expressions) != len(value) {
+			expressions = make([]any, len(value))
+		}
+		items := make([]any, len(value))
+		for i := range value {
+			items[i] = c.withPlaceholders(value[i], expressions[i], place)
+		}
+		return items
+	}
+	return value
+}
+
+// spareSlots changes the plan of a destroy so that it leaves the slots that other stacks hold.
+func (planner Planner) spareSlots(ctx context.Context, req request.Request, s request.Stack, p *Stack) (diag.Diagnostics, error) {
+	p.slots.asked = SlotsOf(s.StackRef, p.stands, nil, p.View.Changes)
+	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.asked, planner.slotSearch())
+	p.file.Slots = outcome.Edits
+	ShowSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
+	for i, op := range p.file.Plan.Operations {
+		if outcome.HeldBy[op.ID] != "" {
+			p.file.Plan.Operations[i].Action, p.file.Plan.Operations[i].Retain = plan.ActionForget, true
+		}
+	}
+	return outcome.Diags, err
+}
+
+// spareSlotsInReplay keeps a rollback from deleting a new resource whose slot another stack has come to share since the failed deploy.
+func (planner Planner) spareSlotsInReplay(ctx context.Context, req request.Request, s request.Stack, p *Stack, rec *state.Record) error {
+	if rec == nil {
+		return nil
+	}
+	staying := make(map[string]WantedSlot, len(rec.Resources))
+	for id, r := range rec.Resources {
+		staying[id] = WantedSlot{Type: r.ResourceType, Properties: r.Properties}
+	}
+	var deletes []diff.Change
+	for _, op := range p.file.Plan.Operations {
+		if undone, ok := p.file.Undone(op); ok && undone.Action == plan.ActionCreate && op.Action == plan.ActionDelete {
+			deletes = append(deletes, diff.Change{LogicalID: op.LogicalID, Action: diff.ActionDelete})
+			delete(staying, op.LogicalID)
+		}
+	}
+	p.slots.asked = SlotsOf(s.StackRef, rec, staying, deletes)
+	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.asked, planner.slotSearch())
+	p.file.SlotsHeld = runstore.Sorted(outcome.HeldBy)
+	ShowSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
+	return err
+}

@@ -1,0 +1,76 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/slot"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// This file covers the slots whose identity only the run finds out, because a value was not known when the plan was made.
+
+// Order makes each new resource wait for the first one that fills the same shared slot, so that it can Join that one.
+func (s *StackSlots) Order(p plan.Plan) plan.Plan {
+	first, after := map[string]string{}, map[string]string{}
+	shared := map[string]string{}
+	for _, h := range s.holdings {
+		if h.slot.Shared && !h.Inline && h.arrives() {
+			shared[h.LogicalID] = h.Key
+		}
+	}
+	for _, op := range p.Operations {
+		if key := shared[op.ID]; key != "" && first[key] == "" {
+			first[key] = op.ID
+		} else if key != "" && op.Action == plan.ActionCreate {
+			after[op.ID] = first[key]
+		}
+	}
+	if len(after) == 0 {
+		return p
+	}
+	ordered := p
+	ordered.Operations = slices.Clone(p.Operations)
+	for i, op := range ordered.Operations {
+		if on := after[op.ID]; on != "" && !slices.Contains(op.DependsOn, on) {
+			ordered.Operations[i].DependsOn = append(slices.Clone(op.DependsOn), on)
+		}
+	}
+	if ordered.Validate() != nil {
+		return p // the template orders them the other way round, which serves as well
+	}
+	return ordered
+}
+
+// JoinSlot returns the entry for a new resource whose shared slot another resource of the stack fills already, or nil. Nothing has to be
+// created then.
+func JoinSlot(region string, record *state.Record, typeName string, properties map[string]any) *state.Resource {
+	wanted := slot.Of(region, typeName, properties)
+	if len(wanted) != 1 || !wanted[0].Shared || wanted[0].Secret {
+		return nil
+	}
+	for _, id := range runstore.Sorted(record.Resources) {
+		if r := record.Resources[id]; r.ResourceType == typeName && slices.ContainsFunc(slot.Of(region, typeName, r.Properties), wanted[0].Same) {
+			entry := *r
+			entry.Properties = properties
+			return &entry
+		}
+	}
+	return nil
+}
+
+// SlotStillHeld reports whether other resources of the stack hold all slots of a resource that is about to be deleted. stays says whether the
+// run keeps the resource with a logical ID.
+func SlotStillHeld(region string, record *state.Record, deleted *state.Resource, stays func(id string) bool) bool {
+	open := slot.Of(region, deleted.ResourceType, deleted.Properties)
+	if len(open) == 0 || slices.ContainsFunc(open, func(sl slot.Slot) bool { return sl.Secret }) {
+		return false
+	}
+	for id, r := range record.Resources {
+		if held := slotsOf(region, r); len(held) > 0 && r != deleted && stays(id) {
+			open = slices.DeleteFunc(open, func(sl slot.Slot) bool { return slices.ContainsFunc(held, sl.Same) })
+		}
+	}
+	return len(open) == 0
+}

@@ -1,0 +1,151 @@
+package planner
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/model/slot"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// concurrentReads is how many stacks a search reads at once.
+const concurrentReads = 16
+
+// SlotSearch finds the holders of slots in the state of an account's stacks. It reads each account once. It is not safe for concurrent use.
+type SlotSearch struct {
+	States stackstate.Bucket
+
+	found    map[string][]request.SlotHolder
+	warnings map[string]diag.Diagnostics
+}
+
+// Holders returns the holders in an account, and a warning for each state that is damaged.
+func (s *SlotSearch) Holders(ctx context.Context, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
+	if holders, done := s.found[account]; done {
+		return holders, s.warnings[account], nil
+	}
+	stacks, err := s.States.ListAccount(ctx, account)
+	if err != nil {
+		return nil, nil, fmt.Errorf("listing the stacks of account %s: %w", account, err)
+	}
+	found, warnings := make([][]request.SlotHolder, len(stacks)), make([]diag.Diagnostics, len(stacks))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(concurrentReads)
+	for i, at := range stacks {
+		group.Go(func() error {
+			record, err := s.States.Of(at).Look(ctx)
+			switch _, failed := runstore.AsDiagnostics(err); {
+			case state.IsNotFound(err):
+			case failed != nil:
+				return failed
+			case err != nil:
+				warnings[i] = diag.Diagnostics{{
+					Severity: diag.Warning, Summary: "stack " + at.Name + " was not searched for policies and rules that this stack has too",
+					Detail: "its state can't be read", Next: "Run `slipway state show " + at.Name + "` to see why.",
+				}}
+			default:
+				found[i] = holdersIn(runlog.StackRef{Account: account, Region: at.Region, Name: at.Name}, record)
+			}
+			return nil
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, nil, err
+	}
+	if s.found == nil {
+		s.found, s.warnings = map[string][]request.SlotHolder{}, map[string]diag.Diagnostics{}
+	}
+	s.found[account], s.warnings[account] = slices.Concat(found...), slices.Concat(warnings...)
+	return s.found[account], s.warnings[account], nil
+}
+
+func holdersIn(ref runlog.StackRef, record *state.Record) (holders []request.SlotHolder) {
+	for _, id := range runstore.Sorted(record.Resources) {
+		r := record.Resources[id]
+		for _, sl := range slotsOf(ref.Region, r) {
+			holders = append(holders, holdingOf(ref, id, sl, !slot.Occupies(r.ResourceType), r).SlotHolder)
+		}
+	}
+	return holders
+}
+
+// slotsOf returns the slots that a deployed resource fills, its own included.
+func slotsOf(region string, r *state.Resource) []slot.Slot {
+	return append(slot.Of(region, r.ResourceType, r.Properties), slot.Inline(region, r.ResourceType, r.PhysicalID, r.Properties)...)
+}
+
+// Between returns the holders of the slots that concern one of the planned stacks and at least one other stack. changing is true if the
+// deployment changes one of these holders. The stacks then have to be planned again with the result.
+func (s *SlotSearch) Between(planned []*StackSlots) (holders []request.SlotHolder, changing bool) {
+	byKey := map[string][]holding{}
+	for _, p := range planned {
+		for _, h := range p.holdings {
+			byKey[h.Key] = append(byKey[h.Key], h)
+		}
+	}
+	for _, account := range runstore.Sorted(s.found) {
+		for _, found := range s.found[account] {
+			h := holding{SlotHolder: found}
+			if list := byKey[h.Key]; len(list) > 0 && !slices.ContainsFunc(list, func(known holding) bool { return sameResource(known, h) }) {
+				byKey[h.Key] = append(list, h)
+			}
+		}
+	}
+	for _, key := range runstore.Sorted(byKey) {
+		list := byKey[key]
+		if !slices.ContainsFunc(list, func(h holding) bool { return h.Stack != list[0].Stack || h.Region != list[0].Region }) {
+			continue
+		}
+		for _, h := range list {
+			if !h.leaves() {
+				h.Resource = nil // a run that needs the entry finds it in the state
+			}
+			holders, changing = append(holders, h.SlotHolder), changing || h.Change != request.SlotKept
+		}
+	}
+	return holders, changing
+}
+
+// HiddenSlotConflicts reports each new resource whose target is an output of a nested stack, if another stack of the deployment removes a resource
+// that may have the same slot. Nothing else would notice before the delete has emptied the slot.
+func HiddenSlotConflicts(planned []*StackSlots, severity diag.Severity) (diags diag.Diagnostics) {
+	for _, s := range planned {
+		for _, h := range s.holdings {
+			if h.Change != request.SlotCreated || !h.slot.Pending || !s.wanted[h.LogicalID].ReadsNested {
+				continue
+			}
+			for _, from := range planned {
+				i := slices.IndexFunc(from.holdings, func(old holding) bool {
+					return old.Change == request.SlotRemoved && !from.changes[old.LogicalID].Retain && h.slot.MayBe(old.slot)
+				})
+				if i < 0 || from == s || from.ref.Account != s.ref.Account {
+					continue
+				}
+				old := from.holdings[i]
+				diags = append(diags, diag.Diagnostic{
+					Severity: severity, Stack: s.ref.Name, LogicalID: h.LogicalID, Summary: "deleting " + s.name(old) + " might also delete " + h.LogicalID,
+					Detail: "it is the " + old.slot.String() + ", and the target of " + h.LogicalID + " is not known before the deploy",
+					Next:   refactorOrSplit(old, h),
+				})
+			}
+		}
+	}
+	return diags
+}
+
+// Follows reports whether the stack has to run after an earlier one, because both create the same shared slot. The second run then finds
+// the first one's resource.
+func (s *StackSlots) Follows(earlier *StackSlots) bool {
+	return slices.ContainsFunc(s.holdings, func(h holding) bool {
+		return h.slot.Shared && h.Change == request.SlotCreated &&
+			slices.ContainsFunc(earlier.holdings, func(other holding) bool { return other.Key == h.Key && other.arrives() })
+	})
+}

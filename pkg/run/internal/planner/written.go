@@ -1,0 +1,48 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// writes lists what the changes of a stack make of the parameters and secrets that have a name, by facts.NameOf.
+func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string]resolver.Written {
+	out := map[string]resolver.Written{}
+	for _, c := range result.Changes {
+		if c.Type != resolver.ParameterType && c.Type != resolver.SecretType || c.RecordOnly || c.Action == diff.ActionNone {
+			continue
+		}
+		if before := workingstate.Entry(rec, c.LogicalID); before != nil && c.Action != diff.ActionUpdate && !c.Retain {
+			// The physical id of a secret is its ARN, by which nobody looks here.
+			out[resolver.NameOf(v.Stack.StackRef, before.ResourceType, before.PhysicalID)] = resolver.Written{By: v.Stack.ID(), Gone: true}
+		}
+		name, named := result.Desired[c.LogicalID]["Name"].(string)
+		if c.Action == diff.ActionDelete || !named || secret.HasReference(name) {
+			continue
+		}
+		w := resolver.Written{By: v.Stack.ID()}
+		if c.Type == resolver.ParameterType {
+			w.Text, w.Known = plainText(result, c.LogicalID)
+		}
+		out[resolver.NameOf(v.Stack.StackRef, c.Type, name)] = w
+	}
+	return out
+}
+
+// plainText is the value of a parameter, unless the deploy decides it, or others may not see it in their plans.
+func plainText(result diff.Result, id string) (string, bool) {
+	text, ok := scalar.Text(result.Desired[id]["Value"])
+	if !ok || secret.HasReference(text) || strings.Contains(text, secret.Mask) {
+		return "", false
+	}
+	hidden := slices.ContainsFunc(result.SecretPaths(id), func(p secret.Path) bool { return len(p) == 0 || p[0] == "Value" })
+	return text, !hidden
+}

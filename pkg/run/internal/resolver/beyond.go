@@ -1,0 +1,149 @@
+package resolver
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Beyond is what an Account may tell as well: of stacks that have no record here. account is the reader's, and role the ARN of the one
+// that it assumes for this, or "".
+type Beyond interface {
+	// CloudFormationExports returns those of a region, by name.
+	CloudFormationExports(ctx context.Context, account, region string) (map[string]any, error)
+	// CloudFormationOutputs returns those of a stack, nil where there is none.
+	CloudFormationOutputs(ctx context.Context, account, role, region, stack string) (map[string]any, error)
+	// StateBucketOf returns the default state bucket of the role's account, nil where there is none.
+	StateBucketOf(ctx context.Context, account, role, region, prefix string) (objectstore.Store, error)
+}
+
+// Roles is implemented by an Account that is real AWS. The simulated one has no trust policies.
+type Roles interface {
+	// AssumeRole assumes a role with the credentials of the context's stack. denied says why that is not allowed. An error is a failure of
+	// the service.
+	AssumeRole(ctx context.Context, account, role, region string) (denied string, err error)
+}
+
+type answer struct {
+	values map[string]any
+	err    error
+}
+
+// beyond looks for an output of a stack that has no record here, or for an export where no stack is named.
+func (r references) beyond(ctx context.Context, o intrinsic.StackOutput, missing diag.Diagnostic) (any, error) {
+	name := o.Output
+	o.Output = ""
+	a, asked := r.asked[o]
+	if aws, can := r.Account.(Beyond); can && !asked {
+		a.values, a.err = r.ask(ctx, aws, o)
+		r.asked[o] = a
+	}
+	if v, ok := a.values[name]; ok {
+		return v, nil
+	}
+	if a.err != nil {
+		missing.Detail += "; " + a.err.Error()
+	}
+	if a.err != nil && o.RoleARN != "" {
+		missing.Summary = "the output " + name + " of stack " + o.Stack + " in " + o.Region + " can't be read"
+		missing.Next = "Check that the stack exists, that its RoleArn trusts the role that deploys this one, and that it may read the state bucket or describe stacks."
+	}
+	return nil, diag.Diagnostics{missing}
+}
+
+func (r references) ask(ctx context.Context, aws Beyond, o intrinsic.StackOutput) (map[string]any, error) {
+	var unread error
+	if o.RoleARN != "" {
+		// The role that the CDK makes for this may read CloudFormation's stacks and no bucket.
+		var bucket objectstore.Store
+		if bucket, unread = aws.StateBucketOf(ctx, r.stack.Account, o.RoleARN, o.Region, r.States.Prefix()); bucket != nil {
+			rec, err := (&state.Store{Objects: bucket, Prefix: r.States.Prefix()}).Look(ctx, o.Stack, o.Region)
+			if err == nil {
+				return rec.Outputs, nil
+			}
+			if !state.IsNotFound(err) {
+				return nil, err
+			}
+		}
+	}
+	switch {
+	case r.req.Options.NoCloudFormation:
+		return nil, unread
+	case o.Stack == "":
+		return aws.CloudFormationExports(ctx, r.stack.Account, o.Region)
+	}
+	values, err := aws.CloudFormationOutputs(ctx, r.stack.Account, o.RoleARN, o.Region, o.Stack)
+	return values, cmp.Or(unread, err)
+}
+
+var roleARN = lazy.Regexp(`^arn:[a-z-]+:iam::(\d{12}):role/[!-~]+$`)
+
+// accountOf is the account of the stack whose output is read.
+func (r references) accountOf(o intrinsic.StackOutput) (string, error) {
+	if o.RoleARN == "" {
+		return r.stack.Account, nil
+	}
+	if m := roleARN().FindStringSubmatch(o.RoleARN); m != nil {
+		return m[1], nil
+	}
+	return "", diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the RoleArn for the output " + o.Output + " of stack " + o.Stack + " is not the ARN of a role",
+		Next: "Give Fn::GetStackOutput one like arn:aws:iam::ACCOUNT:role/NAME.",
+	}}
+}
+
+// assume checks that the stack may assume the role that a reference names. The state bucket may hold the other account's state, and
+// the role is what permits the stack to read it.
+func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
+	aws, can := r.Account.(Roles)
+	if o.RoleARN == "" || !can {
+		return nil
+	}
+	denied, err := aws.AssumeRole(ctx, r.stack.Account, o.RoleARN, o.Region)
+	if err != nil || denied == "" {
+		return err
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " in " + o.Region + " can't be read", Detail: denied,
+		Next: "Check that the role exists, and that it allows sts:AssumeRole to the role or user that deploys this stack.",
+	}}
+}
+
+func isSecret(v any) bool { return secrets.HasMask(v) || secret.HasReference(v) }
+
+func staysHome(o intrinsic.StackOutput) error {
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " is derived from a secret, and can't be read with a RoleArn",
+		Next: "Share the secret with this account, and refer to it by its ARN.",
+	}}
+}
+
+// anchored is a value of another region whose dynamic references name that region: by a name alone they would be resolved in the reader's.
+func (r references) anchored(v any, region string) any {
+	text, ok := v.(string)
+	if !ok || region == "" || state.Region(region) == state.Region(r.stack.Region) {
+		return v
+	}
+	refs, _ := intrinsic.DynamicReferences(text, "") // malformed ones are refused where they are resolved
+	var pairs []string
+	for _, ref := range refs {
+		if strings.HasPrefix(ref.Name, "arn:") {
+			continue
+		}
+		service, resource := "ssm", "parameter/"+strings.TrimPrefix(ref.Name, "/")
+		if ref.Service == "secretsmanager" {
+			service, resource = ref.Service, "secret:"+ref.Name
+		}
+		arn := strings.Join([]string{"arn", intrinsic.PartitionOf(region), service, region, r.stack.Account, resource}, ":")
+		pairs = append(pairs, ref.Text, strings.Replace(ref.Text, ref.Service+":"+ref.Name, ref.Service+":"+arn, 1))
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}

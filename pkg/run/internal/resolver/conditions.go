@@ -1,0 +1,223 @@
+package resolver
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// conditions evaluates the conditions, in memory with the values in clear. One that depends on a value which is
+// kept comes out as it did when the value was given.
+func (p *parameters) conditions(ctx context.Context, f *Facts) (map[string]bool, diag.Diagnostics, error) {
+	t, recorded, kept := p.t, p.recordedConditions(), slices.Concat(p.kept, p.same)
+	secretBases := map[string]string{} // condition → digest of its basis
+	var diags diag.Diagnostics
+	anyNoEcho := len(p.same) > 0 || slices.ContainsFunc(runstore.Sorted(t.Parameters), p.isNoEcho)
+	for _, name := range runstore.Sorted(t.Conditions) {
+		if !anyNoEcho {
+			break // following every condition to its parameters takes quadratic time
+		}
+		used := p.usedBy(name, map[string]bool{})
+		if !slices.ContainsFunc(used, p.isNoEcho) {
+			continue
+		}
+		basis, err := p.basis(ctx, name, used, f)
+		if err != nil {
+			return nil, nil, err
+		}
+		secretBases[name] = basis
+		i := slices.IndexFunc(used, func(parameter string) bool { return slices.Contains(kept, parameter) })
+		if i < 0 {
+			continue
+		}
+		was, ok := recorded[name]
+		if !ok || was.Basis != basis {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, Path: "Conditions." + name,
+				Summary: "parameter " + used[i] + " is needed: the condition " + name + " can't be evaluated without it",
+				Detail:  "it is a NoEcho parameter, so its value was not kept, and what the condition says has changed",
+				Next:    "Supply it: --parameters " + used[i] + "=…",
+			})
+			continue
+		}
+		if t == p.t {
+			same := *p.t
+			t = &same
+			t.Conditions = maps.Clone(p.t.Conditions)
+		}
+		outcome := "false"
+		if was.Value {
+			outcome = "true"
+		}
+		t.Conditions[name] = map[string]any{"Fn::Equals": []any{outcome, "true"}}
+	}
+	if diags.HasErrors() {
+		return nil, diags, nil
+	}
+	values, diags := intrinsic.EvaluateConditions(t, f.values(), f.Pseudo)
+	for name, basis := range secretBases {
+		if f.NoEcho.Conditions == nil {
+			f.NoEcho.Conditions = map[string]secrets.RecordedCondition{}
+		}
+		f.NoEcho.Conditions[name] = secrets.RecordedCondition{Value: values[name], Basis: basis}
+	}
+	return values, diags, nil
+}
+
+func (p *parameters) recordedConditions() (recorded map[string]secrets.RecordedCondition) {
+	if p.gen == nil || json.Unmarshal(p.gen.Extra[conditionsMember], &recorded) != nil {
+		return nil
+	}
+	return recorded
+}
+
+// standingConditions are those of a nested stack that come out as recorded: its parent passes the same secrets, and nothing else has
+// changed that they depend on.
+func (p *parameters) standingConditions(ctx context.Context, f *Facts) (standing []string, err error) {
+	if len(p.same) == 0 {
+		return nil, nil
+	}
+	open := func(name string) bool {
+		return !slices.Contains(p.same, name) && (p.isNoEcho(name) || slices.Contains(p.unknown, name))
+	}
+	recorded := p.recordedConditions()
+	for _, name := range runstore.Sorted(recorded) {
+		used := p.usedBy(name, map[string]bool{})
+		basis, err := p.basis(ctx, name, used, f)
+		if err != nil {
+			return nil, err
+		}
+		if basis == recorded[name].Basis && !slices.ContainsFunc(used, open) {
+			standing = append(standing, name)
+		}
+	}
+	return standing, nil
+}
+
+// usedBy lists, sorted, the parameters that a condition depends on, through other conditions too.
+func (p *parameters) usedBy(condition string, seen map[string]bool) []string {
+	if seen[condition] {
+		return nil
+	}
+	seen[condition] = true
+	var used []string
+	template.WalkReferences(p.t.Conditions[condition], "", func(ref template.Reference) { used = append(used, ref.Target) })
+	for _, other := range conditionsIn(p.t.Conditions[condition]) {
+		used = append(used, p.usedBy(other, seen)...)
+	}
+	slices.Sort(used)
+	return slices.Compact(used)
+}
+
+// conditionsIn lists the conditions that an expression names: {"Condition": name}, and the first argument of
+// Fn::If.
+func conditionsIn(v any) []string {
+	var out []string
+	switch v := v.(type) {
+	case map[string]any:
+		if name, ok := v["Condition"].(string); ok && len(v) == 1 {
+			return []string{name}
+		}
+		if list, ok := v["Fn::If"].([]any); ok && len(list) > 0 {
+			if name, ok := list[0].(string); ok {
+				out = append(out, name)
+			}
+		}
+		for _, k := range runstore.Sorted(v) {
+			out = append(out, conditionsIn(v[k])...)
+		}
+	case []any:
+		for _, item := range v {
+			out = append(out, conditionsIn(item)...)
+		}
+	}
+	return out
+}
+
+// basis digests what a condition depends on besides NoEcho values: the expressions, other parameters, mappings.
+func (p *parameters) basis(ctx context.Context, name string, used []string, f *Facts) (string, error) {
+	seen := map[string]bool{}
+	p.usedBy(name, seen)
+	expressions := map[string]any{}
+	for condition := range seen {
+		expressions[condition] = p.t.Conditions[condition]
+	}
+	values := map[string]any{}
+	for _, parameter := range used {
+		if v, ok := f.Parameters[parameter]; ok {
+			values[parameter] = v
+		}
+	}
+	return p.e.Sealing.Digest(ctx, p.s.StackRef, "condition."+name, []any{expressions, values, p.t.Mappings, f.Pseudo})
+}
+
+// undecided says why a template can't be read without a parameter that is not known: its value decides which
+// resources there are, what becomes of them, or which other stack a value comes from. Everywhere else what is made
+// from it is merely not known, and this is "". The standing conditions need no value.
+func (p *parameters) undecided(standing ...string) string {
+	if len(p.unknown) == 0 {
+		return ""
+	}
+	what, parameter := p.firstUnknown(standing)
+	if parameter == "" {
+		return ""
+	}
+	return what + " needs the parameter " + parameter + ", which is known after the deploy of " + p.awaited[parameter]
+}
+
+func (p *parameters) firstUnknown(standing []string) (what, parameter string) {
+	for _, condition := range runstore.Sorted(p.t.Conditions) {
+		for _, name := range p.usedBy(condition, map[string]bool{}) {
+			if slices.Contains(p.unknown, name) && !slices.Contains(standing, condition) {
+				return "the condition " + condition, name
+			}
+		}
+	}
+	decides := func(key string, arg any) {
+		template.WalkReferences(arg, "", func(ref template.Reference) {
+			if parameter == "" && slices.Contains(p.unknown, ref.Target) {
+				what, parameter = key, ref.Target
+			}
+		})
+	}
+	var walk func(v any)
+	walk = func(v any) {
+		switch v := v.(type) {
+		case []any:
+			for _, item := range v {
+				walk(item)
+			}
+		case map[string]any:
+			for _, key := range runstore.Sorted(v) {
+				switch {
+				case key == "Fn::ImportValue", key == "Fn::GetStackOutput":
+					decides(key, v[key])
+				case strings.HasPrefix(key, "Fn::ForEach::"):
+					if list, ok := v[key].([]any); ok && len(list) > 1 {
+						decides("the loop "+strings.TrimPrefix(key, "Fn::ForEach::"), list[1])
+					}
+				}
+				walk(v[key])
+			}
+		}
+	}
+	for _, section := range []string{"Conditions", "Resources", "Outputs"} {
+		walk(p.t.Document[section])
+	}
+	resources, _ := p.t.Document["Resources"].(map[string]any)
+	for _, id := range runstore.Sorted(resources) {
+		r, _ := resources[id].(map[string]any)
+		for _, policy := range []string{"DeletionPolicy", "UpdateReplacePolicy"} {
+			decides("the "+policy+" of "+id, r[policy])
+		}
+	}
+	return what, parameter
+}

@@ -1,0 +1,234 @@
+// Package exports keeps the values that stacks import from each other: what may go or change, and in which order stacks are deployed
+// and destroyed for it.
+package resolver
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/template"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// ExportGuard knows who imports what.
+type ExportGuard struct {
+	Objects objectstore.Store
+	States  stackstate.Bucket
+}
+
+// Guard refuses to take away an export that another stack has imported at its last deploy, and to change its value
+// (docs/state-format.md#outputs-and-exports;
+// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/using-cfn-stack-exports.html): the importer would hold a
+// value that nobody stands for. One that is deployed together with the stack is not in the way: its new template is
+// checked against what will be exported, and Order says when each is deployed. Guard returns those importers. Where a plan is only
+// looked at, the refusal is a warning.
+func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.Stack, outputs diff.OutputSet, moved map[string]bool) (together []Importer, _ diag.Diagnostics, _ error) {
+	going, changing := removedExports(outputs), changedExports(outputs, moved)
+	importers, unread, err := g.importersOf(ctx, s, slices.Concat(going, changing))
+	if err != nil || len(importers)+len(unread) == 0 {
+		return nil, nil, err
+	}
+	severity := req.Options.Severity()
+	inside, err := g.deployedTogether(ctx, req)
+	if err != nil {
+		return nil, nil, err
+	}
+	users := map[string][]string{}
+	for _, i := range importers {
+		if id := importerID(inside, s, i); id != "" {
+			together = append(together, Importer{ID: id, LosesExport: slices.Contains(going, i.ExportName)})
+		} else {
+			users[i.ExportName] = append(users[i.ExportName], fmt.Sprintf("%s (%s)", i.Stack, i.Region))
+		}
+	}
+	diags := warnUnread(s, unread)
+	for _, name := range runstore.Sorted(users) {
+		d := diag.Diagnostic{
+			Severity: severity, Path: "Outputs",
+			Summary: "the export " + name + " would go, and it is imported",
+			Detail:  "by " + strings.Join(users[name], ", "),
+			Next:    "Deploy those stacks without the import first, or together with this one.",
+		}
+		if slices.Contains(changing, name) {
+			d.Summary = "the value of the export " + name + " would change, and it is imported"
+			d.Next = "Deploy those stacks together with this one, or without the import first."
+		}
+		diags = append(diags, d)
+	}
+	return together, diags, nil
+}
+
+// importerID returns the ID of the stack that an importer of a producer is, or is nested in. It returns "" if that is none of these stacks.
+func importerID(stacks []request.Stack, producer request.Stack, i state.Importer) string {
+	if at := slices.IndexFunc(stacks, func(s request.Stack) bool { return imports(s, producer, i) }); at >= 0 {
+		return stacks[at].ID()
+	}
+	return ""
+}
+
+// imports reports whether an importer of a producer is s, or nested in s. Importers are always in their producer's account.
+func imports(s, producer request.Stack, i state.Importer) bool {
+	return s.Account == producer.Account && state.Region(s.Region) == state.Region(i.Region) &&
+		(s.Name == i.Stack || s.Name == state.OutermostStack(i.Stack))
+}
+
+func removedExports(outputs diff.OutputSet) []string {
+	var names []string
+	for _, c := range outputs.Changes {
+		if c.Kind == "remove" {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// changedExports are the exports whose value is sure to change: it is known to be another one, or it comes from one of the
+// outputs that refer to a resource which is replaced.
+func changedExports(outputs diff.OutputSet, moved map[string]bool) []string {
+	var names []string
+	for _, c := range outputs.Changes {
+		if c.Export && c.Kind == "modify" && (!c.Unknown || moved[outputs.Sources[c.Name]]) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// MovedOutputs are the outputs that refer to a resource which is sure to be replaced.
+func MovedOutputs(t *template.Template, changes []diff.Change) map[string]bool {
+	replaced, moved := map[string]bool{}, map[string]bool{}
+	for _, c := range changes {
+		replaced[c.LogicalID] = c.Action == diff.ActionReplace && !c.Speculative
+	}
+	for _, ref := range t.OutputReferences() {
+		if parts := strings.SplitN(ref.Path, ".", 4); replaced[ref.Target] && len(parts) > 2 && parts[2] == "Value" {
+			moved[parts[1]] = true
+		}
+	}
+	return moved
+}
+
+// deployedTogether holds the stacks of the whole deployment that a stack's own run belongs to.
+func (g ExportGuard) deployedTogether(ctx context.Context, req request.Request) ([]request.Stack, error) {
+	if req.Root == "" || req.Root == req.RunID {
+		return req.Stacks, nil
+	}
+	var root request.Request
+	if err := runstore.Get(ctx, g.Objects, runstore.RequestKey(req.Root), &root); err != nil && !runstore.IsAbsent(err) {
+		return nil, err
+	}
+	return slices.Concat(root.Stacks, req.Stacks), nil
+}
+
+func (g ExportGuard) importersOf(ctx context.Context, s request.Stack, exports []string) ([]state.Importer, []state.Unread, error) {
+	if len(exports) == 0 {
+		return nil, nil, nil
+	}
+	return g.States.Of(s.State()).FindImporters(ctx, exports)
+}
+
+// GuardOwners refuses an export whose name another stack of the account and region has taken: its importers would get this
+// stack's value at their next deploy. A stack that gives the name up in the same deployment is not in the way. If that stack has
+// not been planned yet, the refusal is left with earlier, and holds unless the plan drops the export.
+func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s request.Stack, before *state.Record, outputs diff.OutputSet, earlier *EarlierStacks) (diag.Diagnostics, error) {
+	own := map[string]any{}
+	if before != nil {
+		own = before.Exports()
+	}
+	var added []string
+	for _, name := range runstore.Sorted(outputs.Exports) {
+		if _, had := own[name]; !had {
+			added = append(added, name)
+		}
+	}
+	if len(added) == 0 {
+		return nil, nil
+	}
+	severity := req.Options.Severity()
+	owners, err := g.States.Of(s.State()).ExportOwners(ctx, added)
+	if err != nil {
+		return nil, err
+	}
+	var inside []request.Stack
+	if len(owners) > 0 && (req.Command == runlog.CommandDeploy || req.Of == runlog.CommandDeploy) {
+		if inside, err = g.deployedTogether(ctx, req); err != nil {
+			return nil, err
+		}
+	}
+	var diags diag.Diagnostics
+	for _, name := range added {
+		owner, taken := owners[name]
+		together := taken && importerID(inside, s, state.Importer{Stack: owner.Stack, Region: owner.Region}) != ""
+		if planned := earlier.Export(s.StackRef, name); planned.Owner != nil {
+			owner, taken, together = state.Ref{Stack: planned.Owner.Name, Region: planned.Owner.Region}, true, false
+		} else if planned.Gone {
+			taken = false
+		}
+		if !taken || together && earlier == nil { // the deployment's plan has seen that the owner gives it up
+			continue
+		}
+		refusal := diag.Diagnostic{
+			Severity: severity, Path: "Outputs." + outputs.Sources[name] + ".Export.Name",
+			Summary: name + " is already exported by stack " + owner.Stack + " (" + owner.Region + ")",
+			Detail:  "a name is exported once in an account and region",
+			Next:    "Give this export another name, or take it out of that stack and deploy both together.",
+		}
+		if together {
+			refusal.Stack = s.Name
+			earlier.Claim(s.StackRef, name, refusal)
+		} else {
+			diags = append(diags, refusal)
+		}
+	}
+	return diags, nil
+}
+
+// GuardDestroy refuses to destroy a stack whose exports a stack outside of this destroy still imports
+// (docs/state-format.md#outputs-and-exports). It has nothing to say of other commands.
+func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request) (diag.Diagnostics, error) {
+	if req.Command != runlog.CommandDestroy && req.Of != runlog.CommandDestroy {
+		return nil, nil
+	}
+	var diags diag.Diagnostics
+	for _, s := range req.Stacks {
+		importers, unread, err := g.States.Of(s.State()).FindImporters(ctx, nil)
+		if err != nil {
+			return nil, err
+		}
+		diags = append(diags, warnUnread(s, unread)...)
+		for _, i := range importers {
+			if importerID(req.Stacks, s, i) == "" {
+				diags = append(diags, diag.Diagnostic{
+					Severity: diag.Error, Stack: s.Name,
+					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", i.Stack, i.Region, i.ExportName, s.Name),
+					Next:    "Destroy that stack first, or take the import out of it and deploy it.",
+				})
+			}
+		}
+	}
+	return diags, nil
+}
+
+// warnUnread tells of which stacks it isn't known whether they import from this one. That is no reason to keep it: nobody
+// could destroy anything while one record of the bucket is damaged, or written by a newer cdkd.
+func warnUnread(s request.Stack, unread []state.Unread) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, u := range unread {
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Warning, Stack: s.Name,
+			Summary: fmt.Sprintf("it is not known whether stack %s (%s) imports from %s", u.Stack, u.Region, s.Name),
+			Detail:  u.Err.Error(),
+		})
+	}
+	return diags
+}

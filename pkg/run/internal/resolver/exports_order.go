@@ -1,0 +1,85 @@
+package resolver
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+)
+
+// Importer is a stack of the deployment that uses something which another one changes or deletes.
+type Importer struct {
+	// ID is that of the outermost stack.
+	ID string
+	// LosesExport is true if it imports an export that is dropped. UsesLeftover is true if it still has the ID of a resource that
+	// awaits deletion.
+	LosesExport, UsesLeftover bool
+}
+
+// ExportExchange is what the plan of a stack, with its nested stacks, says about other stacks.
+type ExportExchange struct {
+	// Reads are the IDs of the stacks that its new template reads values from.
+	Reads     []string
+	Importers []Importer
+	// Retires is true if the plan both changes an output and deletes a resource, which the output may have named.
+	Retires bool
+}
+
+// OrderByExports adds to the order of a deploy what references require, whether the app says so or not. A stack comes after those that it reads
+// from, and before one whose export it stops importing. Where the importer has to come later, the producer's cleanup waits for it
+// instead: cleanups lists, by the producer's ID, the stacks that have to be deployed before its cleanup.
+func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []request.Stack, cleanups map[string][]string) {
+	stacks = slices.Clone(stacks)
+	after := func(k int, id string) bool {
+		possible := !DependsOn(stacks, id, stacks[k].ID())
+		if possible && !slices.Contains(stacks[k].DependsOn, id) {
+			stacks[k].DependsOn = append(slices.Clone(stacks[k].DependsOn), id)
+		}
+		return possible
+	}
+	readers := map[string][]string{}
+	for k, p := range plans {
+		for _, id := range p.Reads {
+			if id != stacks[k].ID() {
+				after(k, id)
+				readers[id] = append(readers[id], stacks[k].ID())
+			}
+		}
+	}
+	cleanups = map[string][]string{}
+	for k, p := range plans {
+		id := stacks[k].ID()
+		deferred := p.Retires && len(readers[id]) > 0
+		for _, i := range p.Importers {
+			if i.ID == id || i.LosesExport && after(k, i.ID) {
+				continue
+			}
+			deferred, readers[id] = deferred || i.LosesExport || i.UsesLeftover || p.Retires, append(readers[id], i.ID)
+		}
+		if deferred {
+			cleanups[id] = slices.Compact(slices.Sorted(slices.Values(readers[id])))
+		}
+	}
+	return stacks, cleanups
+}
+
+// ImportersFirst adds to the order of a destroy that what imports from a stack goes before it, whether the app
+// says so or not.
+func (g ExportGuard) ImportersFirst(ctx context.Context, stacks []request.Stack) ([]request.Stack, error) {
+	stacks = slices.Clone(stacks)
+	for _, producer := range stacks {
+		importers, _, err := g.States.Of(producer.State()).FindImporters(ctx, nil) // checkDestroy has told of unread ones
+		if err != nil {
+			return nil, err
+		}
+		for _, i := range importers {
+			for k, s := range stacks {
+				if !imports(s, producer, i) || slices.Contains(s.DependsOn, producer.ID()) || slices.Contains(producer.DependsOn, s.ID()) {
+					continue
+				}
+				stacks[k].DependsOn = append(slices.Clone(s.DependsOn), producer.ID())
+			}
+		}
+	}
+	return stacks, nil
+}

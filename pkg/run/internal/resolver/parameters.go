@@ -1,0 +1,253 @@
+package resolver
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// parameters binds the parameters of one stack: what it is given, else what an earlier deploy was given, else the
+// Default. gen is what the sidecar knows of the standing record, nil when nothing.
+type parameters struct {
+	e   Gatherer
+	s   request.Stack
+	t   *template.Template
+	gen *state.Generation
+	// texts are the values as they were given; kept the NoEcho parameters whose value stays.
+	texts map[string]string
+	kept  []string
+	// defaults are the Defaults that the stored template lacks, because they are secret.
+	defaults map[string]any
+	// unknown are those that have no value yet; awaited tells, for each, after whose deploy it has one. unpassed are those of
+	// them that have no text either: a nested stack's.
+	unknown, unpassed []string
+	awaited           map[string]string
+	// same are the unpassed secrets that have the value of the last deploy. They are compared as kept ones are, but are never missing:
+	// the parent has to supply them.
+	same []string
+}
+
+// parameters finds where the value of every parameter comes from.
+func (g Gatherer) parameters(ctx context.Context, root string, s request.Stack, t *template.Template, gen *state.Generation) (*parameters, error) {
+	p := &parameters{e: g, s: s, t: t, gen: gen, texts: maps.Clone(s.Parameters), defaults: map[string]any{}}
+	if p.texts == nil {
+		p.texts = map[string]string{}
+	}
+	if len(s.NoEcho)+len(s.Defaults) > 0 && g.Sealing.Vault == nil {
+		return nil, secrets.ErrNoVault
+	}
+	for name, handle := range s.Defaults {
+		var value any
+		if err := g.Sealing.Vault.Get(ctx, root, handle, &value); err != nil {
+			return nil, fmt.Errorf("the Default of parameter %s of stack %s: %w", name, s.Name, err)
+		}
+		p.defaults[name] = value
+	}
+	for name, handle := range s.NoEcho {
+		var text string
+		if err := g.Sealing.Vault.Get(ctx, root, handle, &text); err != nil {
+			return nil, fmt.Errorf("the value of parameter %s of stack %s: %w", name, s.Name, err)
+		}
+		p.texts[name] = text
+	}
+	if s.Passed != nil {
+		// A nested stack has the values that its parent passes, and no others.
+		p.take(s.Passed)
+		return p, nil
+	}
+	if gen == nil {
+		return p, nil
+	}
+	for _, name := range runstore.Sorted(t.Parameters) {
+		if _, given := p.texts[name]; given {
+			continue
+		}
+		if t.Parameters[name].NoEcho {
+			if gen.NoEcho[name] != "" {
+				p.kept = append(p.kept, name)
+			}
+			continue
+		}
+		if text, ok := gen.Parameters[name]; ok && p.valid(name, text) {
+			p.texts[name] = text
+		}
+	}
+	return p, nil
+}
+
+// take binds the parameters of a nested stack to what its parent passes. A name that the template does not declare
+// stays among the texts, where it is refused.
+func (p *parameters) take(from *request.Passed) {
+	for _, name := range from.Unknown {
+		if p.t.Parameters[name] == nil {
+			p.texts[name] = ""
+			continue
+		}
+		p.wait(name, "its parent")
+		p.unpassed = append(p.unpassed, name)
+		// What an SSM parameter holds may change under one name.
+		if _, ssm := p.t.Parameters[name].SSMType(); !ssm && p.gen != nil && p.gen.NoEcho[name] != "" && slices.Contains(from.Same, name) {
+			p.same = append(p.same, name)
+		}
+	}
+}
+
+// valid reports whether the declaration, which may have changed, still allows a value.
+func (p *parameters) valid(name, text string) bool {
+	one := *p.t
+	one.Parameters = map[string]*template.Parameter{name: p.t.Parameters[name]}
+	_, diags := one.BindParameters(map[string]string{name: text}, map[string]any{template.SSMFact(text): ""})
+	return !diags.HasErrors()
+}
+
+// bindable is the template with all Defaults, and without the parameters whose value is not known.
+func (p *parameters) bindable() *template.Template {
+	if len(p.kept)+len(p.unpassed)+len(p.defaults) == 0 {
+		return p.t
+	}
+	t := *p.t
+	t.Parameters = maps.Clone(p.t.Parameters)
+	for name, value := range p.defaults {
+		if declared := t.Parameters[name]; declared != nil {
+			whole := *declared
+			whole.Default, t.Parameters[name] = value, &whole
+		}
+	}
+	for _, name := range slices.Concat(p.kept, p.unpassed) {
+		delete(t.Parameters, name)
+	}
+	return &t
+}
+
+// needed lists the SSM parameters whose values bind will want.
+func (p *parameters) needed() []string { return template.SSMParameters(p.bindable(), p.texts) }
+
+// await notes that an SSM parameter has its value after the deploy of another stack, and with it every parameter that names it.
+func (p *parameters) await(ssmName, stack string) {
+	for _, name := range p.naming(ssmName) {
+		p.wait(name, "stack "+stack)
+	}
+}
+
+// hides reports whether the value of an SSM parameter is that of a NoEcho parameter.
+func (p *parameters) hides(ssmName string) bool {
+	return slices.ContainsFunc(p.naming(ssmName), func(name string) bool { return p.t.Parameters[name].NoEcho })
+}
+
+// naming are the parameters that take the value of an SSM parameter.
+func (p *parameters) naming(ssmName string) []string {
+	return slices.DeleteFunc(runstore.Sorted(p.t.Parameters), func(name string) bool {
+		declared := p.t.Parameters[name]
+		text, given := p.texts[name]
+		if !given {
+			text, _ = scalar.Text(declared.Default)
+		}
+		_, ssm := declared.SSMType()
+		return !ssm || text != ssmName
+	})
+}
+
+func (p *parameters) wait(name, forWhom string) {
+	if p.awaited == nil {
+		p.awaited = map[string]string{}
+	}
+	p.unknown, p.awaited[name] = append(p.unknown, name), forWhom
+}
+
+// bind fills in the facts: parameters, conditions, and what is to be remembered of both.
+func (p *parameters) bind(ctx context.Context, f *Facts, ssm map[string]any) (diag.Diagnostics, error) {
+	bound, diags := p.bindable().BindParameters(p.texts, ssm)
+	if diags = append(diags, p.t.ZonesElsewhere(p.s.Region, bound)...); diags.HasErrors() {
+		return diags, nil
+	}
+	f.Parameters, f.clear, f.Given, f.unknown = map[string]any{}, map[string]any{}, map[string]string{}, p.unknown
+	for name, v := range bound {
+		if _, later := p.awaited[name]; later {
+			continue
+		}
+		if p.t.Parameters[name].NoEcho {
+			f.clear[name] = v
+		} else {
+			f.Parameters[name] = v
+		}
+	}
+	for name, text := range p.texts {
+		if !p.t.Parameters[name].NoEcho {
+			f.Given[name] = text
+		}
+	}
+	if err := p.digests(ctx, f); err != nil {
+		return nil, err
+	}
+	standing, err := p.standingConditions(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	if f.Undecided = p.undecided(standing...); f.Undecided != "" {
+		return diag.Diagnostics{{Severity: diag.Error, Summary: f.Undecided}}, nil
+	}
+	expanded, more := intrinsic.Expand(p.t, f.values(), f.Pseudo)
+	if diags = append(diags, more...); diags.HasErrors() {
+		return diags, nil
+	}
+	if expanded.Unexpanded || expanded != p.t {
+		// What a loop makes is validated as if it had been written out.
+		if diags = append(diags, template.Validate(expanded)...); diags.HasErrors() {
+			return diags, nil
+		}
+		p.t = expanded
+	}
+	conditions, more, err := p.conditions(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	if diags = append(diags, more...); diags.HasErrors() {
+		return diags, nil
+	}
+	f.Conditions = conditions
+	attributes, more := p.e.ruleAttributes(ctx, p.s, p.t, f.values())
+	if diags = append(diags, more...); diags.HasErrors() {
+		return diags, nil
+	}
+	return append(diags, intrinsic.CheckRules(p.t, f.values(), f.Pseudo, attributes)...), nil
+}
+
+// digests makes the keyed digests of the NoEcho values.
+func (p *parameters) digests(ctx context.Context, f *Facts) error {
+	if len(f.clear)+len(p.kept)+len(p.same) == 0 {
+		return nil
+	}
+	if p.e.Sealing.Vault == nil {
+		return secrets.ErrNoVault
+	}
+	f.NoEcho = secrets.NoEcho{Kept: p.kept, Digests: map[string]string{}, Recorded: map[string]string{}}
+	for name, v := range f.clear {
+		digest, err := p.e.Sealing.Digest(ctx, p.s.StackRef, "parameter."+name, v)
+		if err != nil {
+			return err
+		}
+		f.NoEcho.Digests[name] = digest
+		if _, given := p.texts[name]; given {
+			f.NoEcho.Recorded[name] = digest
+		}
+	}
+	for _, name := range slices.Concat(p.kept, p.same) {
+		f.NoEcho.Digests[name], f.NoEcho.Recorded[name] = p.gen.NoEcho[name], p.gen.NoEcho[name]
+	}
+	return nil
+}
+
+func (p *parameters) isNoEcho(name string) bool {
+	declared := p.t.Parameters[name]
+	return declared != nil && declared.NoEcho || slices.Contains(p.same, name)
+}

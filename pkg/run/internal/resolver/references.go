@@ -1,0 +1,162 @@
+package resolver
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// references finds what one stack reads of others: first what its deployment is about to publish, then what is in state, and last
+// what CloudFormation's stacks have. Exports are visible in one account and region. Outputs are visible in one account, or to a role of it.
+type references struct {
+	Gatherer
+	req      request.Request
+	stack    request.Stack
+	earlier  *EarlierStacks
+	deployed deployed
+	set      *Facts
+	warnings *diag.Diagnostics
+	// asked are the answers of other accounts and of CloudFormation, by whose they are.
+	asked map[intrinsic.StackOutput]answer
+}
+
+// fetchReferences finds the values of Fn::ImportValue and Fn::GetStackOutput.
+func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s request.Stack, needs intrinsic.Needs, earlier *EarlierStacks, was deployed, f *Facts) (diag.Diagnostics, error) {
+	if earlier == nil {
+		earlier = NoEarlierStacks()
+	}
+	f.Imports, f.pendingImports = map[string]any{}, map[string]bool{}
+	f.StackOutputs, f.pendingOutputs = map[string]any{}, map[string]bool{}
+	f.producers = map[string]producer{}
+	r := references{Gatherer: g, req: req, stack: s, earlier: earlier, deployed: was, set: f, warnings: new(diag.Diagnostics), asked: map[intrinsic.StackOutput]answer{}}
+	var diags diag.Diagnostics
+	note := func(err error) error {
+		if err == nil {
+			return nil
+		}
+		more, err := runstore.AsDiagnostics(err)
+		diags = append(diags, more.InStack(s.Name)...)
+		return err
+	}
+	for _, name := range needs.Imports {
+		if err := note(r.export(ctx, name)); err != nil {
+			return nil, err
+		}
+	}
+	for _, o := range needs.StackOutputs {
+		if err := note(r.output(ctx, o)); err != nil {
+			return nil, err
+		}
+	}
+	return append(diags, *r.warnings...), nil
+}
+
+// export finds the value of an export. Only one that is in state is kept from changing while it is imported.
+func (r references) export(ctx context.Context, name string) error {
+	f, planned := r.set, r.earlier.Export(r.stack.StackRef, name)
+	if planned.Owner != nil {
+		f.Reads = append(f.Reads, planned.Owner.ID())
+	}
+	missing := diag.Diagnostic{
+		Severity: diag.Error, Summary: "no stack exports " + name,
+		Detail: fmt.Sprintf("the template imports it with Fn::ImportValue, which sees only account %s and region %s", r.stack.Account, r.stack.Region),
+		Next:   "Deploy the stack that exports it first, or together with this one.",
+	}
+	switch {
+	case planned.pending:
+		f.pendingImports[name] = true
+		return nil
+	case planned.Gone:
+		return diag.Diagnostics{missing}
+	case planned.known:
+		f.Imports[name] = planned.value
+		return nil
+	}
+	found, at, err := r.States.Of(r.stack.State()).LookupExport(ctx, name)
+	switch {
+	case state.IsNotFound(err):
+		if f.Imports[name], err = r.beyond(ctx, intrinsic.StackOutput{Region: r.stack.Region, Output: name}, missing); err != nil {
+			return r.keepImport(ctx, name, err)
+		}
+	case err != nil:
+		return fmt.Errorf("looking up the export %s: %w", name, err)
+	default:
+		f.Imports[name], f.producers[intrinsic.ExportPrefix+name] = found.Value, producer{at, name}
+		f.ImportedFrom = append(f.ImportedFrom, state.Import{SourceStack: found.ProducerStack, SourceRegion: found.ProducerRegion, ExportName: name})
+	}
+	f.outside = append(f.outside, f.Imports[name])
+	return nil
+}
+
+// output finds the value of a Fn::GetStackOutput.
+func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
+	account, err := r.accountOf(o)
+	if err != nil {
+		return err
+	}
+	f, of := r.set, runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
+	planned, together := r.earlier.outputs[outputKey(of, o.Output)]
+	v := planned.value
+	if together {
+		// The deployment may be about to create the role. The stack's own run assumes it.
+		f.Reads = append(f.Reads, planned.by)
+		if _, hidden := r.earlier.Promised(of, OutputName(o.Stack, o.Region, o.Output)); hidden && o.RoleARN != "" {
+			return staysHome(o)
+		}
+		if planned.pending {
+			f.pendingOutputs[o.Key()] = true
+			return nil
+		}
+	} else {
+		if v, err = r.standing(ctx, o, of); err != nil {
+			return err
+		}
+		f.outside = append(f.outside, v)
+	}
+	if o.RoleARN != "" && isSecret(v) {
+		return staysHome(o)
+	}
+	f.StackOutputs[o.Key()] = r.anchored(v, o.Region)
+	return nil
+}
+
+// standing is the value that an output has now.
+func (r references) standing(ctx context.Context, o intrinsic.StackOutput, of runlog.StackRef) (any, error) {
+	missing := diag.Diagnostic{
+		Severity: diag.Error, Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
+		Detail: "the template reads it with Fn::GetStackOutput, in account " + of.Account, Next: "Deploy that stack first, or correct the name.",
+	}
+	if err := r.assume(ctx, o); err != nil {
+		return r.keepOutput(ctx, o, err)
+	}
+	files, err := r.States.Find(ctx, of)
+	if err != nil {
+		return nil, err
+	}
+	rec, err := files.Look(ctx)
+	if state.IsNotFound(err) {
+		v, err := r.beyond(ctx, o, missing)
+		if err != nil && o.RoleARN == "" {
+			return r.keepOutput(ctx, o, err)
+		}
+		return v, err
+	}
+	if err != nil {
+		return nil, err
+	}
+	v, ok := rec.Outputs[o.Output]
+	if !ok {
+		return nil, diag.Diagnostics{missing}
+	}
+	if o.RoleARN == "" {
+		r.set.producers[OutputName(o.Stack, o.Region, o.Output)] = producer{files.StateAddress, o.Output}
+		r.set.OutputsFrom = append(r.set.OutputsFrom, state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output})
+	}
+	return v, nil
+}

@@ -1,0 +1,123 @@
+package resolver
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// fetchSecrets finds out what is behind the values that other stacks publish as "***". From here on they are held like the values of NoEcho
+// parameters, under their intrinsic.Foreign names.
+func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.StackRef, earlier *EarlierStacks, f *Facts) (diag.Diagnostics, error) {
+	var diags diag.Diagnostics
+	values := f.Foreign()
+	for _, name := range runstore.Sorted(values) {
+		if promised, planned := earlier.Promised(reader, name); planned {
+			f.hold(name, promised.Output)
+			continue
+		}
+		if !secrets.HasMask(values[name]) {
+			continue
+		}
+		var o secrets.Output
+		if from, ok := f.producers[name]; ok {
+			found, err := secrets.Relay{States: g.States, Vault: g.Sealing.Vault}.Take(ctx, root, from.stack, from.output)
+			if err != nil {
+				return runstore.AsDiagnostics(err)
+			}
+			o = found[from.output]
+		}
+		if o.Digest == "" {
+			diags = append(diags, secrets.NotRelayed(name, "it is not known whether it has changed"))
+		}
+		if f.hold(name, o); o.Value == nil {
+			f.NoEcho.Kept = append(f.NoEcho.Kept, name)
+		}
+	}
+	return diags, nil
+}
+
+// Foreign is what the template reads of other stacks, by intrinsic.Foreign names: as it is published, nil while that is pending.
+func (f Facts) Foreign() map[string]any {
+	all := map[string]any{}
+	for _, name := range slices.Concat(runstore.Sorted(f.Imports), runstore.Sorted(f.pendingImports)) {
+		all[intrinsic.ExportPrefix+name] = f.Imports[name]
+	}
+	for _, key := range slices.Concat(runstore.Sorted(f.StackOutputs), runstore.Sorted(f.pendingOutputs)) {
+		all[intrinsic.OutputPrefix+key] = f.StackOutputs[key]
+	}
+	return all
+}
+
+// producer is an output in the state of another stack.
+type producer struct {
+	stack  runlog.StateAddress
+	output string
+}
+
+// OutputName is the intrinsic.Foreign name of an output.
+func OutputName(stack, region, output string) string {
+	return intrinsic.OutputPrefix + intrinsic.StackOutput{Stack: stack, Region: region, Output: output}.Key()
+}
+
+func (f *Facts) hold(name string, o secrets.Output) {
+	if f.NoEcho.Digests == nil {
+		f.NoEcho.Digests = map[string]string{}
+	}
+	if f.NoEcho.Digests[name] = o.Digest; o.Value != nil {
+		f.clear[name] = o.Value
+	}
+}
+
+// revealed are the values of other stacks as expressions see them: a secret in clear, or not known.
+func (f Facts) revealed(prefix string, published map[string]any) map[string]any {
+	all := maps.Clone(published)
+	for key := range published {
+		if value, known := f.clear[prefix+key]; known {
+			all[key] = value
+		} else if _, hidden := f.NoEcho.Digests[prefix+key]; hidden {
+			all[key] = intrinsic.Unknown{Refs: []string{prefix + key}}
+		}
+	}
+	return all
+}
+
+// Promised is a secret output that an earlier stack of the deployment will publish.
+type Promised struct {
+	secrets.Output
+	By runlog.StackRef
+}
+
+// Promise notes the secret outputs of a planned stack, and which of them are exports.
+func (pub *EarlierStacks) Promise(by runlog.StackRef, outputs secrets.Outputs, exports map[string]bool) {
+	for name, o := range outputs {
+		pub.secrets[secretKey(by, OutputName(by.Name, by.Region, name))] = Promised{o, by}
+		if exports[name] {
+			pub.secrets[secretKey(by, intrinsic.ExportPrefix+name)] = Promised{o, by}
+		}
+	}
+}
+
+// Promised returns the secret that a stack reads under an intrinsic.Foreign name, if an earlier stack of its account publishes it.
+func (pub *EarlierStacks) Promised(reader runlog.StackRef, name string) (Promised, bool) {
+	if pub == nil {
+		return Promised{}, false
+	}
+	p, ok := pub.secrets[secretKey(reader, name)]
+	return p, ok
+}
+
+// secretKey adds the scope to an intrinsic.Foreign name. The name of an output has its region already.
+func secretKey(in runlog.StackRef, name string) string {
+	if !strings.HasPrefix(name, intrinsic.ExportPrefix) {
+		in.Region = ""
+	}
+	return NameOf(in, "secret", name)
+}

@@ -1,0 +1,96 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/typesource"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// Registry is what an Account may tell as well: the resource types that are registered or activated in it.
+type Registry interface {
+	// TypeSchema returns the schema of a type's default version, nil where there is no such type.
+	TypeSchema(ctx context.Context, account, region, typeName string) ([]byte, error)
+}
+
+// Types asks the account, once each, for those of some resources' types that the embedded index lacks. typeOf is by logical id. A type that
+// the account does not have either is left out, for the check of the template to refuse.
+func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[string]string) (schema.Registered, diag.Diagnostics) {
+	source, ok := g.Account.(Registry)
+	if !ok {
+		return nil, nil
+	}
+	var diags diag.Diagnostics
+	found, asked := schema.Registered{}, map[string]bool{}
+	for _, id := range runstore.Sorted(typeOf) {
+		name := typeOf[id]
+		if _, embedded := schema.Lookup(name); embedded || asked[name] {
+			continue
+		}
+		asked[name] = true
+		t, problem := describe(ctx, source, in, name)
+		if problem != nil {
+			problem.Severity, problem.LogicalID, problem.Path = diag.Error, id, "Type"
+			diags = append(diags, *problem)
+		}
+		if t != nil {
+			found[name] = t
+		}
+	}
+	return found, diags
+}
+
+func describe(ctx context.Context, source Registry, in runlog.StackRef, name string) (*schema.Type, *diag.Diagnostic) {
+	document, err := source.TypeSchema(ctx, in.Account, in.Region, name)
+	if err != nil {
+		d := &diag.Diagnostic{
+			Summary: "unknown resource type " + name + ", and it can't be looked up in the account's registry", Detail: err.Error(),
+			Next: "Correct the type, or allow cloudformation:DescribeType for the role that deploys the stack.",
+		}
+		if near := schema.Suggest(name); len(near) > 0 {
+			d.Detail += "; did you mean " + strings.Join(near, " or ") + "?"
+		}
+		return nil, d
+	}
+	if document == nil {
+		return nil, nil
+	}
+	t, err := typesource.Parse(name, document)
+	if err == nil && !t.Provisionable {
+		err = errors.New("it lacks one of the handlers create, read and delete, which Cloud Control needs")
+	}
+	if err != nil {
+		return nil, &diag.Diagnostic{
+			Summary: "the registered type " + name + " can't be deployed", Detail: err.Error(),
+			Next: "Register another version of the type, and make it the default.",
+		}
+	}
+	return t, nil
+}
+
+// liveTypes are the types of the resources that a template wants, by logical id.
+func liveTypes(t *template.Template, conditions map[string]bool) map[string]string {
+	typeOf := make(map[string]string, len(t.Resources))
+	for id, r := range t.Resources {
+		if t.Live(id, conditions) {
+			typeOf[id] = r.Type
+		}
+	}
+	return typeOf
+}
+
+// RecordedTypes are those of a record.
+func RecordedTypes(rec *state.Record) map[string]string {
+	typeOf := make(map[string]string, len(rec.Resources))
+	for id, r := range rec.Resources {
+		typeOf[id] = r.ResourceType
+	}
+	return typeOf
+}

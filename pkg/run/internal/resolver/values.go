@@ -1,0 +1,87 @@
+package resolver
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// ssmParameters reads the SSM parameters whose values the template's parameters take. What an earlier stack of the deployment
+// writes is taken from its plan, as far as that knows it.
+func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s request.Stack, params *parameters, earlier *EarlierStacks, f *Facts) (map[string]any, diag.Diagnostics) {
+	ssm := map[string]any{}
+	for _, name := range params.needed() {
+		w, planned := earlier.ssmParameter(s, name)
+		var text string
+		var err error
+		switch {
+		case planned && w.Gone:
+			err = fmt.Errorf("stack %s, which is deployed before, deletes it", w.By)
+		case planned:
+			text = w.Text
+		default:
+			text, err = g.Account.SSMParameter(ctx, s.Account, s.Region, name)
+			if by := earlier.mayWrite(req, s); err != nil && by != "" {
+				w, planned, err = Written{By: by}, true, nil
+			}
+		}
+		if err != nil {
+			return nil, diag.Diagnostics{{
+				Severity: diag.Error, Stack: s.Name, Path: "Parameters",
+				Summary: fmt.Sprintf("SSM parameter %s can't be read", name), Detail: err.Error(),
+				Next: "Create the parameter, or give the template parameter another value.",
+			}}
+		}
+		if planned {
+			f.Reads = append(f.Reads, w.By)
+		} else if !params.hides(name) {
+			f.outside = append(f.outside, text)
+		}
+		if planned && !w.Known {
+			params.await(name, w.By)
+		}
+		ssm[template.SSMFact(name)] = text
+	}
+	return ssm, nil
+}
+
+// ruleAttributes reads the attributes that the template's Rules ask for. Without Attributes there are none, and such a rule is
+// refused.
+func (g Gatherer) ruleAttributes(ctx context.Context, s request.Stack, t *template.Template, params map[string]any) (map[string]any, diag.Diagnostics) {
+	source, ok := g.Account.(Attributes)
+	if !ok {
+		return nil, nil
+	}
+	facts := map[string]any{}
+	for _, a := range intrinsic.RuleAttributes(t, params) {
+		var unknown any = intrinsic.Unknown{Refs: []string{secrets.KeptPrefix + a.Parameter}}
+		values := make([]any, len(a.IDs))
+		for i, id := range a.IDs {
+			text, known, err := source.Attribute(ctx, s.Account, s.Region, a.Type, id, a.Name)
+			if err != nil {
+				return nil, diag.Diagnostics{{
+					Severity: diag.Error, Stack: s.Name, Path: "Parameters." + a.Parameter,
+					Summary: fmt.Sprintf("%s of what the parameter %s names can't be read", a.Name, a.Parameter), Detail: err.Error(),
+					Next: "A rule of the template needs it. Pass the ID of a resource that exists and that the role may read.",
+				}}
+			}
+			if values[i] = text; !known {
+				values[i] = unknown
+			}
+		}
+		fact := any(values)
+		switch {
+		case a.IDs == nil:
+			fact = unknown
+		case !a.List:
+			fact = values[0]
+		}
+		facts[intrinsic.ValueOfFact(a.Parameter, a.Name)] = fact
+	}
+	return facts, nil
+}

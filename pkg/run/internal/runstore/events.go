@@ -1,0 +1,86 @@
+// Package events writes the story of a run: into its log, and beside the record of its stack in the form that cdkd reads.
+package runstore
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// EventWriter writes events. They are best effort: the journal, not the story, is what the engine relies on, so a failure is logged and
+// the work goes on.
+type EventWriter struct {
+	Log    runlog.Store
+	States stackstate.Bucket
+	Clock  clock.Clock
+	Logger *slog.Logger
+	// Beside, when set, does what nobody has to wait for.
+	Beside func(do func())
+	// Origins, by logical id, complete the events that have none.
+	Origins map[string]construct.Origin
+}
+
+// Write writes events of one run.
+func (w EventWriter) Write(ctx context.Context, events ...runlog.Event) {
+	now := w.Clock.Now().UTC()
+	for i := range events {
+		events[i].Version = runlog.EventVersion
+		events[i].Origin = cmp.Or(events[i].Origin, w.Origins[events[i].LogicalID])
+		if events[i].Time.IsZero() {
+			events[i].Time = now
+		}
+	}
+	if err := w.Log.Append(ctx, events...); err != nil {
+		w.Logger.WarnContext(ctx, "an event could not be written", "run", events[0].RunID, "error", err)
+	}
+}
+
+// Operation writes the event of one operation.
+func (w EventWriter) Operation(ctx context.Context, runID string, in OperationInput, op runlog.Op, t runlog.EventType) {
+	ev := runlog.Event{
+		ID:        runlog.EventID(op.Wave, op.OpID, t, op.Attempt),
+		Type:      t,
+		RunID:     runID,
+		Root:      in.Root,
+		Command:   in.Command,
+		Stack:     in.Stack,
+		Account:   in.Account,
+		Region:    in.Region,
+		LogicalID: op.LogicalID, ResourceType: op.Type, Action: op.Action,
+		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
+		PhysicalID: op.PhysicalID, Error: op.Error, Message: op.Reason, ChildRun: op.ChildRun,
+	}
+	if op.Status.Ended() {
+		ev.DurationMs = op.FinishedAt.Sub(op.StartedAt).Milliseconds()
+		if !op.AcceptedAt.IsZero() {
+			ev.SettlingMs = op.FinishedAt.Sub(op.AcceptedAt).Milliseconds()
+		}
+	}
+	w.Write(ctx, ev)
+}
+
+// RunEvent starts an event about a whole run.
+func RunEvent(h runlog.Header, wave int, t runlog.EventType) runlog.Event {
+	var audit *runlog.Audit
+	if t == runlog.RunStarted || t == runlog.ApprovalRequested || t == runlog.RunFinished {
+		audit = h.Audit
+	}
+	return runlog.Event{
+		ID: runlog.EventID(wave, "run", t, 0), Type: t, Audit: audit,
+		RunID: h.RunID, Root: h.Root, Stack: h.Stack.Name, Account: h.Stack.Account, Region: h.Stack.Region, Command: h.Command,
+	}
+}
+
+// TerminalEvent is the terminal event of a run.
+func TerminalEvent(h runlog.Header) runlog.Event {
+	ev := RunEvent(h, runlog.FinalWave, runlog.RunFinished)
+	ev.Version, ev.Time = runlog.EventVersion, h.FinishedAt
+	ev.Result, ev.Counts, ev.Failure = h.Result, &h.Counts, h.Failure
+	ev.DurationMs = h.FinishedAt.Sub(h.StartedAt).Milliseconds()
+	return ev
+}

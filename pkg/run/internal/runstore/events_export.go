@@ -1,0 +1,104 @@
+package runstore
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Export writes a closed stack run's events beside the stack's record in cdkd's format (docs/state-format.md#events), so
+// that both tools show the same history. Like the events themselves it is best effort. end is the last of them, which the log may not
+// list yet.
+func (w EventWriter) Export(ctx context.Context, h runlog.Header, end runlog.Event) {
+	if h.Kind != runlog.KindStack {
+		return
+	}
+	events, err := w.Log.Events(ctx, h.RunID, "")
+	if !slices.ContainsFunc(events, func(ev runlog.Event) bool { return ev.ID == end.ID }) {
+		events = append(events, end)
+	}
+	if w.Beside != nil {
+		ctx = context.WithoutCancel(ctx)
+		w.Beside(func() { w.export(ctx, h, events, err) })
+		return
+	}
+	w.export(ctx, h, events, err)
+}
+
+func (w EventWriter) export(ctx context.Context, h runlog.Header, events []runlog.Event, err error) {
+	files := w.States.Of(h.State())
+	if err == nil && h.Result == runlog.ResultFailed && h.Decision == 0 && !h.AccountPrefix && w.States.Account() != "" {
+		// The run may have ended before it confirmed its address, and the stack of another account may be stored there.
+		files, err = w.States.Find(ctx, h.Stack)
+	}
+	if err == nil {
+		err = files.WriteDeployment(ctx, story(h, events), state.DeploymentRun{
+			RunID: h.RunID, Command: string(h.Command), Result: cdkdResult(h.Result),
+			StartedAt: state.DeploymentTime(h.StartedAt), FinishedAt: state.DeploymentTime(h.FinishedAt),
+		})
+	}
+	if err != nil {
+		w.Logger.WarnContext(ctx, "the run's events could not be written next to the state", "run", h.RunID, "error", err)
+	}
+}
+
+// cdkdResult: cdkd knows no PARTIAL; a run that left something behind is FAILED to it.
+func cdkdResult(r runlog.Result) string {
+	if r == runlog.ResultSucceeded {
+		return string(runlog.ResultSucceeded)
+	}
+	return string(runlog.ResultFailed)
+}
+
+// story translates events. Those that cdkd has no word for are left out.
+func story(h runlog.Header, events []runlog.Event) []state.DeploymentEvent {
+	runlog.InOrder(events)
+	var out []state.DeploymentEvent
+	for _, ev := range events {
+		d := state.DeploymentEvent{
+			Timestamp: state.DeploymentTime(ev.Time), EventType: string(ev.Type), StackName: h.Stack.Name,
+			LogicalID: ev.LogicalID, ResourceType: ev.ResourceType, PhysicalID: ev.PhysicalID,
+		}
+		undo := plan.RoleOf(ev.Subject()).Undo
+		switch ev.Type {
+		case runlog.RunStarted:
+			d.Command, d.Region = string(h.Command), h.Stack.Region
+		case runlog.RunFinished:
+			d.Result = cdkdResult(ev.Result)
+			d.DurationMs = &ev.DurationMs
+			if c := ev.Counts; c != nil {
+				d.Counts = &state.DeploymentCounts{
+					Created: c.Created, Updated: c.Updated + c.Replaced, Deleted: c.Deleted, Failed: c.Failed, Skipped: c.Skipped,
+				}
+			}
+			if f := ev.Failure; f != nil {
+				d.Error = &state.DeploymentError{Name: "DeploymentError", Message: f.Summary}
+			}
+		case runlog.RollbackStarted:
+		case runlog.OpStarted, runlog.OpDone, runlog.OpFail, runlog.OpSkip, runlog.OpRetain:
+			if undo && (ev.Type == runlog.OpStarted || ev.Type == runlog.OpSkip) {
+				continue
+			}
+			if undo {
+				d.EventType, d.PhysicalID = "ROLLBACK_"+d.EventType, "" // docs/state-format.md#events
+			}
+			d.Operation = ChangeType(plan.Action(ev.Action))
+			d.Reason = ev.Message
+			if ev.Type == runlog.OpDone {
+				d.DurationMs = &ev.DurationMs
+			}
+			if ev.Error != nil {
+				d.Error = &state.DeploymentError{
+					Name: string(ev.Error.Kind), Message: ev.Error.Message, AWSErrorCode: ev.Error.Code, RequestID: ev.Error.RequestID,
+				}
+			}
+		default:
+			continue
+		}
+		out = append(out, d)
+	}
+	return out
+}

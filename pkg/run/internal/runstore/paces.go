@@ -1,0 +1,110 @@
+// Package paces stores the request rates of an account's throttled services, so that all runs of a control plane share them.
+// The rates are only advice. A run that can't read or write them uses its own.
+package runstore
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+const (
+	// life is how long a pace stays in force after its last use.
+	life = 5 * time.Minute
+	// tries is how often a change is attempted while other runs change the same object.
+	tries = 3
+)
+
+// PacesKey returns the key of an account's paces.
+func PacesKey(account string) string { return "slipway/paces/" + account + ".json" }
+
+// pacesDocument is slipway/paces/{account}.json.
+type pacesDocument struct {
+	// Paces are by "{region}/{service}", or by the service alone if its quotas are global.
+	Paces map[string]plan.Pace `json:"paces"`
+}
+
+// SharedPaces is the paces of an account, as a run in one region sees them.
+type SharedPaces struct {
+	Objects         objectstore.Store
+	Account, Region string
+}
+
+// Use calls decide with the current paces, by service, and stores what it has changed. decide returns the paces that remain limited.
+// It is called again after a conflict, and its last call counts. Use returns false, without a call, if the paces can't be read.
+func (s SharedPaces) Use(ctx context.Context, now time.Time, decide func(map[string]plan.Pace) map[string]plan.Pace) bool {
+	for try := range tries {
+		doc, unchanged, err := s.read(ctx, now)
+		if err != nil {
+			return try > 0
+		}
+		before := map[string]plan.Pace{}
+		for name, p := range doc.Paces {
+			if service := name[strings.LastIndex(name, "/")+1:]; s.name(service) == name {
+				before[service] = p
+			}
+		}
+		if !s.apply(doc, before, decide(before), now) {
+			break
+		}
+		body, err := Encode(PacesKey(s.Account), &doc)
+		if err == nil {
+			_, err = s.Objects.Put(ctx, PacesKey(s.Account), body, unchanged)
+		}
+		if !errors.Is(err, objectstore.ErrPrecondition) {
+			break
+		}
+	}
+	return true
+}
+
+// read returns the paces that have not expired, and the condition for replacing them. A damaged object counts as empty.
+func (s SharedPaces) read(ctx context.Context, now time.Time) (pacesDocument, objectstore.Condition, error) {
+	doc := pacesDocument{Paces: map[string]plan.Pace{}}
+	obj, err := s.Objects.Get(ctx, PacesKey(s.Account))
+	if IsAbsent(err) {
+		return doc, objectstore.Condition{IfNoneMatch: true}, nil
+	}
+	var found pacesDocument
+	if err == nil {
+		err = Decode(PacesKey(s.Account), obj.Body, &found)
+	}
+	if _, damaged := errors.AsType[*format.DamagedError](err); damaged {
+		return doc, objectstore.Condition{IfMatch: obj.ETag}, nil
+	}
+	maps.Copy(doc.Paces, found.Paces)
+	maps.DeleteFunc(doc.Paces, func(_ string, p plan.Pace) bool { return !p.Limited() || now.Sub(p.At) > life })
+	return doc, objectstore.Condition{IfMatch: obj.ETag}, err
+}
+
+// apply puts the paces that a decision has used into the document, and reports whether there are any. Tokens that time alone has
+// added are not a use.
+func (s SharedPaces) apply(doc pacesDocument, before, after map[string]plan.Pace, now time.Time) (changed bool) {
+	for service := range before {
+		if !after[service].Limited() {
+			delete(doc.Paces, s.name(service))
+			changed = true
+		}
+	}
+	for service, p := range after {
+		if unused := before[service].Refill(now); p.Limited() && (p.PerSecond != unused.PerSecond || p.Tokens != unused.Tokens) {
+			doc.Paces[s.name(service)], changed = p, true
+		}
+	}
+	return changed
+}
+
+// name returns a service's key in the document.
+func (s SharedPaces) name(service string) string {
+	switch service {
+	case "IAM", "Route53", "CloudFront", "Organizations":
+		return service
+	}
+	return s.Region + "/" + service
+}

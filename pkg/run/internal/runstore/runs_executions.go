@@ -1,0 +1,70 @@
+package runstore
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Every caller of a control plane may start executions, under any name and with any input. So the planner accepts only the names that
+// belong to a run, and the names that the control plane chooses have a part that callers can't compute. A name need only be secret
+// until its execution has started, because Step Functions never starts a second one under it.
+
+// Named prepares the header of a new run whose execution the engine starts.
+func (l Runs) Named(h runlog.Header) runlog.Header {
+	if h.SecretNames = l.Shared; !l.Shared {
+		h.Execution = ExecutionName(h, "", 0)
+	}
+	return h
+}
+
+// Secret returns the secret of a deployment, which is a keyed digest of its ID.
+func (l Runs) Secret(ctx context.Context, root string) (string, error) {
+	if l.Vault == nil {
+		return "", fmt.Errorf("naming the executions of run %s: there is no vault key", root)
+	}
+	secret, err := l.Vault.Sealer.Digest(ctx, "executions", []byte(root))
+	if err != nil {
+		return "", fmt.Errorf("naming the executions of run %s: %w", root, err)
+	}
+	return secret, nil
+}
+
+// Execution returns the name of a run's first execution.
+func (l Runs) Execution(ctx context.Context, h runlog.Header) (string, error) {
+	if h.SecretNames && h.Execution != "" {
+		return h.Execution, nil
+	}
+	return l.Successor(ctx, h, 0)
+}
+
+// Successor returns the name of the execution in which a run continues after a decision.
+func (l Runs) Successor(ctx context.Context, h runlog.Header, decision int) (string, error) {
+	secret, err := l.secretOf(ctx, h)
+	return ExecutionName(h, secret, decision), err
+}
+
+func (l Runs) secretOf(ctx context.Context, h runlog.Header) (string, error) {
+	if !h.SecretNames {
+		return "", nil
+	}
+	return l.Secret(ctx, h.Root)
+}
+
+// Owns reports whether an execution is the run's first one or a successor of that. An empty name is a call from outside any execution.
+func (l Runs) Owns(ctx context.Context, h runlog.Header, execution string) (bool, error) {
+	if execution == "" || execution == h.Execution {
+		return true, nil
+	}
+	secret, err := l.secretOf(ctx, h)
+	if err != nil {
+		return false, err
+	}
+	for n := h.Decision + 1; n > 0; n-- {
+		if ExecutionName(h, secret, n) == execution {
+			return true, nil
+		}
+	}
+	return ExecutionName(h, secret, 0) == execution, nil
+}

@@ -1,0 +1,14 @@
+package runstore
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func TestOnlyAFailureThatSaysSoLeavesAStackUnfinished(t *testing.T) {
+	says := &runlog.OpError{Code: CodeStackUnfinished}
+	if !CodeUnfinished(runlog.Op{Status: runlog.OpFailed, Error: says}) || CodeUnfinished(runlog.Op{Status: runlog.OpRunning, Error: says}) || CodeUnfinished(runlog.Op{Status: runlog.OpFailed}) {
+		t.Fail()
+	}
+}

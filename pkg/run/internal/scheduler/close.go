@@ -1,0 +1,176 @@
+// Package closing finishes what a run leaves when its work is done: outputs, exports, the rollback journal, the files of a stack of
+// which nothing is left; and says how the run has ended. The header and the lock are package run's.
+package scheduler
+
+import (
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Closer finishes runs.
+type Closer struct {
+	Objects  objectstore.Store
+	States   stackstate.Bucket
+	Clock    clock.Clock
+	Runs     runstore.Runs
+	Sealing  secrets.Vault
+	Journal  workingstate.Journal
+	Recorder StateWriter
+	Reports  Reports // nil where nobody is reported to
+}
+
+// Reports tell the caller of an admitted run what the run log does not hold. They may be written again.
+type Reports interface {
+	// Planned tells the redacted plans of a plan run.
+	Planned(ctx context.Context, req request.Request, views []plan.StackView) error
+	// Deployed tells the outputs that the template of a stack declares, secrets masked. runID is the stack's own run.
+	Deployed(ctx context.Context, req request.Request, runID string, outputs map[string]any) error
+}
+
+// Stack finishes a stack's files and says how its run has ended.
+func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
+	var req request.Request
+	if err := runstore.Get(ctx, c.Objects, runstore.RequestKey(h.RunID), &req); err != nil {
+		return "", err
+	}
+	ctx = req.Stacks[0].Acting(ctx, h.RunID)
+	var file planner.File
+	if err := runstore.Get(ctx, c.Objects, runstore.PlanKey(h.RunID), &file); err != nil {
+		return "", err
+	}
+	lock, err := c.States.Of(h.State()).Attach(ctx, h.Owner)
+	if err != nil {
+		return "", err
+	}
+	l, err := workingstate.Load(ctx, c.States.Of(h.State()))
+	if err != nil {
+		return "", err
+	}
+	file.Identity.Begin(l)
+	file.BeginAssets(l)
+	if _, l.JournalETag, err = c.States.Of(h.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) {
+		return "", err
+	}
+	// As in decideStack: what was read was read under the lock.
+	if err := lock.Renew(ctx); err != nil {
+		return "", err
+	}
+	ops, err := c.Runs.Journal(ctx, h.RunID)
+	if err != nil {
+		return "", err
+	}
+	if err := file.AddUndone(ops); err != nil {
+		return "", err
+	}
+	cut, err := CutShort(ctx, c.Objects, *h)
+	if err != nil {
+		return "", err
+	}
+	if l.StateETag != h.StateETag || cut != nil {
+		if err := c.Recorder.Fold(ctx, h, file, ops, l); err != nil {
+			return "", err
+		}
+		if err := c.Recorder.Save(ctx, l, *h, file.Interim(l)); err != nil {
+			return "", err
+		}
+	}
+	if cut != nil {
+		h.Failure = cut.Failure()
+	}
+	result := c.Verdict(h, file, ops)
+	if h.Nested, err = c.countNested(ctx, ops); err != nil {
+		return "", err
+	}
+	if cut != nil {
+		result = runlog.ResultFailed
+	}
+	rolledBack := plan.Phase(h.Phase) == plan.PhaseRollback
+	switch {
+	case cut != nil && h.Command == runlog.CommandDeploy:
+		err = c.finishCancelled(ctx, *h, file, ops)
+	case h.Command == runlog.CommandDestroy:
+		err = c.finishDestroy(ctx, h, req, file, ops, l)
+	case h.Command == runlog.CommandRollback:
+		result, err = c.finishReplay(ctx, h, req, file, ops, l, result)
+	case result == runlog.ResultFailed:
+		err = c.finishFailure(ctx, h, file, ops, l, rolledBack)
+	default:
+		err = c.finishDeploy(ctx, h, req, file, ops, l)
+	}
+	warnOfOperations(h, ops)
+	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
+		warnLeftovers(h, l, file, ops)
+	}
+	return result, err
+}
+
+// Deployment adds up the runs of the stacks.
+func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
+	ops, err := c.Runs.Journal(ctx, h.RunID)
+	if err != nil {
+		return "", err
+	}
+	cut, err := CutShort(ctx, c.Objects, *h)
+	if err != nil {
+		return "", err
+	}
+	result := runlog.ResultSucceeded
+	if cut != nil {
+		result, h.Failure = runlog.ResultFailed, cut.Failure()
+	}
+	for _, id := range runstore.Sorted(ops) {
+		op := ops[id]
+		if op.ChildRun != "" {
+			child, err := c.Runs.Header(ctx, op.ChildRun)
+			if err != nil {
+				return "", err
+			}
+			h.Counts = add(add(h.Counts, child.Counts), child.Nested)
+			if child.Result == runlog.ResultPartial && result == runlog.ResultSucceeded {
+				result = runlog.ResultPartial
+			}
+			if child.Failure != nil && h.Failure == nil {
+				h.Failure = child.Failure
+			}
+		}
+		if op.Status == runlog.OpFailed {
+			result = runlog.ResultFailed
+			if h.Failure == nil && op.Error != nil {
+				h.Failure = &runlog.Failure{Summary: op.LogicalID + " could not be published", Detail: op.Error.Message, LogicalID: op.LogicalID}
+			}
+		}
+		if stack, _ := strings.CutSuffix(id, plan.OldSuffix); op.Kind == string(plan.KindStack) && op.Status == runlog.OpSkipped &&
+			stack != id && ops[stack].Status == runlog.OpSucceeded {
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+				Severity: diag.Warning, Stack: op.LogicalID, Summary: "the stack keeps its old resources and exports",
+				Detail: "not all stacks that use them were deployed", Next: "Deploy the stacks together again. The plan shows what is deleted then.",
+			})
+		}
+		if op.Kind == string(plan.KindAsset) && op.Status == runlog.OpSucceeded && op.Reason != "" && op.Reason != executor.AlreadyThere {
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Summary: op.Reason})
+		}
+	}
+	return result, nil
+}
+
+func add(a, b runlog.Counts) runlog.Counts {
+	return runlog.Counts{
+		Created: a.Created + b.Created, Updated: a.Updated + b.Updated, Replaced: a.Replaced + b.Replaced,
+		Deleted: a.Deleted + b.Deleted, Unchanged: a.Unchanged + b.Unchanged,
+		Failed: a.Failed + b.Failed, Skipped: a.Skipped + b.Skipped,
+	}
+}

@@ -1,0 +1,85 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// pending writes the rollback journals of nested stacks.
+func (c Closer) pending() planner.Pending {
+	return planner.Pending{Objects: c.Objects, Runs: c.Runs, Journal: c.Journal}
+}
+
+// countNested adds up what the runs of nested stacks have done.
+func (c Closer) countNested(ctx context.Context, ops map[string]runlog.Op) (all runlog.Counts, err error) {
+	for _, id := range runstore.Sorted(ops) {
+		if ops[id].ChildRun == "" {
+			continue
+		}
+		h, err := c.Runs.Header(ctx, ops[id].ChildRun)
+		if errors.Is(err, runlog.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return all, err
+		}
+		all = add(add(all, h.Counts), h.Nested)
+	}
+	return all, nil
+}
+
+// dropNested removes the rollback journals of the stacks nested in one that a deploy has completed, in all depths. Where the stack
+// itself has none, they have none either.
+func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *state.Record) error {
+	for _, id := range runstore.Sorted(rec.Resources) {
+		if rec.Resources[id].ResourceType != nested.Type {
+			continue
+		}
+		inner := nested.StateOf(ref, id)
+		_, etag, err := c.States.Of(inner).LoadJournal(ctx)
+		switch {
+		case err == nil:
+			err = c.States.Of(inner).DeleteJournal(ctx, etag)
+		case state.IsNotFound(err):
+			err = nil
+		}
+		if err != nil {
+			return err
+		}
+		within, _, err := c.States.Of(inner).Load(ctx)
+		if state.IsNotFound(err) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if err := c.dropNested(ctx, inner, within); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restorePublished brings back what the record of a nested stack said of other stacks before the run that was taken back.
+func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, l *workingstate.State) error {
+	if file.Before == nil || l.Stands == nil {
+		return nil
+	}
+	was := file.Before
+	l.Record.Outputs, l.Record.ExportNames = was.Outputs.Outputs, was.Outputs.ExportNames
+	l.Record.Imports, l.Record.OutputReads, l.Changed = was.Reads.Imports, was.Reads.OutputReads, true
+	if err := c.Recorder.Save(ctx, l, *h, file.Interim(l)); err != nil {
+		return err
+	}
+	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
+	c.indexExports(ctx, h, req, l.Record.ResolvedExports())
+	return nil
+}

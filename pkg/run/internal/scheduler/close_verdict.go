@@ -1,0 +1,158 @@
+package scheduler
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Verdict counts what was done and says how the run has ended. A forward operation that failed fails a
+// deploy; a deletion that failed leaves something behind, which makes it PARTIAL.
+func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runlog.Op) runlog.Result {
+	result := runlog.ResultSucceeded
+	var first runlog.Op
+	counts := runlog.Counts{Unchanged: file.Plan.Unchanged}
+	later := postponed(file, ops)
+	replacements := map[string]bool{}
+	for _, planned := range file.Plan.Operations {
+		if planned.Action == plan.ActionReplace {
+			replacements[planned.ID] = true
+		}
+	}
+	for _, planned := range file.Plan.Operations {
+		op, ok := ops[planned.ID]
+		if partOfUnfinishedReplacement(planned, replacements, ops) {
+			continue
+		}
+		if !ok || later[planned.ID] && h.Command == runlog.CommandDeploy {
+			counts.Skipped++
+			continue
+		}
+		switch op.Status {
+		case runlog.OpSucceeded:
+			count(&counts, planned, op)
+		case runlog.OpFailed:
+			counts.Failed++
+			if first.OpID == "" || op.FinishedAt.Before(first.FinishedAt) {
+				first = op
+			}
+			if planned.Phase == plan.PhaseForward {
+				result = runlog.ResultFailed
+			} else if result == runlog.ResultSucceeded {
+				result = runlog.ResultPartial
+			}
+		default:
+			counts.Skipped++
+			if result == runlog.ResultSucceeded {
+				result = runlog.ResultPartial
+			}
+		}
+	}
+	h.Counts = counts
+	if h.Failure == nil && first.Error != nil {
+		h.Failure = &runlog.Failure{
+			Summary:   fmt.Sprintf("%s %s (%s) failed", verb(plan.Action(first.Action)), first.LogicalID, first.Type),
+			Detail:    failureDetail(first.Error),
+			LogicalID: first.LogicalID,
+		}
+	}
+	return result
+}
+
+// partOfUnfinishedReplacement reports whether an operation would have deleted the old resource of a replacement that failed or was
+// skipped. The resource is counted once, with the result of that replacement.
+func partOfUnfinishedReplacement(planned plan.Operation, replacements map[string]bool, ops map[string]runlog.Op) bool {
+	id, old := strings.CutSuffix(planned.ID, plan.OldSuffix)
+	return old && replacements[id] && ops[id].Status != runlog.OpSucceeded && ops[planned.ID].Status != runlog.OpFailed
+}
+
+// postponed returns the deletes that AWS will accept later, and the operations that have to come after them.
+func postponed(file planner.File, ops map[string]runlog.Op) map[string]bool {
+	var ids []string
+	for id, op := range ops {
+		if runstore.CodePostponed(op) {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return file.Plan.WithDependents(ids)
+}
+
+func failureDetail(e *runlog.OpError) string {
+	if e.Code == "" {
+		return string(e.Kind) + ": " + e.Message
+	}
+	return e.Code + ": " + e.Message
+}
+
+func verb(a plan.Action) string {
+	switch a {
+	case plan.ActionCreate:
+		return "creating"
+	case plan.ActionUpdate:
+		return "updating"
+	case plan.ActionReplace:
+		return "replacing"
+	case plan.ActionDelete:
+		return "deleting"
+	}
+	return string(a)
+}
+
+func count(c *runlog.Counts, planned plan.Operation, op runlog.Op) {
+	if plan.RoleOf(planned.ID).Old {
+		return // part of its replacement
+	}
+	if op.Reason == workingstate.ReasonUnchanged {
+		c.Unchanged++
+		return
+	}
+	switch plan.Action(op.Action) {
+	case plan.ActionCreate:
+		c.Created++
+	case plan.ActionReplace:
+		c.Replaced++
+	case plan.ActionUpdate, plan.ActionRecord:
+		c.Updated++
+	case plan.ActionDelete:
+		c.Deleted++
+	}
+}
+
+// warnOfOperations reports the warnings of providers, and the deletes that AWS has postponed.
+func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
+	for _, id := range runstore.Sorted(ops) {
+		switch op := ops[id]; {
+		case op.Status == runlog.OpSucceeded && op.Reason != "" && op.Reason != workingstate.ReasonUnchanged:
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.Reason})
+		case runstore.CodePostponed(op):
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+				Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.PhysicalID + " is not deleted yet", Detail: op.Reason,
+				Next: "Run the command again in a few hours. It deletes the resource once AWS allows that.",
+			})
+		}
+	}
+}
+
+// warnLeftovers reports the resources that still exist and await the next run's cleanup.
+func warnLeftovers(h *runlog.Header, l *workingstate.State, file planner.File, ops map[string]runlog.Op) {
+	for _, old := range l.Cleanup {
+		if file.InUse[old.LogicalID] != nil || runstore.CodePostponed(ops[old.LogicalID+plan.OldSuffix]) {
+			continue // it was left on purpose
+		}
+		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+			Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: old.LogicalID,
+			Summary: fmt.Sprintf("%s %s still exists", old.Resource.ResourceType, old.Resource.PhysicalID),
+			Detail:  "it was replaced, or left behind by a creation that failed, and could not be removed",
+			Next:    "The next deploy or destroy deletes it, and shows that in its plan. To keep it, run `slipway state rm " + h.Stack.Name + " " + old.Resource.PhysicalID + "`.",
+		})
+	}
+}

@@ -1,0 +1,48 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// CleanupRun returns the ID of the run that does the deferred cleanup of a stack. root is request.Request.SaltedRoot.
+func CleanupRun(root string, stack runlog.StackRef) string {
+	return runstore.ChildRunID(root, stack.Name+plan.OldSuffix, stack)
+}
+
+// PlanDeployment builds the operations of a deployment. cleanups are those of exports.Order.
+func PlanDeployment(req request.Request, command runlog.Command, children map[string]string, cleanups map[string][]string) plan.Plan {
+	in := plan.DeploymentInput{Destroy: command == runlog.CommandDestroy, Rollback: command == runlog.CommandRollback}
+	for _, a := range req.Assets {
+		in.Assets = append(in.Assets, plan.DeploymentAsset{ID: a.ID, Name: a.Asset.DisplayName})
+	}
+	for _, s := range req.Stacks {
+		in.Stacks = append(in.Stacks, plan.DeploymentStack{
+			ID: s.ID(), Name: s.Name, ChildRun: children[runstore.StackID(s.StackRef)], DependsOn: s.DependsOn, Assets: s.Assets,
+		})
+	}
+	p := plan.BuildDeployment(in)
+	stacks := p.Operations[len(p.Operations)-len(req.Stacks):]
+	operationOf := map[string]string{}
+	for i, s := range req.Stacks {
+		operationOf[s.ID()] = stacks[i].ID
+	}
+	for i, s := range req.Stacks {
+		if readers, deferred := cleanups[s.ID()]; deferred {
+			op := stacks[i]
+			op.ID, op.ChildRun, op.DependsOn = op.ID+plan.OldSuffix, CleanupRun(req.SaltedRoot(), s.StackRef), []string{op.ID}
+			for _, id := range readers {
+				op.DependsOn = append(op.DependsOn, operationOf[id])
+			}
+			if id := Displacer(req.Stacks, s); id != "" && !slices.Contains(readers, id) {
+				op.DependsOn = append(op.DependsOn, operationOf[id])
+			}
+			p.Operations = append(p.Operations, op)
+		}
+	}
+	return p
+}

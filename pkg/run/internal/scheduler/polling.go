@@ -1,0 +1,78 @@
+package scheduler
+
+import (
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// On a control plane, a provisioner that sleeps uses Lambda concurrency that other runs need. So a stack in which nothing has ended
+// for idleAfter polls its operations in rounds. A round polls each operation once, and a Wait state separates it from the next round.
+const (
+	idleAfter = 30 * time.Second
+	// hostedSlice is the longest slice of a stack's wave on a control plane.
+	hostedSlice = 30 * time.Second
+	// QuickSlice lets a provisioner make its request and return.
+	QuickSlice = time.Second
+)
+
+// Round is a round of polls.
+type Round struct {
+	// From is the first decision that belongs to the round, and At is the earliest time of its polls.
+	From int       `json:"from,omitempty"`
+	At   time.Time `json:"at,omitzero"`
+	// Unfinished is true if the wave had no room for all of the round's operations.
+	Unfinished bool `json:"unfinished,omitempty"`
+}
+
+// idle returns for how long no operation of the run has ended.
+func (t *Turn) idle() time.Duration {
+	last := t.Header.StartedAt
+	if t.ended.After(last) {
+		last = t.ended
+	}
+	return clock.Played(t.Clock, t.Clock.Now().Sub(last))
+}
+
+// inRounds reports whether the run polls in rounds now.
+func (t *Turn) inRounds() bool {
+	return t.Tokens && t.Header.Kind == runlog.KindStack && t.idle() >= idleAfter
+}
+
+// nextRound returns the round of this decision. A new one follows the wave that has finished the last one.
+func (t *Turn) nextRound() Round {
+	last := t.Last.Round
+	switch {
+	case !t.inRounds():
+		return Round{}
+	case t.Last.Step.Kind != step.Wave || last.Unfinished || last.At.After(t.Now()):
+		return Round{From: last.From, At: last.At}
+	}
+	pause := min(max(t.idle()/20, shortSlice), maxWait)
+	return Round{From: t.Number, At: t.Now().Add(clock.Wall(t.Clock)(pause))}
+}
+
+// stabilizing reports whether AWS has accepted an operation, so that it only needs to be polled.
+func stabilizing(op runlog.Op) bool { return op.Status == runlog.OpRunning && op.Handle != nil }
+
+// SliceOf is Slice for the wave that was chosen. cut says that the wave had no room for all operations that were due.
+func (t *Turn) SliceOf(next plan.Wave, items int, cut bool) time.Duration {
+	if cut {
+		return QuickSlice
+	}
+	slice := t.Slice(items, len(t.Unended())+len(next.Start)+next.Delayed, next.Waiting)
+	if !t.Tokens {
+		return slice
+	}
+	onlyPolls := len(next.Start) == 0
+	for _, id := range next.Poll {
+		onlyPolls = onlyPolls && stabilizing(t.Ops[id])
+	}
+	if onlyPolls {
+		return max(min(slice, idleAfter-t.idle()), QuickSlice)
+	}
+	return min(slice, hostedSlice)
+}

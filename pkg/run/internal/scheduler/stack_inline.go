@@ -1,0 +1,96 @@
+package scheduler
+
+import (
+	"context"
+
+	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// endInline ends an operation that needs no call: a forgotten resource, changed policies, an update that turns
+// out to change nothing, an old half that was never made. It reports whether it did. An operation whose values
+// can't be resolved fails here, before any call.
+func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool, error) {
+	current := s.before(planned)
+	if planned.Action == plan.ActionDelete {
+		if s.slotStillHeld(planned, current) {
+			return true, s.end(ctx, planned, workingstate.ReasonUnchanged, current, nil)
+		}
+		if idle, err := s.idle(ctx, planned); err != nil || current != nil && !idle {
+			return false, err
+		}
+		return true, s.end(ctx, planned, workingstate.ReasonUnchanged, nil, nil)
+	}
+	if planned.Action == plan.ActionForget {
+		return true, s.end(ctx, planned, "", current, nil)
+	}
+	in, err := s.input(ctx, planned)
+	if err != nil {
+		return true, s.refuse(ctx, planned, err)
+	}
+	if current == nil && planned.Action == plan.ActionUpdate {
+		return true, s.refuse(ctx, planned, diag.Diagnostics{{
+			Severity: diag.Error, LogicalID: planned.LogicalID, Summary: "another tool has removed it from the state during the run",
+			Next: "See what still exists in AWS, then deploy again.",
+		}})
+	}
+	if current == nil {
+		return s.joinSlot(ctx, planned, in)
+	}
+	switch {
+	case planned.Action == plan.ActionUpdate && in.Operation.Action == plan.ActionReplace:
+		return true, s.refuse(ctx, planned, diag.Diagnostics{{
+			Severity: diag.Error, LogicalID: planned.LogicalID,
+			Summary: "what it refers to has changed in a way that needs a replacement, which the plan did not foresee",
+			Next:    "Deploy with --no-rollback, and then once more: the second plan will show the replacement.",
+		}})
+	case in.Operation.Action != plan.ActionRecord:
+		return false, nil
+	}
+	after := *current
+	after.Dependencies, after.DeletionPolicy, after.UpdateReplacePolicy = in.Dependencies, in.DeletionPolicy, in.UpdateReplacePolicy
+	reason := ""
+	if planned.Action != plan.ActionRecord {
+		reason = workingstate.ReasonUnchanged
+	}
+	return true, s.end(ctx, planned, reason, current, &after)
+}
+
+// end records an operation that was done without a call.
+func (s *StackTurn) end(ctx context.Context, planned plan.Operation, reason string, before, after *state.Resource) error {
+	op := s.Ended(planned, runlog.OpSucceeded, reason)
+	if err := workingstate.SetRecords(&op, before, after); err != nil {
+		return err
+	}
+	if err := s.Put(ctx, op); err != nil {
+		return err
+	}
+	switch {
+	case planned.Action == plan.ActionForget:
+		s.Events.Operation(ctx, s.Header.RunID, s.About(), s.Ops[planned.ID], runlog.OpRetain)
+	case reason == "":
+		s.Events.Operation(ctx, s.Header.RunID, s.About(), s.Ops[planned.ID], runlog.OpDone)
+	}
+	return nil
+}
+
+// refuse fails an operation whose properties can't be resolved. A cause that is not about them, a store or a key that
+// could not be reached, is returned: the same step may succeed later.
+func (s *StackTurn) refuse(ctx context.Context, planned plan.Operation, cause error) error {
+	if _, err := runstore.AsDiagnostics(cause); err != nil {
+		return err
+	}
+	op := s.Ended(planned, runlog.OpFailed, "")
+	op.Error = &runlog.OpError{Kind: provider.KindInvalid, Code: runstore.CodeUnresolvable, Message: budget.Message(diag.From(cause))}
+	if err := s.Put(ctx, op); err != nil {
+		return err
+	}
+	s.Events.Operation(ctx, s.Header.RunID, s.About(), s.Ops[planned.ID], runlog.OpFail)
+	return nil
+}

@@ -1,0 +1,276 @@
+package scheduler
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// before is the record that an operation starts from: the resource's own, or the old half that it removes.
+func (s *StackTurn) before(planned plan.Operation) *state.Resource {
+	if plan.RoleOf(planned.ID).Old && !s.finishes(planned) {
+		for _, old := range s.ledger.Cleanup {
+			// Resources of different types can have one name.
+			named := old.Resource.PhysicalID == planned.PhysicalID && old.Resource.ResourceType == planned.Type
+			if planned.PhysicalID == "" && old.LogicalID == planned.LogicalID || named {
+				return old.Resource
+			}
+		}
+		return nil
+	}
+	current := s.ledger.Record.Resources[planned.LogicalID]
+	if s.createdAnother(planned, current) {
+		return nil
+	}
+	return current
+}
+
+// pollInput is the input of an operation that has begun. What is in flight goes on with the very request that
+// began it; a new attempt is resolved anew.
+func (s *StackTurn) pollInput(ctx context.Context, planned plan.Operation) (runstore.OperationInput, error) {
+	op := s.Ops[planned.ID]
+	if retry.Due(op) {
+		return s.input(ctx, planned)
+	}
+	if in, ok := s.inputs[planned.ID]; ok {
+		return in, nil
+	}
+	w, err := s.Waves.Inputs(ctx, s.Header.RunID, op.Wave)
+	if err != nil && !runstore.IsAbsent(err) {
+		return runstore.OperationInput{}, err
+	}
+	raw, ok := w.Operations[planned.ID]
+	if !ok {
+		return s.input(ctx, planned)
+	}
+	var in runstore.OperationInput
+	if err := runstore.Unmarshal(raw, &in); err != nil {
+		return in, fmt.Errorf("reading the input of %s: %w", planned.ID, err)
+	}
+	in.Attempt = op.Attempt
+	s.inputs[planned.ID] = in
+	return in, nil
+}
+
+// input resolves what a provisioner needs for one operation.
+func (s *StackTurn) input(ctx context.Context, planned plan.Operation) (runstore.OperationInput, error) {
+	if in, ok := s.inputs[planned.ID]; ok {
+		return in, nil
+	}
+	in, err := s.resolve(ctx, planned)
+	if err == nil {
+		s.inputs[planned.ID] = in
+	}
+	return in, err
+}
+
+func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation) (runstore.OperationInput, error) {
+	in := s.About()
+	in.Operation, in.Attempt, in.Format = planned, s.Attempt(planned.ID), s.ledger.Record.Version
+	in.Schema = s.File.Facts.Types[planned.Type]
+	in.Origin = s.File.Display.Origins[planned.LogicalID]
+	written := s.written(planned)
+	in.NewAccess, in.Written, in.Uncounted = written.access, written.at, retry.Freed(s.Ops[planned.ID], s.Ops)
+	before := s.before(planned)
+	if before != nil {
+		raw, err := format.Marshal(before)
+		if err != nil {
+			return in, fmt.Errorf("encoding the state of %s: %w", planned.LogicalID, err)
+		}
+		in.Before = raw
+		in.Route = provider.Route(before.ProvisionedBy)
+	}
+	in.CloudControl = planner.PrefersCloudControl(s.Request.Options, planned.LogicalID, planned.Type)
+	switch {
+	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
+		in.FinalSnapshot, in.Signals = s.finalSnapshot(planned, before, ""), s.signalsAfterUndo(planned, before)
+		return in, nil
+	case plan.RoleOf(planned.ID).Undo:
+		if planned.DeleteFirst && before != nil {
+			in.FinalSnapshot = s.finalSnapshot(planned, before, before.UpdateReplacePolicy)
+		}
+		in.Wait, in.Signals = s.waitInRollback(planned), s.signalsAfterUndo(planned, before)
+		err := s.undoInput(ctx, planned, &in)
+		if err == nil {
+			err = s.rollBack(ctx, &in)
+		}
+		return in, err
+	}
+	res := s.tmpl.Resources[planned.LogicalID]
+	if res == nil {
+		return in, fmt.Errorf("the template has no resource %s", planned.LogicalID)
+	}
+	resolver, err := s.resolver(ctx)
+	if err != nil {
+		return in, err
+	}
+	props, marks, err := resolver.ResolvePropertiesMarked(res.Properties, "Properties")
+	if err != nil {
+		return in, intrinsic.InResource(err, planned.LogicalID)
+	}
+	if props == nil {
+		props = map[string]any{}
+	}
+	t, known := s.File.Facts.Types.Lookup(planned.Type)
+	if known {
+		props = diff.WithStackTags(t, props, s.File.StackTags)
+	}
+	compared, err := s.places.Conceal(ctx, &in, props, marks, before, resolver.Resolve)
+	if err != nil {
+		return in, err
+	}
+	if err := secrets.SecretWaits(intrinsic.HasUnknown(in.Properties)); err != nil {
+		return in, intrinsic.InResource(err, planned.LogicalID)
+	}
+	if waits := intrinsic.HasUnknown(in.Properties); len(waits) > 0 {
+		return in, intrinsic.InResource(diag.Errorf("a value it refers to does not exist", strings.Join(waits, ", ")), planned.LogicalID)
+	}
+	in.Dependencies = s.File.Dependencies[planned.LogicalID]
+	if in.DeletionPolicy, err = policyOf(resolver, "DeletionPolicy", res.DeletionPolicy); err != nil {
+		return in, intrinsic.InResource(err, planned.LogicalID)
+	}
+	if in.UpdateReplacePolicy, err = policyOf(resolver, "UpdateReplacePolicy", res.UpdateReplacePolicy); err != nil {
+		return in, intrinsic.InResource(err, planned.LogicalID)
+	}
+	in.WantAttributes, in.Wait = s.File.Attributes[planned.LogicalID], s.waitFor(planned)
+	if !in.Nested() || !nested.RunsAgain(s.Request, s.Header.Stack, planned.LogicalID) {
+		in.Operation = turned(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
+	}
+	if err := follow(resolver, res, &in); err != nil {
+		return in, err
+	}
+	if in.Signals, err = s.signalsOf(resolver, res, in, before); err != nil {
+		return in, err
+	}
+	if err := s.places.MissingAtTurn(in.Operation, marks, before, compared).Err(); err != nil {
+		return in, err
+	}
+	if in.Operation.Action == plan.ActionCreate {
+		nameFor(s.ledger, &in, planned, nil, s.freshSuffix(planned))
+	}
+	if in.Operation.Action == plan.ActionReplace {
+		in.FinalSnapshot = s.finalSnapshot(in.Operation, before, in.UpdateReplacePolicy)
+		nameFor(s.ledger, &in, planned, before, s.freshSuffix(planned))
+		if planned.Type != workingstate.TypeOf(before) {
+			in.Route = ""
+		} else if via, wanted := s.Request.Options.RecreateVia[planned.LogicalID]; wanted {
+			in.Route = via
+		}
+	}
+	return in, nil
+}
+
+// policyOf is a policy as the record names it, "" for none. The plan has seen to it that it is one.
+func policyOf(resolver *intrinsic.Resolver, name string, v any) (string, error) {
+	if v == nil {
+		return "", nil
+	}
+	resolved, err := resolver.Resolve(v, name)
+	if err != nil {
+		return "", err
+	}
+	text, _ := resolved.(string)
+	return text, nil
+}
+
+// resolver resolves against the record as it stands now. A resource that is not in the record is pending.
+func (s *StackTurn) resolver(ctx context.Context) (*intrinsic.Resolver, error) {
+	if s.resolves == nil {
+		s.places = s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.ledger.Masked)
+		scope := s.places.Scope()
+		var err error
+		if scope.Resources, err = s.places.Open(ctx, s.Header.Root, s.resources(), s.answers()); err != nil {
+			return nil, err
+		}
+		s.resolves = intrinsic.NewResolver(scope)
+	}
+	return s.resolves, nil
+}
+
+// freshSuffix ends a name that nobody has had, in a stack without an instance id. Repeated, the operation gets it again.
+func (s *StackTurn) freshSuffix(planned plan.Operation) string {
+	return runstore.IdempotencyToken(s.Header.RunID, planned.ID, "name", 1)[len("slipway-"):][:6]
+}
+
+// finalSnapshot names the snapshot that an operation takes of the resource before it deletes it, "" for none. For a
+// replacement that deletes first it is the template's UpdateReplacePolicy that counts.
+func (s *StackTurn) finalSnapshot(planned plan.Operation, before *state.Resource, updateReplacePolicy string) string {
+	policy := planned.Policy
+	if planned.Action == plan.ActionReplace {
+		policy = updateReplacePolicy
+	}
+	deletes := planned.Action == plan.ActionDelete || planned.Action == plan.ActionReplace && planned.DeleteFirst
+	if !deletes || policy != planner.PolicySnapshot || before == nil || s.Request.Options.SkipFinalSnapshot {
+		return ""
+	}
+	return provider.FinalSnapshotName(before.ResourceType, before.PhysicalID, s.Header.RunID)
+}
+
+// nameFor says which generated name an operation's resource gets, in a stack whose names are made from its instance id.
+// In one that is older, suffix tells the new half of a replacement from the old one, and a resource from one of its
+// logical id that was retained. Any other has the name that old releases of cdkd would give it again at an update.
+func nameFor(l *workingstate.State, in *runstore.OperationInput, planned plan.Operation, replaced *state.Resource, suffix string) {
+	rec := l.Record
+	orphan := slices.IndexFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == planned.LogicalID })
+	if rec.StackInstanceID == "" {
+		if replaced != nil || orphan >= 0 || slices.Contains(l.Sidecar.Retained, planned.LogicalID) {
+			in.NameSuffix = suffix
+		}
+		return
+	}
+	if l.Stands != nil && rec.Resources[planned.LogicalID] == nil {
+		rec.Retire(planned.LogicalID, l.Stands.Resources[planned.LogicalID]) // it has left a moment ago
+	}
+	if orphan >= 0 {
+		rec.Retire(planned.LogicalID, rec.Orphans[orphan].Resource) // earlier releases did not note its generation
+	}
+	in.NameGeneration = rec.NextGeneration(planned.LogicalID, replaced)
+	in.NameEnd = state.NameSuffix(rec.StackInstanceID, planned.LogicalID, in.NameGeneration)
+}
+
+// turned is what an operation on a standing resource really is, now that its properties are known: ActionRecord
+// when nothing differs, an update where a replacement was only possible, or the other way round. What was
+// planned without doubt stays what it is.
+func turned(t *schema.Type, planned plan.Operation, before *state.Resource, props map[string]any) plan.Operation {
+	if before == nil || planned.Action != plan.ActionUpdate && planned.Action != plan.ActionReplace {
+		return planned
+	}
+	if plan.RoleOf(planned.ID).Undo {
+		if planned.Action == plan.ActionUpdate && reflect.DeepEqual(before.Properties, props) {
+			planned.Action = plan.ActionRecord
+		}
+		return planned
+	}
+	if planned.Action == plan.ActionReplace && !planned.Speculative || before.ResourceType != planned.Type {
+		return planned
+	}
+	switch action, _ := diff.Reassess(t, planned.Type, before.Properties, props); action {
+	case diff.ActionNone:
+		planned.Action, planned.DeleteFirst = plan.ActionRecord, false
+		if len(before.UnsettledProperties) > 0 {
+			planned.Action = plan.ActionUpdate
+		}
+	case diff.ActionUpdate:
+		planned.Action, planned.DeleteFirst = plan.ActionUpdate, false
+	case diff.ActionReplace:
+		planned.Action = plan.ActionReplace
+	}
+	return planned
+}

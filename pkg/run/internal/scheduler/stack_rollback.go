@@ -1,0 +1,118 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// beginRollback turns the run around: from here its waves undo what it has done, in reverse order. The
+// rollback journal is written first, so that a run that dies in the middle can be replayed.
+func (s *StackTurn) beginRollback(ctx context.Context) error {
+	done := map[string]plan.Outcome{}
+	for id, op := range s.Ops {
+		outcome, err := workingstate.OutcomeOf(op)
+		if err != nil {
+			return err
+		}
+		done[id] = outcome
+	}
+	undo := plan.BuildRollback(workingstate.AsDone(s.File.Plan, s.Ops), done)
+	if err := runstore.PutOnce(ctx, s.Objects, runstore.RollbackKey(s.Header.RunID), &undo); err != nil {
+		return err
+	}
+	seg, err := s.Journal.Segment(ctx, s.Header, s.File.Plan, s.File.Initial, s.Ops, state.ReasonRollingBack)
+	if err != nil {
+		return err
+	}
+	if err := s.Journal.Append(ctx, s.Header, seg); err != nil {
+		return err
+	}
+	s.Undo = &undo
+	s.turnAround(undo)
+	s.Decision.Phase = plan.PhaseRollback
+	s.Events.Write(ctx, s.File.Display.Outlined(runstore.RunEvent(s.Header, s.Number, runlog.RollbackStarted), undo)...)
+	s.reportIrreversible(ctx, undo.Irreversible)
+	return nil
+}
+
+// reportIrreversible says what the rollback will leave as it is.
+func (s *StackTurn) reportIrreversible(ctx context.Context, list []plan.Irreversible) {
+	for _, i := range list {
+		d := workingstate.LeftAsItIs(i)
+		d.Stack = s.Header.Stack.Name
+		s.Header.Diagnostics = append(s.Header.Diagnostics, d)
+		ev := runstore.RunEvent(s.Header, s.Number, runlog.Warned)
+		ev.ID = runlog.EventID(s.Number, "irreversible."+i.ID, runlog.Warned, 0)
+		ev.LogicalID, ev.Message = i.LogicalID, d.Error()
+		s.Events.Write(ctx, ev)
+	}
+}
+
+// undoInput fills in what an undo operation sends: the properties of the record as it was before the run. Where the
+// update that it undoes has failed, nobody knows how far that came: it starts from what was attempted.
+func (s *StackTurn) undoInput(ctx context.Context, planned plan.Operation, in *runstore.OperationInput) error {
+	if planned.Action == plan.ActionCreate {
+		nameFor(s.ledger, in, planned, nil, s.freshSuffix(planned))
+	}
+	if entry, ok := s.File.Undone(planned); ok {
+		if s.File.Of != "" {
+			return s.takeBack(ctx, entry, in)
+		}
+		return in.RestoreUndone(entry)
+	}
+	undone := s.Ops[planned.Undoes]
+	was, err := workingstate.DecodeResource(undone.Before)
+	if err != nil {
+		return err
+	}
+	if was == nil {
+		return fmt.Errorf("the journal does not have the state of %s from before the run", planned.LogicalID)
+	}
+	in.Restore(was)
+	in.Former = undone.Former
+	if err := s.restoreSecrets(ctx, undone, in); err != nil {
+		return err
+	}
+	if runstore.CodeTouched(undone) {
+		if attempted, err := s.Waves.Operation(ctx, s.Header.RunID, undone.Wave, undone.OpID); err == nil {
+			in.Attempted = attempted.Properties
+		} else if !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
+			return err
+		}
+	}
+	return nil
+}
+
+// createdAnother reports whether an operation rolls back a create or replacement whose result is not the resource in the state. Another
+// process has then saved its own resource under the logical ID, and the rollback must not remove that one.
+func (s *StackTurn) createdAnother(planned plan.Operation, current *state.Resource) bool {
+	undone := s.Ops[planned.Undoes]
+	if undone.Status != runlog.OpSucceeded || undone.Action != string(plan.ActionCreate) && undone.Action != string(plan.ActionReplace) {
+		return false
+	}
+	created, err := workingstate.DecodeResource(undone.After)
+	return err != nil || created != nil && !workingstate.SameResource(created, current)
+}
+
+// mayRollBack reports whether a failure of this run is to be undone.
+func (s *StackTurn) mayRollBack() bool {
+	return s.Header.Command == runlog.CommandDeploy && s.Undo == nil && !s.Request.Options.NoRollback && s.forwardFailed()
+}
+
+// forwardFailed reports whether an operation of the forward phase has failed: a cleanup that fails is not
+// undone, it leaves something behind.
+func (s *StackTurn) forwardFailed() bool {
+	for id, op := range s.Ops {
+		if op.Status == runlog.OpFailed && s.byID[id].Phase == plan.PhaseForward {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,58 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// restoreSecrets fills in the secrets of an operation that undoes another one.
+func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *runstore.OperationInput) error {
+	prefix := in.Operation.LogicalID + "."
+	if !slices.ContainsFunc(runstore.Sorted(s.File.Masked), func(key string) bool { return strings.HasPrefix(key, prefix) }) {
+		return nil
+	}
+	forward, err := s.Waves.Operation(ctx, s.Header.RunID, undone.Wave, undone.OpID)
+	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
+		return err
+	}
+	return secrets.RestoreForRollback(in, forward, s.File.Masked, undone.Status == runlog.OpSucceeded)
+}
+
+// takeBack fills in an operation that takes back what another run of this deployment has done to a nested stack: the secrets that it was
+// sent are still known.
+func (s *StackTurn) takeBack(ctx context.Context, entry plan.Undone, in *runstore.OperationInput) error {
+	if entry.Before == nil {
+		return fmt.Errorf("run %s does not have the earlier state of %s", s.File.Of, entry.LogicalID)
+	}
+	in.Restore(entry.Before)
+	in.Attempted = entry.Attempted
+	if plan.MaskedPath(entry.Before.Properties) == "" {
+		return nil
+	}
+	op, err := s.Runs.Op(ctx, s.File.Of, entry.LogicalID)
+	if err != nil {
+		return fmt.Errorf("reading %s of run %s: %w", entry.LogicalID, s.File.Of, err)
+	}
+	forward, err := s.Waves.Operation(ctx, s.File.Of, op.Wave, op.OpID)
+	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
+		return err
+	}
+	return secrets.RestoreForRollback(in, forward, s.File.Masked, op.Status == runlog.OpSucceeded)
+}
+
+// answers are the operations that were answered with secret attributes.
+func (s *StackTurn) answers() map[string]runlog.Op {
+	ops := map[string]runlog.Op{}
+	for id := range s.secretive {
+		ops[id] = s.Ops[id]
+	}
+	return ops
+}

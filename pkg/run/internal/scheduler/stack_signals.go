@@ -1,0 +1,59 @@
+package scheduler
+
+import (
+	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// signalsOf returns what the signal receiver has to answer after a create or an update, or nil if the receiver is not involved.
+func (s *StackTurn) signalsOf(resolver *intrinsic.Resolver, res *template.Resource, in runstore.OperationInput, before *state.Resource) (*provider.Signals, error) {
+	use := s.File.Signals[res.LogicalID]
+	if !use.Served() {
+		return s.recordedSignals(nil, before), nil
+	}
+	metadata, err := planner.InitMetadata(resolver, res)
+	if err != nil {
+		return nil, err
+	}
+	wanted := &provider.Signals{Metadata: metadata, KeepReceiver: s.ledger.Record.SignalReceiver != ""}
+	if policy, _ := resourcepolicy.SignalsOf(in.CreationPolicy); use.Signal { // the plan has checked the policy
+		wanted.Count, wanted.Timeout = policy.Count, policy.Timeout
+	}
+	return wanted, nil
+}
+
+// signalsAfterUndo returns the same for a delete or a step of a rollback, which take it from the state.
+func (s *StackTurn) signalsAfterUndo(planned plan.Operation, before *state.Resource) *provider.Signals {
+	role := plan.RoleOf(planned.ID)
+	if role.Old && (role.Undo || s.ledger.Record.Resources[planned.LogicalID] != nil) {
+		return nil // the receiver serves the other resource of the same logical ID
+	}
+	var restored *state.Resource
+	if entry, ok := s.File.Undone(planned); ok {
+		restored = entry.Before
+	} else if role.Undo {
+		restored, _ = workingstate.DecodeResource(s.Ops[planned.Undoes].Before)
+	}
+	return s.recordedSignals(restored, before)
+}
+
+// recordedSignals returns the signals of the resource that is to exist, which may be nil, in place of those of the current one.
+func (s *StackTurn) recordedSignals(wanted, current *state.Resource) *provider.Signals {
+	metadata := func(r *state.Resource) (text string) {
+		if r != nil {
+			text, _ = r.Attributes[provider.SignalsAttribute].(string)
+		}
+		return text
+	}
+	if metadata(wanted) == "" && metadata(current) == "" {
+		return nil
+	}
+	return &provider.Signals{Metadata: metadata(wanted), KeepReceiver: s.ledger.Record.SignalReceiver != ""}
+}

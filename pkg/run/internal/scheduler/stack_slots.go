@@ -1,0 +1,39 @@
+package scheduler
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// slotStillHeld reports whether a delete would empty a slot that another resource needs.
+func (s *StackTurn) slotStillHeld(planned plan.Operation, deleted *state.Resource) bool {
+	if undone, _ := s.File.Undone(planned); undone.Action == plan.ActionCreate && slices.Contains(s.File.SlotsHeld, planned.LogicalID) {
+		return deleted != nil
+	}
+	return deleted != nil && planner.SlotStillHeld(s.Header.Stack.Region, s.ledger.Record, deleted, func(id string) bool {
+		if planned.Phase == plan.PhaseRollback {
+			id += plan.UndoSuffix
+		}
+		return s.byID[id].Action != plan.ActionDelete
+	})
+}
+
+// joinSlot ends a create without a call if the stack already has an identical resource, such as a security group rule. It reports
+// whether it did.
+func (s *StackTurn) joinSlot(ctx context.Context, planned plan.Operation, in runstore.OperationInput) (bool, error) {
+	if planned.Action != plan.ActionCreate || in.Secrets != nil {
+		return false, nil
+	}
+	entry := planner.JoinSlot(s.Header.Stack.Region, s.ledger.Record, planned.Type, in.Recordable())
+	if entry == nil {
+		return false, nil
+	}
+	entry.Dependencies, entry.DeletionPolicy, entry.UpdateReplacePolicy = in.Dependencies, in.DeletionPolicy, in.UpdateReplacePolicy
+	entry.SetConstructPath(in.Origin.ConstructPath)
+	return true, s.end(ctx, planned, "", nil, entry)
+}

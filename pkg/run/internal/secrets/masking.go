@@ -1,0 +1,138 @@
+package secrets
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// masking masks what a provider gives back: by position, where the request had a secret, and by value.
+type masking struct {
+	provider.Provider
+	redactor    *secret.Redactor
+	expressions map[string]any
+	named       map[string]string
+	// hide are the top-level members of what is read back that are masked altogether.
+	hide map[string]bool
+}
+
+// Create implements provider.Provider.
+func (m masking) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	progress, err := m.Provider.Create(ctx, req)
+	return m.progress(progress), m.failure(err)
+}
+
+// Update implements provider.Provider.
+func (m masking) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	progress, err := m.Provider.Update(ctx, req)
+	return m.progress(progress), m.failure(err)
+}
+
+// Delete implements provider.Provider.
+func (m masking) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	progress, err := m.Provider.Delete(ctx, req)
+	return m.progress(progress), m.failure(err)
+}
+
+// Poll implements provider.Provider.
+func (m masking) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+	progress, err := m.Provider.Poll(ctx, req, h)
+	return m.progress(progress), m.failure(err)
+}
+
+// Read implements provider.Provider.
+func (m masking) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
+	snapshot, err := m.Provider.Read(ctx, req)
+	snapshot.Properties, snapshot.Attributes = m.read(snapshot.Properties), m.read(snapshot.Attributes)
+	return snapshot, m.failure(err)
+}
+
+func (m masking) progress(p provider.Progress) provider.Progress {
+	p.Attributes, p.Effective, p.Observed = m.read(p.Attributes), m.object(p.Effective), m.read(p.Observed)
+	p.Skipped = m.redactor.Text(p.Skipped)
+	return p
+}
+
+// read masks what was read back.
+func (m masking) read(v map[string]any) map[string]any {
+	out := m.object(v)
+	for name := range m.hide {
+		if value, ok := out[name]; ok {
+			out[name] = secret.Masked(value)
+		}
+	}
+	return out
+}
+
+func (m masking) object(v map[string]any) map[string]any {
+	if v == nil {
+		return nil
+	}
+	return m.redactor.Object(m.position(m.expressions, v).(map[string]any))
+}
+
+// secretReference reports whether a text has a dynamic reference to a secret, which then stands for it.
+func (m masking) secretReference(text string) bool {
+	for _, reference := range m.named {
+		if strings.Contains(text, reference) {
+			return true
+		}
+	}
+	return false
+}
+
+// position masks what stands where the request had a handle or a dynamic reference to a secret.
+func (m masking) position(expression, v any) any {
+	if _, _, ok := secret.ParseHandle(expression); ok {
+		return secret.Masked(v)
+	}
+	if expression == secret.Mask {
+		return secret.Masked(v) // a value that is kept
+	}
+	if text, ok := expression.(string); ok && m.secretReference(text) {
+		return text
+	}
+	switch x := expression.(type) {
+	case map[string]any:
+		object, ok := v.(map[string]any)
+		if !ok {
+			return v
+		}
+		out := make(map[string]any, len(object))
+		for k, member := range object {
+			out[k] = m.position(x[k], member)
+		}
+		return out
+	case []any:
+		list, ok := v.([]any)
+		if !ok || len(list) != len(x) {
+			return v
+		}
+		out := make([]any, len(list))
+		for i := range list {
+			out[i] = m.position(x[i], list[i])
+		}
+		return out
+	}
+	return v
+}
+
+// failure masks an error by its texts. What it wraps could be printed, so that is left out.
+func (m masking) failure(err error) error {
+	if err == nil {
+		return nil
+	}
+	var perr *provider.Error
+	if !errors.As(err, &perr) {
+		return &provider.Error{Kind: provider.KindFailed, Message: m.redactor.Text(err.Error())}
+	}
+	masked := *perr
+	masked.Message, masked.Err = m.redactor.Text(perr.Message), nil
+	if masked.Message == "" && perr.Err != nil {
+		masked.Message = m.redactor.Text(perr.Err.Error())
+	}
+	return &masked
+}

@@ -1,0 +1,94 @@
+package secrets
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// InClear warns of NoEcho values that the state has in clear text, and that the deploy leaves there because it does not write their
+// resources. That happens when NoEcho is added to a parameter that is already deployed.
+func (v *Places) InClear(result diff.Result, rec *state.Record) (diags diag.Diagnostics) {
+	if rec == nil {
+		return nil
+	}
+	written := writtenBy(result.Changes)
+	for _, id := range runstore.Sorted(result.Secrets) {
+		r := rec.Resources[id]
+		if r == nil || written[id] {
+			continue
+		}
+		for _, m := range result.Secrets[id] {
+			recorded, _ := secret.At(r.Properties, m.Path)
+			i := slices.IndexFunc(m.Secrets, func(name string) bool { return v.Template.Parameters[name] != nil })
+			if i < 0 || v.Masked[PlaceKey(id, m.Path)] != "" || !readable(recorded) {
+				continue
+			}
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Warning, LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."),
+				Summary: "the state has the value of NoEcho parameter " + m.Secrets[i] + " in clear text",
+				Detail:  "the value was stored before it was treated as a secret, and this deploy does not update the resource",
+				Next: "Run `slipway scrub " + state.OutermostStack(v.Stack.Name) + "` with the same parameters. " +
+					"Then change the secret, because earlier versions of the state still have it.",
+			})
+		}
+	}
+	return diags
+}
+
+// readable reports whether a stored value is not empty, and has no placeholder for a secret.
+func readable(recorded any) bool {
+	var some, masked bool
+	secret.Leaves(recorded, func(leaf any) any {
+		text, _ := leaf.(string)
+		some, masked = some || leaf != nil && leaf != "", masked || strings.Contains(text, secret.Mask)
+		return leaf
+	})
+	return some && !masked && !secret.HasReference(recorded)
+}
+
+// Echoed refuses a change that reads the Value of an SSM parameter which is made from a secret. The state stores "***" for that
+// attribute, so the change would fail in the middle of the deploy.
+func (v *Places) Echoed(result diff.Result, references map[string][]template.Reference) (diags diag.Diagnostics) {
+	const attribute = "Value"
+	written := writtenBy(result.Changes)
+	for _, id := range runstore.Sorted(written) {
+		for _, ref := range references[id] {
+			target := v.Template.Resources[ref.Target]
+			if target == nil || target.Type != "AWS::SSM::Parameter" || ref.Attribute != attribute || !strings.HasPrefix(ref.Path, "Properties") {
+				continue
+			}
+			marks := result.Secrets[ref.Target]
+			i := slices.IndexFunc(marks, func(m intrinsic.Mark) bool { return slices.Equal(m.Path, []string{attribute}) })
+			if i < 0 || !written[ref.Target] && v.Masked[PlaceKey(ref.Target, marks[i].Path)] == "" {
+				continue
+			}
+			source := strings.Join(marks[i].Secrets, ", ")
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, LogicalID: id, Path: ref.Path,
+				Summary: "Fn::GetAtt can't read " + ref.Target + "." + attribute,
+				Detail:  "the value is derived from the secret " + source + ", so Slipway does not store it",
+				Next:    "Refer to " + source + " directly.",
+			})
+		}
+	}
+	return diags
+}
+
+// writtenBy returns the resources that a plan is certain to create, update or replace.
+func writtenBy(changes []diff.Change) map[string]bool {
+	written := map[string]bool{}
+	for _, c := range changes {
+		if !c.Speculative && slices.Contains([]diff.Action{diff.ActionCreate, diff.ActionUpdate, diff.ActionReplace}, c.Action) {
+			written[c.LogicalID] = true
+		}
+	}
+	return written
+}

@@ -1,0 +1,76 @@
+package secrets
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/acting"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Plain lists what the references to plain SSM parameters among properties come to in a run, which asks for each once.
+func (vault Vault) Plain(ctx context.Context, root string, role *acting.Role, in secret.Where, properties map[string]any) []state.Resolved {
+	if !secret.HasReference(properties) {
+		return nil
+	}
+	return PlainReferences(ctx, vault.Resolvers.of(vault.Secrets, root, role), in, properties)
+}
+
+// PlainReferences lists what a resolver makes of them.
+func PlainReferences(ctx context.Context, resolver *secret.Resolver, in secret.Where, properties map[string]any) []state.Resolved {
+	return PlainReferencesWith(properties, func(_ secret.Path, ref intrinsic.DynamicReference) (string, bool) {
+		resolved, err := resolver.Resolve(ctx, in, ref.Text)
+		text, _ := resolved.Value.(string)
+		return text, err == nil && len(resolved.Secrets) == 0
+	})
+}
+
+// PlainReferencesWith is Plain with the values that a function knows. Other references stay as they are. The list ends before it would
+// be larger than one value may be: such properties are refused where they are sent.
+func PlainReferencesWith(properties map[string]any, value func(secret.Path, intrinsic.DynamicReference) (string, bool)) (found []state.Resolved) {
+	var size budget.Size
+	EachText(properties, nil, func(at secret.Path, text string) {
+		if !size.Fits() || !strings.Contains(text, "{{resolve:ssm:") {
+			return
+		}
+		refs, _ := intrinsic.DynamicReferences(text, "") // malformed ones are refused where they are sent
+		var pairs []string
+		for _, ref := range refs {
+			if ref.Service != "ssm" {
+				continue
+			}
+			if v, plain := value(at, ref); plain {
+				if size.Bytes += len(v); !size.Fits() {
+					return
+				}
+				pairs = append(pairs, ref.Text, v)
+			}
+		}
+		if len(pairs) > 0 {
+			found = append(found, state.Resolved{Path: slices.Clone(at), Text: text, Value: strings.NewReplacer(pairs...).Replace(text)})
+		}
+	})
+	return found
+}
+
+// EachText visits the texts in a value, in order. The path is only good during the visit.
+func EachText(v any, at secret.Path, visit func(secret.Path, string)) {
+	switch v := v.(type) {
+	case map[string]any:
+		for _, key := range runstore.Sorted(v) {
+			EachText(v[key], append(at, key), visit)
+		}
+	case []any:
+		for i, item := range v {
+			EachText(item, append(at, strconv.Itoa(i)), visit)
+		}
+	case string:
+		visit(at, v)
+	}
+}

@@ -1,0 +1,44 @@
+package statecmd
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/slipway-cdk/slipway/internal/feature/drift"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// attachments are the policies, rules and subscriptions that the stacks of an account put on resources. All records are read for them, so
+// that is done only once something looks like drift. It is safe for concurrent use.
+type attachments struct {
+	mu        sync.Mutex
+	byAccount map[string]attached
+}
+
+type attached struct {
+	byHolder map[string][]*state.Resource
+	err      error
+}
+
+func (a *attachments) to(ctx context.Context, s *Session, account, physicalID string) ([]*state.Resource, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	found, read := a.byAccount[account]
+	if !read {
+		found.byHolder = map[string][]*state.Resource{}
+		whole, err := s.Holdings(ctx, account, func(_ Holding, r *state.Resource) {
+			for _, holder := range drift.AttachedTo(r) {
+				found.byHolder[holder] = append(found.byHolder[holder], r)
+			}
+		})
+		if found.err = err; err == nil && !whole {
+			found.err = errors.New("its attachments may belong to a stack whose state can't be read")
+		}
+		if a.byAccount == nil {
+			a.byAccount = map[string]attached{}
+		}
+		a.byAccount[account] = found
+	}
+	return found.byHolder[physicalID], found.err
+}

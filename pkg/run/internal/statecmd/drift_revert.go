@@ -1,0 +1,144 @@
+package statecmd
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/drift"
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// revert is an update that takes drift back. It is saved before it is sent, so a repeated turn sends the same under the same token.
+// The record is true whatever comes of it: what a dead run has left undone is still drift.
+type revert struct {
+	// Stack and Finding are where it is in the report.
+	Stack   int              `json:"stack"`
+	Finding int              `json:"finding"`
+	Update  drift.Update     `json:"update"`
+	Handle  *provider.Handle `json:"handle,omitempty"`
+	// Failures counts the attempts that have failed. Sent: one has succeeded, and Looks how often the resource has differed since.
+	Failures int  `json:"failures,omitempty"`
+	Sent     bool `json:"sent,omitempty"`
+	Looks    int  `json:"looks,omitempty"`
+}
+
+// revertAll takes a step of the first reverts, of which only so many wait at once.
+func (c *check) revertAll(ctx context.Context) error {
+	if len(c.Reverts) == 0 {
+		return nil
+	}
+	if err := c.Checkpoint(ctx); err != nil {
+		return err
+	}
+	var left []*revert
+	var waits []time.Duration
+	all := map[*Stack]map[string]drift.Subject{}
+	for _, r := range c.Reverts {
+		if len(left) >= abreast || c.late() {
+			left = append(left, r)
+			continue
+		}
+		of := &c.progress.Report.Stacks[r.Stack]
+		st, err := c.Stack(ctx, runlog.StackRef{Account: of.Account, Region: of.Region, Name: of.Stack})
+		if err != nil {
+			return err
+		}
+		if all[st] == nil {
+			all[st] = subjects(st.Ledger.Record)
+		}
+		f := &of.Resources[r.Finding]
+		if wait := c.step(ctx, st, r, f, all[st][f.LogicalID]); wait > 0 {
+			left, waits = append(left, r), append(waits, wait)
+		}
+	}
+	if c.Reverts = left; len(left) > 0 {
+		c.Again(slices.Min(append(waits, time.Minute)))
+	}
+	return ctx.Err()
+}
+
+// step goes on with a revert, and says when it wants to again; 0 when it has ended.
+func (c *check) step(ctx context.Context, st *Stack, r *revert, f *tasks.Finding, subject drift.Subject) time.Duration {
+	const next = "Change it by hand or by a deploy, or keep it with --accept."
+	if !r.Sent {
+		progress, err := c.send(ctx, st, r, f.LogicalID, subject.Resource)
+		if err != nil {
+			if r.Failures++; provider.Retryable(err) && r.Failures < tries {
+				if !provider.IsUndecided(err) {
+					r.Handle = nil
+				}
+				return time.Second << r.Failures
+			}
+			c.leave(st, *f, "it could not be reverted", err.Error(), next)
+			return 0
+		}
+		if r.Handle, r.Sent = progress.Handle, progress.Done; !r.Sent {
+			return max(progress.RetryAfter, time.Second)
+		}
+		updated := *subject.Resource
+		updated.PhysicalID = cmp.Or(progress.PhysicalID, updated.PhysicalID)
+		if len(progress.Attributes) > 0 {
+			updated.Attributes = map[string]any{}
+			maps.Copy(updated.Attributes, subject.Attributes)
+			maps.Copy(updated.Attributes, progress.Attributes)
+		}
+		if !reflect.DeepEqual(&updated, subject.Resource) { // else a saved plan still holds
+			subject.Resource, st.Ledger.Record.Resources[f.LogicalID], st.Ledger.Changed = &updated, &updated, true
+		}
+	}
+	now := c.look(ctx, st, f.LogicalID, subject)
+	switch r.Looks++; {
+	case now.Status == "":
+		f.Status = tasks.Reverted
+		st.Tell(event(runlog.OpDone, *f, "revert"))
+	case r.Looks < tries: // services tell of a change late
+		return time.Duration(r.Looks) * time.Second
+	default:
+		c.leave(st, *f, "it is "+now.Status+" after its update", cmp.Or(now.Reason, strings.Join(drift.Properties(now.Differences), ", ")), next)
+	}
+	return 0
+}
+
+// send begins the update or asks how far it is. Only here are its secrets in clear.
+func (c *check) send(ctx context.Context, st *Stack, r *revert, id string, recorded *state.Resource) (provider.Progress, error) {
+	p, req, err := st.Call(id, recorded)
+	if err != nil {
+		return provider.Progress{}, err
+	}
+	ctx = st.Context(ctx)
+	veil, reading := st.Veil(ctx, recorded), req
+	live := sync.OnceValues(func() (map[string]any, error) {
+		found, err := p.Read(ctx, reading)
+		return found.Properties, err
+	})
+	if req.Properties, err = veil.Lift(r.Update.Desired, live); err != nil {
+		return provider.Progress{}, veil.Failure(err)
+	}
+	req.Previous = maps.Clone(r.Update.Previous)
+	for name, value := range req.Previous {
+		if reflect.DeepEqual(value, r.Update.Desired[name]) {
+			req.Previous[name] = req.Properties[name]
+		}
+	}
+	req.Attempt, req.Operation = r.Failures+1, c.Token(st.Name, st.Region, id)
+	req.Token, req.WantAttributes = c.Token(req.Operation, strconv.Itoa(req.Attempt)), runstore.Sorted(recorded.Attributes)
+	var progress provider.Progress
+	if r.Handle == nil {
+		progress, err = p.Update(ctx, req)
+	} else {
+		progress, err = p.Poll(ctx, req, *r.Handle)
+	}
+	progress.Attributes, progress.Observed, progress.Effective = veil.Attributes(progress.Attributes), nil, nil
+	return progress, veil.Failure(err)
+}

@@ -1,0 +1,260 @@
+// Package task carries out the runs that work on the records of stacks and deploy no template: drift, imports, edits. What each does
+// is a Kind, listed in package kinds; here is what makes all of them safe to repeat and to kill.
+//
+// A task is taken in turns by the planner function. Its one run holds the locks of all its stacks, and keeps one file, which is only
+// ever written on condition:
+//
+//   - a lock is named there before it is taken, so whoever ends the run frees it;
+//   - what is to become of the records is written there as a whole before the first of them changes. A repeated turn, or whoever
+//     settles the dead run, does the rest before the locks are freed: all records change or none;
+//   - the result is decided there, and a turn that comes later can save nothing.
+package statecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/run/step"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Kind is one command.
+type Kind struct {
+	// Turn does the work, or a part of it. It may die anywhere and be called again. When it returns nil the session is saved.
+	// Diagnostics end the run as failed, without what was changed since the last checkpoint; after any other error it is repeated.
+	Turn func(context.Context, *Session) error
+	// ReadOnly: every run of it is a dry run.
+	ReadOnly bool
+	// Creates is true if it may write the first state of a stack, and so needs the stack's key.
+	Creates bool
+}
+
+// Reports reach the caller of an admitted run. They may be written again.
+type Reports interface {
+	Finished(ctx context.Context, req request.Request, report request.TaskReport) error
+}
+
+// Runner takes the turns of tasks.
+type Runner struct {
+	planner.Planner
+	Clock   clock.Clock
+	Events  runstore.EventWriter
+	Desk    lock.Locker
+	Mover   stackstate.Mover
+	Reports Reports // nil where nobody is reported to
+	// Approved has the ETags of the state that an approver has seen. It takes the place of request.Task.Seen.
+	Approved map[string]string
+	// Linger waits in real time where the clock is scaled.
+	Linger func(context.Context, time.Duration) error
+	// Close closes a run with a result.
+	Close func(context.Context, runlog.Header, runlog.Result) (runlog.Header, error)
+}
+
+const (
+	// waitShare: a wait is at least that part of the run's age, so that the history of its execution grows with the logarithm of it.
+	waitShare = 100
+	// longestWait leaves time to renew the locks.
+	longestWait = state.LockTTL / 3
+)
+
+// Turn takes one turn of a run that has no result yet.
+func (r Runner) Turn(ctx context.Context, h runlog.Header, kind Kind) (step.Step, error) {
+	s, err := r.resume(ctx, h, runstore.TaskKey(h.RunID))
+	if err != nil {
+		return step.Step{}, err
+	}
+	if r.Approved != nil {
+		asked := s.asked()
+		asked.Seen = r.Approved
+		s.Request.Options.Task = &asked
+	}
+	s.DryRun = kind.ReadOnly || s.asked().DryRun
+	s.creates = kind.Creates && !s.DryRun
+	if s.file.Result == "" {
+		if err := s.conclude(ctx, s.work(ctx, kind)); err != nil {
+			return step.Step{}, err
+		}
+	}
+	if s.file.Result == "" {
+		if err := s.unlockOwners(ctx); err != nil {
+			return step.Step{}, err
+		}
+		return s.nextTurn(), nil
+	}
+	return step.Step{RunID: h.RunID, Kind: step.Done, Decision: h.Decision + 1}, s.end(ctx)
+}
+
+// nextTurn returns the step that waits for the next turn.
+func (s *Session) nextTurn() step.Step {
+	wait := min(max(s.again, s.age()/waitShare, time.Second), longestWait)
+	return step.Step{RunID: s.header.RunID, Kind: step.Wait, Decision: s.header.Decision + 1, Seconds: int((wait + time.Second - 1) / time.Second)}
+}
+
+// Preview is the outcome of one turn of Runner.Preview.
+type Preview struct {
+	// Again is set if the dry run needs another turn.
+	Again    *step.Step
+	Report   request.TaskReport
+	Problems diag.Diagnostics
+}
+
+// Preview takes a turn of a dry run of a task that has not begun. It leaves the run NEW, and reports nothing to the caller.
+// Once the dry run of a name has ended, later calls return its outcome.
+func (r Runner) Preview(ctx context.Context, h runlog.Header, kind Kind, name string) (Preview, error) {
+	r.Reports = nil
+	s, err := r.resume(ctx, h, runstore.PreviewKey(h.RunID, name))
+	if err != nil {
+		return Preview{}, err
+	}
+	asked := s.asked()
+	asked.DryRun = true
+	s.DryRun, s.Request.Options.Task = true, &asked
+	if s.file.Result == "" {
+		if err := s.conclude(ctx, kind.Turn(ctx, s)); err != nil {
+			return Preview{}, err
+		}
+	}
+	if s.file.Result == "" {
+		return Preview{Again: new(s.nextTurn())}, nil
+	}
+	return Preview{Report: s.file.Report, Problems: s.file.Diagnostics}, nil
+}
+
+// Settle ends a run whose execution has died, after its header was fenced.
+func (r Runner) Settle(ctx context.Context, h runlog.Header) error {
+	s, err := r.resume(ctx, h, runstore.TaskKey(h.RunID))
+	if err != nil {
+		return err
+	}
+	if s.file.Result == "" {
+		err := s.fail(ctx, diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the run was interrupted", Detail: h.Interruption() + "; no state is partly changed",
+			Next: "Run the command again.",
+		}})
+		if err != nil {
+			return err
+		}
+	}
+	return s.end(ctx)
+}
+
+// resume reads where a run stands, and finishes its last save.
+func (r Runner) resume(ctx context.Context, h runlog.Header, key string) (*Session, error) {
+	s := &Session{Planner: r.Planner, Clock: r.Clock, runner: r, header: h}
+	// An upload that was never admitted has no request.
+	err := runstore.Get(ctx, r.Objects, runstore.RequestKey(h.RunID), &s.Request)
+	if err != nil && !runstore.IsAbsent(err) {
+		return nil, err
+	}
+	if s.file, err = readFile(ctx, r.Objects, key); err != nil {
+		return nil, err
+	}
+	return s, s.apply(ctx)
+}
+
+// work opens the run, takes its locks and calls the kind.
+func (s *Session) work(ctx context.Context, kind Kind) error {
+	if h := s.header; h.Status == runlog.StatusNew {
+		s.runner.Events.Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
+		h.Status, h.Epoch, h.StartedAt = runlog.StatusOpen, 1, s.Clock.Now().UTC()
+		var err error
+		if s.header, err = s.Planner.Runs.UpdateHeader(ctx, h); err != nil {
+			return fmt.Errorf("opening run %s: %w", h.RunID, err)
+		}
+	}
+	stop, err := scheduler.CancellationOf(ctx, s.Planner.Objects, s.header)
+	for i := 0; i < len(s.file.Stories) && stop == nil && err == nil; i++ { // who names a stack cancels the run of that
+		stop, err = scheduler.CancellationOf(ctx, s.Planner.Objects, runlog.Header{RunID: s.headerOf(s.file.Stories[i].Stack).RunID})
+	}
+	if err != nil {
+		return err
+	}
+	if stop != nil {
+		return diag.Diagnostics{{Severity: diag.Error, Summary: stop.Summary(), Next: "Run the command again when you want the rest of it."}}
+	}
+	if err := s.lockAll(ctx); err != nil {
+		return err
+	}
+	return kind.Turn(ctx, s)
+}
+
+// conclude saves what has come of a turn.
+func (s *Session) conclude(ctx context.Context, outcome error) error {
+	if outcome == nil {
+		outcome = s.save(ctx, s.again == 0)
+	}
+	switch {
+	case outcome == nil, errors.Is(outcome, errLocked):
+		return nil
+	case format.IsRefused(outcome), errors.Is(outcome, state.ErrLockLost):
+		return s.fail(ctx, diag.From(outcome))
+	}
+	refused, err := runstore.AsDiagnostics(outcome)
+	if err != nil {
+		return err
+	}
+	return s.fail(ctx, refused)
+}
+
+// fail decides that the run has failed.
+func (s *Session) fail(ctx context.Context, why diag.Diagnostics) error {
+	s.Note(why...)
+	s.file.Result = runlog.ResultFailed
+	if err := s.report(ctx); err != nil {
+		return err
+	}
+	return s.file.write(ctx, s.Planner.Objects)
+}
+
+// report puts the report into the file. The last one of a dry run that was admitted goes to its caller alone: it may quote a whole record.
+func (s *Session) report(ctx context.Context) (err error) {
+	if s.Report != nil {
+		if s.file.Report.Body, err = format.Marshal(s.Report); err != nil {
+			return fmt.Errorf("encoding the report of run %s: %w", s.header.RunID, err)
+		}
+	}
+	if s.DryRun && s.file.Result != "" {
+		return s.deliver(ctx)
+	}
+	return nil
+}
+
+func (s *Session) deliver(ctx context.Context) error {
+	if s.runner.Reports == nil || s.Request.From == "" || s.file.Delivered {
+		return nil
+	}
+	if err := s.runner.Reports.Finished(ctx, s.Request, s.file.Report); err != nil {
+		return err
+	}
+	s.file.Report, s.file.Delivered = request.TaskReport{}, true
+	return nil
+}
+
+// end closes a run whose file has its result. The locks go first: who sees it closed finds them free.
+func (s *Session) end(ctx context.Context) error {
+	// Who settles a run may not be allowed to report, and has to end it all the same.
+	if err := s.deliver(ctx); err != nil && s.header.Status != runlog.StatusSettling {
+		return err
+	}
+	if err := s.runner.release(ctx, s.header, s.file.Locks); err != nil {
+		return err
+	}
+	if err := s.closeStories(ctx); err != nil {
+		return err
+	}
+	s.header.Diagnostics = s.file.Diagnostics
+	_, err := s.runner.Close(ctx, s.header, s.file.Result)
+	return err
+}

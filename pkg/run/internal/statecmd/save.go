@@ -1,0 +1,200 @@
+package statecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// change is what is to become of the files of one stack.
+type change struct {
+	Stack runlog.StateAddress `json:"stack"`
+	// From is the ETag of the record that it was made from.
+	From string `json:"from,omitempty"`
+	// Record is nil where the files are removed.
+	Record     *state.Record    `json:"record,omitempty"`
+	Generation state.Generation `json:"generation"`
+	Cleanup    []state.OldHalf  `json:"cleanup,omitempty"`
+	Retained   []string         `json:"retained,omitempty"`
+	Claimed    bool             `json:"claimed,omitempty"`
+}
+
+// Checkpoint saves the changed stacks, the memo, the report and the events, as one. It fails for a run that somebody else has ended,
+// or that has lost a lock.
+func (s *Session) Checkpoint(ctx context.Context) error {
+	if err := s.save(ctx, false); err != nil || s.DryRun {
+		return err
+	}
+	if s.file.Result != "" {
+		return s.file.Diagnostics
+	}
+	for _, st := range s.opened {
+		if st.changed() {
+			if err := st.load(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (st *Stack) changed() bool { return st.Remove || st.Ledger.Changed || st.Ledger.CleanupChanged }
+
+func (s *Session) save(ctx context.Context, last bool) error {
+	changes, err := s.changes()
+	if err != nil {
+		return err
+	}
+	for _, ref := range s.file.Held {
+		if err := s.renew(ctx, ref); err != nil {
+			return err
+		}
+	}
+	f := s.file
+	if s.memo != nil {
+		if f.Memo, err = format.Marshal(s.memo); err != nil {
+			return fmt.Errorf("encoding the memo of run %s: %w", s.header.RunID, err)
+		}
+	}
+	if f.Saves++; !s.DryRun {
+		f.Changes = changes
+	}
+	s.gatherEvents()
+	if last {
+		f.Result, f.Memo = f.result(), nil
+	}
+	if err := s.report(ctx); err != nil {
+		return err
+	}
+	if err := f.write(ctx, s.Planner.Objects); err != nil {
+		return err
+	}
+	return s.apply(ctx)
+}
+
+// changes are those of the opened stacks, removals last. A record that could not be read again is refused.
+func (s *Session) changes() ([]change, error) {
+	var saved, removed []change
+	for _, st := range s.opened {
+		l := st.Ledger
+		if st.Remove {
+			removed = append(removed, change{Stack: st.State(), From: l.StateETag})
+		}
+		if st.Remove || !st.changed() {
+			continue
+		}
+		c := change{Stack: st.State(), From: l.StateETag, Generation: st.Generation, Cleanup: l.Cleanup, Retained: l.Sidecar.Retained, Claimed: l.Claimed}
+		c.Generation.Masked = l.Masked
+		body, err := l.Record.Encode()
+		if err == nil {
+			c.Record, err = state.Decode(body)
+		}
+		if err != nil {
+			return nil, err
+		}
+		saved = append(saved, c)
+	}
+	slices.Reverse(removed) // a nested stack goes before the one by which it is found
+	return append(saved, removed...), nil
+}
+
+// apply writes what the file says is still to be written.
+func (s *Session) apply(ctx context.Context) error {
+	f := s.file
+	if len(f.Changes)+len(f.Events) == 0 {
+		return nil
+	}
+	ledgers, err := s.unchanged(ctx)
+	if err != nil {
+		refused, err := runstore.AsDiagnostics(err)
+		if err != nil {
+			return err
+		}
+		s.Note(refused...)
+		f.Result, f.Changes, f.Events = runlog.ResultFailed, nil, nil
+	}
+	for i, c := range f.Changes {
+		if err := s.write(ctx, c, ledgers[i]); err != nil {
+			return err
+		}
+	}
+	if err := s.tell(ctx); err != nil {
+		return err
+	}
+	f.Changes, f.Events = nil, nil
+	return f.write(ctx, s.Planner.Objects)
+}
+
+// unchanged loads the stacks of the changes, and refuses if somebody has forced a lock and written one of them.
+func (s *Session) unchanged(ctx context.Context) ([]*workingstate.State, error) {
+	var ledgers []*workingstate.State
+	for _, c := range s.file.Changes {
+		st := &Stack{Stack: request.Stack{StackRef: c.Stack.StackRef, AccountPrefix: c.Stack.AccountPrefix}, session: s, Ledger: &workingstate.State{}}
+		if err := st.load(ctx); err != nil {
+			return nil, err
+		}
+		etag := st.Ledger.StateETag
+		if done := c.Record == nil && etag == "" || c.Record != nil && st.Generation.RunID == s.header.RunID; etag != c.From && !done {
+			return nil, st.Refusal("", "another tool has written the state of stack "+st.Name+" in spite of its lock",
+				"Check the state of the run's stacks with `slipway state show`, then run the command again.")
+		}
+		ledgers = append(ledgers, st.Ledger)
+	}
+	return ledgers, nil
+}
+
+// write carries out a change, or the rest of it.
+func (s *Session) write(ctx context.Context, c change, l *workingstate.State) error {
+	files, name, region := s.Planner.States.Of(c.Stack), c.Stack.Name, c.Stack.Region
+	var exports map[string]any
+	var err error
+	if c.Record == nil {
+		err = remove(ctx, s.Planner.Objects, files, l)
+	} else if exports = c.Record.ResolvedExports(); l.StateETag == c.From {
+		c.Record.StackName, c.Record.Region, c.Record.LegacyETag = name, region, l.Record.LegacyETag
+		l.Record, l.Masked, l.Cleanup, l.Sidecar.Retained, l.Changed = c.Record, c.Generation.Masked, c.Cleanup, c.Retained, true
+		_, err = l.Save(ctx, files, s.Clock.Now(), s.header.RunID, c.Generation)
+	}
+	if err == nil && c.Claimed {
+		err = files.DeleteInstance(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if err := files.UpdateExports(ctx, s.Request.Region, exports); err != nil {
+		s.Note(diag.Diagnostic{Severity: diag.Warning, Stack: name, Summary: "the exports index was not updated", Detail: err.Error()})
+	}
+	return nil
+}
+
+// remove deletes the files of a stack, but for its history.
+func remove(ctx context.Context, objects objectstore.Store, files stackstate.Files, l *workingstate.State) error {
+	if err := l.SaveRetainedAssets(ctx, files); err != nil {
+		return err
+	}
+	err := errors.Join(
+		runstore.Drop(ctx, objects, files.JournalKey()),
+		files.DeleteTokens(ctx), files.DeleteInstance(ctx),
+	)
+	if err == nil {
+		err = files.Delete(ctx, l.StateETag)
+	}
+	if err == nil && l.SidecarETag != "" {
+		err = files.DeleteSidecar(ctx, l.SidecarETag)
+	}
+	if err != nil {
+		return err
+	}
+	return files.Unregister(ctx)
+}

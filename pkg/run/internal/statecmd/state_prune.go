@@ -1,0 +1,90 @@
+package statecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// prunedAtOnce is how many runs lose their events in one turn.
+const prunedAtOnce = 100
+
+// pruning is what a run has chosen, and how far it has come from the oldest on.
+type pruning struct {
+	Report *tasks.PruneReport `json:"report"`
+	Done   int                `json:"done"`
+}
+
+// PruneEvents deletes the events of a stack's old runs: from the run log, and from beside the record, where cdkd's are too.
+func PruneEvents(ctx context.Context, s *Session) error {
+	var in tasks.PruneInput
+	var p pruning
+	st, err := open(ctx, s, &in, &in.Stack)
+	if err := cmp.Or(err, s.Memo(&p)); err != nil {
+		return err
+	}
+	if p.Report == nil {
+		if p.Report, err = prunable(ctx, s, st, in); err != nil {
+			return err
+		}
+	}
+	ids := p.Report.Pruned
+	if s.Report = p.Report; s.DryRun || len(ids) == 0 {
+		return nil
+	}
+	log, err := runlog.ForgetterOf(s.Planner.Runs.Store)
+	if err := cmp.Or(err, s.Checkpoint(ctx)); err != nil {
+		return err
+	}
+	for end := min(p.Done+prunedAtOnce, len(ids)); p.Done < end; p.Done++ {
+		if err := log.ForgetEvents(ctx, ids[len(ids)-1-p.Done]); err != nil {
+			return err
+		}
+	}
+	if p.Done < len(ids) {
+		s.Again(0)
+		return nil
+	}
+	return st.Files().ForgetDeployments(ctx, ids[0])
+}
+
+// prunable chooses among the runs that have ended and have events left. The id of a run begins with its time.
+func prunable(ctx context.Context, s *Session, st *Stack, in tasks.PruneInput) (*tasks.PruneReport, error) {
+	ids, err := st.Files().DeploymentIDs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	headers, err := s.Planner.Runs.ListRuns(ctx, runlog.Filter{Stack: st.StackRef})
+	if err != nil {
+		return nil, err
+	}
+	if len(ids)+len(headers) == 0 {
+		return nil, st.Refusal("", fmt.Sprintf("stack %q has no runs in %s", st.Name, st.Region), "`slipway runs list` shows the runs; --region says where the stack was.")
+	}
+	for _, h := range headers {
+		told, err := s.Planner.Runs.Events(ctx, h.RunID, "")
+		if err != nil {
+			return nil, err
+		}
+		if h.Status == runlog.StatusClosed && len(told) > 1 {
+			ids = append(ids, h.RunID)
+		}
+	}
+	slices.Sort(ids)
+	report := &tasks.PruneReport{Pruned: []string{}}
+	young := state.DeploymentRunID(s.Request.CreatedAt.Add(-time.Duration(in.OlderThan)*time.Second), 0)
+	for _, id := range slices.Backward(slices.Compact(ids)) {
+		if report.Kept < in.Keep || id >= young {
+			report.Kept++
+		} else {
+			report.Pruned = append(report.Pruned, id)
+		}
+	}
+	return report, nil
+}

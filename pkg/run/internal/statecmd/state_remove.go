@@ -1,0 +1,133 @@
+package statecmd
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+type removal struct {
+	*Session
+	edits []tasks.Edit
+}
+
+// Remove takes resources out of a record, or removes it altogether. Nested stacks go with what they are in. An orphan or a resource that
+// awaits deletion can also be named by its physical ID.
+func Remove(ctx context.Context, s *Session) error {
+	var in tasks.RemoveInput
+	st, err := open(ctx, s, &in, &in.Stack)
+	if err != nil {
+		return err
+	}
+	if err := st.Deployed(); err != nil {
+		return err
+	}
+	r := &removal{Session: s}
+	if len(in.LogicalIDs) == 0 {
+		err = r.stack(ctx, st)
+	} else {
+		err = r.resources(ctx, st, slices.Compact(slices.Sorted(slices.Values(in.LogicalIDs))))
+	}
+	if err == nil {
+		s.Report = tasks.EditReport{Edits: r.edits}
+	}
+	return err
+}
+
+func (r *removal) stack(ctx context.Context, st *Stack) error {
+	if !r.Request.Options.Force {
+		if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
+			return st.Refusal("", "stack "+st.Name+" is a resource of another one", "Run `slipway state rm "+st.Name[:i]+" "+st.Name[i+1:]+"`, or pass --force.")
+		}
+		if st.Damage != nil {
+			return st.Refusal("", "the state is damaged, so its resources can't be shown", "Repair it with `slipway state pull` and `slipway state push`, or pass --force.")
+		}
+		if st.Ledger.Protected(false) {
+			return st.Refusal("", "stack "+st.Name+" is protected against termination", "Pass --force to remove its state anyway.")
+		}
+		if err := st.Settled(ctx); err != nil {
+			return err
+		}
+	}
+	return r.family(ctx, st)
+}
+
+func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error {
+	if err := cmp.Or(st.Damage, st.Settled(ctx)); err != nil {
+		return err
+	}
+	ids = slices.DeleteFunc(ids, func(name string) bool {
+		unused := st.Ledger.Unused(name)
+		for _, u := range unused {
+			r.edits = append(r.edits, edited(st, u.LogicalID, u.Resource, tasks.Edit{Action: tasks.Forgotten}))
+			st.Ledger.Release(u.Resource)
+		}
+		return len(unused) > 0
+	})
+	if err := recorded(st, ids...); err != nil {
+		return err
+	}
+	for _, id := range ids {
+		res := st.Ledger.Record.Resources[id]
+		r.edits = append(r.edits, edited(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
+		if st.Ledger.Forget(id); !IsNested(res) {
+			continue
+		}
+		inner, err := r.Stack(ctx, st.NestedRef(id))
+		if err == nil {
+			err = r.family(ctx, inner)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// family removes the record of a stack and those of the stacks in it, and lists all that nobody will know of then.
+func (r *removal) family(ctx context.Context, outer *Stack) error {
+	family, err := r.Family(ctx, outer)
+	if err != nil {
+		return err
+	}
+	for _, st := range family {
+		rec := st.Ledger.Record
+		if err := unimported(ctx, r.Session, st, runstore.Sorted(rec.Exports()), family); err != nil {
+			return err
+		}
+		forget := func(id string, res *state.Resource) {
+			r.edits = append(r.edits, edited(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
+		}
+		forget("", nil)
+		for _, id := range runstore.Sorted(rec.Resources) {
+			forget(id, rec.Resources[id])
+		}
+		for _, o := range rec.Orphans {
+			forget(o.LogicalID, o.Resource)
+		}
+		for _, old := range st.Ledger.Cleanup {
+			forget(old.LogicalID, old.Resource)
+		}
+		st.Remove = true
+	}
+	return nil
+}
+
+// unimported refuses to take away exports that a stack imports which stays.
+func unimported(ctx context.Context, s *Session, st *Stack, exports []string, going []*Stack) error {
+	if len(exports) == 0 || s.Request.Options.Force {
+		return nil
+	}
+	importers, _, err := st.Files().FindImporters(ctx, exports)
+	for _, i := range importers {
+		if !slices.ContainsFunc(going, func(other *Stack) bool { return other.Account == st.Account && other.Name == i.Stack }) {
+			return st.Refusal("", "stack "+i.Stack+" still imports "+i.ExportName, "Deploy that stack without the import first, or pass --force.")
+		}
+	}
+	return err
+}

@@ -1,0 +1,293 @@
+package statecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Scrub replaces the secrets that older tools have recorded in clear by what stands for them today. The templates tell where they are.
+func Scrub(ctx context.Context, s *Session) error {
+	stacks, err := s.Families(ctx, true)
+	if err != nil {
+		return err
+	}
+	req := s.Request
+	req.Command, req.Of, req.Options.Lenient = runlog.CommandPlan, runlog.CommandDeploy, true
+	plans, diags, err := s.Planner.All(ctx, req)
+	if running := resolver.MacroStillRunning(err); running != nil {
+		s.Again(running.Wait)
+		return nil
+	}
+	if err := cmp.Or(err, diags.Err()); err != nil {
+		return err
+	}
+	for _, p := range plans {
+		plans = append(plans, p.Children...)
+	}
+	var all []*scrubbing
+	known := map[string]string{}
+	for _, st := range stacks {
+		c := &scrubbing{Session: s, stack: st, known: known}
+		if at := slices.IndexFunc(plans, func(p *planner.Stack) bool { return p.View.Stack == st.Name && p.View.Region == st.Region }); at >= 0 {
+			c.wanted, c.outputs = plans[at].Wanted(), plans[at].Outputs.Values
+		}
+		if err := c.learn(ctx); err != nil {
+			return err
+		}
+		all = append(all, c)
+	}
+	report, redactor := tasks.EditReport{Edits: []tasks.Edit{}}, secret.NewRedactor(nil, known)
+	for _, c := range all {
+		c.redactor = redactor
+		edits, err := c.scrub(ctx)
+		if err != nil {
+			return err
+		}
+		report.Edits = append(report.Edits, edits...)
+	}
+	if s.Report = report; len(report.Edits) > 0 {
+		s.Note(diag.Diagnostic{
+			Severity: diag.Warning, Summary: "earlier versions of the state in the bucket, and old runs, still contain these secrets",
+			Next: "Change the secrets. `slipway gc --runs` deletes old runs.",
+		})
+	}
+	return nil
+}
+
+// distinctive is the length from which a secret is looked for everywhere. A shorter one may be a word, like "postgres".
+const distinctive = 12
+
+// scrubbing is the scrub of one stack.
+type scrubbing struct {
+	*Session
+	stack   *Stack
+	wanted  planner.Wanted
+	outputs map[string]any
+	// known are the distinctive secrets of all stacks, with what stands for each, and redactor replaces them.
+	known    map[string]string
+	redactor *secret.Redactor
+}
+
+// guide are the properties of a resource as a deploy would record them.
+func (c *scrubbing) guide(id string) map[string]any {
+	guide := c.wanted.Properties[id]
+	for _, m := range c.wanted.Marks[id] {
+		guide = secret.ReplaceIn(guide, m.Path, secret.Mask)
+	}
+	return guide
+}
+
+// learn notes the secrets of the stack: what its references come to, and what is recorded in their places.
+func (c *scrubbing) learn(ctx context.Context) error {
+	st, rec := c.stack, c.stack.Ledger.Record
+	if c.wanted.Places == nil {
+		c.Partial(st.Refusal("", "the app does not show where this stack has secrets", "Scrub it with the app that it was deployed from.")[0])
+	}
+	note := func(value, standsFor string) {
+		if len(value) >= distinctive && c.known[value] == "" {
+			c.known[value] = standsFor
+		}
+	}
+	for _, id := range runstore.Sorted(rec.Resources) {
+		recorded := rec.Resources[id].Properties
+		if err := c.digest(ctx, id, recorded); err != nil {
+			return err
+		}
+		// The record may have them in other places than the template.
+		current, _ := c.Planner.Sealing.Resolve(st.Context(ctx), c.guide(id))
+		for value, reference := range current.Secrets {
+			note(value, reference)
+		}
+		c.replace(ctx, c.guide(id), recorded, func(clear any, standsFor string) {
+			now, err := c.Planner.Sealing.Resolve(st.Context(ctx), standsFor)
+			note(fmt.Sprint(clear), standsFor)
+			if standsFor != secret.Mask && (err != nil || now.Value != clear) {
+				c.Note(diag.Diagnostic{
+					Severity: diag.Warning, Stack: st.Name, LogicalID: id, Summary: "what was deployed is not what " + standsFor + " comes to now",
+					Next: "If the reference is new in the app, deploy instead. After a scrub, a deploy sees no change.",
+				})
+			}
+		})
+	}
+	c.replace(ctx, c.outputs, rec.Outputs, func(clear any, standsFor string) { note(fmt.Sprint(clear), standsFor) })
+	return nil
+}
+
+// digest has the sidecar know the NoEcho values that are recorded as they were given, so that the next deploy sees no change.
+func (c *scrubbing) digest(ctx context.Context, id string, recorded map[string]any) error {
+	for _, m := range c.wanted.Marks[id] {
+		was, _ := secret.At(recorded, m.Path)
+		given, _ := secret.At(c.wanted.Properties[id], m.Path)
+		if reflect.DeepEqual(was, secret.Masked(was)) || fmt.Sprint(was) != fmt.Sprint(given) {
+			continue
+		}
+		digest, err := c.wanted.Places.Digest(ctx, id, m)
+		if err != nil {
+			return err
+		}
+		c.stack.Ledger.Masked[secrets.PlaceKey(id, m.Path)] = digest
+		if c.stack.Generation.NoEcho == nil {
+			c.stack.Generation.NoEcho = c.wanted.Places.NoEcho.Recorded
+		}
+	}
+	return nil
+}
+
+// replace rebuilds a recorded value. Where its guide has a secret that takes its place, and found is told; what the guide has in the
+// same words stays; the rest is searched for known secrets.
+func (c *scrubbing) replace(ctx context.Context, guide any, recorded map[string]any, found func(clear any, standsFor string)) map[string]any {
+	if recorded == nil {
+		return nil
+	}
+	return beside(guide, recorded, func(guide, leaf any) any {
+		wanted, _ := guide.(string)
+		if text, _ := leaf.(string); leaf == nil || guide == leaf || strings.Contains(text, secret.Mask) || secret.HasReference(text) {
+			return leaf
+		}
+		if wanted == secret.Mask || c.refersToSecret(ctx, wanted) {
+			found(leaf, wanted)
+			return wanted
+		}
+		return c.redactor.Value(leaf)
+	}).(map[string]any)
+}
+
+func (c *scrubbing) refersToSecret(ctx context.Context, text string) bool {
+	if !secret.HasReference(text) {
+		return false
+	}
+	resolved, err := c.Planner.Sealing.Resolve(c.stack.Context(ctx), text)
+	return err != nil || len(resolved.Secrets) > 0
+}
+
+// beside replaces the leaves of a value, each with what a guide has at its place. Lists of another length have no places in common.
+func beside(guide, v any, replace func(guide, leaf any) any) any {
+	inner := func(name string) any {
+		if guide == secret.Mask {
+			return guide
+		}
+		member, _ := secret.At(guide, secret.Path{name})
+		return member
+	}
+	switch v := v.(type) {
+	case map[string]any:
+		out := make(map[string]any, len(v))
+		for _, name := range runstore.Sorted(v) {
+			out[name] = beside(inner(name), v[name], replace)
+		}
+		return out
+	case []any:
+		if items, ok := guide.([]any); ok && len(items) != len(v) {
+			guide = nil
+		}
+		out := make([]any, len(v))
+		for i, item := range v {
+			out[i] = beside(inner(strconv.Itoa(i)), item, replace)
+		}
+		return out
+	}
+	return replace(guide, v)
+}
+
+func unheeded(any, string) {}
+
+// resource scrubs the record of a resource, and names the members that this changes.
+func (c *scrubbing) resource(ctx context.Context, id string, r *state.Resource) []string {
+	if r == nil {
+		return nil
+	}
+	was, noEcho := *r, false
+	r.Properties = c.replace(ctx, c.guide(id), r.Properties, func(_ any, standsFor string) { noEcho = noEcho || standsFor == secret.Mask })
+	veil := c.stack.Veil(ctx, r)
+	r.ObservedProperties = c.replace(ctx, r.Properties, veil.Properties(r.ObservedProperties), unheeded)
+	r.Attributes = c.replace(ctx, r.Properties, veil.Attributes(r.Attributes), unheeded)
+	if noEcho && state.MarksNoEcho(c.stack.Ledger.Record.Version) {
+		r.MarkNoEcho(true, len(r.NoEchoAttributeNames) > 0)
+	}
+	if c.redactor.Text(r.PhysicalID) != r.PhysicalID {
+		c.Partial(c.stack.Refusal(id, "its physical ID holds a secret, and has to stay", "Give the resource a name that is not secret.")[0])
+	}
+	return changedMembers(&was, r)
+}
+
+func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
+	l := c.stack.Ledger
+	note := func(id string, r *state.Resource, members []string) {
+		if len(members) == 0 {
+			return
+		}
+		if r != nil {
+			r = &state.Resource{ResourceType: r.ResourceType} // its physical ID may be made of the secret
+		}
+		edits, l.Changed = append(edits, edited(c.stack, id, r, tasks.Edit{Action: tasks.Scrubbed, Members: members})), true
+	}
+	one := func(id string, r *state.Resource) { note(id, r, c.resource(ctx, id, r)) }
+	for _, id := range runstore.Sorted(l.Record.Resources) {
+		one(id, l.Record.Resources[id])
+	}
+	for _, o := range l.Record.Orphans {
+		one(o.LogicalID, o.Resource)
+	}
+	for _, old := range l.Record.Superseded {
+		one(old.LogicalID, old.Resource)
+	}
+	for _, old := range l.Cleanup {
+		one(old.LogicalID, old.Resource)
+	}
+	if outputs := c.replace(ctx, c.outputs, l.Record.Outputs, unheeded); !reflect.DeepEqual(outputs, l.Record.Outputs) {
+		l.Record.Outputs = outputs
+		l.Record.DropOutputDetails()
+		note("", nil, []string{"outputs"})
+	}
+	changed, err := c.journal(ctx)
+	if changed {
+		note("", nil, []string{"rollback journal"})
+	}
+	return edits, err
+}
+
+// journal scrubs the rollback journal. That comes before the record is saved, which tells the secrets to a repeated turn.
+func (c *scrubbing) journal(ctx context.Context) (changed bool, err error) {
+	j, etag, err := c.stack.Files().LoadJournal(ctx)
+	if state.IsNotFound(err) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	scrub := func(id string, before *state.Resource, guide any, values *map[string]any) {
+		clean := c.replace(ctx, guide, *values, unheeded)
+		changed = len(c.resource(ctx, id, before)) > 0 || !reflect.DeepEqual(clean, *values) || changed
+		*values = clean
+	}
+	for _, seg := range j.Segments {
+		for i, op := range seg.Operations {
+			scrub(op.LogicalID, op.PreviousState, c.guide(op.LogicalID), &seg.Operations[i].Properties)
+		}
+		for i, op := range seg.FailedOperations {
+			scrub(op.LogicalID, op.PreviousState, c.guide(op.LogicalID), &seg.FailedOperations[i].AttemptedProperties)
+		}
+		if seg.PreviousOutputs != nil {
+			scrub("", nil, c.outputs, &seg.PreviousOutputs.Outputs)
+		}
+	}
+	if changed && !c.DryRun {
+		_, err = c.stack.Files().ReplaceJournal(ctx, j, etag)
+	}
+	return changed, err
+}

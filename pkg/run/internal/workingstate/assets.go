@@ -1,0 +1,214 @@
+package workingstate
+
+import (
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Assets is what a run knows about the assets of its stack. Save derives the sidecar's state.AssetUse from it, and stores that with
+// the writes that the run makes anyway.
+//
+// The zero value is safe. A save that changes a resource without knowing its assets marks the lists as incomplete, and a resource
+// that leaves the state keeps its assets unless the run has deleted it.
+type Assets struct {
+	// Template lists the assets of each resource of the template, as state.AssetUse does. It is nil unless the run is a deploy.
+	Template map[string][]string
+	// Deployed says that every create and update of the deploy has succeeded, so the assets of earlier deploys can be dropped.
+	Deployed bool
+	// RollsBack says that the run only restores resources whose assets are still listed.
+	RollsBack bool
+
+	// deleted are the resources that the run has deleted since the last save, and forgotten are the logical IDs that it has retained.
+	deleted   map[string][]*state.Resource
+	forgotten []string
+}
+
+// note records whether an ended operation has deleted or retained a resource.
+func (a *Assets) note(op runlog.Op) error {
+	succeeded := op.Status == runlog.OpSucceeded
+	switch {
+	case succeeded && op.Action == string(plan.ActionForget):
+		a.forgotten = append(a.forgotten, op.LogicalID)
+	case succeeded && op.Action == string(plan.ActionDelete), op.Stage == retry.StageDeleted:
+		before, err := DecodeResource(op.Before)
+		if err != nil {
+			return err
+		}
+		if a.deleted == nil {
+			a.deleted = map[string][]*state.Resource{}
+		}
+		a.deleted[op.LogicalID] = append(a.deleted[op.LogicalID], before)
+	}
+	return nil
+}
+
+// assetsToSave returns the lists for the state that is about to be saved. It must be called before the sidecar's Cleanup is replaced.
+func (l *State) assetsToSave() (*state.AssetUse, error) {
+	use, err := l.storedAssets()
+	if err != nil {
+		return nil, err
+	}
+	template := l.Assets.Template
+	if template == nil {
+		use.Resources, use.Previous = mergeAssets(use.Resources, use.Previous), nil
+	}
+	earlier := use.Resources
+	use.Resources = mergeAssets(earlier, template)
+	for _, id := range l.retainedIDs() {
+		l.retainAssets(use, id)
+	}
+	switch {
+	case template == nil:
+		use.Incomplete = use.Incomplete || !l.Assets.RollsBack && l.propertiesChanged()
+	case l.Assets.Deployed:
+		l.dropEarlierAssets(use, earlier)
+	}
+	return use, nil
+}
+
+// storedAssets returns a copy of the sidecar's lists. They are incomplete if they were not saved with the current state.
+func (l *State) storedAssets() (*state.AssetUse, error) {
+	use := &state.AssetUse{}
+	if l.Sidecar.Assets != nil {
+		*use = *l.Sidecar.Assets
+	}
+	digest, err := l.standing()
+	if err != nil || l.Stands == nil || use.Describes(digest) {
+		return use, err
+	}
+	// The other tool may have retained the resources that it removed.
+	for id, names := range use.Resources {
+		if l.Stands.Resources[id] == nil {
+			use.Retained.Names = assetname.Union(use.Retained.Names, names)
+		}
+	}
+	if len(l.Stands.Orphans)+len(l.Sidecar.Retained) > 0 {
+		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, l.Stands.LastModified)
+	}
+	use.StateDigests, use.Incomplete = []string{digest}, true
+	return use, nil
+}
+
+// retainedIDs returns the logical IDs of the resources that leave the state with this save, and were not deleted.
+func (l *State) retainedIDs() []string {
+	ids := slices.Clone(l.Assets.forgotten)
+	pending := map[string][]*state.Resource{}
+	for _, old := range l.Cleanup {
+		pending[old.LogicalID] = append(pending[old.LogicalID], old.Resource)
+	}
+	check := func(id string, r *state.Resource) {
+		same := func(other *state.Resource) bool { return other == r || SameResource(other, r) }
+		if !same(l.Record.Resources[id]) && !slices.ContainsFunc(pending[id], same) && !slices.ContainsFunc(l.Assets.deleted[id], same) {
+			ids = append(ids, id)
+		}
+	}
+	if l.Stands != nil {
+		for id, r := range l.Stands.Resources {
+			check(id, r)
+		}
+	}
+	for _, old := range l.Sidecar.Cleanup {
+		check(old.LogicalID, old.Resource)
+	}
+	return ids
+}
+
+// retainAssets keeps the assets of a resource permanently.
+func (l *State) retainAssets(use *state.AssetUse, id string) {
+	use.Retained.Names = assetname.Union(use.Retained.Names, use.Resources[id], use.Resources[""])
+	if use.Incomplete && l.Stands != nil {
+		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, l.Stands.LastModified)
+	}
+}
+
+// propertiesChanged reports whether the save adds a resource or changes the properties of one.
+func (l *State) propertiesChanged() bool {
+	for id, r := range l.Record.Resources {
+		if was := Entry(l.Stands, id); was != r && (was == nil || !reflect.DeepEqual(was.Properties, r.Properties)) {
+			return true
+		}
+	}
+	return false
+}
+
+// dropEarlierAssets reduces the lists to the assets of the template, and those of the resources that await deletion.
+func (l *State) dropEarlierAssets(use *state.AssetUse, earlier map[string][]string) {
+	waiting := map[string][]string{}
+	for _, old := range l.Cleanup {
+		waiting[old.LogicalID] = earlier[old.LogicalID]
+	}
+	for id := range l.Record.Resources {
+		if _, inTemplate := l.Assets.Template[id]; !inTemplate {
+			waiting[id] = earlier[id]
+		}
+	}
+	if len(waiting) > 0 {
+		waiting[""] = earlier[""]
+	} else {
+		use.Incomplete = false
+	}
+	use.Resources = mergeAssets(l.Assets.Template, waiting)
+	dropped := map[string][]string{}
+	for id, names := range earlier {
+		dropped[id] = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(use.Resources[id], name) })
+	}
+	if dropped = mergeAssets(dropped); dropped != nil {
+		use.Previous = dropped
+	}
+}
+
+// mergeAssets returns the union of lists by logical ID, without empty lists. It returns nil if all are empty.
+func mergeAssets(all ...map[string][]string) map[string][]string {
+	merged := map[string][]string{}
+	for _, lists := range all {
+		for id, names := range lists {
+			if len(names) > 0 {
+				merged[id] = assetname.Union(merged[id], names)
+			}
+		}
+	}
+	if len(merged) == 0 {
+		return nil
+	}
+	return merged
+}
+
+// assetsNeedWrite reports whether the lists must be saved even if nothing else has changed. That happens only at the end of a deploy
+// that changes no resource, such as the first one after an upgrade.
+func (l *State) assetsNeedWrite(use *state.AssetUse) bool {
+	return l.Assets.Deployed && l.Assets.Template != nil && l.Stands != nil && !reflect.DeepEqual(use, l.Sidecar.Assets)
+}
+
+// SaveRetainedAssets must be called before the state and the sidecar are deleted. It stores the assets of the resources that outlive
+// them, which include all that are still in the state. It sends no request if there are none.
+func (l *State) SaveRetainedAssets(ctx context.Context, files stackstate.Files) error {
+	use, err := l.storedAssets()
+	if err != nil {
+		return err
+	}
+	var ids []string
+	if l.Stands != nil {
+		ids = slices.Collect(maps.Keys(l.Stands.Resources))
+	} else if l.StateETag != "" { // the state is damaged
+		ids = slices.Collect(maps.Keys(use.Resources))
+	}
+	for _, old := range l.Cleanup {
+		ids = append(ids, old.LogicalID)
+	}
+	for _, id := range ids {
+		l.retainAssets(use, id)
+	}
+	if len(use.Retained.Names) == 0 && use.Retained.PublishedBefore == 0 {
+		return nil
+	}
+	return files.SaveRetainedAssets(ctx, use.Retained)
+}

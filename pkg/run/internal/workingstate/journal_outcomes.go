@@ -1,0 +1,59 @@
+package workingstate
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// OutcomeOf is what became of an operation, as far as undoing it is concerned.
+func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
+	o := plan.Outcome{
+		Succeeded: op.Status == runlog.OpSucceeded && op.Reason != ReasonUnchanged,
+		Touched:   runstore.CodeTouched(op),
+		Gone:      op.Status == runlog.OpFailed && op.Action == string(plan.ActionReplace) && op.Stage == retry.StageDeleted,
+	}
+	if op.Action != string(plan.ActionReplace) {
+		return o, nil
+	}
+	was, err := DecodeResource(op.Before)
+	if err != nil {
+		return o, err
+	}
+	o.Stateful = was != nil && diff.Stateful(was)
+	replacement, err := DecodeResource(op.After)
+	if replacement != nil {
+		o.UpdateReplacePolicy = replacement.UpdateReplacePolicy
+	}
+	return o, err
+}
+
+// AsDone is the plan as it was carried out: an operation that might have been a replacement may have been an update.
+func AsDone(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
+	p.Operations = slices.Clone(p.Operations)
+	for i, planned := range p.Operations {
+		if op, ok := ops[planned.ID]; ok && planned.Kind == plan.KindResource && op.Action != "" {
+			p.Operations[i].Action = plan.Action(op.Action)
+			p.Operations[i].DeleteFirst = planned.DeleteFirst && op.Action == string(plan.ActionReplace)
+		}
+	}
+	return p
+}
+
+// LeftAsItIs says what a rollback does not bring back.
+func LeftAsItIs(i plan.Irreversible) diag.Diagnostic {
+	d := diag.Diagnostic{
+		Severity: diag.Warning, LogicalID: i.LogicalID,
+		Summary: "the rollback leaves " + i.LogicalID + " as it is now", Detail: i.Reason,
+		Next: "Deploy a version that fits what is there.",
+	}
+	if i.Emptied {
+		d.Summary, d.Next = "the rollback can't bring back the data of "+i.LogicalID, "Restore it from a backup."
+	}
+	return d
+}

@@ -1,0 +1,103 @@
+package workingstate
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Replay plans the run of a rollback: it undoes what the stack's rollback journal tells, whichever tool has
+// written it. There is no template in it. Without a journal there is nothing to do. It undoes only the runs whose IDs
+// begin with one of the prefixes in of.
+func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAddress, l *State, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
+	journal, etag, err := j.States.Of(s).LoadJournal(ctx)
+	switch {
+	case state.IsNotFound(err):
+		journal = &state.Journal{}
+	case err != nil:
+		return replay, "", nil, err
+	}
+	journal.Segments = slices.DeleteFunc(journal.Segments, func(seg state.Segment) bool {
+		return !slices.ContainsFunc(of, func(prefix string) bool { return strings.HasPrefix(seg.RunID, prefix) })
+	})
+	if diags = unknownOrphans(journal, o.Orphans); diags.HasErrors() {
+		return replay, "", diags, nil
+	}
+	lives, err := j.livingHalves(ctx, s.StackRef, journal, l)
+	if err != nil {
+		return replay, "", nil, err
+	}
+	replay = plan.BuildReplay(plan.ReplayInput{
+		Journal: journal, Record: l.Stands, Leftovers: l.Leftovers(), Lives: lives,
+		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
+	})
+	return replay, etag, replayWarnings(replay), nil
+}
+
+// unknownOrphans refuses to leave alone what the journal does not speak of.
+func unknownOrphans(j *state.Journal, orphans []string) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, id := range orphans {
+		known := slices.ContainsFunc(j.Segments, func(seg state.Segment) bool {
+			return slices.ContainsFunc(seg.Operations, func(op state.CompletedOperation) bool { return op.LogicalID == id }) ||
+				slices.ContainsFunc(seg.FailedOperations, func(op state.FailedOperation) bool { return op.LogicalID == id })
+		})
+		if !known {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, Summary: "the rollback journal says nothing of " + id,
+				Detail: "--orphan names what the rollback is to leave as it is", Next: "Name the resource by its logical ID, or leave --orphan out.",
+			})
+		}
+	}
+	return diags
+}
+
+// livingHalves finds out which of the resources that replacements have superseded still exist. What can't be read is
+// taken to exist where nobody can have deleted it: it waits for its cleanup, or is retained.
+func (j Journal) livingHalves(ctx context.Context, ref runlog.StackRef, standing *state.Journal, l *State) (func(*state.Resource) bool, error) {
+	key := func(r *state.Resource) string { return r.ResourceType + " " + r.PhysicalID }
+	lives := map[string]bool{}
+	for _, old := range plan.OldHalves(standing) {
+		found, err := j.Live.Look(ctx, ref, old)
+		if err != nil {
+			return nil, err
+		}
+		lives[key(old)] = found.Exists && (!found.Unread || old.UpdateReplacePolicy == "Retain" ||
+			slices.ContainsFunc(l.Cleanup, func(h state.OldHalf) bool { return SameResource(h.Resource, old) }))
+	}
+	return func(r *state.Resource) bool { return lives[key(r)] }, nil
+}
+
+// replayWarnings says what a replay will not bring back.
+func replayWarnings(r plan.Replay) diag.Diagnostics {
+	var diags diag.Diagnostics
+	for _, i := range r.Plan.Irreversible {
+		diags = append(diags, LeftAsItIs(i))
+	}
+	for _, id := range runstore.Sorted(r.Undone) {
+		undone := r.Undone[id]
+		if path := plan.Unrestorable(undone.Before); path != "" && sends(r.Plan, id) {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Warning, LogicalID: undone.LogicalID, Path: "Properties." + path,
+				Summary: undone.LogicalID + " can't be restored: the value that a property had is a secret and is not kept",
+				Next:    "Deploy again with the value, or pass --force to leave the resource as it is.",
+			})
+		}
+	}
+	return diags
+}
+
+// sends reports whether the taking back of an entry needs the values that the properties had.
+func sends(p plan.Plan, id string) bool {
+	return slices.ContainsFunc(p.Operations, func(op plan.Operation) bool {
+		return op.Undoes == id && op.Action != plan.ActionDelete && op.Action != plan.ActionForget && op.Action != plan.ActionRecord
+	})
+}

@@ -1,0 +1,87 @@
+package workingstate
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// ReplayChanges shows a replay as a plan is shown: what becomes of the resources, not of the journal's entries.
+func ReplayChanges(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Change {
+	var out []diff.Change
+	reverted, _ := statesOf(r)
+	for _, op := range r.Plan.Operations {
+		if plan.RoleOf(op.ID) == (plan.Role{Old: true, Undo: true}) && op.Undoes == "" && slices.ContainsFunc(r.Plan.Operations, func(first plan.Operation) bool {
+			return first.ID+plan.OldSuffix == op.ID
+		}) {
+			continue // part of the replacement before it
+		}
+		c := diff.Change{LogicalID: op.LogicalID, Type: op.Type, Retain: op.Retain, DeleteFirst: op.DeleteFirst}
+		if plan.RoleOf(op.ID).Old {
+			c.Leftover = op.PhysicalID
+		}
+		undone := r.Undone[op.Undoes]
+		current := cmp.Or(reverted[op.ID], Entry(rec, op.LogicalID))
+		c.Stateful = op.Action == plan.ActionDelete && current != nil && diff.Stateful(current)
+		switch {
+		case undone.Action == plan.ActionReplace:
+			c.Action, c.Changes = diff.ActionReplace, propertyChanges(types, current, undone.Before)
+			if current != nil {
+				c.Retain, c.UpdateReplacePolicy = current.UpdateReplacePolicy == "Retain", current.UpdateReplacePolicy
+				c.Stateful = !c.Retain && diff.Stateful(current)
+			}
+			if TypeOf(current) != TypeOf(undone.Before) {
+				c.OldType = TypeOf(current)
+			}
+		case op.Action == plan.ActionUpdate:
+			c.Action, c.Changes = diff.ActionUpdate, propertyChanges(types, current, undone.Before)
+		case op.Action == plan.ActionRecord:
+			c.RecordOnly = true
+		case op.Action == plan.ActionDelete || op.Action == plan.ActionForget:
+			c.Action = diff.ActionDelete
+		default:
+			c.Action = diff.ActionCreate
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
+// Restored returns the state of each resource that a replay reverts, by logical ID. It is nil for a resource whose creation is reverted.
+func Restored(r plan.Replay) map[string]*state.Resource {
+	_, byResource := statesOf(r)
+	return byResource
+}
+
+// statesOf follows the states through a replay. byOperation has the state to which the rollback of a later deploy has returned an
+// operation's resource. That state, and not the stored one, has the properties and policies that the operation starts from.
+func statesOf(r plan.Replay) (byOperation, byResource map[string]*state.Resource) {
+	undoes := map[string]string{}
+	for _, op := range r.Plan.Operations {
+		undoes[op.ID] = op.Undoes
+	}
+	byOperation, byResource = map[string]*state.Resource{}, map[string]*state.Resource{}
+	for _, entry := range r.Entries {
+		from := byResource[entry.LogicalID]
+		for _, id := range entry.Operations {
+			byOperation[id] = from
+			if undone, ok := r.Undone[undoes[id]]; ok {
+				byResource[entry.LogicalID] = undone.Before
+			}
+		}
+	}
+	return byOperation, byResource
+}
+
+func propertyChanges(types schema.Registered, from, to *state.Resource) []diff.PropertyChange {
+	if from == nil || to == nil || from.ResourceType != to.ResourceType {
+		return nil
+	}
+	t, _ := types.Lookup(to.ResourceType)
+	_, changes := diff.Reassess(t, to.ResourceType, from.Properties, to.Properties)
+	return changes
+}

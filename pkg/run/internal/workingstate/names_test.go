@@ -1,0 +1,26 @@
+package workingstate
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+func TestRecordsAreComparedWithoutTheirHighestGeneration(t *testing.T) {
+	r := &state.Resource{NameGenerationHigh: 3}
+	if withoutHigh(nil) != nil || withoutHigh(r).NameGenerationHigh != 0 || r.NameGenerationHigh != 3 {
+		t.Fail()
+	}
+}
+
+func TestOnlyWhatHasLeftIsNotedAsRetained(t *testing.T) {
+	kept := &state.Resource{DeletionPolicy: "Retain"}
+	l := &State{
+		Stands: &state.Record{Resources: map[string]*state.Resource{"Stays": kept, "Left": kept, "Deleted": {}}},
+		Record: &state.Record{Resources: map[string]*state.Resource{"Stays": kept}}, Sidecar: &state.Sidecar{},
+	}
+	if l.keepGenerations(); !slices.Equal(l.Sidecar.Retained, []string{"Left"}) {
+		t.Error(l.Sidecar.Retained)
+	}
+}

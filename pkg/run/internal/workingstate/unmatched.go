@@ -1,0 +1,31 @@
+package workingstate
+
+import (
+	"cmp"
+
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// LastGiven returns the part of a generation that stays true when another tool replaces the state: the account and the parameters that
+// were last given.
+//
+// The digests of masked values are left out, because the other tool may have written other secrets. The next deploy therefore writes each
+// secret again, and asks for a NoEcho parameter that it needs for that.
+func LastGiven(gen state.Generation) state.Generation {
+	return state.Generation{Account: gen.Account, Parameters: gen.Parameters, NoEcho: gen.NoEcho, Extra: gen.Extra}
+}
+
+// Inherit sets the generation of a state that the sidecar does not describe, such as one that cdkd wrote or that was copied back by hand.
+// Without it the parameters would return to their defaults. account is that of the stack.
+func (l *State) Inherit(account string) {
+	last := l.Sidecar.Next
+	if last.StateDigest == "" {
+		return // Slipway has never saved this stack's state
+	}
+	gen := LastGiven(last)
+	gen.Account = cmp.Or(gen.Account, account)
+	if l.Stands == nil || !state.HasInstanceStackID(l.Stands.Version) {
+		gen.TerminationProtection = last.TerminationProtection // the state can't say
+	}
+	l.Generation, l.Unmatched = &gen, true
+}

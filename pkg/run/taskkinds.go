@@ -1,0 +1,43 @@
+package run
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/migrate"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// taskKinds lists the state commands. Their inputs and reports are in internal/feature/tasks.
+var taskKinds = map[runlog.Command]statecmd.Kind{
+	tasks.Drift:         {Turn: statecmd.Drift, ReadOnly: true},
+	tasks.DriftAccept:   {Turn: statecmd.Drift},
+	tasks.DriftRevert:   {Turn: statecmd.Drift},
+	tasks.EventsPrune:   {Turn: statecmd.PruneEvents},
+	tasks.Scrub:         {Turn: statecmd.Scrub},
+	tasks.StatePull:     {Turn: statecmd.Pull, ReadOnly: true},
+	tasks.StatePush:     {Turn: statecmd.Push, Creates: true},
+	tasks.StateVersions: {Turn: statecmd.Versions, ReadOnly: true},
+	tasks.StateRestore:  {Turn: statecmd.Restore, Creates: true},
+	tasks.StateRemove:   {Turn: statecmd.Remove},
+	tasks.StateMove:     {Turn: statecmd.Move},
+	tasks.Import:        creating(migrate.WaitingForMacros(migrate.Import)),
+	tasks.Orphan:        {Turn: migrate.Orphan},
+	tasks.Migrate:       {Turn: migrate.FromCloudFormation, Creates: true},
+	tasks.Export:        migrate.WaitingForMacros(migrate.ToCloudFormation),
+	tasks.Refactor:      creating(migrate.WaitingForMacros(migrate.Refactor)),
+	tasks.History:       {Turn: statecmd.History, ReadOnly: true},
+}
+
+func creating(kind statecmd.Kind) statecmd.Kind {
+	kind.Creates = true
+	return kind
+}
+
+// isTask reports whether a command is a state command.
+func isTask(command runlog.Command) bool { return taskKinds[command].Turn != nil }
+
+// TaskCommands returns the state commands, sorted. Options.Task has the input of such a command.
+func TaskCommands() []runlog.Command { return slices.Sorted(maps.Keys(taskKinds)) }
