@@ -16,7 +16,7 @@ from botocore.loaders import Loader  # type: ignore[import-untyped]
 Doc = dict[str, Any]
 
 HERE = Path(__file__).resolve().parent
-PROVIDERS = HERE.parents[1] / "pkg" / "provider"
+PROVIDERS = HERE.parents[2] / "pkg" / "provider"
 CENSUS = "".join(file.read_text("utf-8") for file in (PROVIDERS / "conformance").glob("census_*_test.go"))
 NUMBERS = {"integer", "long", "float", "double"}
 
