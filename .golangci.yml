@@ -80,7 +80,7 @@ linters:
               desc: the engine reaches AWS through provider, objectstore and runlog
         cli:
           list-mode: lax
-          files: ["**/pkg/**/*.go"]
+          files: ["**/pkg/**/*.go", "**/internal/tools/**/*.go"]
           deny:
             - pkg: github.com/slipway-cdk/slipway/cli
               desc: packages do not know the command line
@@ -88,7 +88,7 @@ linters:
               desc: flags belong to the command line
         cdk:
           list-mode: lax
-          files: ["**/pkg/**/*.go", "**/cli/**/*.go", "**/functions/**/*.go"]
+          files: ["**/pkg/**/*.go", "**/internal/tools/**/*.go", "**/cli/**/*.go", "**/functions/**/*.go"]
           deny:
             - pkg: github.com/aws/aws-cdk-go
               desc: only the examples and the control plane's own app are CDK code

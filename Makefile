@@ -111,22 +111,22 @@ fmt: ## format the code
 	find cli functions infra internal pkg examples -name node_modules -prune -o -name '*.go' -exec gofmt -w {} +
 
 bench: build ## measure: start-up, a 200-resource deploy, diff, stores, schema
-	$(GO) run ./pkg/local/bench -slipway $(BIN)
+	$(GO) run ./internal/tools/benchlocal -slipway $(BIN)
 	$(GO) test -run '^$$' -bench . -benchtime 1s ./pkg/schema/... ./pkg/diff/... ./pkg/graph/... ./pkg/plan/... ./pkg/runlog/... ./pkg/sandbox/...
 
 bench-growth: build ## measure how processor time and memory grow with a stack, up to 10,000 resources
-	$(GO) run ./pkg/local/bench -slipway $(BIN) -growth
+	$(GO) run ./internal/tools/benchlocal -slipway $(BIN) -growth
 
 bench-init: ## measure how long the functions take to start, beside one that does nothing
 	$(GO) run ./functions/pack -arch $$($(GO) env GOARCH) -out .cache/bench-init
-	$(GO) run ./pkg/emulators/bridge/bench .cache/bench-init/*.zip
+	$(GO) run ./internal/tools/benchinit .cache/bench-init/*.zip
 
 bench-peer: build ## measure deploys beside those of cdkd on an emulator, 0 and 100 ms away; CDKD=FILE is cdkd's program
 	pkg/emulators/python.sh
-	$(GO) run ./pkg/emulators/peer -slipway $(BIN) -cdkd '$(CDKD)' -rounds $(ROUNDS)
+	$(GO) run ./internal/tools/benchpeer -slipway $(BIN) -cdkd '$(CDKD)' -rounds $(ROUNDS)
 
 bench-waves: ## measure deploys against the ideal schedule of what AWS takes, 4 minutes a round; ROUNDS=N; TYPICAL=1 against their rehearsals
-	$(GO) run ./pkg/local/bench/waves -rounds $(ROUNDS) $(if $(TYPICAL),-typical)
+	$(GO) run ./internal/tools/benchwaves -rounds $(ROUNDS) $(if $(TYPICAL),-typical)
 
 lambdas: ## build the functions' arm64 zips under dist/
 	$(GO) run ./functions/pack -arch $(LAMBDA_ARCH) -out dist
@@ -204,14 +204,14 @@ screenshots: test-console ## put the pictures of those tests into the manual; ne
 	for name in timeline dark rollout; do pngquant --force --nofs --strip 64 -o docs/images/console-$$name.png .cache/screenshots/console-$$name.png || exit; done
 
 test-diff-oracle: ## compare verdicts on replacement and broadening with cloudformation-diff and the registry schemas
-	sh pkg/diff/oracle/run.sh
+	sh internal/tools/difforacle/run.sh
 
 fuzz: ## fuzz everything that parses, FUZZTIME each (60s)
 	sh .ci/fuzz $(FUZZTIME)
 
 schema: ## regenerate the embedded resource-type index
-	pkg/schema/gen/fetch.sh .cache/schema
-	$(GO) run ./pkg/schema/gen -from .cache/schema -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
+	internal/tools/schemagen/fetch.sh .cache/schema
+	$(GO) run ./internal/tools/schemagen -from .cache/schema -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
 
 models: ## regenerate the API models of the services that direct providers call without a client
 	pkg/emulators/python.sh

@@ -29,7 +29,8 @@ type Broadening struct {
 // wanted, by logical ID, with secrets masked.
 //
 // It does not evaluate policies. Like the CDK, it compares whole statements and rules, so a statement that loses one of its actions is a new
-// statement. A grant that can't be compared before the deploy counts as new. oracle/decisions.md says how this is checked against the CDK.
+// statement. A grant that can't be compared before the deploy counts as new.
+// internal/tools/difforacle/decisions.md says how this is checked against the CDK.
 func Broadened(changes []Change, rec *state.Record, desired map[string]map[string]any) []Broadening {
 	var out []Broadening
 	reader := &accessReader{rec: rec}

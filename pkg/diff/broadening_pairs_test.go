@@ -17,7 +17,7 @@ func TestWhateverTheCDKCallsBroadeningSlipwayDoesToo(t *testing.T) {
 			Before, After map[string]json.RawMessage
 		}
 	}
-	body, err := os.ReadFile("oracle/broadening.json")
+	body, err := os.ReadFile("../../internal/tools/difforacle/broadening.json")
 	if err == nil {
 		err = json.Unmarshal(body, &file)
 	}

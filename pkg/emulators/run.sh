@@ -88,7 +88,7 @@ sys.exit("it does not answer")
 PY
 }
 
-(cd "$root" && go build -o "$work/bridge" ./pkg/emulators/bridge/serve)
+(cd "$root" && go build -o "$work/bridge" ./internal/tools/servebridge)
 
 # What the end-to-end suite deploys: the control plane's own assembly, with functions for this machine, and an example; and
 # the command line that does it.

@@ -12,7 +12,7 @@ import (
 )
 
 // returnsFile says what Ref of each type returns and which page tells so.
-const returnsFile = "../schema/gen/returns.tsv"
+const returnsFile = "../../internal/tools/schemagen/returns.tsv"
 
 // Each value of a resource has a text of its own here, so that the Ref that is expected can be written from the table alone.
 func TestRefAndGetAttGiveWhatTheTableSays(t *testing.T) {

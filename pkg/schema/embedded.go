@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/schema/internal/archive"
+	"github.com/slipway-cdk/slipway/internal/util/archive"
 )
 
 //go:embed types.bin

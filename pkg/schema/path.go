@@ -11,7 +11,7 @@ import (
 //
 // Precedence: always, if the registry (createOnlyProperties) or Replacements says so; then maybe, if either does
 // (conditionalCreateOnlyProperties); else never. A property that no source knows is updated in place.
-// pkg/diff/oracle/decisions.md says how Replacements came about.
+// internal/tools/difforacle/decisions.md says how Replacements came about.
 func (t *Type) Replacement(path []string) Replacement {
 	if anyCovers(t.CreateOnly, path) {
 		return ReplaceAlways

@@ -8,7 +8,7 @@ import (
 )
 
 // decided is what the documentation says where the sources differ about a replacement: the property's page in the
-// CloudFormation template reference, "Update requires". pkg/diff/oracle/decisions.md cites the page of each. ok is false
+// CloudFormation template reference, "Update requires". internal/tools/difforacle/decisions.md cites the page of each. ok is false
 // where the rule of settle stands.
 func decided(name, path string) (verdict schema.Replacement, ok bool) {
 	switch {

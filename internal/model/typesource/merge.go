@@ -22,7 +22,7 @@ func (s *statistics) String() string {
 }
 
 // mergeType joins what both sources say of one type. Where they differ about what is valid the looser one
-// wins; where they differ about replacement, settle decides (see pkg/diff/oracle/decisions.md).
+// wins; where they differ about replacement, settle decides (see internal/tools/difforacle/decisions.md).
 func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics) *schema.Type {
 	s, r := spec.resources[name], reg.types[name]
 	m := &merger{

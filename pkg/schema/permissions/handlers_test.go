@@ -85,7 +85,7 @@ func TestEveryWriteOfAHandlerIsMadeOrExplained(t *testing.T) {
 		}
 		for _, action := range Handlers(name) {
 			if !reads.MatchString(action) && !slices.Contains(all, action) && !onlyToRead.MatchString(action) {
-				t.Errorf("testdata/writes.txt lacks %s of %s: run pkg/schema/gen/writes.py", action, name)
+				t.Errorf("testdata/writes.txt lacks %s of %s: run internal/tools/schemagen/writes.py", action, name)
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/schema/internal/archive"
+	"github.com/slipway-cdk/slipway/internal/util/archive"
 )
 
 // Need is an action that a resource needs.

@@ -1,9 +1,8 @@
-// Command gen builds the embedded resource-type index of package schema from two published archives, npm
-// @aws-cdk/aws-service-spec (a .tgz) and PyPI cfn-lint (a .whl), and two tables of what the documentation says of return
-// values (returns.tsv, changes.tsv). fetch.sh downloads the archives. Beside the index it writes what package permissions knows of the
-// registry's handlers.
+// Command schemagen generates the index of resource types that pkg/schema embeds, and the permissions of the registry's handlers that
+// pkg/schema/permissions embeds. It reads two published archives, which fetch.sh downloads: @aws-cdk/aws-service-spec from npm and
+// cfn-lint from PyPI. The tables returns.tsv and changes.tsv add what AWS's documentation says about return values.
 //
-//	go run ./pkg/schema/gen -from DIR -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
+//	go run ./internal/tools/schemagen -from DIR -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
 package main
 
 import (
@@ -15,7 +14,7 @@ import (
 	"path/filepath"
 
 	"github.com/slipway-cdk/slipway/internal/model/typesource"
-	"github.com/slipway-cdk/slipway/pkg/schema/internal/archive"
+	"github.com/slipway-cdk/slipway/internal/util/archive"
 )
 
 func main() {
@@ -25,7 +24,7 @@ func main() {
 	region := flag.String("region", "us-east-1", "region whose registry schemas are used")
 	flag.Parse()
 	if err := run(*from, *region, *out, *handlers); err != nil {
-		fmt.Fprintln(os.Stderr, "gen:", err)
+		fmt.Fprintln(os.Stderr, "schemagen:", err)
 		os.Exit(1)
 	}
 }

@@ -1,9 +1,9 @@
-// Bench measures how long functions take to start: from the start of their process until they ask the Runtime API for
-// work, beside a function that does nothing, in turns, so that a busy machine is as busy for all.
-// Archives and hello are built for this machine:
+// Command benchinit measures the cold start of the Lambda functions: the time from the start of the process to its first request to
+// the Runtime API. It alternates them with a function that does nothing, so that load on the machine affects all of them equally.
+// The archives must be built for this machine:
 //
 //	go run ./functions/pack -arch $(go env GOARCH) -out DIR planner provisioner
-//	go run ./pkg/emulators/bridge/bench DIR/planner.zip DIR/provisioner.zip
+//	go run ./internal/tools/benchinit DIR/planner.zip DIR/provisioner.zip
 package main
 
 import (
@@ -30,7 +30,7 @@ func main() {
 	asJSON := flag.Bool("json", false, "print JSON")
 	flag.Parse()
 	if err := measure(flag.Args(), *rounds, *asJSON); err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
+		fmt.Fprintln(os.Stderr, "benchinit:", err)
 		os.Exit(1)
 	}
 }
@@ -110,7 +110,7 @@ func start(b *bridge.Bridge, name string, archive []byte, round int) (time.Durat
 func buildHello(dir string) ([]byte, error) {
 	file := filepath.Join(dir, "hello")
 	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags", "-s -w -buildid=", "-o", file,
-		"github.com/slipway-cdk/slipway/pkg/emulators/bridge/bench/hello")
+		"github.com/slipway-cdk/slipway/internal/tools/benchinit/hello")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	build.Stderr = os.Stderr
 	if err := build.Run(); err != nil {

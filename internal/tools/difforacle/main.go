@@ -1,10 +1,10 @@
-// Command oracle compares what pkg/diff says of a change with what two judges say that we did not write: npm
-// @aws-cdk/cloudformation-diff, and the createOnlyProperties of the registry schemas that PyPI cfn-lint ships.
+// Command difforacle compares the verdicts of pkg/diff with two independent sources: @aws-cdk/cloudformation-diff from npm, and the
+// createOnlyProperties of the registry schemas in cfn-lint from PyPI.
 //
-//	oracle pairs  -corpus DIR          write changes of real resources, with our verdicts, as JSON lines
-//	oracle report -docs FILE PAIRS CFNDIFF REGISTRY   compare the verdicts; fails when they differ too much
+//	difforacle pairs  -corpus DIR                         write changes of real resources, with our verdicts, as JSON lines
+//	difforacle report -docs FILE PAIRS CFNDIFF REGISTRY   compare the verdicts, and fail if they differ too much
 //
-// run.sh does all of it. pkg/diff/oracle/decisions.md says how agreement is counted and lists what is decided otherwise.
+// run.sh runs all steps. decisions.md explains how agreement is counted, and lists the cases in which Slipway decides differently.
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 
 func main() {
 	if err := run(os.Args[1:]); err != nil {
-		fmt.Fprintln(os.Stderr, "oracle:", err)
+		fmt.Fprintln(os.Stderr, "difforacle:", err)
 		os.Exit(1)
 	}
 }
@@ -41,7 +41,7 @@ func run(args []string) error {
 		}
 		return out.Flush()
 	case "report":
-		docs := flags.String("docs", "pkg/diff/oracle/decisions.md", "where the decisions are")
+		docs := flags.String("docs", "internal/tools/difforacle/decisions.md", "where the decisions are")
 		least := flags.Float64("least", 99, "agreement in percent below which the command fails")
 		if err := flags.Parse(args[1:]); err != nil {
 			return err

@@ -1,4 +1,4 @@
-// Hello is the smallest function: what the others' start is compared with.
+// Command hello is a Lambda function that does nothing. It is the baseline of benchinit.
 package main
 
 import "github.com/aws/aws-lambda-go/lambda"

@@ -1,11 +1,11 @@
-// Command peer measures deploys from a machine beside those of cdkd, the tool whose records Slipway shares: of 48 resources, on one
-// emulator, beside it and 100 ms away from it. It prints what each has taken and the ratios.
+// Command benchpeer compares the duration of Slipway's deploys with those of cdkd, the tool whose state format Slipway shares. Both
+// deploy 48 resources to one emulator, first without added latency and then with 100 ms. It prints the durations and their ratios.
 //
 //	make bench-peer CDKD=cdkd.mjs
 //
-// CDKD is cdkd's program as one file for Node.js. Without it Slipway is compared with what cdkd took when baseline.json was written,
-// on the machine that is named there: calls are comparable then, times only roughly. It exits with 1 when, with cdkd beside it, a ratio of
-// wall times is above its bound.
+// CDKD is cdkd as a single file for Node.js. With it, the command exits with 1 if a ratio of wall times is above its bound. Without it,
+// Slipway is compared with the results in baseline.json. Those come from another machine, so the numbers of calls are comparable, and
+// the times only roughly.
 package main
 
 import (
@@ -67,7 +67,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := b.compare(ctx, *write); err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
+		fmt.Fprintln(os.Stderr, "benchpeer:", err)
 		os.Exit(1)
 	}
 }

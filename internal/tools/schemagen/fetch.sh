@@ -1,6 +1,6 @@
 #!/bin/sh
 # Downloads the two published sources of the resource-type index into a directory:
-#   pkg/schema/gen/fetch.sh DIR [SERVICE_SPEC_VERSION] [CFN_LINT_VERSION]
+#   internal/tools/schemagen/fetch.sh DIR [SERVICE_SPEC_VERSION] [CFN_LINT_VERSION]
 # Needs npm and pip. Nothing is installed or executed: both are only archives to read.
 set -eu
 dir=${1:?usage: fetch.sh DIR [SERVICE_SPEC_VERSION] [CFN_LINT_VERSION]}

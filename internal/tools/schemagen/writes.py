@@ -1,6 +1,6 @@
 """Prints the writing actions of CloudFormation's handlers, by operation, for each type that has an SDK provider.
 
-    python3 pkg/schema/gen/writes.py .cache/schema/cfn_lint-*.whl > pkg/schema/permissions/testdata/writes.txt
+    python3 internal/tools/schemagen/writes.py .cache/schema/cfn_lint-*.whl > pkg/schema/permissions/testdata/writes.txt
 
 The argument is cfn-lint's wheel, or a directory that it is installed in. Run it from the root of the repository.
 """

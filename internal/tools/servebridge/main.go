@@ -1,8 +1,8 @@
-// Serve runs the bridge beside an emulator of AWS until it is told to end.
+// Command servebridge runs the server of pkg/emulators/bridge in front of an AWS emulator, until a signal stops it.
 //
-//	go run ./pkg/emulators/bridge/serve -listen 127.0.0.1:4567 -emulator http://127.0.0.1:4566
+//	go run ./internal/tools/servebridge -listen 127.0.0.1:4567 -emulator http://127.0.0.1:4566
 //
-// The address at which it serves is written to -address once it does.
+// Once it is listening, it writes its address to the file that -address names.
 package main
 
 import (

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/util/archive"
 	"github.com/slipway-cdk/slipway/pkg/schema"
-	"github.com/slipway-cdk/slipway/pkg/schema/internal/archive"
 )
 
 const testSpec = `{"schema":{

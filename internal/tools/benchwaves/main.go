@@ -1,11 +1,11 @@
-// Command waves compares how long deploys take with how long they could take. It deploys the scenarios that cdkd publishes, and graphs
-// of other shapes, with the state machines and the engine of the product against the sandbox, whose resources take as long as in AWS,
-// and sets the time from the first start to the last end beside that of an ideal schedule of the same latencies. Beside it stand what
-// was lost on the way to the last resource, and what a control plane would have paid.
+// Command benchwaves compares the duration of deploys with an ideal schedule of the same latencies. It deploys the scenarios that cdkd
+// publishes, and graphs of other shapes, with Slipway's state machines and engine. The target is the sandbox, whose resources take as
+// long as in AWS. It also reports the time lost on the path to the last resource, and what a control plane would have cost.
 //
-//	go run ./pkg/local/bench/waves [-rounds 5] [-only 'serverless|ecs'] [-speed 10] [-typical]
+//	go run ./internal/tools/benchwaves [-rounds 5] [-only 'serverless|ecs'] [-speed 10] [-typical]
 //
-// The deploys of a round begin two seconds apart and run side by side. It exits with 1 when a ratio or a number of transitions is above its bound; times alone have none.
+// The deploys of a round start two seconds apart and run concurrently. It exits with 1 if a ratio or a number of state transitions is
+// above its bound. Absolute times have no bound.
 package main
 
 import (
@@ -55,7 +55,7 @@ func main() {
 		err = show(rows, *asJSON)
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
+		fmt.Fprintln(os.Stderr, "benchwaves:", err)
 		os.Exit(1)
 	}
 }

@@ -1,8 +1,9 @@
-// Command bench measures what people wait for: the start of the command, and a whole deploy, redeploy and
-// destroy of a 200-resource stack against the instant sandbox, each as a process of its own. It prints one
-// line per measure with the median and the slowest of its rounds, and the bound that the project holds
-// itself to where there is one. With -growth it measures instead how the cost of a deploy grows with its stack: ratios of processor time
-// are true on a busy machine as well. It exits 1 when something is above its bound.
+// Command benchlocal measures how long the CLI takes to start, and to deploy, redeploy and destroy a stack of 200 resources in a
+// sandbox without latency. Each measurement runs the CLI as a separate process. It prints the median and the slowest round, and the
+// project's bound where there is one.
+//
+// With -growth it measures how the cost of a deploy grows with the size of the stack. That uses ratios of processor time, which also
+// hold on a busy machine. It exits with 1 if a result is above its bound. `make bench` and `make bench-growth` run it.
 package main
 
 import (
@@ -29,7 +30,7 @@ func main() {
 		measure = func() error { return grow(*slipway, *rounds) }
 	}
 	if err := measure(); err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
+		fmt.Fprintln(os.Stderr, "benchlocal:", err)
 		os.Exit(1)
 	}
 }

@@ -180,7 +180,7 @@ func (r *report) print(w io.Writer) {
 	r.reordered.print(w, "reordered lists, registry schemas")
 	fmt.Fprintf(w, "\nwhere we differ from the harder of the two (type, path: ours; cloudformation-diff; registry; pairs):\n")
 	printPlaces(w, r.differ)
-	fmt.Fprintf(w, "\nreplacements that an oracle sees and we do not, by decision (pkg/diff/oracle/decisions.md):\n")
+	fmt.Fprintf(w, "\nreplacements that an oracle sees and we do not, by decision (internal/tools/difforacle/decisions.md):\n")
 	for _, e := range r.allowed {
 		fmt.Fprintf(w, "  %s %s: %d pairs\n", e.typ, e.path, r.usedExcept[e])
 	}
