@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -172,7 +173,7 @@ func (s *stack) file(name, ext, content string) (bucket any, key string) {
 
 func (s *stack) asset(a fileAsset, ext string) (bucket any, key string) {
 	h := sha256.New()
-	for _, path := range sortedKeys(a.files) {
+	for _, path := range slices.Sorted(maps.Keys(a.files)) {
 		fmt.Fprintf(h, "%s\x00%d\x00%s", path, len(a.files[path]), a.files[path])
 	}
 	a.hash = hex.EncodeToString(h.Sum(nil))
@@ -322,13 +323,4 @@ func writeFile(path string, content []byte) error {
 		return fmt.Errorf("writing the assembly: %w", err)
 	}
 	return nil
-}
-
-func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }

@@ -1,6 +1,7 @@
 package gen
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -22,7 +23,7 @@ func (e entry) write(dir string, version int) (Spec, error) {
 	s := Spec{Name: e.name, About: e.about, Dir: dir, Versions: e.versions}
 	used := map[string]bool{}
 	a.describe(&s, used)
-	s.Intrinsics = sortedKeys(used)
+	s.Intrinsics = slices.Sorted(maps.Keys(used))
 	slices.Sort(s.LeavesBehind)
 	return s, nil
 }

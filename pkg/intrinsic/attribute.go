@@ -1,6 +1,8 @@
 package intrinsic
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -172,7 +174,7 @@ func CheckAttributes(t *template.Template, lookup func(string) (*schema.Type, bo
 			return
 		}
 		detail := ""
-		if best := template.Closest(ref.Attribute, sortedKeys(typ.Attributes)); best != "" {
+		if best := template.Closest(ref.Attribute, slices.Sorted(maps.Keys(typ.Attributes))); best != "" {
 			detail = "did you mean " + best + "?"
 		}
 		ds = append(ds, diag.Diagnostic{Severity: diag.Error, Summary: r.Type + " has no attribute " + ref.Attribute, Detail: detail, LogicalID: id, Path: ref.Path})

@@ -1,6 +1,8 @@
 package intrinsic
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
@@ -14,7 +16,7 @@ import (
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/conditions-section-structure.html).
 func EvaluateConditions(t *template.Template, params map[string]any, pseudo Pseudo) (map[string]bool, diag.Diagnostics) {
 	c := newConditions(t, &Scope{Template: t, Parameters: params, Pseudo: pseudo}, new(budget.Work))
-	for _, name := range sortedKeys(t.Conditions) {
+	for _, name := range slices.Sorted(maps.Keys(t.Conditions)) {
 		c.named(name, "Conditions."+name)
 	}
 	out := map[string]bool{}
@@ -46,7 +48,7 @@ func (c *conditions) named(name, path string) any {
 	}
 	expr, ok := c.exprs[name]
 	if !ok {
-		return c.e.fail(path, "unknown condition "+name, c.e.suggest(name, sortedKeys(c.exprs)))
+		return c.e.fail(path, "unknown condition "+name, c.e.suggest(name, slices.Sorted(maps.Keys(c.exprs))))
 	}
 	if !c.e.spend(len(c.stack), path) { // for the search below, which also bounds the depth of the recursion
 		return failed{}

@@ -2,6 +2,8 @@ package intrinsic
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -43,7 +45,7 @@ func DynamicReferences(v any, path string) ([]DynamicReference, diag.Diagnostics
 			refs, problems := dynamicIn(v, path)
 			out, ds = append(out, refs...), append(ds, problems...)
 		case map[string]any:
-			for _, k := range sortedKeys(v) {
+			for _, k := range slices.Sorted(maps.Keys(v)) {
 				walk(v[k], child(path, k))
 			}
 		case []any:

@@ -333,12 +333,3 @@ func child(path, step string) string {
 }
 
 func item(path string, i int) string { return child(path, strconv.Itoa(i)) }
-
-func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	sort.Strings(keys)
-	return keys
-}

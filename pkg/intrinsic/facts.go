@@ -2,6 +2,8 @@ package intrinsic
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -44,7 +46,7 @@ func (e *evaluation) findInMap(arg any, path string) any {
 	if hasFallback {
 		return e.value(fallback, child(item(path, 3), "DefaultValue"))
 	}
-	return e.fail(path, problem, e.suggest(missing, sortedKeys(among)))
+	return e.fail(path, problem, e.suggest(missing, slices.Sorted(maps.Keys(among))))
 }
 
 // lookupMapping finds a value in the mappings. If there is none, it says which name is missing from which object.

@@ -1,6 +1,7 @@
 package intrinsic
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -44,7 +45,7 @@ func Needed(scope *Scope) (Needs, diag.Diagnostics) {
 		}
 	}
 	c.logicalID = ""
-	for _, name := range sortedKeys(t.Outputs) {
+	for _, name := range slices.Sorted(maps.Keys(t.Outputs)) {
 		o := t.Outputs[name]
 		if o.Condition == "" || scope.Conditions[o.Condition] {
 			e.diags = nil

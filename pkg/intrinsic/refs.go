@@ -2,6 +2,8 @@ package intrinsic
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
@@ -61,7 +63,7 @@ func (e *evaluation) refersOutside(name string) string {
 		if t.Resources[name] != nil {
 			return "it is a resource, and this is evaluated before any resource exists"
 		}
-		return e.suggest(name, append(sortedKeys(t.Parameters), template.PseudoParameters()...))
+		return e.suggest(name, append(slices.Sorted(maps.Keys(t.Parameters)), template.PseudoParameters()...))
 	}
 	return ""
 }
@@ -74,14 +76,14 @@ func (e *evaluation) resource(name, path, waitsFor string) (r Resource, problem 
 	if t != nil {
 		declared := t.Resources[name]
 		if declared == nil && !recorded {
-			names := append(sortedKeys(t.Resources), sortedKeys(t.Parameters)...)
+			names := append(slices.Sorted(maps.Keys(t.Resources)), slices.Sorted(maps.Keys(t.Parameters))...)
 			return r, e.fail(path, "nothing is called "+name, e.suggest(name, names))
 		}
 		if declared != nil && !t.Live(name, e.scope.Conditions) {
 			return r, e.fail(path, "the resource "+name+" is not created", "its condition "+declared.Condition+" is false")
 		}
 	} else if !recorded {
-		return r, e.fail(path, "nothing is called "+name, e.suggest(name, sortedKeys(e.scope.Resources)))
+		return r, e.fail(path, "nothing is called "+name, e.suggest(name, slices.Sorted(maps.Keys(e.scope.Resources))))
 	}
 	if !recorded || r.Pending {
 		return r, unknown([]string{waitsFor})
@@ -175,9 +177,9 @@ func (e *evaluation) stated(name, attr string, otherwise any) any {
 }
 
 func (e *evaluation) attributesOf(r Resource) []string {
-	names := sortedKeys(r.Attributes)
+	names := slices.Sorted(maps.Keys(r.Attributes))
 	if t, ok := e.scope.lookupSchema(r.Type); ok {
-		names = append(names, sortedKeys(t.Attributes)...)
+		names = append(names, slices.Sorted(maps.Keys(t.Attributes))...)
 	}
 	return names
 }

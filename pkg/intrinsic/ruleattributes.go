@@ -1,6 +1,7 @@
 package intrinsic
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -60,7 +61,7 @@ func RuleAttributes(t *template.Template, params map[string]any) []RuleAttribute
 		}
 		switch v := v.(type) {
 		case map[string]any:
-			for _, k := range sortedKeys(v) {
+			for _, k := range slices.Sorted(maps.Keys(v)) {
 				walk(v[k])
 			}
 		case []any:
@@ -69,7 +70,7 @@ func RuleAttributes(t *template.Template, params map[string]any) []RuleAttribute
 			}
 		}
 	}
-	for _, name := range sortedKeys(t.Rules) {
+	for _, name := range slices.Sorted(maps.Keys(t.Rules)) {
 		walk(t.Rules[name])
 	}
 	return out
@@ -101,7 +102,7 @@ func hasAttribute(typ, name string) bool {
 // parametersOf lists the parameters of a type, or of lists of it, in name order.
 func parametersOf(t *template.Template, typ string) []string {
 	var out []string
-	for _, name := range sortedKeys(t.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(t.Parameters)) {
 		if own := t.Parameters[name].Type; own == typ || own == "List<"+typ+">" {
 			out = append(out, name)
 		}

@@ -32,7 +32,7 @@ func CheckRules(t *template.Template, params map[string]any, pseudo Pseudo, fact
 	}
 	var ds diag.Diagnostics
 	scope, work := &Scope{Template: t, Parameters: params, Pseudo: pseudo}, new(budget.Work)
-	for _, name := range sortedKeys(t.Rules) {
+	for _, name := range slices.Sorted(maps.Keys(t.Rules)) {
 		rule, ok := t.Rules[name].(map[string]any)
 		if !ok || unboundSSM(t, rule, params) {
 			continue
@@ -208,7 +208,7 @@ func (e *evaluation) valueOf(arg any, path string) any {
 	name, _ := list[0].(string)
 	attribute, isText := list[1].(string)
 	if e.scope.Template.Parameters[name] == nil || !isText {
-		return e.fail(path, "Fn::ValueOf takes the name of a parameter and an attribute", e.suggest(name, sortedKeys(e.scope.Template.Parameters)))
+		return e.fail(path, "Fn::ValueOf takes the name of a parameter and an attribute", e.suggest(name, slices.Sorted(maps.Keys(e.scope.Template.Parameters))))
 	}
 	return e.valueOfFact(name, attribute, path)
 }

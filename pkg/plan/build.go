@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -145,7 +146,7 @@ func dependencies(in Input) *graph.Graph {
 	for _, c := range in.Changes {
 		g.AddNode(c.LogicalID)
 	}
-	ids := sorted(in.Dependencies)
+	ids := slices.Sorted(maps.Keys(in.Dependencies))
 	for _, id := range ids {
 		g.AddNode(id)
 	}
@@ -178,7 +179,7 @@ func cleanup(in Input) []Operation {
 		}
 	}
 	c.record(in.Record, in.DeleteEdges)
-	for _, id := range sorted(in.Dependencies) {
+	for _, id := range slices.Sorted(maps.Keys(in.Dependencies)) {
 		for _, d := range in.Dependencies[id] {
 			c.before(id, d, true)
 		}
@@ -225,7 +226,7 @@ func physicalID(record *state.Record, id string) string {
 func BuildDestroy(record *state.Record, extra []template.DeleteEdge, leftovers ...Leftover) Plan {
 	in := Input{Record: record, DeleteEdges: extra, Leftovers: leftovers}
 	if record != nil {
-		for _, id := range sorted(record.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
 			r := record.Resources[id]
 			in.Changes = append(in.Changes, diff.Change{
 				LogicalID: id, Type: r.ResourceType, Action: diff.ActionDelete, DeletionPolicy: diff.DeletionPolicy(r),
@@ -264,7 +265,7 @@ func (c *removals) has(id string) bool { return c.ids[id] }
 // record orders the operations as the record's dependencies and the delete edges say.
 func (c *removals) record(record *state.Record, extra []template.DeleteEdge) {
 	if record != nil {
-		for _, id := range sorted(record.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
 			for _, d := range record.Resources[id].Dependencies {
 				c.before(id, d, false)
 			}
@@ -321,13 +322,4 @@ func (c *removals) operations() []Operation {
 		c.ops[i].DependsOn = c.g.Dependencies(op.ID)
 	}
 	return c.ops
-}
-
-func sorted[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }

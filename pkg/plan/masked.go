@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,7 +17,7 @@ func masked(v any, at []string) string {
 			return strings.Join(at, ".")
 		}
 	case map[string]any:
-		for _, k := range sorted(v) {
+		for _, k := range slices.Sorted(maps.Keys(v)) {
 			if found := masked(v[k], append(slices.Clone(at), k)); found != "" {
 				return found
 			}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -163,10 +164,10 @@ type replay struct {
 func (r *replay) order() *graph.Graph {
 	g := graph.New(0)
 	if r.in.Record != nil {
-		for _, id := range sorted(r.in.Record.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(r.in.Record.Resources)) {
 			g.AddNode(id)
 		}
-		for _, id := range sorted(r.in.Record.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(r.in.Record.Resources)) {
 			for _, d := range r.in.Record.Resources[id].Dependencies {
 				if g.Has(d) && d != id {
 					g.AddEdge(d, id)

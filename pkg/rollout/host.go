@@ -233,5 +233,3 @@ func modulesFor(known map[string]starlark.StringDict) func(*starlark.Thread, str
 		return nil, fmt.Errorf("there is no module %s here: one of %v is expected", name, slices.Sorted(maps.Keys(known)))
 	}
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"go.starlark.net/starlark"
 )
@@ -72,7 +74,7 @@ func limited(ctx context.Context, log Log, do func(*starlark.Thread) error) erro
 // keywords are the arguments as the program gets them: nobody can change them.
 func keywords(arguments map[string]any) ([]starlark.Tuple, error) {
 	var out []starlark.Tuple
-	for _, name := range sortedKeys(arguments) {
+	for _, name := range slices.Sorted(maps.Keys(arguments)) {
 		v, err := toValue(arguments[name])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)

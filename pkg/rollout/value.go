@@ -3,7 +3,9 @@ package rollout
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -43,7 +45,7 @@ func toValue(v any) (starlark.Value, error) {
 		return starlark.NewList(items), nil
 	case map[string]any:
 		out := starlark.NewDict(len(v))
-		for _, key := range sortedKeys(v) {
+		for _, key := range slices.Sorted(maps.Keys(v)) {
 			member, err := toValue(v[key])
 			if err != nil {
 				return nil, err

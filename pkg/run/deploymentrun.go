@@ -191,7 +191,7 @@ func (e deploymentRun) settle(ctx context.Context, h runlog.Header) (Settled, er
 	if err != nil {
 		return Settled{}, err
 	}
-	for _, id := range runstore.Sorted(ops) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		if op.ChildRun == "" {
 			continue

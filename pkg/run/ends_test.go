@@ -165,7 +165,7 @@ func calls(steps ...string) so {
 // recorded: the record of App has these resources.
 func recorded(ids ...string) so {
 	return func(w *world, _ runlog.Header) string {
-		return unlike("the record", ids, sortedKeys(w.record("App")), cmpopts.EquateEmpty())
+		return unlike("the record", ids, resourceIDs(w.record("App")), cmpopts.EquateEmpty())
 	}
 }
 

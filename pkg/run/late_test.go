@@ -155,7 +155,7 @@ func TestARunIsSettledWhoseRecordWasSavedAndRemoved(t *testing.T) {
 	w.finish(w.submit(order{command: runlog.CommandDestroy}))
 	w.settle(w.process("janitor"), m.runID)
 	if rec := w.record("App"); rec != nil && len(rec.Resources) > 0 {
-		t.Errorf("the record names %v", sortedKeys(rec))
+		t.Errorf("the record names %v", resourceIDs(rec))
 	}
 }
 

@@ -313,8 +313,8 @@ func TestRequestsThatAreNotOursAreRefused(t *testing.T) {
 	}
 }
 
-// sortedKeys lists the resources of a record.
-func sortedKeys(rec *state.Record) []string {
+// resourceIDs lists the resources of a record.
+func resourceIDs(rec *state.Record) []string {
 	var out []string
 	if rec != nil {
 		for id := range rec.Resources {

@@ -203,7 +203,7 @@ func TestAReadThatFailsIsRepeatedAndNothingIsGuessed(t *testing.T) {
 	})
 	w.finish(m)
 	if left != 0 || w.record("App").Resources["New"] != nil {
-		t.Errorf("%d reads are left, the record has %v", left, sortedKeys(w.record("App")))
+		t.Errorf("%d reads are left, the record has %v", left, resourceIDs(w.record("App")))
 	}
 }
 

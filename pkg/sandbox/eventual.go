@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -176,7 +177,7 @@ func textsAt(model map[string]any, path string) []string {
 				descend(v[path[0]], path[1:])
 				return
 			}
-			for _, name := range sortedKeys(v) {
+			for _, name := range slices.Sorted(maps.Keys(v)) {
 				descend(v[name], nil)
 			}
 		case string:
@@ -193,7 +194,7 @@ func textsAt(model map[string]any, path string) []string {
 
 // visitTexts calls f for every text in a model, with the name of the member that holds it.
 func visitTexts(model map[string]any, f func(name, text string)) {
-	for _, name := range sortedKeys(model) {
+	for _, name := range slices.Sorted(maps.Keys(model)) {
 		switch v := model[name].(type) {
 		case string:
 			f(name, v)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -126,7 +127,7 @@ func TestEveryProvisionableTypeLivesFromAMinimalModel(t *testing.T) {
 		passed++
 	}
 	t.Logf("%d of %d provisionable types pass (%.1f %%)", passed, total, 100*float64(passed)/float64(total))
-	for _, key := range sortedKeys(why) {
+	for _, key := range slices.Sorted(maps.Keys(why)) {
 		for _, line := range why[key] {
 			t.Log(line)
 		}

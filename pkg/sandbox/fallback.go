@@ -3,7 +3,9 @@ package sandbox
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -29,7 +31,7 @@ func (m *maker) fallback(path string) any {
 // fromInput is what an object called …Input says of a property beside it: the Name of a ConnectionInput is that of the connection,
 // that of a DatabaseInput its DatabaseName, and the Values of a PartitionInput are its IdentifierPartitionInputValues.
 func (m *maker) fromInput(path string) string {
-	for _, k := range sortedKeys(m.model) {
+	for _, k := range slices.Sorted(maps.Keys(m.model)) {
 		object, ok := m.model[k].(map[string]any)
 		kind, input := strings.CutSuffix(k, "Input")
 		if !ok || !input {
@@ -60,7 +62,7 @@ func (m *maker) numbered(path string) bool {
 // counted is the next number among the versions of what this one is a version of: all that its creator says of names and ids.
 func (m *maker) counted() string {
 	key := []string{m.caller.Account, m.caller.Region, m.t.Name}
-	for _, name := range sortedKeys(m.model) {
+	for _, name := range slices.Sorted(maps.Keys(m.model)) {
 		if text, ok := m.model[name].(string); ok && !contains(m.filled, name) && owner.MatchString(name) {
 			key = append(key, text)
 		}
@@ -113,7 +115,7 @@ func (m *maker) invent(path string, p *schema.Property, depth int) any {
 		if def == nil || depth > 3 {
 			return object
 		}
-		for _, name := range sortedKeys(def.Properties) {
+		for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
 			// What only AWS sets is all that it would answer with.
 			if m.t.IsReadOnly(strings.Split(path, "/")) || contains(def.Required, name) {
 				object[name] = m.invent(path+"/"+name, def.Properties[name], depth+1)
@@ -261,7 +263,7 @@ func (m *maker) variable(name string) string {
 	}
 	kind := word(m.t.Name)
 	for _, candidate := range []string{name, strings.ReplaceAll(name, "WithPath", ""), strings.TrimPrefix(name, kind), kind + name} {
-		for _, known := range sortedKeys(m.model) {
+		for _, known := range slices.Sorted(maps.Keys(m.model)) {
 			if strings.EqualFold(known, candidate) {
 				if v := getString(m.model, known); v != "" && !strings.HasPrefix(v, "arn:") {
 					return v

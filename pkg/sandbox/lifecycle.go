@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -265,7 +266,7 @@ func (r *resourceRow) reindex(tx *tx, t *schema.Type, rel relations) error {
 // createOnly lists the paths that can't change: the registry's, and those that the service specification adds.
 func (o *operation) createOnly() []string {
 	out := append([]string{}, o.t.CreateOnly...)
-	for _, path := range sortedKeys(o.t.Replacements) {
+	for _, path := range slices.Sorted(maps.Keys(o.t.Replacements)) {
 		if o.t.Replacements[path] == schema.ReplaceAlways && !contains(out, path) {
 			out = append(out, path)
 		}

@@ -3,8 +3,9 @@ package sandbox
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
-	"sort"
+	"slices"
 	"strings"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
@@ -94,7 +95,7 @@ func visit(v any, path []string, f func(value any)) {
 	switch v := v.(type) {
 	case map[string]any:
 		if path[0] == "*" {
-			for _, k := range sortedKeys(v) {
+			for _, k := range slices.Sorted(maps.Keys(v)) {
 				visit(v[k], path[1:], f)
 			}
 			return
@@ -277,13 +278,4 @@ func pointers(paths []string) string {
 		out[i] = "/properties/" + p
 	}
 	return strings.Join(out, ", ")
-}
-
-func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	sort.Strings(keys)
-	return keys
 }

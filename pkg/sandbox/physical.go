@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -175,7 +176,7 @@ func settableOf(t *schema.Type, model map[string]any) map[string]any {
 // in place of their members.
 func attributesOf(t *schema.Type, model, answers map[string]any) map[string]any {
 	out := map[string]any{}
-	for _, name := range sortedKeys(t.Attributes) {
+	for _, name := range slices.Sorted(maps.Keys(t.Attributes)) {
 		head, _, nested := strings.Cut(name, ".")
 		if _, whole := t.Attributes[head]; nested && whole {
 			continue

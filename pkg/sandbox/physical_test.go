@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -230,7 +231,7 @@ func TestTheShapeTableCallsResourcesByWhatTheyHave(t *testing.T) {
 		t.Fatal(err)
 	}
 	calls := 0
-	for _, name := range sortedKeys(shapes) {
+	for _, name := range slices.Sorted(maps.Keys(shapes)) {
 		s := shapes[name]
 		if s.own == nil {
 			continue

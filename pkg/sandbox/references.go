@@ -3,6 +3,7 @@ package sandbox
 import (
 	_ "embed"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -91,7 +92,7 @@ type referenceWalk struct {
 }
 
 func (w *referenceWalk) object(def *schema.Definition, model map[string]any, path string, required bool) {
-	for _, name := range sortedKeys(model) {
+	for _, name := range slices.Sorted(maps.Keys(model)) {
 		if free.MatchString(name) {
 			continue
 		}
@@ -112,7 +113,7 @@ func (w *referenceWalk) value(p *schema.Property, v any, path string, required b
 	switch v := v.(type) {
 	case map[string]any:
 		if p != nil && p.Kind == schema.KindMap {
-			for _, k := range sortedKeys(v) {
+			for _, k := range slices.Sorted(maps.Keys(v)) {
 				w.value(p.Elem, v[k], path, false)
 			}
 			return

@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -21,7 +22,7 @@ func renew(t *schema.Type, before, desired map[string]any, filled []string) []st
 		}
 		return !reflect.DeepEqual(settableOf(t, before), settableOf(t, desired))
 	}
-	for _, name := range sortedKeys(t.ChangedBy) {
+	for _, name := range slices.Sorted(maps.Keys(t.ChangedBy)) {
 		path := strings.ReplaceAll(name, ".", "/")
 		value, there := get(desired, path)
 		if _, object := value.(map[string]any); object || !there || !contains(filled, path) || !slices.ContainsFunc(t.ChangedBy[name], changed) {

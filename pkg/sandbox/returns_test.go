@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -27,7 +28,7 @@ func misread(typ *schema.Type, id string, model map[string]any) string {
 	if want := refOf(typ, id, model); got != want {
 		return fmt.Sprintf("Ref is %v, want %s", got, want)
 	}
-	for _, name := range sortedKeys(typ.Attributes) {
+	for _, name := range slices.Sorted(maps.Keys(typ.Attributes)) {
 		want, there := get(model, strings.ReplaceAll(name, ".", "/"))
 		if !there || want == nil {
 			continue

@@ -4,7 +4,9 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -151,7 +153,7 @@ func (m *maker) fill() ([]string, error) {
 			m.write(path, m.fallback(path))
 		}
 	}
-	for _, name := range sortedKeys(m.t.Attributes) {
+	for _, name := range slices.Sorted(maps.Keys(m.t.Attributes)) {
 		path := strings.ReplaceAll(name, ".", "/")
 		if _, ok := get(m.model, path); ok || strings.Contains(path, "*") {
 			continue

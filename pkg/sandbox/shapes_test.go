@@ -2,8 +2,10 @@ package sandbox
 
 import (
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +21,7 @@ func TestTheShapeTableNamesWhatTheSchemaHas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range sortedKeys(shapes) {
+	for _, name := range slices.Sorted(maps.Keys(shapes)) {
 		typ, ok := schema.Lookup(name)
 		if !ok {
 			t.Errorf("%s is no resource type", name)

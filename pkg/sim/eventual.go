@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -35,7 +36,7 @@ func (c *cloud) refuses(r eventual.Rule, name string, event eventual.Event, at t
 // referred to before (previous, nil for a new one) is not looked at again.
 func (c *cloud) unheard(typ string, props, previous map[string]any) *provider.Error {
 	text, before := strings.Fields(textOf(typ, props)), strings.Fields(textOf(typ, previous))
-	for _, name := range sorted(c.live) {
+	for _, name := range slices.Sorted(maps.Keys(c.live)) {
 		t := c.live[name]
 		if !slices.Contains(text, t.id) || slices.Contains(before, t.id) {
 			continue

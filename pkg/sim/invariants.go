@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -115,7 +116,7 @@ func (w *world) checkEnvironment(env environment, when string) {
 		w.checkLocks(s, when)
 		w.checkStack(s, when, named)
 	}
-	for _, key := range sorted(w.clouds[env].live) {
+	for _, key := range slices.Sorted(maps.Keys(w.clouds[env].live)) {
 		t := w.clouds[env].live[key]
 		if named[key] != "" || t.foreign || w.mayBeRetained(env, t) {
 			continue
@@ -195,7 +196,7 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 	for _, o := range rec.Orphans {
 		named[o.Resource.ResourceType+" "+o.Resource.PhysicalID] = "orphans"
 	}
-	for _, id := range sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		r := rec.Resources[id]
 		key := r.ResourceType + " " + r.PhysicalID
 		if r.ResourceType == nestedStack {
@@ -305,7 +306,7 @@ func (w *world) nothing() {
 		}
 	}
 	for _, env := range w.environments {
-		for _, key := range sorted(w.clouds[env].live) {
+		for _, key := range slices.Sorted(maps.Keys(w.clouds[env].live)) {
 			if t := w.clouds[env].live[key]; !t.foreign && !w.mayBeRetained(env, t) {
 				w.violate("a destroy leaves nothing", "%s of %s is still live", key, env.qualify(t.owner))
 			}

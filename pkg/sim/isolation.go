@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -278,7 +279,7 @@ func (c *cloud) checkImports(typ string, props map[string]any) {
 func (w *world) checkMoved() {
 	w.access.mu.Lock()
 	defer w.access.mu.Unlock()
-	for _, key := range sorted(w.access.creators) {
+	for _, key := range slices.Sorted(maps.Keys(w.access.creators)) {
 		if f, _ := parseKey(key); w.access.creators[key] != account && !f.isHistory() {
 			w.violate(storedOnce, "%s still belongs to account %s", key, w.access.creators[key])
 		}

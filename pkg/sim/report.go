@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -56,7 +57,7 @@ func (r *Report) Write(w io.Writer, sites []Site) {
 		fmt.Fprintf(w, "  %-20s %9d\n", f, r.Counts[f])
 	}
 	fmt.Fprintln(w, "\nhistories with")
-	for _, name := range sorted(r.Scenarios) {
+	for _, name := range slices.Sorted(maps.Keys(r.Scenarios)) {
 		fmt.Fprintf(w, "  %-28s %9d\n", name, r.Scenarios[name])
 	}
 	slices.SortFunc(sites, func(a, b Site) int { return strings.Compare(a.Name, b.Name) })

@@ -3,6 +3,8 @@ package sim
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 )
 
@@ -14,7 +16,7 @@ func TestRollouts(t *testing.T) {
 		}
 	}
 	if *seeds > 0 {
-		for _, scenario := range sorted(report.Scenarios) {
+		for _, scenario := range slices.Sorted(maps.Keys(report.Scenarios)) {
 			fmt.Printf("%6d of %d  %s\n", report.Scenarios[scenario], report.Seeds, scenario)
 		}
 	}

@@ -2,6 +2,8 @@ package sim
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -117,7 +119,7 @@ func forget(rec *state.Record, key string) bool {
 
 // work changes one resource of a record and the account. It returns what it has removed.
 func (w *world) work(s *stack, rec *state.Record, what, at int, tag string) (removed string) {
-	ids := sorted(rec.Resources)
+	ids := slices.Sorted(maps.Keys(rec.Resources))
 	id := ids[at%len(ids)]
 	r := rec.Resources[id]
 	if r.ResourceType == nestedStack {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -270,7 +271,7 @@ func (w *world) end(done chan struct{}) {
 	}
 	w.s.ending = true
 	w.s.mu.Unlock()
-	for _, name := range sorted(w.hosts) {
+	for _, name := range slices.Sorted(maps.Keys(w.hosts)) {
 		go w.hosts[name].executor.Close() //nolint:errcheck // it always returns nil
 	}
 	w.s.drain()

@@ -10,10 +10,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
@@ -182,7 +182,7 @@ func readReady(ctx context.Context, dir string) (*assembly.Assembly, error) {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  "the cloud assembly is not complete: " + dir,
-			Detail:   "the app was still missing context when it was synthesized: " + strings.Join(sorted(keys(asm.Missing)), ", "),
+			Detail:   "the app was still missing context when it was synthesized: " + strings.Join(slices.Sorted(maps.Keys(keys(asm.Missing))), ", "),
 			Next:     "Synthesize it from the app (--app with a command), so that the context can be looked up.",
 		}}
 	}
@@ -305,7 +305,7 @@ func noProgress(missing map[string]bool, failures []failure) error {
 		return diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  summary,
-			Detail:   "it still asks for " + strings.Join(sorted(missing), ", ") + ", which was already looked up",
+			Detail:   "it still asks for " + strings.Join(slices.Sorted(maps.Keys(missing)), ", ") + ", which was already looked up",
 			Next:     "Check that the app does not override this context or ask for something new in each run.",
 		}}
 	}
@@ -358,15 +358,6 @@ func sameKeys(a, b map[string]bool) bool {
 		}
 	}
 	return true
-}
-
-func sorted(set map[string]bool) []string {
-	out := make([]string, 0, len(set))
-	for k := range set {
-		out = append(out, k)
-	}
-	sort.Strings(out)
-	return out
 }
 
 // environ is an environment as os.Environ returns it.

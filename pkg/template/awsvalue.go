@@ -1,7 +1,9 @@
 package template
 
 import (
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
@@ -66,7 +68,7 @@ func (p *Parameter) nothing(why string) diag.Diagnostic {
 // ZonesElsewhere refuses availability zones of other regions, for a stack in this one. values are those that BindParameters gives.
 func (t *Template) ZonesElsewhere(region string, values map[string]any) diag.Diagnostics {
 	var ds diag.Diagnostics
-	for _, name := range sortedKeys(t.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(t.Parameters)) {
 		p := t.Parameters[name]
 		if itemType(p.Type) != zoneName {
 			continue

@@ -3,7 +3,9 @@ package template
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/big"
+	"slices"
 	"strings"
 	"unicode/utf16"
 
@@ -30,8 +32,8 @@ func SSMFact(name string) string { return "ssm:" + name }
 // parameters and constraints, never values.
 func (t *Template) BindParameters(supplied map[string]string, facts map[string]any) (map[string]any, diag.Diagnostics) {
 	var ds diag.Diagnostics
-	names := sortedKeys(t.Parameters)
-	for _, name := range sortedKeys(supplied) {
+	names := slices.Sorted(maps.Keys(t.Parameters))
+	for _, name := range slices.Sorted(maps.Keys(supplied)) {
 		if t.Parameters[name] == nil {
 			ds = append(ds, diag.Diagnostic{Severity: diag.Error, Summary: "unknown parameter " + name, Detail: didYouMean(name, names), Path: "Parameters." + name,
 				Next: "Supply only parameters that the template declares."})
@@ -82,7 +84,7 @@ func SSMParameters(t *Template, supplied map[string]string) []string {
 			set[text] = true
 		}
 	}
-	return sortedKeys(set)
+	return slices.Sorted(maps.Keys(set))
 }
 
 // bootstrapVersion is where the CDK's bootstrap stack keeps its version.

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -37,7 +38,7 @@ func (c *checker) object(m map[string]any, path string) {
 			return
 		}
 	}
-	for _, k := range sortedKeys(m) {
+	for _, k := range slices.Sorted(maps.Keys(m)) {
 		if k == "Fn::Transform" {
 			continue // Validate has reported it by the macro's name
 		}
@@ -174,7 +175,7 @@ func (c *checker) sub(arg any, path string) {
 		}
 		c.target(part.Target, part.Attribute, path)
 	}
-	for _, k := range sortedKeys(vars) {
+	for _, k := range slices.Sorted(maps.Keys(vars)) {
 		c.value(vars[k], child(item(path, 1), k))
 	}
 }
@@ -195,11 +196,11 @@ func (c *checker) findInMap(arg any, path string) {
 	}
 	top, ok := c.v.t.Mappings[name].(map[string]any)
 	if !ok {
-		c.add(item(path, 0), "unknown mapping "+name, didYouMean(name, sortedKeys(c.v.t.Mappings)), "")
+		c.add(item(path, 0), "unknown mapping "+name, didYouMean(name, slices.Sorted(maps.Keys(c.v.t.Mappings))), "")
 		return
 	}
 	if key, ok := list[1].(string); ok && top[key] == nil {
-		c.add(item(path, 1), "the mapping "+name+" has no top-level key "+key, didYouMean(key, sortedKeys(top)), "")
+		c.add(item(path, 1), "the mapping "+name+" has no top-level key "+key, didYouMean(key, slices.Sorted(maps.Keys(top))), "")
 	}
 }
 
@@ -217,9 +218,9 @@ func (c *checker) target(target, attribute, path string) {
 	isParameter, isResource := t.Parameters[target] != nil, t.Resources[target] != nil
 	switch {
 	case !isParameter && !isResource:
-		candidates := sortedKeys(t.Parameters)
+		candidates := slices.Sorted(maps.Keys(t.Parameters))
 		if c.section == inResources || c.section == inOutputs {
-			candidates = append(candidates, sortedKeys(t.Resources)...)
+			candidates = append(candidates, slices.Sorted(maps.Keys(t.Resources))...)
 		}
 		c.v.unknown(c.id, path, target, append(candidates, PseudoParameters()...))
 	case !isParameter && (c.section == inConditions || c.section == inRules):

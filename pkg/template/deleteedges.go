@@ -1,6 +1,10 @@
 package template
 
-import "strings"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
 // Deployed is what DeleteEdges needs to know of a recorded resource.
 type Deployed struct {
@@ -25,7 +29,7 @@ func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 	d := &deletion{records: records, byType: map[string][]string{}}
 	d.index()
 	var out []DeleteEdge
-	for _, then := range sortedKeys(records) {
+	for _, then := range slices.Sorted(maps.Keys(records)) {
 		rule, ok := deleteRuleOf(records[then].Type)
 		if !ok {
 			continue
@@ -77,7 +81,7 @@ type deletion struct {
 
 func (d *deletion) index() {
 	byID := map[string][]string{}
-	for _, id := range sortedKeys(d.records) {
+	for _, id := range slices.Sorted(maps.Keys(d.records)) {
 		r := d.records[id]
 		d.byType[r.Type] = append(d.byType[r.Type], id)
 		for _, name := range physicalNames(r) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -14,7 +15,7 @@ func (t *Template) Encode() ([]byte, error) {
 	order := map[string][]string{"Parameters": t.ParameterOrder, "Resources": t.Order, "Outputs": t.OutputOrder}
 	w := newWriter()
 	w.out.WriteByte('{')
-	for i, name := range sortedKeys(t.Document) {
+	for i, name := range slices.Sorted(maps.Keys(t.Document)) {
 		if i > 0 {
 			w.out.WriteByte(',')
 		}

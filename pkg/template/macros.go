@@ -1,6 +1,7 @@
 package template
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -52,7 +53,7 @@ func macroUses(root map[string]any) []MacroUse {
 func walkMacros(v any, path string, found func(MacroUse)) {
 	switch v := v.(type) {
 	case map[string]any:
-		for _, k := range sortedKeys(v) {
+		for _, k := range slices.Sorted(maps.Keys(v)) {
 			here := child(path, k)
 			if k == "Metadata" && strings.HasPrefix(path, "Resources.") && strings.Count(path, ".") == 1 {
 				continue

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -68,7 +69,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 	if _, ok := m["Type"]; !ok {
 		p.fail(path+".Type", "the parameter has no Type", "")
 	}
-	for _, key := range sortedKeys(m) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
 		v, path := m[key], path+"."+key
 		switch key {
 		case "Type":

@@ -2,9 +2,9 @@ package template
 
 import (
 	"encoding/json"
+	"maps"
 	"math/big"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
@@ -61,7 +61,7 @@ func FromSections(root map[string]any, order map[string][]string) (*Template, er
 				seen[name] = true
 			}
 		}
-		for _, name := range sortedKeys(m) {
+		for _, name := range slices.Sorted(maps.Keys(m)) {
 			if !seen[name] {
 				names = append(names, name)
 			}
@@ -136,7 +136,7 @@ func (p *parser) template() *Template {
 	t.Transform = p.transform(root["Transform"])
 	// A macro may define sections and attributes of its own; it consumes them before CloudFormation looks.
 	if len(t.Macros()) == 0 {
-		for _, name := range sortedKeys(root) {
+		for _, name := range slices.Sorted(maps.Keys(root)) {
 			if !slices.Contains(sections, name) {
 				p.fail(name, "unknown section in the template", didYouMean(name, sections))
 			}
@@ -237,7 +237,7 @@ func (p *parser) transform(v any) []string {
 }
 
 func (p *parser) mappings(t *Template) {
-	for _, name := range sortedKeys(t.Mappings) {
+	for _, name := range slices.Sorted(maps.Keys(t.Mappings)) {
 		if name == "Fn::Transform" || p.misplacedLoop("Mappings", name) {
 			continue
 		}
@@ -246,12 +246,12 @@ func (p *parser) mappings(t *Template) {
 			p.fail("Mappings."+name, "the mapping is not an object", "found "+kindOf(t.Mappings[name]))
 			continue
 		}
-		for _, key := range sortedKeys(top) {
+		for _, key := range slices.Sorted(maps.Keys(top)) {
 			if _, ok := top[key].(map[string]any); !ok && key != "Fn::Transform" {
 				p.fail("Mappings."+name+"."+key, "a mapping's top-level key does not hold an object", "found "+kindOf(top[key]))
 			}
 			second, _ := top[key].(map[string]any)
-			for _, last := range sortedKeys(second) {
+			for _, last := range slices.Sorted(maps.Keys(second)) {
 				if second[last] == nil {
 					p.fail("Mappings."+name+"."+key+"."+last, "null is not allowed here", "a mapping holds strings, numbers and lists")
 				}
@@ -261,7 +261,7 @@ func (p *parser) mappings(t *Template) {
 }
 
 func (p *parser) rules(t *Template) {
-	for _, name := range sortedKeys(t.Rules) {
+	for _, name := range slices.Sorted(maps.Keys(t.Rules)) {
 		path := "Rules." + name
 		if name == "Fn::Transform" || p.misplacedLoop("Rules", name) {
 			continue
@@ -307,7 +307,7 @@ func (p *parser) resource(id string, v any) *Resource {
 		}
 	}
 	r.Type = typ
-	for _, name := range sortedKeys(m) {
+	for _, name := range slices.Sorted(maps.Keys(m)) {
 		v := m[name]
 		switch name {
 		case "Type", "Version", "Description":
@@ -436,7 +436,7 @@ func (p *parser) output(name string, v any) *Output {
 		p.fail(path+".Value", "the output has no Value", "")
 	}
 	o.Value = value
-	for _, key := range sortedKeys(m) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
 		switch key {
 		case "Value":
 		case "Description":
@@ -497,15 +497,6 @@ func scalarText(v any) (string, bool) {
 		return v.String(), true
 	}
 	return "", false
-}
-
-func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	sort.Strings(keys)
-	return keys
 }
 
 // isNumber reports whether the text is a decimal number, whole or not, and whether it is one in JSON's notation.

@@ -1,6 +1,10 @@
 package template
 
-import "strings"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
 // Intrinsic returns the name and the argument of an intrinsic function: an object whose only key is Ref or
 // starts with "Fn::".
@@ -47,7 +51,7 @@ func (r *Resource) references(conditions map[string]bool) []Reference {
 // OutputReferences lists every place where Outputs refer to something; paths start with "Outputs.Name".
 func (t *Template) OutputReferences() []Reference {
 	var out []Reference
-	for _, name := range sortedKeys(t.Outputs) {
+	for _, name := range slices.Sorted(maps.Keys(t.Outputs)) {
 		o := t.Outputs[name]
 		visit := func(ref Reference) { out = append(out, ref) }
 		WalkReferences(o.Value, "Outputs."+name+".Value", visit)
@@ -86,7 +90,7 @@ func (w *walker) value(v any, path string) {
 	}
 	switch v := v.(type) {
 	case map[string]any:
-		for _, k := range sortedKeys(v) {
+		for _, k := range slices.Sorted(maps.Keys(v)) {
 			w.value(v[k], child(path, k))
 		}
 	case []any:
@@ -149,7 +153,7 @@ func (w *walker) sub(body string, vars map[string]any, path string) {
 			}
 		}
 	}
-	for _, k := range sortedKeys(vars) {
+	for _, k := range slices.Sorted(maps.Keys(vars)) {
 		w.value(vars[k], child(item(path, 1), k))
 	}
 }

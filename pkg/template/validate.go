@@ -1,6 +1,7 @@
 package template
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,7 +16,7 @@ func Validate(t *Template) diag.Diagnostics {
 	v := &validator{t: t}
 	v.diags = append(v.diags, macroDiagnostics(t.MacroUses())...)
 	v.loops()
-	for _, name := range sortedKeys(t.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(t.Parameters)) {
 		if t.Resources[name] != nil {
 			v.add(name, "", "a parameter and a resource share one name", "", "Rename one of them: Ref could mean either.")
 		}
@@ -33,7 +34,7 @@ func Validate(t *Template) diag.Diagnostics {
 func (v *validator) loops() {
 	for _, section := range []string{"Conditions", "Resources", "Outputs"} {
 		m, _ := v.t.Document[section].(map[string]any)
-		for _, key := range sortedKeys(m) {
+		for _, key := range slices.Sorted(maps.Keys(m)) {
 			if strings.HasPrefix(key, LoopPrefix) {
 				v.add("", section+"."+key, "the loop is not expanded", "loops are expanded under the transform "+LanguageExtensions+", before the template is checked", "")
 			}
@@ -62,7 +63,7 @@ func (v *validator) add(id, path, summary, detail, next string) {
 
 func (v *validator) resource(r *Resource) {
 	id := r.LogicalID
-	for _, name := range sortedKeys(r.Extra) {
+	for _, name := range slices.Sorted(maps.Keys(r.Extra)) {
 		if len(v.t.Macros()) == 0 {
 			v.add(id, name, "unknown attribute of a resource", didYouMean(name, attributes), "Properties of the resource belong under Properties.")
 		}
@@ -72,11 +73,11 @@ func (v *validator) resource(r *Resource) {
 	}
 	for _, dep := range r.DependsOn {
 		if v.t.Resources[dep] == nil {
-			v.unknown(id, "DependsOn", dep, sortedKeys(v.t.Resources))
+			v.unknown(id, "DependsOn", dep, slices.Sorted(maps.Keys(v.t.Resources)))
 		}
 	}
 	c := checker{v: v, id: id, section: inResources}
-	for _, name := range sortedKeys(r.Properties) {
+	for _, name := range slices.Sorted(maps.Keys(r.Properties)) {
 		// CloudFormation refuses null. Deeper inside it may be part of a JSON document (a state machine's
 		// definition), which only the type's schema can tell.
 		if r.Properties[name] == nil {
@@ -101,7 +102,7 @@ func (v *validator) resource(r *Resource) {
 }
 
 func (v *validator) outputs() {
-	for _, name := range sortedKeys(v.t.Outputs) {
+	for _, name := range slices.Sorted(maps.Keys(v.t.Outputs)) {
 		o := v.t.Outputs[name]
 		path := "Outputs." + name
 		if o.Condition != "" {
@@ -115,7 +116,7 @@ func (v *validator) outputs() {
 }
 
 func (v *validator) rules() {
-	for _, name := range sortedKeys(v.t.Rules) {
+	for _, name := range slices.Sorted(maps.Keys(v.t.Rules)) {
 		c := checker{v: v, section: inRules}
 		c.value(v.t.Rules[name], "Rules."+name)
 	}
@@ -128,14 +129,14 @@ func (v *validator) unknown(id, path, target string, candidates []string) {
 
 func (v *validator) conditionExists(id, path, name string) {
 	if _, ok := v.t.Conditions[name]; !ok {
-		v.add(id, path, "unknown condition "+name, didYouMean(name, sortedKeys(v.t.Conditions)), "")
+		v.add(id, path, "unknown condition "+name, didYouMean(name, slices.Sorted(maps.Keys(v.t.Conditions))), "")
 	}
 }
 
 // conditions checks the expressions and finds circles: each circle is reported once, by the names on it.
 func (v *validator) conditions() {
 	uses := map[string][]string{}
-	for _, name := range sortedKeys(v.t.Conditions) {
+	for _, name := range slices.Sorted(maps.Keys(v.t.Conditions)) {
 		if strings.HasPrefix(name, LoopPrefix) {
 			continue
 		}
@@ -166,7 +167,7 @@ func (v *validator) conditions() {
 		path = path[:len(path)-1]
 		state[name] = done
 	}
-	for _, name := range sortedKeys(v.t.Conditions) {
+	for _, name := range slices.Sorted(maps.Keys(v.t.Conditions)) {
 		visit(name)
 	}
 }

@@ -2,6 +2,7 @@ package typesource
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -139,7 +140,7 @@ func (m *merger) settable(s *specResource, t *schema.Type) *regSchema {
 // attributes are the service specification's plus every read-only path of the registry, by dotted name.
 func (m *merger) attributes(t *schema.Type, s *specResource) {
 	if s != nil {
-		for _, name := range sortedKeys(s.Attributes) {
+		for _, name := range slices.Sorted(maps.Keys(s.Attributes)) {
 			t.Attributes[name] = m.property(s.Attributes[name], m.at(name), name)
 		}
 	}
@@ -216,7 +217,7 @@ func (m *merger) replacements(t *schema.Type, s *specResource) map[string]schema
 	// What the registry says already, of the path or of a parent, need not be kept.
 	silent := *t
 	silent.Replacements = nil
-	for _, path := range sortedKeys(verdicts) {
+	for _, path := range slices.Sorted(maps.Keys(verdicts)) {
 		said := silent.Replacement(strings.Split(path, "/"))
 		verdict := m.settle(t, path, said, verdicts[path])
 		if verdict != verdicts[path] {

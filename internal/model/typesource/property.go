@@ -455,5 +455,3 @@ func merged(a, b []string) []string {
 	slices.Sort(out)
 	return out
 }
-
-func sortedKeys[V any](m map[string]V) []string { return union(m, map[string]V{}) }

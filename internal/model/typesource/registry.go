@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -274,7 +276,7 @@ func (t *regType) element(s *regSchema) *regSchema {
 	if s.Items.schema != nil {
 		return s.Items.schema
 	}
-	for _, key := range sortedKeys(s.PatternProperties) {
+	for _, key := range slices.Sorted(maps.Keys(s.PatternProperties)) {
 		return s.PatternProperties[key]
 	}
 	for _, branch := range branches(s) {

@@ -2,6 +2,8 @@ package cloudcontrol
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -171,7 +173,7 @@ func sortedStrings(names []string) []string {
 	for _, n := range names {
 		m[n] = nil
 	}
-	return sortedKeys(m)
+	return slices.Sorted(maps.Keys(m))
 }
 
 func TestEncodeWritesTextAsItIs(t *testing.T) {

@@ -2,6 +2,7 @@ package cloudcontrol
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -50,7 +51,7 @@ type patcher struct {
 }
 
 func (p *patcher) object(path []string, previous, desired, live map[string]any) {
-	for _, k := range sortedKeys(desired) {
+	for _, k := range slices.Sorted(maps.Keys(desired)) {
 		at := append(path[:len(path):len(path)], k)
 		if desired[k] == nil || isExactly(p.t.CreateOnly, at) || isExactly(p.t.ReadOnly, at) {
 			continue
@@ -69,7 +70,7 @@ func (p *patcher) object(path []string, previous, desired, live map[string]any) 
 			p.remove([]string{other}, desired[k])
 		}
 	}
-	for _, k := range sortedKeys(previous) {
+	for _, k := range slices.Sorted(maps.Keys(previous)) {
 		at := append(path[:len(path):len(path)], k)
 		if previous[k] == nil || desired[k] != nil || isExactly(p.t.CreateOnly, at) || isExactly(p.t.ReadOnly, at) || p.unreadable(at, previous[k]) {
 			continue
@@ -218,15 +219,6 @@ func pointer(path []string) string {
 // escape writes a member name as a JSON Pointer token (RFC 6901 §3).
 func escape(s string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(s, "~", "~0"), "/", "~1")
-}
-
-func sortedKeys(m map[string]any) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }
 
 func encode(v any) (string, error) {

@@ -3,6 +3,8 @@ package cloudcontrol
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -194,7 +196,7 @@ func TestApplyingThePatchGivesTheDesiredProperties(t *testing.T) {
 		if got := apply(rt, previous, ops); !equal(any(got), any(desired)) {
 			rt.Fatalf("the patch leads to %v", got)
 		}
-		for _, name := range sortedKeys(previous) {
+		for _, name := range slices.Sorted(maps.Keys(previous)) {
 			if _, kept := desired[name]; kept {
 				continue
 			}

@@ -3,6 +3,7 @@ package submit
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/assetname"
@@ -11,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 )
 
 // maxNested is how many nested stacks one stack may contain, in all depths: a few templates that name each other
@@ -37,7 +37,7 @@ type nestedWalk struct {
 // store stores the given templates and what they name in turn. outer are the paths of the templates around them.
 func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]string, outer []string) (map[string]run.NestedTemplate, error) {
 	var out map[string]run.NestedTemplate
-	for _, id := range runstore.Sorted(paths) {
+	for _, id := range slices.Sorted(maps.Keys(paths)) {
 		path, what := paths[id], "nested stack "+id+" of "+parent
 		refuse := func(summary, detail string) error {
 			return diag.Diagnostics{{

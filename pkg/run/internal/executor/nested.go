@@ -3,6 +3,8 @@ package executor
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -47,7 +49,7 @@ func unfinished(op runlog.Op, input runstore.OperationInput) (runlog.Op, error) 
 // vault has those that are known in this deployment, and the digests of all by path.
 func (w Executor) secretOutputs(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
 	var wanted []string
-	for _, attribute := range runstore.Sorted(p.Attributes) {
+	for _, attribute := range slices.Sorted(maps.Keys(p.Attributes)) {
 		if secrets.HasMask(p.Attributes[attribute]) {
 			wanted = append(wanted, strings.TrimPrefix(attribute, nested.OutputPrefix))
 		}

@@ -2,12 +2,13 @@ package executor
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -22,7 +23,7 @@ const (
 // can't be ended yet it returns how long to wait: somebody may still be working on it, or it is slow.
 func (w Executor) Recover(ctx context.Context, h runlog.Header, ops map[string]runlog.Op) (time.Duration, error) {
 	var open []runlog.Op
-	for _, id := range runstore.Sorted(ops) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		if op := ops[id]; !op.Status.Ended() {
 			open = append(open, op)
 		}

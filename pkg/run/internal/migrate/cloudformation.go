@@ -13,7 +13,9 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"maps"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -116,7 +118,7 @@ func (h *handover) explained(err error, standing string) (diag.Diagnostics, erro
 func (h *handover) report(family []*statecmd.Stack, tell bool, action func(*state.Resource) string) {
 	report := tasks.EditReport{Edits: []tasks.Edit{}}
 	for _, st := range family {
-		for _, id := range runstore.Sorted(st.Ledger.Record.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
 			r := st.Ledger.Record.Resources[id]
 			e := DescribeEdit(st, action(r), id, r)
 			if report.Edits = append(report.Edits, e); tell {

@@ -4,10 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -51,7 +52,7 @@ func (h *handover) record(ctx context.Context) (family []*statecmd.Stack, err er
 		return nil, err
 	}
 	for _, d := range root.Family() {
-		for _, id := range runstore.Sorted(from.ids[d.Name]) {
+		for _, id := range slices.Sorted(maps.Keys(from.ids[d.Name])) {
 			if d.Added[id] == nil {
 				return nil, d.Refusal(id, "CloudFormation has "+id+", and its template does not", "Deploy the stack with cdk once more, so that it is deleted.")
 			}
@@ -96,7 +97,7 @@ func (from deployed) read(ctx context.Context, d *Draft) (resolved map[string]st
 	}
 	given := d.Asked.NoEcho
 	d.Asked.Tags, d.Asked.NotificationARNs, d.Asked.Parameters, d.Asked.NoEcho = old.Tags, old.Topics, map[string]string{}, map[string]string{}
-	for _, name := range runstore.Sorted(d.Template.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(d.Template.Parameters)) {
 		p := d.Template.Parameters[name]
 		switch usual, has := scalar.Text(p.Default); {
 		case given[name] != "":

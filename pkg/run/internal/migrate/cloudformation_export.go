@@ -3,11 +3,12 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -183,7 +184,7 @@ func (h *handover) finish(ctx context.Context, name string, c cfn.Change, family
 // dropPolicies deletes the inline policies that have stand-ins by now, which are to get their names.
 func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err error) {
 	for _, st := range family {
-		for _, id := range runstore.Sorted(st.Ledger.Record.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
 			r := st.Ledger.Record.Resources[id]
 			if r.ResourceType != inlinePolicy {
 				continue

@@ -114,7 +114,7 @@ func (h *handover) undeployed(ctx context.Context, d *Draft) (refused diag.Diagn
 func (h *handover) obstacles(d *Draft) (refused diag.Diagnostics) {
 	add := func(id, summary, next string) { refused = append(refused, d.Refusal(id, summary, next)...) }
 	rec := d.Ledger.Record
-	for _, id := range runstore.Sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		switch r := rec.Resources[id]; {
 		case fate(r) == "":
 			add(id, "CloudFormation can't import "+r.ResourceType, "Deploy the app without it, export, and add it again with cdk deploy.")
@@ -139,7 +139,7 @@ func (h *handover) obstacles(d *Draft) (refused diag.Diagnostics) {
 	if d.Asked.Passed == nil {
 		return refused
 	}
-	unknown := slices.DeleteFunc(runstore.Sorted(d.Asked.Defaults), func(name string) bool { return d.Asked.NoEcho[name]+d.Asked.Parameters[name] != "" })
+	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(d.Asked.Defaults)), func(name string) bool { return d.Asked.NoEcho[name]+d.Asked.Parameters[name] != "" })
 	for _, name := range append(unknown, d.Asked.Passed.Unknown...) {
 		add("", "the secret parameter "+name+" of the nested stack can't be handed over", "Pass it from a NoEcho parameter of the stack around it.")
 	}
@@ -151,7 +151,7 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *Draft, name 
 	p.stacks = append(p.stacks, name)
 	t := templates{Draft: d, retained: map[string]string{}, final: map[string]string{}}
 	var own, inner []cfn.Import
-	for _, id := range runstore.Sorted(d.Wanted) {
+	for _, id := range slices.Sorted(maps.Keys(d.Wanted)) {
 		r := d.Ledger.Record.Resources[id]
 		adopted := cfn.Import{LogicalID: id, Type: r.ResourceType}
 		switch {

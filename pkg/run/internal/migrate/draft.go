@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -68,7 +67,7 @@ type Wanted struct {
 // Family is the draft and those nested in it, parents first.
 func (d *Draft) Family() []*Draft {
 	family := []*Draft{d}
-	for _, id := range runstore.Sorted(d.Nested) {
+	for _, id := range slices.Sorted(maps.Keys(d.Nested)) {
 		family = append(family, d.Nested[id].Family()...)
 	}
 	return family
@@ -107,7 +106,7 @@ func (d *Draft) Apply(exports bool) {
 		}
 	}
 	l.Record.Outputs = filled(l.Record.Outputs, nil)
-	for _, name := range runstore.Sorted(d.Outputs.Values) {
+	for _, name := range slices.Sorted(maps.Keys(d.Outputs.Values)) {
 		// A secret output needs a deploy, which passes it on.
 		if l.Record.Outputs[name] != nil || secrets.HasMask(d.Outputs.Values[name]) || d.Outputs.Exports[name] && !exports {
 			continue

@@ -3,11 +3,11 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -50,7 +50,7 @@ func (w *Walk) pass(ctx context.Context, d *Draft, want *Wanted, to *request.Sta
 	to.Tags, to.Parameters, to.NoEcho = nested.Tags(want.Record.Properties["Tags"]), map[string]string{}, map[string]string{}
 	to.NotificationARNs, _ = nested.Topics(want.Record.Properties, d.Asked.NotificationARNs)
 	values, _ := want.Clear["Parameters"].(map[string]any)
-	for _, name := range runstore.Sorted(values) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		hidden := slices.ContainsFunc(want.Marks, func(m intrinsic.Mark) bool {
 			return len(m.Path) == 0 || m.Path[0] == "Parameters" && (len(m.Path) == 1 || m.Path[1] == name)
 		})

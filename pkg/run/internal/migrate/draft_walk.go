@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
@@ -223,7 +224,7 @@ func (d *Draft) resolve(ctx context.Context, want *Wanted) error {
 			return err
 		}
 	}
-	for _, name := range runstore.Sorted(recorded) {
+	for _, name := range slices.Sorted(maps.Keys(recorded)) {
 		if len(intrinsic.HasUnknown(recorded[name])) > 0 {
 			want.Unknown = append(want.Unknown, name)
 			delete(recorded, name)

@@ -3,13 +3,14 @@ package migrate
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -42,7 +43,7 @@ func Import(ctx context.Context, s *statecmd.Session) error {
 		if err := im.Apply(ctx, d); err != nil {
 			return err
 		}
-		for _, id := range runstore.Sorted(d.Added) {
+		for _, id := range slices.Sorted(maps.Keys(d.Added)) {
 			e := DescribeEdit(d.Stack, tasks.Imported, id, d.Added[id])
 			e.Members = im.differing[d.Added[id]]
 			report.Edits = append(report.Edits, EmitEdit(d.Stack, e))
@@ -115,7 +116,7 @@ func (im importer) claim(ctx context.Context, d *Draft, want *Wanted) (*state.Re
 func (im importer) rest(ctx context.Context, root *Draft) error {
 	var refused diag.Diagnostics
 	for _, d := range root.Family() {
-		for _, id := range runstore.Sorted(d.Wanted) {
+		for _, id := range slices.Sorted(maps.Keys(d.Wanted)) {
 			selector, given := im.selector(d, d.Wanted[id])
 			recorded := d.Ledger.Record.Resources[id]
 			if given && d.Wanted[id].Type == nested.Type {
@@ -137,7 +138,7 @@ func (im importer) rest(ctx context.Context, root *Draft) error {
 			}
 		}
 	}
-	for _, key := range runstore.Sorted(im.in.Resources) {
+	for _, key := range slices.Sorted(maps.Keys(im.in.Resources)) {
 		if !im.used[key] {
 			refused = append(refused, root.Refusal(key, "the template has no resource "+key, "Name each resource once, by its logical ID or construct path: `slipway diff` lists those that are not deployed.")...)
 		}

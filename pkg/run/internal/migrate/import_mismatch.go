@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -8,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -16,7 +16,7 @@ import (
 // refuseReplacement refuses a resource that contradicts the template in a property that can't be updated. No deploy could make such a
 // resource match, and its state would describe a resource that does not exist.
 func (q *search) refuseReplacement(r *state.Resource, f *found) error {
-	for _, name := range runstore.Sorted(q.Properties) {
+	for _, name := range slices.Sorted(maps.Keys(q.Properties)) {
 		if q.marked(name) || touches(q.Type.WriteOnly, name) || !needsReplacement(q.Type, name, f.Properties[name], q.Properties[name]) {
 			continue
 		}

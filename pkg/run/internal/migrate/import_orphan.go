@@ -3,6 +3,8 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
@@ -31,7 +33,7 @@ func Orphan(ctx context.Context, s *statecmd.Session) error {
 		return err
 	}
 	var refused diag.Diagnostics
-	for _, name := range runstore.Sorted(o.met) {
+	for _, name := range slices.Sorted(maps.Keys(o.met)) {
 		if !o.met[name] {
 			refused = append(refused, root.Refusal(name, "the state has no resource "+name, "`slipway state show "+root.Name+"` lists the logical IDs.")...)
 		}
@@ -69,7 +71,7 @@ func (o *orphaner) means(path string) (meant bool) {
 
 // releaseUnused releases the orphans and pending deletions that are named by physical ID or by logical ID.
 func (o *orphaner) releaseUnused(st *statecmd.Stack) {
-	for _, name := range runstore.Sorted(o.met) {
+	for _, name := range slices.Sorted(maps.Keys(o.met)) {
 		id := name[strings.LastIndexByte(name, '/')+1:]
 		if Address(st.Name, id) != name {
 			id = name
@@ -95,7 +97,7 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 		}
 	}
 	o.releaseUnused(st)
-	for _, id := range runstore.Sorted(st.Ledger.Record.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
 		r, wanted, address := st.Ledger.Record.Resources[id], declared[id], Address(st.Name, id)
 		byPath := wanted != nil && o.means(ConstructPath(wanted))
 		meant := o.means(address) || byPath || st.Remove

@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -108,7 +107,7 @@ func (q *search) masked(r *state.Resource, f *found) (observed, attributes map[s
 // properties. A create-only property gets only a warning here: refuseReplacement has found no contradiction in it, and a
 // service's own spelling of a value must not cost a replacement.
 func (q *search) reconcile(r *state.Resource, f *found) (differing []string) {
-	for _, name := range runstore.Sorted(q.Properties) {
+	for _, name := range slices.Sorted(maps.Keys(q.Properties)) {
 		if f.Properties == nil || touches(q.Type.WriteOnly, name) || satisfies(f.Properties[name], q.Properties[name]) {
 			continue
 		}

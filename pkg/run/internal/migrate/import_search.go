@@ -78,8 +78,8 @@ func (q *search) refusal(summary, next string) diag.Diagnostics {
 func (q *search) selected(ctx context.Context, s tasks.Selector) (f *found, err error) {
 	if len(s.Identifier) > 0 {
 		key := q.Type.PrimaryIdentifier
-		if !slices.Equal(runstore.Sorted(s.Identifier), slices.Sorted(slices.Values(key))) {
-			return nil, q.refusal(q.Type.Name+" is not identified by "+strings.Join(runstore.Sorted(s.Identifier), ", "), "Give "+strings.Join(key, ", ")+", or the physical ID as a text.")
+		if !slices.Equal(slices.Sorted(maps.Keys(s.Identifier)), slices.Sorted(slices.Values(key))) {
+			return nil, q.refusal(q.Type.Name+" is not identified by "+strings.Join(slices.Sorted(maps.Keys(s.Identifier)), ", "), "Give "+strings.Join(key, ", ")+", or the physical ID as a text.")
 		}
 		for _, part := range key {
 			s.Called = strings.TrimPrefix(s.Called+"|"+s.Identifier[part], "|")

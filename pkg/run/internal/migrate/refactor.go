@@ -4,6 +4,7 @@ package migrate
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -103,7 +103,7 @@ func (r *refactoring) left(p place) bool {
 // departed are the resources that a deploy would delete.
 func (r *refactoring) departed() (gone []place) {
 	for _, st := range r.stacks {
-		for _, id := range runstore.Sorted(st.Ledger.Record.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
 			if p := (place{st, id}); !statecmd.IsNested(p.recorded()) && r.left(p) {
 				gone = append(gone, p)
 			}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -129,7 +130,7 @@ func (p Provider) template(ctx context.Context, root string, s *request.Stack, o
 	known, _ := clear.(map[string]any)
 	values := map[string]string{}
 	var hidden []string
-	for _, name := range runstore.Sorted(passed) {
+	for _, name := range slices.Sorted(maps.Keys(passed)) {
 		value := passed[name]
 		if isSealed(value) {
 			hidden, value = append(hidden, name), known[name]

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -9,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -22,7 +22,7 @@ import (
 func (planner Planner) recreated(via map[string]provider.Route, t *template.Template, rec *state.Record) (map[string]string, diag.Diagnostics) {
 	var diags diag.Diagnostics
 	out := map[string]string{}
-	for _, id := range runstore.Sorted(via) {
+	for _, id := range slices.Sorted(maps.Keys(via)) {
 		res, before := t.Resources[id], workingstate.Entry(rec, id)
 		if res == nil || before == nil {
 			continue // it is another stack's, or nobody's: unmatched tells
@@ -53,7 +53,7 @@ var layers = map[provider.Route]string{provider.RouteSDK: "SDK provider", provid
 // unmatched refuses resources to recreate that no planned stack has in its template and its record.
 func unmatched(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
 	var diags diag.Diagnostics
-	for _, id := range runstore.Sorted(via) {
+	for _, id := range slices.Sorted(maps.Keys(via)) {
 		found := slices.ContainsFunc(plans, func(p *Stack) bool {
 			return slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
 				return c.LogicalID == id && c.Action == diff.ActionReplace

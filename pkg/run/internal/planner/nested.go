@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -69,7 +70,7 @@ func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]neste
 	if rec == nil {
 		return found, diags
 	}
-	for _, id := range runstore.Sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		if rec.Resources[id].ResourceType != nested.Type || live[id] {
 			continue
 		}
@@ -93,7 +94,7 @@ func (n *nestedStack) take(properties map[string]any, secrets []secret.Path) dia
 	case nil:
 	case map[string]any:
 		n.parameters = map[string]string{}
-		for _, name := range runstore.Sorted(values) {
+		for _, name := range slices.Sorted(maps.Keys(values)) {
 			text, scalar := nested.Text(values[name])
 			_, unknown := values[name].(intrinsic.Unknown)
 			switch {
@@ -152,7 +153,7 @@ func (planner Planner) readsTopics(ctx context.Context, key string, inner map[st
 	// What can't be read here is refused where it is planned.
 	found, err := planner.Objects.Get(ctx, key)
 	return err == nil && bytes.Contains(found.Body, []byte("AWS::NotificationARNs")) ||
-		slices.ContainsFunc(runstore.Sorted(inner), func(id string) bool { return planner.readsTopics(ctx, inner[id].TemplateKey, inner[id].Nested) })
+		slices.ContainsFunc(slices.Sorted(maps.Keys(inner)), func(id string) bool { return planner.readsTopics(ctx, inner[id].TemplateKey, inner[id].Nested) })
 }
 
 // nestedRequest describes a nested stack as if it had been selected itself. Its ID is that of the outermost stack, which is what

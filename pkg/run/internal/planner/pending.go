@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -45,7 +46,7 @@ func (planner Planner) pending() Pending {
 
 // Leave writes those of all nested stacks that a run has changed, and of the stacks nested in them.
 func (p Pending) Leave(ctx context.Context, ops map[string]runlog.Op) error {
-	for _, id := range runstore.Sorted(ops) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		if op.Type != nested.Type || op.ChildRun == "" || op.Status != runlog.OpSucceeded || plan.RoleOf(id) != (plan.Role{}) || op.Action == string(plan.ActionDelete) {
 			continue

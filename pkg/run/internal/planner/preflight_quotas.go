@@ -3,11 +3,12 @@ package planner
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 )
 
 // quotas are how many resources of a type AWS allows unless it was asked for more: those that apps run into
@@ -42,7 +43,7 @@ func (s *Preflight) beyondQuotas(ctx context.Context, v plan.StackView) diag.Dia
 		}
 	}
 	var diags diag.Diagnostics
-	for _, typeName := range runstore.Sorted(added) {
+	for _, typeName := range slices.Sorted(maps.Keys(added)) {
 		ids, err := s.list(ctx, v, typeName)
 		there, more := len(ids)+s.grown[kindOf(v, typeName)], added[typeName]
 		d := diag.Diagnostic{Severity: diag.Warning, LogicalID: more[len(more)-1]}

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -30,7 +29,7 @@ func (c *comparison) spareServing(ctx context.Context) {
 	cleanup := slices.DeleteFunc(slices.Clone(ops), func(op plan.Operation) bool { return !isCleanup(op) || op.Action != plan.ActionDelete })
 	earlier := c.postponedEarlier(cleanup)
 	held := c.awaitUsers(ops, cleanup, earlier)
-	for _, user := range runstore.Sorted(earlier) {
+	for _, user := range slices.Sorted(maps.Keys(earlier)) {
 		if why := c.stillUses(ctx, user, earlier[user]); why != "" {
 			held[user] = append(held[user], earlier[user]...)
 			c.warnPostponed(user, earlier[user], why)
@@ -145,7 +144,7 @@ func (f *File) postpone(byUser map[string][]plan.Operation) {
 	}
 	f.InUse = map[string][]string{}
 	dropped := map[string]bool{}
-	for _, user := range runstore.Sorted(byUser) {
+	for _, user := range slices.Sorted(maps.Keys(byUser)) {
 		var ids []string
 		for _, op := range byUser[user] {
 			ids = append(ids, op.ID)

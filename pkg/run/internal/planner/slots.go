@@ -9,6 +9,7 @@
 package planner
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -64,7 +65,7 @@ func (h holding) remains() bool { return h.Change == request.SlotKept || h.arriv
 // SlotsOf describes a plan. record is nil for a new stack, and wanted is empty for a destroy.
 func SlotsOf(ref runlog.StackRef, record *state.Record, wanted map[string]WantedSlot, changes []diff.Change) *StackSlots {
 	s := &StackSlots{ref: ref, record: record, wanted: wanted, changes: map[string]diff.Change{}}
-	ids := runstore.Sorted(wanted)
+	ids := slices.Sorted(maps.Keys(wanted))
 	for _, c := range changes {
 		if _, stays := wanted[c.LogicalID]; c.Leftover == "" && stays != (c.Action == diff.ActionDelete) {
 			s.changes[c.LogicalID] = c

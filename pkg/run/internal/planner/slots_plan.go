@@ -234,7 +234,7 @@ func (planner Planner) spareSlotsInReplay(ctx context.Context, req request.Reque
 	}
 	p.slots.asked = SlotsOf(s.StackRef, rec, staying, deletes)
 	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.asked, planner.slotSearch())
-	p.file.SlotsHeld = runstore.Sorted(outcome.HeldBy)
+	p.file.SlotsHeld = slices.Sorted(maps.Keys(outcome.HeldBy))
 	ShowSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
 	return err
 }

@@ -1,11 +1,11 @@
 package planner
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -50,7 +50,7 @@ func JoinSlot(region string, record *state.Record, typeName string, properties m
 	if len(wanted) != 1 || !wanted[0].Shared || wanted[0].Secret {
 		return nil
 	}
-	for _, id := range runstore.Sorted(record.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
 		if r := record.Resources[id]; r.ResourceType == typeName && slices.ContainsFunc(slot.Of(region, typeName, r.Properties), wanted[0].Same) {
 			entry := *r
 			entry.Properties = properties

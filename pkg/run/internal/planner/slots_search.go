@@ -3,6 +3,7 @@ package planner
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -68,7 +69,7 @@ func (s *SlotSearch) Holders(ctx context.Context, account string) ([]request.Slo
 }
 
 func holdersIn(ref runlog.StackRef, record *state.Record) (holders []request.SlotHolder) {
-	for _, id := range runstore.Sorted(record.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
 		r := record.Resources[id]
 		for _, sl := range slotsOf(ref.Region, r) {
 			holders = append(holders, holdingOf(ref, id, sl, !slot.Occupies(r.ResourceType), r).SlotHolder)
@@ -91,7 +92,7 @@ func (s *SlotSearch) Between(planned []*StackSlots) (holders []request.SlotHolde
 			byKey[h.Key] = append(byKey[h.Key], h)
 		}
 	}
-	for _, account := range runstore.Sorted(s.found) {
+	for _, account := range slices.Sorted(maps.Keys(s.found)) {
 		for _, found := range s.found[account] {
 			h := holding{SlotHolder: found}
 			if list := byKey[h.Key]; len(list) > 0 && !slices.ContainsFunc(list, func(known holding) bool { return sameResource(known, h) }) {
@@ -99,7 +100,7 @@ func (s *SlotSearch) Between(planned []*StackSlots) (holders []request.SlotHolde
 			}
 		}
 	}
-	for _, key := range runstore.Sorted(byKey) {
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
 		list := byKey[key]
 		if !slices.ContainsFunc(list, func(h holding) bool { return h.Stack != list[0].Stack || h.Region != list[0].Region }) {
 			continue

@@ -9,7 +9,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -20,8 +19,8 @@ func (p *parameters) conditions(ctx context.Context, f *Facts) (map[string]bool,
 	t, recorded, kept := p.t, p.recordedConditions(), slices.Concat(p.kept, p.same)
 	secretBases := map[string]string{} // condition → digest of its basis
 	var diags diag.Diagnostics
-	anyNoEcho := len(p.same) > 0 || slices.ContainsFunc(runstore.Sorted(t.Parameters), p.isNoEcho)
-	for _, name := range runstore.Sorted(t.Conditions) {
+	anyNoEcho := len(p.same) > 0 || slices.ContainsFunc(slices.Sorted(maps.Keys(t.Parameters)), p.isNoEcho)
+	for _, name := range slices.Sorted(maps.Keys(t.Conditions)) {
 		if !anyNoEcho {
 			break // following every condition to its parameters takes quadratic time
 		}
@@ -89,7 +88,7 @@ func (p *parameters) standingConditions(ctx context.Context, f *Facts) (standing
 		return !slices.Contains(p.same, name) && (p.isNoEcho(name) || slices.Contains(p.unknown, name))
 	}
 	recorded := p.recordedConditions()
-	for _, name := range runstore.Sorted(recorded) {
+	for _, name := range slices.Sorted(maps.Keys(recorded)) {
 		used := p.usedBy(name, map[string]bool{})
 		basis, err := p.basis(ctx, name, used, f)
 		if err != nil {
@@ -131,7 +130,7 @@ func conditionsIn(v any) []string {
 				out = append(out, name)
 			}
 		}
-		for _, k := range runstore.Sorted(v) {
+		for _, k := range slices.Sorted(maps.Keys(v)) {
 			out = append(out, conditionsIn(v[k])...)
 		}
 	case []any:
@@ -174,7 +173,7 @@ func (p *parameters) undecided(standing ...string) string {
 }
 
 func (p *parameters) firstUnknown(standing []string) (what, parameter string) {
-	for _, condition := range runstore.Sorted(p.t.Conditions) {
+	for _, condition := range slices.Sorted(maps.Keys(p.t.Conditions)) {
 		for _, name := range p.usedBy(condition, map[string]bool{}) {
 			if slices.Contains(p.unknown, name) && !slices.Contains(standing, condition) {
 				return "the condition " + condition, name
@@ -196,7 +195,7 @@ func (p *parameters) firstUnknown(standing []string) (what, parameter string) {
 				walk(item)
 			}
 		case map[string]any:
-			for _, key := range runstore.Sorted(v) {
+			for _, key := range slices.Sorted(maps.Keys(v)) {
 				switch {
 				case key == "Fn::ImportValue", key == "Fn::GetStackOutput":
 					decides(key, v[key])
@@ -213,7 +212,7 @@ func (p *parameters) firstUnknown(standing []string) (what, parameter string) {
 		walk(p.t.Document[section])
 	}
 	resources, _ := p.t.Document["Resources"].(map[string]any)
-	for _, id := range runstore.Sorted(resources) {
+	for _, id := range slices.Sorted(maps.Keys(resources)) {
 		r, _ := resources[id].(map[string]any)
 		for _, policy := range []string{"DeletionPolicy", "UpdateReplacePolicy"} {
 			decides("the "+policy+" of "+id, r[policy])

@@ -74,7 +74,7 @@ func (pub *EarlierStacks) Claim(in runlog.StackRef, name string, refusal diag.Di
 
 // OpenClaims returns the refusals for the names that no stack has given up.
 func (pub *EarlierStacks) OpenClaims() (refusals diag.Diagnostics) {
-	for _, key := range runstore.Sorted(pub.claims) {
+	for _, key := range slices.Sorted(maps.Keys(pub.claims)) {
 		refusals = append(refusals, pub.claims[key])
 	}
 	return refusals
@@ -108,7 +108,7 @@ func (pub *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[str
 		return nil
 	}
 	var by []string
-	for _, id := range runstore.Sorted(desired) {
+	for _, id := range slices.Sorted(maps.Keys(desired)) {
 		if !secret.HasReference(desired[id]) {
 			continue
 		}

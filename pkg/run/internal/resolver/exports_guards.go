@@ -5,6 +5,7 @@ package resolver
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -52,7 +53,7 @@ func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.S
 		}
 	}
 	diags := warnUnread(s, unread)
-	for _, name := range runstore.Sorted(users) {
+	for _, name := range slices.Sorted(maps.Keys(users)) {
 		d := diag.Diagnostic{
 			Severity: severity, Path: "Outputs",
 			Summary: "the export " + name + " would go, and it is imported",
@@ -146,7 +147,7 @@ func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s req
 		own = before.Exports()
 	}
 	var added []string
-	for _, name := range runstore.Sorted(outputs.Exports) {
+	for _, name := range slices.Sorted(maps.Keys(outputs.Exports)) {
 		if _, had := own[name]; !had {
 			added = append(added, name)
 		}

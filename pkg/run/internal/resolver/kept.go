@@ -3,6 +3,7 @@ package resolver
 import (
 	"context"
 	"errors"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -107,7 +108,7 @@ func (r references) recoverFrom(t *template.Template, set func(*intrinsic.Scope,
 	for _, delimiter := range []string{",", "||", ":", "/"} { // CDK apps split lists and ARNs at these
 		m := NewMatcher(delimiter)
 		marked := resolve(m.Marker())
-		for _, place := range runstore.Sorted(marked) {
+		for _, place := range slices.Sorted(maps.Keys(marked)) {
 			m.Match(marked[place], stored[place])
 		}
 		candidate, ok := m.Value()
@@ -159,14 +160,14 @@ func (r references) resolvePlaces(t *template.Template, set func(*intrinsic.Scop
 			places[place] = v
 		}
 	}
-	for _, id := range runstore.Sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		if declared := t.Resources[id]; declared != nil {
-			for _, name := range runstore.Sorted(declared.Properties) {
+			for _, name := range slices.Sorted(maps.Keys(declared.Properties)) {
 				add(id+"."+name, declared.Properties[name], rec.Resources[id].Properties[name])
 			}
 		}
 	}
-	for _, name := range runstore.Sorted(t.Outputs) {
+	for _, name := range slices.Sorted(maps.Keys(t.Outputs)) {
 		add("."+name, t.Outputs[name].Value, rec.Outputs[name])
 	}
 	return places

@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -68,7 +67,7 @@ func (g Gatherer) parameters(ctx context.Context, root string, s request.Stack, 
 	if gen == nil {
 		return p, nil
 	}
-	for _, name := range runstore.Sorted(t.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(t.Parameters)) {
 		if _, given := p.texts[name]; given {
 			continue
 		}
@@ -146,7 +145,7 @@ func (p *parameters) hides(ssmName string) bool {
 
 // naming are the parameters that take the value of an SSM parameter.
 func (p *parameters) naming(ssmName string) []string {
-	return slices.DeleteFunc(runstore.Sorted(p.t.Parameters), func(name string) bool {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.t.Parameters)), func(name string) bool {
 		declared := p.t.Parameters[name]
 		text, given := p.texts[name]
 		if !given {

@@ -2,12 +2,12 @@ package resolver
 
 import (
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -51,7 +51,7 @@ func TestWhatHasNoValueIsNotBound(t *testing.T) {
 		{nil, nil, []string{"A", "K", "U"}}, {[]string{"K"}, nil, []string{"A", "U"}}, {nil, []string{"U"}, []string{"A", "K"}}, {[]string{"K"}, []string{"U"}, []string{"A"}},
 	} {
 		p := &parameters{t: full, kept: c.kept, unpassed: c.unknown}
-		if d := cmp.Diff(c.want, runstore.Sorted(p.bindable().Parameters)); d != "" || len(full.Parameters) != 3 {
+		if d := cmp.Diff(c.want, slices.Sorted(maps.Keys(p.bindable().Parameters))); d != "" || len(full.Parameters) != 3 {
 			t.Errorf("kept %v, unknown %v (-want +got):\n%s", c.kept, c.unknown, d)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.StackRef, earlier *EarlierStacks, f *Facts) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
 	values := f.Foreign()
-	for _, name := range runstore.Sorted(values) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if promised, planned := earlier.Promised(reader, name); planned {
 			f.hold(name, promised.Output)
 			continue
@@ -47,10 +47,10 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 // Foreign is what the template reads of other stacks, by intrinsic.Foreign names: as it is published, nil while that is pending.
 func (f Facts) Foreign() map[string]any {
 	all := map[string]any{}
-	for _, name := range slices.Concat(runstore.Sorted(f.Imports), runstore.Sorted(f.pendingImports)) {
+	for _, name := range slices.Concat(slices.Sorted(maps.Keys(f.Imports)), slices.Sorted(maps.Keys(f.pendingImports))) {
 		all[intrinsic.ExportPrefix+name] = f.Imports[name]
 	}
-	for _, key := range slices.Concat(runstore.Sorted(f.StackOutputs), runstore.Sorted(f.pendingOutputs)) {
+	for _, key := range slices.Concat(slices.Sorted(maps.Keys(f.StackOutputs)), slices.Sorted(maps.Keys(f.pendingOutputs))) {
 		all[intrinsic.OutputPrefix+key] = f.StackOutputs[key]
 	}
 	return all

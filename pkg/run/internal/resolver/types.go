@@ -3,11 +3,12 @@ package resolver
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/typesource"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -29,7 +30,7 @@ func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[stri
 	}
 	var diags diag.Diagnostics
 	found, asked := schema.Registered{}, map[string]bool{}
-	for _, id := range runstore.Sorted(typeOf) {
+	for _, id := range slices.Sorted(maps.Keys(typeOf)) {
 		name := typeOf[id]
 		if _, embedded := schema.Lookup(name); embedded || asked[name] {
 			continue

@@ -6,8 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -55,9 +53,6 @@ func subject(h runlog.Header) string {
 	}
 	return h.Stack.Name
 }
-
-// Sorted returns the keys of a map in order.
-func Sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // StackID tells a stack from all others.
 func StackID(r runlog.StackRef) string { return r.String() }

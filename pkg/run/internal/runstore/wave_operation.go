@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -171,7 +173,7 @@ func (in *OperationInput) Restore(was *state.Resource) {
 	in.Dependencies = was.Dependencies
 	in.DeletionPolicy, in.UpdateReplacePolicy = was.DeletionPolicy, was.UpdateReplacePolicy
 	in.Route = provider.Route(was.ProvisionedBy)
-	in.WantAttributes = Sorted(was.Attributes)
+	in.WantAttributes = slices.Sorted(maps.Keys(was.Attributes))
 }
 
 // OperationSecrets tells a provisioner which positions of an operation's properties are secret.

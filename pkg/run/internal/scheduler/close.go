@@ -4,6 +4,8 @@ package scheduler
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
@@ -132,7 +134,7 @@ func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result
 	if cut != nil {
 		result, h.Failure = runlog.ResultFailed, cut.Failure()
 	}
-	for _, id := range runstore.Sorted(ops) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		if op.ChildRun != "" {
 			child, err := c.Runs.Header(ctx, op.ChildRun)

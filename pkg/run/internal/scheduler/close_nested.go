@@ -3,10 +3,11 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -20,7 +21,7 @@ func (c Closer) pending() planner.Pending {
 
 // countNested adds up what the runs of nested stacks have done.
 func (c Closer) countNested(ctx context.Context, ops map[string]runlog.Op) (all runlog.Counts, err error) {
-	for _, id := range runstore.Sorted(ops) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		if ops[id].ChildRun == "" {
 			continue
 		}
@@ -39,7 +40,7 @@ func (c Closer) countNested(ctx context.Context, ops map[string]runlog.Op) (all 
 // dropNested removes the rollback journals of the stacks nested in one that a deploy has completed, in all depths. Where the stack
 // itself has none, they have none either.
 func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *state.Record) error {
-	for _, id := range runstore.Sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		if rec.Resources[id].ResourceType != nested.Type {
 			continue
 		}

@@ -2,6 +2,8 @@ package scheduler
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -129,7 +131,7 @@ func count(c *runlog.Counts, planned plan.Operation, op runlog.Op) {
 
 // warnOfOperations reports the warnings of providers, and the deletes that AWS has postponed.
 func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
-	for _, id := range runstore.Sorted(ops) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		switch op := ops[id]; {
 		case op.Status == runlog.OpSucceeded && op.Reason != "" && op.Reason != workingstate.ReasonUnchanged:
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.Reason})

@@ -85,7 +85,7 @@ func (r StateWriter) checkFirst(ctx context.Context, l *workingstate.State, h ru
 	if !fenced && h.StateETag == "" {
 		return nil
 	}
-	for _, id := range runstore.Sorted(l.Stands.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(l.Stands.Resources)) {
 		found, err := r.Live.Look(ctx, h.Stack, l.Stands.Resources[id])
 		if err != nil {
 			return err

@@ -2,7 +2,9 @@ package scheduler
 
 import (
 	"context"
+	"maps"
 	"reflect"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -13,7 +15,7 @@ import (
 // halfway notes how far the updates have come that a run leaves between two attempts: only the last attempt looks for itself. Where the
 // service can't be asked the record stays as it is.
 func (r StateWriter) halfway(ctx context.Context, h runlog.Header, ops map[string]runlog.Op, l *workingstate.State) error {
-	for _, id := range runstore.Sorted(ops) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		if !runstore.CodeTouched(op) || !retry.Due(op) {
 			continue

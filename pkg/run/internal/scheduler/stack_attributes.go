@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -44,7 +43,7 @@ func (s *StackTurn) refreshAttributes(ctx context.Context, finished []runlog.Op)
 			}
 		}
 	}
-	for _, id := range runstore.Sorted(stale) {
+	for _, id := range slices.Sorted(maps.Keys(stale)) {
 		if err := s.refresh(ctx, id, stale[id]); err != nil {
 			return err
 		}

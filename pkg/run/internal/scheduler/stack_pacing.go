@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -85,7 +86,7 @@ func (s *StackTurn) learn(before map[string]plan.Pace) map[string]plan.Pace {
 		}
 	}
 	out := map[string]plan.Pace{}
-	for _, service := range runstore.Sorted(throttled) {
+	for _, service := range slices.Sorted(maps.Keys(throttled)) {
 		out[service] = before[service]
 	}
 	for service, p := range before {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,7 +17,7 @@ import (
 // restoreSecrets fills in the secrets of an operation that undoes another one.
 func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *runstore.OperationInput) error {
 	prefix := in.Operation.LogicalID + "."
-	if !slices.ContainsFunc(runstore.Sorted(s.File.Masked), func(key string) bool { return strings.HasPrefix(key, prefix) }) {
+	if !slices.ContainsFunc(slices.Sorted(maps.Keys(s.File.Masked)), func(key string) bool { return strings.HasPrefix(key, prefix) }) {
 		return nil
 	}
 	forward, err := s.Waves.Operation(ctx, s.Header.RunID, undone.Wave, undone.OpID)

@@ -1,13 +1,13 @@
 package secrets
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -73,7 +73,7 @@ func lift(path secret.Path, value any, open func(secret.Path, string) (any, erro
 		}
 	case map[string]any:
 		out := make(map[string]any, len(value))
-		for _, name := range runstore.Sorted(value) {
+		for _, name := range slices.Sorted(maps.Keys(value)) {
 			if out[name], err = lift(append(slices.Clip(path), name), value[name], open); err != nil {
 				return nil, err
 			}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
@@ -67,7 +69,7 @@ func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool
 	if input.Secrets == nil || input.Nested() { // which masks its outputs itself
 		return hide
 	}
-	for _, key := range runstore.Sorted(input.Secrets.Masked) {
+	for _, key := range slices.Sorted(maps.Keys(input.Secrets.Masked)) {
 		path := secret.ParsePath(key)
 		sent, _ := secret.At(input.Properties, path)
 		value, _ := secret.At(clear, path)
@@ -156,7 +158,7 @@ func (o opener) parameters(ctx context.Context, handle string) ([]any, error) {
 		return nil, err
 	}
 	var values []any
-	for _, name := range runstore.Sorted(byName) {
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		values = append(values, byName[name])
 	}
 	return values, nil
@@ -165,7 +167,7 @@ func (o opener) parameters(ctx context.Context, handle string) ([]any, error) {
 // values are all the secrets that were opened.
 func (o opener) values() []any {
 	var all []any
-	for _, handle := range runstore.Sorted(o.contents) {
+	for _, handle := range slices.Sorted(maps.Keys(o.contents)) {
 		all = append(all, o.contents[handle].Leaves...)
 	}
 	return all

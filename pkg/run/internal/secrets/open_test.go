@@ -3,7 +3,9 @@ package secrets
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -30,7 +32,7 @@ func TestWhatCannotBeFoundByItsTextIsHiddenAltogether(t *testing.T) {
 		Secrets: &runstore.OperationSecrets{Masked: map[string]string{"Long": "d", "Short": "d", "Kept": "d", "Null": "d"}},
 	}
 	clear := object{"Long": "marker-sealed", "Short": "abc", "Kept": "***", "Null": nil, "Other": "o"}
-	hide := func() []string { return runstore.Sorted(echoes(in, clear)) }
+	hide := func() []string { return slices.Sorted(maps.Keys(echoes(in, clear))) }
 	if d := cmp.Diff([]string{"Echoed", "Kept", "Seen", "Short"}, hide()); d != "" {
 		t.Errorf("hidden (-want +got):\n%s", d)
 	}

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -77,7 +77,7 @@ func SealParameters(ctx context.Context, vault *secret.Vault, root string, sourc
 		return nil, nil, ErrNoVault
 	}
 	handles = map[string]string{}
-	for _, name := range runstore.Sorted(hidden) {
+	for _, name := range slices.Sorted(maps.Keys(hidden)) {
 		if handles[name], err = vault.Put(ctx, root, hidden[name]); err != nil {
 			return nil, nil, err
 		}
@@ -94,7 +94,7 @@ func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source 
 		return source, nil, nil
 	}
 	changed := false
-	for _, name := range runstore.Sorted(declared) {
+	for _, name := range slices.Sorted(maps.Keys(declared)) {
 		var p map[string]any
 		if format.Unmarshal(declared[name], &p) != nil || p["Default"] == nil {
 			continue

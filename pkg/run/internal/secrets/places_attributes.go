@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -52,7 +53,7 @@ func (v *Places) Open(ctx context.Context, root string, concealed map[string]int
 	}
 	resources := maps.Clone(concealed)
 	v.Answered = map[string]bool{}
-	for _, id := range runstore.Sorted(ops) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		r, recorded := resources[op.LogicalID]
 		if op.Attributes == "" || !recorded || r.PhysicalID != op.PhysicalID {

@@ -3,10 +3,10 @@ package secrets
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -20,7 +20,7 @@ func (v *Places) Outputs(ctx context.Context, root string, set diff.OutputSet, r
 		}
 	}
 	var resolver *intrinsic.Resolver
-	for _, name := range runstore.Sorted(v.Template.Outputs) {
+	for _, name := range slices.Sorted(maps.Keys(v.Template.Outputs)) {
 		if !HasMask(set.Values[name]) || v.Vault.Vault == nil {
 			continue
 		}

@@ -1,6 +1,8 @@
 package secrets
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -12,7 +14,7 @@ import (
 // the undone operation was sent. An earlier value, where the run has changed it, is not known to anybody.
 func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationInput, old map[string]string, succeeded bool) error {
 	prefix := in.Operation.LogicalID + "."
-	for _, key := range runstore.Sorted(old) {
+	for _, key := range slices.Sorted(maps.Keys(old)) {
 		text, mine := strings.CutPrefix(key, prefix)
 		path := secret.ParsePath(text)
 		if _, there := secret.At(in.Properties, path); !mine || !there {

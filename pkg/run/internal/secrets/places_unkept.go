@@ -1,13 +1,13 @@
 package secrets
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -20,7 +20,7 @@ func (v *Places) InClear(result diff.Result, rec *state.Record) (diags diag.Diag
 		return nil
 	}
 	written := writtenBy(result.Changes)
-	for _, id := range runstore.Sorted(result.Secrets) {
+	for _, id := range slices.Sorted(maps.Keys(result.Secrets)) {
 		r := rec.Resources[id]
 		if r == nil || written[id] {
 			continue
@@ -59,7 +59,7 @@ func readable(recorded any) bool {
 func (v *Places) Echoed(result diff.Result, references map[string][]template.Reference) (diags diag.Diagnostics) {
 	const attribute = "Value"
 	written := writtenBy(result.Changes)
-	for _, id := range runstore.Sorted(written) {
+	for _, id := range slices.Sorted(maps.Keys(written)) {
 		for _, ref := range references[id] {
 			target := v.Template.Resources[ref.Target]
 			if target == nil || target.Type != "AWS::SSM::Parameter" || ref.Attribute != attribute || !strings.HasPrefix(ref.Path, "Properties") {

@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -63,7 +63,7 @@ func PlainReferencesWith(properties map[string]any, value func(secret.Path, intr
 func EachText(v any, at secret.Path, visit func(secret.Path, string)) {
 	switch v := v.(type) {
 	case map[string]any:
-		for _, key := range runstore.Sorted(v) {
+		for _, key := range slices.Sorted(maps.Keys(v)) {
 			EachText(v[key], append(at, key), visit)
 		}
 	case []any:

@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -53,7 +55,7 @@ type Relay struct {
 // Give puts the values into the vault of a deployment, and the digests into a ledger that is yet to be saved.
 func (r Relay) Give(ctx context.Context, root string, l *workingstate.State, outputs Outputs) error {
 	digests := map[string]string{}
-	for _, name := range runstore.Sorted(outputs) {
+	for _, name := range slices.Sorted(maps.Keys(outputs)) {
 		o := outputs[name]
 		if o.Digest == "" {
 			continue

@@ -4,6 +4,8 @@ package secrets
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -88,7 +90,7 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
 	ref := runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}
 	digests = map[string]string{}
-	for _, name := range runstore.Sorted(p.Attributes) {
+	for _, name := range slices.Sorted(maps.Keys(p.Attributes)) {
 		path, digest := AttributePath(name), ""
 		if vault.Vault != nil {
 			if digest, err = vault.Digest(ctx, ref, PlaceKey(input.Operation.LogicalID, path), p.Attributes[name]); err != nil {

@@ -4,6 +4,7 @@ package statecmd
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -141,7 +142,7 @@ func (c *check) stack(ctx context.Context, st *Stack) (done bool, err error) {
 		return true, nil
 	}
 	all := subjects(st.Ledger.Record)
-	for ids := range slices.Chunk(slices.DeleteFunc(runstore.Sorted(all), func(id string) bool { return id <= at.After }), batch) {
+	for ids := range slices.Chunk(slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(id string) bool { return id <= at.After }), batch) {
 		if c.late() {
 			return false, nil
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/drift"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -132,7 +131,7 @@ func (c *check) send(ctx context.Context, st *Stack, r *revert, id string, recor
 		}
 	}
 	req.Attempt, req.Operation = r.Failures+1, c.Token(st.Name, st.Region, id)
-	req.Token, req.WantAttributes = c.Token(req.Operation, strconv.Itoa(req.Attempt)), runstore.Sorted(recorded.Attributes)
+	req.Token, req.WantAttributes = c.Token(req.Operation, strconv.Itoa(req.Attempt)), slices.Sorted(maps.Keys(recorded.Attributes))
 	var progress provider.Progress
 	if r.Handle == nil {
 		progress, err = p.Update(ctx, req)

@@ -2,6 +2,7 @@ package statecmd
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -49,7 +50,7 @@ func (s *Session) Holdings(ctx context.Context, account string, visit func(Holdi
 			whole = false
 			continue
 		}
-		for _, id := range runstore.Sorted(l.Record.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(l.Record.Resources)) {
 			visit(Holding{Ref: ref, Called: id}, l.Record.Resources[id])
 		}
 		for _, old := range l.Cleanup {

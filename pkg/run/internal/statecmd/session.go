@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -168,7 +169,7 @@ func (s *Session) Salvage(ctx context.Context, ref runlog.StackRef) (*Stack, err
 // Family is a stack and all that are nested in it and have a record, each before those in it.
 func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
 	family := []*Stack{st}
-	for _, id := range runstore.Sorted(st.Ledger.Record.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
 		if !IsNested(st.Ledger.Record.Resources[id]) {
 			continue
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -60,7 +59,7 @@ func checkOthers(ctx context.Context, s *Session, st *Stack, rec *state.Record) 
 		return err
 	}
 	exports := rec.Exports()
-	gone := slices.DeleteFunc(runstore.Sorted(st.Ledger.Record.Exports()), func(name string) bool { return exports[name] != nil })
+	gone := slices.DeleteFunc(slices.Sorted(maps.Keys(st.Ledger.Record.Exports())), func(name string) bool { return exports[name] != nil })
 	return cmp.Or(unowned(ctx, s, st, rec), unimported(ctx, s, st, gone, nil))
 }
 
@@ -77,7 +76,7 @@ func misfits(rec *state.Record, ref runlog.StackRef) (wrong diag.Diagnostics) {
 	if rec.Region != "" && state.Region(rec.Region) != state.Region(ref.Region) {
 		wrong = append(wrong, wrongMember("", "region", fmt.Sprintf("the state is that of region %q, not of %s", rec.Region, ref.Region), "Leave out --region."))
 	}
-	for _, id := range runstore.Sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		r := rec.Resources[id]
 		for _, rule := range []struct {
 			holds           bool
@@ -107,7 +106,7 @@ func departures(stands, rec *state.Record) (wrong diag.Diagnostics) {
 		wrong = append(wrong, wrongMember("", "lastModified", "the state has changed since this file was pulled", again))
 	}
 	unknown := func(id string, members, known map[string]json.RawMessage) {
-		for _, name := range runstore.Sorted(members) {
+		for _, name := range slices.Sorted(maps.Keys(members)) {
 			if known[name] == nil {
 				wrong = append(wrong, wrongMember(id, name, "this field is not known", "Correct its name, or pass --force to keep it."))
 			}
@@ -118,7 +117,7 @@ func departures(stands, rec *state.Record) (wrong diag.Diagnostics) {
 	for _, r := range stands.Resources {
 		maps.Copy(known, r.Extra)
 	}
-	for _, id := range runstore.Sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		unknown(id, rec.Resources[id].Extra, known)
 	}
 	return wrong
@@ -137,7 +136,7 @@ func identity(r *state.Resource) string {
 // unowned refuses resources that are new to the record and have an owner: here, or in another stack of the account and region.
 func unowned(ctx context.Context, s *Session, st *Stack, rec *state.Record) error {
 	come := map[string]string{}
-	for _, id := range runstore.Sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		if r := rec.Resources[id]; identity(r) != "" && !workingstate.SameResource(st.Ledger.Record.Resources[id], r) {
 			come[identity(r)] = id
 		}
@@ -155,7 +154,7 @@ func unowned(ctx context.Context, s *Session, st *Stack, rec *state.Record) erro
 	refuse := func(id, owner string) {
 		wrong = append(wrong, wrongMember(id, "physicalId", "the resource belongs to "+owner, "Take it out of one of the two."))
 	}
-	for _, owner := range runstore.Sorted(rec.Resources) {
+	for _, owner := range slices.Sorted(maps.Keys(rec.Resources)) {
 		if id := come[identity(rec.Resources[owner])]; id != "" && id != owner {
 			refuse(id, st.Name+"/"+owner)
 		}
@@ -178,7 +177,7 @@ func replaced(st *Stack, rec *state.Record) []tasks.Edit {
 	}
 	all := maps.Clone(l.Record.Resources)
 	maps.Copy(all, rec.Resources)
-	for _, id := range runstore.Sorted(all) {
+	for _, id := range slices.Sorted(maps.Keys(all)) {
 		was, now := l.Record.Resources[id], rec.Resources[id]
 		e := tasks.Edit{Action: tasks.Changed}
 		switch {
@@ -206,7 +205,7 @@ func changedMembers(was, now json.Marshaler) []string {
 		body, _ := record.MarshalJSON() // it was decoded from JSON
 		_ = format.Unmarshal(body, &members[i])
 	}
-	all := slices.Concat(runstore.Sorted(members[0]), runstore.Sorted(members[1]))
+	all := slices.Concat(slices.Sorted(maps.Keys(members[0])), slices.Sorted(maps.Keys(members[1])))
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(name string) bool {
 		return name == "lastModified" || reflect.DeepEqual(members[0][name], members[1][name])

@@ -3,11 +3,11 @@ package statecmd
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -97,14 +97,14 @@ func (r *removal) family(ctx context.Context, outer *Stack) error {
 	}
 	for _, st := range family {
 		rec := st.Ledger.Record
-		if err := unimported(ctx, r.Session, st, runstore.Sorted(rec.Exports()), family); err != nil {
+		if err := unimported(ctx, r.Session, st, slices.Sorted(maps.Keys(rec.Exports())), family); err != nil {
 			return err
 		}
 		forget := func(id string, res *state.Resource) {
 			r.edits = append(r.edits, edited(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
 		}
 		forget("", nil)
-		for _, id := range runstore.Sorted(rec.Resources) {
+		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 			forget(id, rec.Resources[id])
 		}
 		for _, o := range rec.Orphans {

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -243,5 +242,5 @@ func differing(a, b map[string]string) []string {
 }
 
 func keysOfBoth[V any](a, b map[string]V) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(runstore.Sorted(a), runstore.Sorted(b)))))
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Sorted(maps.Keys(a)), slices.Sorted(maps.Keys(b))))))
 }

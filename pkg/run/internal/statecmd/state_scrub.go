@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -13,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -103,7 +103,7 @@ func (c *scrubbing) learn(ctx context.Context) error {
 			c.known[value] = standsFor
 		}
 	}
-	for _, id := range runstore.Sorted(rec.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		recorded := rec.Resources[id].Properties
 		if err := c.digest(ctx, id, recorded); err != nil {
 			return err
@@ -187,7 +187,7 @@ func beside(guide, v any, replace func(guide, leaf any) any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		out := make(map[string]any, len(v))
-		for _, name := range runstore.Sorted(v) {
+		for _, name := range slices.Sorted(maps.Keys(v)) {
 			out[name] = beside(inner(name), v[name], replace)
 		}
 		return out
@@ -237,7 +237,7 @@ func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
 		edits, l.Changed = append(edits, edited(c.stack, id, r, tasks.Edit{Action: tasks.Scrubbed, Members: members})), true
 	}
 	one := func(id string, r *state.Resource) { note(id, r, c.resource(ctx, id, r)) }
-	for _, id := range runstore.Sorted(l.Record.Resources) {
+	for _, id := range slices.Sorted(maps.Keys(l.Record.Resources)) {
 		one(id, l.Record.Resources[id])
 	}
 	for _, o := range l.Record.Orphans {

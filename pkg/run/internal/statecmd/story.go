@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -92,7 +93,7 @@ func (s *Session) tell(ctx context.Context) error {
 			}
 		}
 	}
-	for _, id := range runstore.Sorted(byRun) {
+	for _, id := range slices.Sorted(maps.Keys(byRun)) {
 		s.runner.Events.Write(ctx, byRun[id]...)
 	}
 	return nil

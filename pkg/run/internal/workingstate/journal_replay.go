@@ -2,12 +2,12 @@ package workingstate
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -82,7 +82,7 @@ func replayWarnings(r plan.Replay) diag.Diagnostics {
 	for _, i := range r.Plan.Irreversible {
 		diags = append(diags, LeftAsItIs(i))
 	}
-	for _, id := range runstore.Sorted(r.Undone) {
+	for _, id := range slices.Sorted(maps.Keys(r.Undone)) {
 		undone := r.Undone[id]
 		if path := plan.Unrestorable(undone.Before); path != "" && sends(r.Plan, id) {
 			diags = append(diags, diag.Diagnostic{

@@ -4,10 +4,11 @@ package workingstate
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -22,7 +23,7 @@ type Providers interface {
 
 // Read reads a resource of the state. req has the options of the read. The error is provider.KindUnsupported if no provider can read it.
 func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state.Resource, req provider.Request) (provider.Snapshot, error) {
-	p, _, err := reader.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), runstore.Sorted(r.Properties))
+	p, _, err := reader.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), slices.Sorted(maps.Keys(r.Properties)))
 	if err != nil {
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Err: err}
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -35,7 +34,7 @@ func (l *State) Fold(ctx context.Context, look func(context.Context, *state.Reso
 			l.Results.add(folded)
 			return len(folded) > 0, nil
 		}
-		for _, id := range runstore.Sorted(try.asked) {
+		for _, id := range slices.Sorted(maps.Keys(try.asked)) {
 			if answers[id], err = look(ctx, try.asked[id]); err != nil {
 				return false, err
 			}

@@ -4,6 +4,7 @@ package workingstate
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -106,7 +106,7 @@ func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 		r := a.adopted[d.LogicalID]
 		return r != nil && d.Summary == stays(a.stack, state.Orphan{Resource: r}, "").Summary
 	})
-	for _, id := range runstore.Sorted(a.adopted) {
+	for _, id := range slices.Sorted(maps.Keys(a.adopted)) {
 		at := slices.IndexFunc(result.Changes, func(c diff.Change) bool { return c.LogicalID == id })
 		if at < 0 {
 			res := t.Resources[id]
