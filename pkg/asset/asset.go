@@ -12,6 +12,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -246,24 +247,8 @@ func substitute(s string, env Env) (string, error) {
 	return s, nil
 }
 
-// PartitionOf returns the partition of a region, by its prefix
-// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference-arns.html and the SDK's partitions file).
-func PartitionOf(region string) string {
-	for _, p := range []struct{ prefix, partition string }{
-		{"cn-", "aws-cn"},
-		{"us-gov-", "aws-us-gov"},
-		{"us-isob-", "aws-iso-b"},
-		{"us-isof-", "aws-iso-f"},
-		{"eu-isoe-", "aws-iso-e"},
-		{"us-iso-", "aws-iso"},
-		{"eusc-", "aws-eusc"},
-	} {
-		if strings.HasPrefix(region, p.prefix) {
-			return p.partition
-		}
-	}
-	return "aws"
-}
+// PartitionOf returns the partition of a region, such as "aws" or "aws-cn".
+func PartitionOf(region string) string { return partition.Of(region).Name }
 
 func label(a assembly.Asset) string {
 	if a.DisplayName != "" {

@@ -6,52 +6,25 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// partitions tells partition and URL suffix by the beginning of a region's name
-// (https://docs.aws.amazon.com/whitepapers/latest/aws-fault-isolation-boundaries/partitions.html; the AWS SDKs'
-// partitions.json).
-func partitions() []partition {
-	return []partition{
-		{"cn-", "aws-cn", "amazonaws.com.cn"},
-		{"us-gov-", "aws-us-gov", "amazonaws.com"},
-		{"us-isob-", "aws-iso-b", "sc2s.sgov.gov"},
-		{"us-isof-", "aws-iso-f", "csp.hci.ic.gov"},
-		{"us-iso-", "aws-iso", "c2s.ic.gov"},
-		{"eu-isoe-", "aws-iso-e", "cloud.adc-e.uk"},
-		{"eusc-", "aws-eusc", "amazonaws.eu"},
-		{"", "aws", "amazonaws.com"},
-	}
-}
-
-type partition struct{ prefix, name, suffix string }
-
 var regionName = lazy.Regexp(`^[a-z]{2,4}(-[a-z]+)+-\d+$`)
 
-func findPartition(region string) partition {
+// findPartition returns the zero Partition if region is not a valid region name.
+func findPartition(region string) partition.Partition {
 	if !regionName().MatchString(region) {
-		return partition{}
+		return partition.Partition{}
 	}
-	for _, p := range partitions() {
-		if strings.HasPrefix(region, p.prefix) {
-			return p
-		}
-	}
-	return partition{}
+	return partition.Of(region)
 }
 
 // PartitionOf is the partition of a region ("aws", "aws-cn"), or "" when it is not the name of a region.
-func PartitionOf(region string) string {
-	p := findPartition(region)
-	return p.name
-}
+func PartitionOf(region string) string { return findPartition(region).Name }
 
 // URLSuffixOf is the domain of a region's services ("amazonaws.com"), or "" when it is not a region's name.
-func URLSuffixOf(region string) string {
-	p := findPartition(region)
-	return p.suffix
-}
+func URLSuffixOf(region string) string { return findPartition(region).URLSuffix }
 
 // PseudoFor gives the pseudo parameters of a stack. The StackID ends in a UUID that is derived from account,
 // region and name: it stays the same from deploy to deploy, and templates that cut a unique suffix out of it

@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
@@ -106,10 +107,8 @@ func (m *machine) Running(ctx context.Context, name string, input []byte) (bool,
 // consoleLink is where an execution is in the console of AWS, which has another address in each partition
 // (https://docs.aws.amazon.com/general/latest/gr/rande.html). Where the address is not known it is "".
 func consoleLink(d descriptor.Descriptor, execution string) string {
-	host, ok := map[string]string{
-		"aws": "console.aws.amazon.com", "aws-cn": "console.amazonaws.cn", "aws-us-gov": "console.amazonaws-us-gov.com",
-	}[d.Partition()]
-	if !ok {
+	host := partition.Named(d.Partition()).Console
+	if host == "" {
 		return ""
 	}
 	return "https://" + d.Region + "." + host + "/states/home?region=" + d.Region + "#/v2/executions/details/" + url.PathEscape(d.Execution(execution))

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -206,7 +207,7 @@ func (c *customCall) success(physical string) CustomResourceResponse {
 func (c *customCall) attribute(physical, name string) string {
 	sum := sha256.Sum256([]byte(physical + "\x00" + name))
 	random := hex.EncodeToString(sum[:8])
-	part, dns := partition(c.caller.Region)
+	part := partition.Of(c.caller.Region)
 	label := strings.ToLower(strings.Map(func(r rune) rune {
 		if r == '.' || r == '/' || r == ':' || r == ' ' {
 			return '-'
@@ -215,9 +216,9 @@ func (c *customCall) attribute(physical, name string) string {
 	}, name))
 	switch {
 	case strings.HasSuffix(name, "Arn"), strings.HasSuffix(name, "ARN"):
-		return fmt.Sprintf("arn:%s:custom:%s:%s:%s/%s", part, c.caller.Region, c.caller.Account, label, random)
+		return fmt.Sprintf("arn:%s:custom:%s:%s:%s/%s", part.Name, c.caller.Region, c.caller.Account, label, random)
 	case strings.HasSuffix(name, "Url"), strings.HasSuffix(name, "URL"), strings.HasSuffix(name, "Uri"):
-		return fmt.Sprintf("https://%s.custom.%s.%s", random, c.caller.Region, dns)
+		return fmt.Sprintf("https://%s.custom.%s.%s", random, c.caller.Region, part.URLSuffix)
 	}
 	return label + "-" + random
 }

@@ -14,25 +14,6 @@ const DefaultAccount = "123456789012"
 // GlobalRegion stands for the region of a resource of a global service.
 const GlobalRegion = "global"
 
-// partition is the first member of an ARN and the suffix of DNS names in a region
-// (https://docs.aws.amazon.com/whitepapers/latest/aws-fault-isolation-boundaries/partitions.html).
-func partition(region string) (name, suffix string) {
-	for _, p := range []struct{ prefix, name, suffix string }{
-		{"cn-", "aws-cn", "amazonaws.com.cn"},
-		{"us-gov-", "aws-us-gov", "amazonaws.com"},
-		{"us-isob-", "aws-iso-b", "sc2s.sgov.gov"},
-		{"us-isof-", "aws-iso-f", "csp.hci.ic.gov"},
-		{"us-iso-", "aws-iso", "c2s.ic.gov"},
-		{"eu-isoe-", "aws-iso-e", "cloud.adc-e.uk"},
-		{"eusc-", "aws-eusc", "amazonaws.eu"},
-	} {
-		if strings.HasPrefix(region, p.prefix) {
-			return p.name, p.suffix
-		}
-	}
-	return "aws", "amazonaws.com"
-}
-
 // isGlobal reports whether a type belongs to a service without regions: its resources are seen from every region.
 func isGlobal(typeName string) bool {
 	switch service(typeName) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -390,12 +391,12 @@ func (m *maker) function(fn, argument string) string {
 
 // builtin expands placeholders that need no model.
 func (m *maker) builtin(name string) (string, bool) {
-	part, dns := partition(m.caller.Region)
+	part := partition.Of(m.caller.Region)
 	switch name {
 	case "partition":
-		return part, true
+		return part.Name, true
 	case "dns":
-		return dns, true
+		return part.URLSuffix, true
 	case "region":
 		return m.caller.Region, true
 	case "account":

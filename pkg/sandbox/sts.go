@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 )
 
 // sts answers GetCallerIdentity in the AWS query protocol
@@ -20,8 +22,8 @@ func (s *Sandbox) sts(w http.ResponseWriter, caller Caller, requestID, body stri
 			`<Message>the sandbox's STS supports only GetCallerIdentity</Message></Error><RequestId>%s</RequestId></ErrorResponse>`, requestID)
 		return
 	}
-	part, _ := partition(caller.Region)
+	part := partition.Of(caller.Region)
 	_, _ = io.WriteString(w, fmt.Sprintf(`<GetCallerIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><GetCallerIdentityResult>`+
 		`<Arn>arn:%s:iam::%s:user/sandbox</Arn><UserId>AIDASANDBOXSANDBOX00</UserId><Account>%s</Account></GetCallerIdentityResult>`+
-		`<ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></GetCallerIdentityResponse>`, part, caller.Account, caller.Account, requestID))
+		`<ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></GetCallerIdentityResponse>`, part.Name, caller.Account, caller.Account, requestID))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -138,13 +139,6 @@ func getInventories(ctx context.Context, c *call) (any, error) {
 	}
 }
 
-// suffixes are the domains of the partitions, where they are not amazonaws.com.
-// https://github.com/aws/aws-sdk-go-v2/blob/main/internal/endpoints/awsrulesfn/partitions.json
-var suffixes = map[string]string{
-	"aws-cn": "amazonaws.com.cn", "aws-eusc": "amazonaws.eu", "aws-iso": "c2s.ic.gov", "aws-iso-b": "sc2s.sgov.gov",
-	"aws-iso-e": "cloud.adc-e.uk", "aws-iso-f": "csp.hci.ic.gov",
-}
-
 // dashed are the regions whose websites have a dash before the region.
 // https://docs.aws.amazon.com/general/latest/gr/s3.html#s3_website_region_endpoints
 var dashed = []string{
@@ -152,17 +146,14 @@ var dashed = []string{
 }
 
 func attributes(name, region string) map[string]any {
-	partition := direct.Partition(region)
-	suffix := suffixes[partition]
-	if suffix == "" {
-		suffix = "amazonaws.com"
-	}
+	p := partition.Of(region)
+	suffix := p.URLSuffix
 	separator := "."
 	if slices.Contains(dashed, region) {
 		separator = "-"
 	}
 	return map[string]any{
-		"Arn":                 fmt.Sprintf("arn:%s:s3:::%s", partition, name),
+		"Arn":                 fmt.Sprintf("arn:%s:s3:::%s", p.Name, name),
 		"DomainName":          strings.Join([]string{name, "s3", suffix}, "."),
 		"DualStackDomainName": strings.Join([]string{name, "s3.dualstack", region, suffix}, "."),
 		"RegionalDomainName":  strings.Join([]string{name, "s3", region, suffix}, "."),

@@ -1,0 +1,51 @@
+// Package partition maps an AWS region to its partition.
+//
+// The sources are https://docs.aws.amazon.com/whitepapers/latest/aws-fault-isolation-boundaries/partitions.html and the SDK's
+// https://github.com/aws/aws-sdk-go-v2/blob/main/internal/endpoints/awsrulesfn/partitions.json.
+package partition
+
+import "strings"
+
+// Partition is a group of regions that has its own accounts, ARNs and domain.
+type Partition struct {
+	// Name is the second field of an ARN, such as "aws" or "aws-cn".
+	Name string
+	// URLSuffix is the domain of the service endpoints, such as "amazonaws.com".
+	URLSuffix string
+	// Console is the host of the AWS Management Console. It is empty where Slipway does not know it.
+	Console string
+
+	// regionPrefix begins the name of each region in the partition.
+	regionPrefix string
+}
+
+// partitions ends with the commercial partition, whose empty prefix matches every region.
+var partitions = [...]Partition{
+	{"aws-cn", "amazonaws.com.cn", "console.amazonaws.cn", "cn-"},
+	{"aws-us-gov", "amazonaws.com", "console.amazonaws-us-gov.com", "us-gov-"},
+	{"aws-iso", "c2s.ic.gov", "", "us-iso-"},
+	{"aws-iso-b", "sc2s.sgov.gov", "", "us-isob-"},
+	{"aws-iso-e", "cloud.adc-e.uk", "", "eu-isoe-"},
+	{"aws-iso-f", "csp.hci.ic.gov", "", "us-isof-"},
+	{"aws-eusc", "amazonaws.eu", "", "eusc-"},
+	{"aws", "amazonaws.com", "console.aws.amazon.com", ""},
+}
+
+// Of returns the partition of a region. It does not validate the region: any name without a known prefix is in "aws".
+func Of(region string) Partition {
+	return find(func(p Partition) bool { return strings.HasPrefix(region, p.regionPrefix) })
+}
+
+// Named returns the partition with the given name, or the zero Partition if there is none.
+func Named(name string) Partition {
+	return find(func(p Partition) bool { return p.Name == name })
+}
+
+func find(matches func(Partition) bool) Partition {
+	for _, p := range partitions {
+		if matches(p) {
+			return p
+		}
+	}
+	return Partition{}
+}
