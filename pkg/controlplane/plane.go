@@ -50,8 +50,7 @@ func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Pl
 	e, aws := p.Engine, &Accounts{Base: cfg, Own: env.Account(), Clock: p.clock}
 	e.Assets = &asset.Publisher{Bucket: aws.AssetBuckets()}
 	e.AssetTargets = accounts.NewAssetStorage(aws, env.OwnStorage)
-	e.Facts, e.Roles, e.Secrets, e.Templates = aws.Facts(), aws, aws.Secrets(), aws.Templates()
-	e.Macros = aws.Macros(macro.Bucket{Client: p.bucket, Name: env.StateBucket}, p.clock, ownRoleMacros)
+	aws.Connect(e, macro.Bucket{Client: p.bucket, Name: env.StateBucket}, p.clock, ownRoleMacros)
 	p.admitUploads(cfg, aws)
 	p.notifyOfRuns(cfg)
 	return p, aws

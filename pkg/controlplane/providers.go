@@ -19,6 +19,6 @@ func Serve(handle Handler) {
 // function's own region and credentials.
 func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	p, accounts := withoutProviders(cfg, env, logger)
-	p.Engine.Providers = accounts.Providers(p.clock, responses(cfg, env, p.bucket))
+	p.Engine.Providers, p.Engine.CustomCleaner = accounts.ProvidersAndCleaner(p.clock, responses(cfg, env, p.bucket))
 	return p
 }

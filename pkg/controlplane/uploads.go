@@ -18,6 +18,6 @@ func (p *Plane) admitUploads(cfg aws.Config, accounts *Accounts) {
 		Engine: p.Engine, Bucket: bucket, Name: p.env.UploadsBucket, Account: p.env.Account(), Region: cfg.Region, OwnStorage: p.env.OwnStorage,
 	}
 	desk.Reports = &admission.Reports{API: bucket, Bucket: p.env.UploadsBucket, Account: p.env.Account()}
-	p.Engine.Admission, p.Engine.Queries, p.Engine.Reports = desk, desk, desk.Reports
+	p.Engine.Admission, p.Engine.Queries, p.Engine.Reports, p.Engine.TaskReports = desk, desk, desk.Reports, desk.Reports
 	p.Engine.Uploads = &admission.Publisher{Desk: desk, Bucket: accounts.AssetBuckets(), Registry: accounts.Registry()}
 }

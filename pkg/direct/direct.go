@@ -118,17 +118,15 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	p.accounts = clients
 	engine := p.engine(clk, logger)
 	engine.States.Prefix, engine.States.Account = opts.Bucket.Prefix, account
-	engine.Providers = wrapped(clients.Providers(clk, responses{plane: p}), opts.WrapProvider)
+	providers, cleaner := clients.ProvidersAndCleaner(clk, responses{plane: p})
+	engine.Providers, engine.CustomCleaner = wrapped(providers, opts.WrapProvider), cleaner
 	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
 	engine.AssetTargets = storage
 	engine.Assets = &asset.Publisher{
 		Commands: true,
 		Bucket:   asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
-	engine.Facts = clients.Facts()
-	engine.Roles = clients
-	engine.Macros = clients.Macros(templates{plane: p}, clk, "")
-	engine.Secrets, engine.Templates = clients.Secrets(), clients.Templates()
+	clients.Connect(engine, templates{plane: p}, clk, "")
 	p.Plane = p.carrying(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.handingOver(opts.Carrier), !opts.CDKStorage
 	p.RolloutDir, p.Accounts = filepath.Join(opts.Dir, "rollouts"), clients.Config
@@ -145,9 +143,10 @@ func (p *Plane) engine(clk clock.Clock, logger *slog.Logger) *run.Engine {
 	p.behind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.cfg}, clk, Kind)
 	p.behind.Lost = memory.Lost
 	files := ahead.Store{Store: once.New(p.behind, 64<<20, run.WrittenOnce)}
+	log := &carried.Log{Store: &objects.Store{Objects: p.behind, Clock: clk}, Memory: memory, Clock: clk}
 	return &run.Engine{
 		Objects: files, States: &state.Store{Objects: files, Clock: clk}, Clock: clk, Logger: logger, Together: true,
-		Log:    &carried.Log{Store: &objects.Store{Objects: p.behind, Clock: clk}, Memory: memory, Clock: clk},
+		Log: log, UncachedHeader: log.Standing,
 		Vault:  &secret.Vault{Objects: p.behind, Sealer: &secret.Chosen{Choose: p.sealer}},
 		Beside: p.behind.Do,
 	}
@@ -156,7 +155,7 @@ func (p *Plane) engine(clk clock.Clock, logger *slog.Logger) *run.Engine {
 // carrying has the runs of an engine carried in this process.
 func (p *Plane) carrying(engine *run.Engine) *inprocess.Plane {
 	return &inprocess.Plane{
-		Engine: engine, Holder: p.presence, Announce: p.presence.Begin, Glances: true, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
+		Engine: engine, Holder: p.presence, Fresh: p.presence.Fresh, Announce: p.presence.Begin, Glances: true, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
 		Executions: registered{executions: &executions{objects: p.behind}, presence: p.presence},
 	}
 }

@@ -47,6 +47,8 @@ type Plane struct {
 	// Account and Region are where environment-agnostic stacks go.
 	Account, Region string
 	Holder          Holder
+	// Fresh, when set, reports whether other processes still take this one for alive. It is false after a long suspension.
+	Fresh func() bool
 	// Role is what AWS is called under for all stacks; nil: the process's own credentials.
 	Role *run.Role
 	// Roles take the place of Role in single accounts, as in submit.Accounts.

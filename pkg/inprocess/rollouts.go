@@ -40,7 +40,7 @@ var errHeldUp = errors.New("this process was suspended or offline for too long, 
 // handle is the function of rollouts. A process that can't get on leaves its rollout to the next one, and says why.
 func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 	p := r.plane
-	if holder, ok := p.Holder.(interface{ Fresh() bool }); ok && !holder.Fresh() {
+	if p.Fresh != nil && !p.Fresh() {
 		p.leave(rests(errHeldUp))
 		return nil, errHeldUp
 	}

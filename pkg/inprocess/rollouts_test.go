@@ -7,17 +7,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-type sleeper struct {
-	Holder
-	fresh bool
-}
+type sleeper struct{ Holder }
 
-func (sleeper) Name() string  { return "sleeper" }
-func (s sleeper) Fresh() bool { return s.fresh }
+func (sleeper) Name() string { return "sleeper" }
 
 func TestAProcessThatCannotGetOnLeavesItsRollout(t *testing.T) {
 	for why, turns := range map[string]int{"suspended": 1, "no action on a rollout": maxFailures} {
-		p := &Plane{Engine: &run.Engine{}, Holder: sleeper{fresh: turns > 1}}
+		p := &Plane{Engine: &run.Engine{}, Holder: sleeper{}, Fresh: func() bool { return turns > 1 }}
 		if err := p.Start(); err != nil {
 			t.Fatal(err)
 		}

@@ -127,8 +127,9 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 		return err
 	}
 	clk := folderClock{Scaled: clock.Scaled{Speed: simulated.WaitSpeed()}, time: p.time}
+	cached, account := &carried.Log{Store: log, Memory: &carried.Memory{}, Clock: clock.Real{}}, facts{sandbox: p.sandbox}
 	p.engine = &run.Engine{
-		Objects: store, Log: &carried.Log{Store: log, Memory: &carried.Memory{}, Clock: clock.Real{}}, Clock: clk, Outside: clock.Real{}, Logger: opts.Logger,
+		Objects: store, Log: cached, UncachedHeader: cached.Standing, Clock: clk, Outside: clock.Real{}, Logger: opts.Logger,
 		States:    &state.Store{Objects: store, Clock: clk, Account: p.account},
 		Providers: providers(endpoint, clk, opts.WrapProvider),
 		Assets: &asset.Publisher{Bucket: bucket{asset.LocalBucket{Dir: filepath.Join(opts.Dir, localdir.Assets)}, opts.Dir}, Missing: asset.SkipMissing, Commands: true,
@@ -137,9 +138,10 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 				Source:   &image.Builder{Command: opts.ImageBuilder}, Lenient: true,
 			},
 		},
-		Facts:    facts{sandbox: p.sandbox},
+		Facts:    account,
+		Lookups:  run.Lookups{Attributes: account, TypeSchemas: account, Inventory: account},
 		Vault:    &secret.Vault{Objects: store, Sealer: &secret.KeyFile{Path: filepath.Join(opts.Dir, localdir.Key)}},
-		Secrets:  facts{sandbox: p.sandbox},
+		Secrets:  account,
 		Closed:   true,
 		Together: clk.Speed > 0, // what is instant holds nothing back
 	}

@@ -62,7 +62,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	case in.Upload == nil:
 		return refuse("run %s: there is no upload", in.RunID)
 	}
-	upload, err := admission{e}.prove(ctx, in)
+	upload, err := e.proveUpload(ctx, in)
 	if err != nil {
 		return step.Step{}, err
 	}
@@ -85,18 +85,18 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	case stands.Owner != h.Owner || stands.Command != h.Command:
 		return refuse("another run has the ID %s", in.RunID)
 	case stands.Result != "" && (query || in.Command == runlog.CommandCancel) && stands.Result == runlog.ResultSucceeded:
-		_, err := e.header().closeHeader(ctx, stands, stands.Result)
+		_, err := e.closeHeader(ctx, stands, stands.Result)
 		return step.Step{RunID: in.RunID, Kind: step.Ended}, err
 	case stands.Result != "":
-		return e.header().closed(ctx, stands)
+		return e.finishClosed(ctx, stands)
 	case upload.refusal != nil:
-		return admission{e}.refuseUpload(ctx, stands, upload.refusal)
+		return e.refuseUpload(ctx, stands, upload.refusal)
 	case in.Command == runlog.CommandCancel:
-		return admission{e}.admitCancel(ctx, stands, upload)
+		return e.admitCancel(ctx, stands, upload)
 	case query:
-		return admission{e}.answer(ctx, stands, upload)
+		return e.answerQuery(ctx, stands, upload)
 	}
-	return admission{e}.admitRequest(ctx, stands, upload)
+	return e.admitRequest(ctx, stands, upload)
 }
 
 // provenUpload is what is known of an upload without trusting the execution's input.
@@ -108,8 +108,8 @@ type provenUpload struct {
 	refusal error
 }
 
-// prove finds out whose upload an execution names. A caller's key proves the caller. An inbox's upload needs the trigger's notice.
-func (e admission) prove(ctx context.Context, in PlannerInput) (provenUpload, error) {
+// proveUpload finds out whose upload an execution names. A caller's key proves the caller. An inbox's upload needs the trigger's notice.
+func (e *Engine) proveUpload(ctx context.Context, in PlannerInput) (provenUpload, error) {
 	u := provenUpload{UploadRef: UploadRef{Key: in.Upload.Key}}
 	if strings.HasPrefix(u.Key, "inbox/") {
 		notice, err := inboxnotice.Read(ctx, e.Objects, in.RunID)
@@ -130,7 +130,7 @@ func (e admission) prove(ctx context.Context, in PlannerInput) (provenUpload, er
 }
 
 // admitRequest stores the request of an upload, and puts its audit record into the header.
-func (e admission) admitRequest(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
+func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	req, err := e.Request(ctx, h.RunID)
 	if runstore.IsAbsent(err) {
 		var after, instead string
@@ -161,36 +161,33 @@ func (e admission) admitRequest(ctx context.Context, h runlog.Header, upload pro
 	return step.Step{RunID: h.RunID, Kind: step.Open}, nil
 }
 
-// admission turns uploads into runs, and ends the runs of those that become none.
-type admission struct{ *Engine }
-
 // refuseUpload closes a run whose upload was refused; a failure leaves it for the next try.
-func (e admission) refuseUpload(ctx context.Context, h runlog.Header, why error) (step.Step, error) {
+func (e *Engine) refuseUpload(ctx context.Context, h runlog.Header, why error) (step.Step, error) {
 	var diags diag.Diagnostics
 	if !errors.As(why, &diags) {
 		return step.Step{}, why
 	}
 	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
-	return e.header().refuse(ctx, h, diags)
+	return e.refuse(ctx, h, diags)
 }
 
 // superseded closes the run of an upload that has come too late: it is no failure, and nothing was done.
-func (e admission) superseded(ctx context.Context, h runlog.Header, ref UploadRef, instead string) (step.Step, error) {
+func (e *Engine) superseded(ctx context.Context, h runlog.Header, ref UploadRef, instead string) (step.Step, error) {
 	h.Diagnostics = diag.Diagnostics{{
 		Severity: diag.Warning, Summary: "the upload was skipped", Path: ref.Key,
 		Detail: "its event is a duplicate, or came after that of a newer upload with the same key, which is deployed by run " + instead,
 		Next:   "`slipway runs show " + instead + "` shows its result.",
 	}}
 	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
-	h, err := e.header().closeHeader(ctx, h, runlog.ResultPartial)
+	h, err := e.closeHeader(ctx, h, runlog.ResultPartial)
 	if err != nil {
 		return step.Step{}, err
 	}
-	return e.header().closed(ctx, h)
+	return e.finishClosed(ctx, h)
 }
 
 // admitCancel cancels another run for the caller of this one, which has nothing else to do.
-func (e admission) admitCancel(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
+func (e *Engine) admitCancel(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	target, by, err := e.Admission.Cancellation(ctx, h.RunID, upload.UploadRef)
 	if err != nil {
 		return e.refuseUpload(ctx, h, err)
@@ -205,26 +202,26 @@ func (e admission) admitCancel(ctx context.Context, h runlog.Header, upload prov
 	if err != nil {
 		return step.Step{}, err
 	}
-	return e.answered(ctx, h, upload)
+	return e.closeQuery(ctx, h, upload)
 }
 
-// answer responds to a query, and wakes the run that it has changed.
-func (e admission) answer(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
+// answerQuery responds to a query, and wakes the run that it has changed.
+func (e *Engine) answerQuery(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	changed, err := e.Queries.Answer(ctx, h.RunID, h.Command, upload.UploadRef)
 	if err != nil {
 		return e.refuseUpload(ctx, h, err)
 	}
 	if changed != "" {
-		e.gate().wake(ctx, changed)
+		e.wakeAtGate(ctx, changed)
 	}
-	return e.answered(ctx, h, upload)
+	return e.closeQuery(ctx, h, upload)
 }
 
-// answered closes a run that had nothing to do after its admission.
-func (e admission) answered(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
+// closeQuery closes a run that had nothing to do after its admission.
+func (e *Engine) closeQuery(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	h.Audit = &runlog.Audit{Principal: upload.caller}
 	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
-	if _, err := e.header().closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {
+	if _, err := e.closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {
 		return step.Step{}, err
 	}
 	return step.Step{RunID: h.RunID, Kind: step.Ended}, nil

@@ -15,7 +15,6 @@ const readerRole = "arn:aws:iam::444455556666:role/reader"
 
 // abroad has the stack Old in CloudFormation, and the state bucket of another account, which is denied where it is nil.
 type abroad struct {
-	run.Facts
 	bucket objectstore.Store
 }
 
@@ -69,9 +68,9 @@ func TestValuesOfOtherAccountsAndOfCloudFormation(t *testing.T) {
 		"their secret":              {value: outputOf("Vault", "RoleArn", readerRole), refusal: "derived from a secret"},
 	} {
 		w := newWorld(t, name)
-		w.engine.Facts = abroad{Facts: w, bucket: theirs.objects}
+		w.engine.Lookups.ExternalStacks = abroad{bucket: theirs.objects}
 		if c.denied {
-			w.engine.Facts = abroad{Facts: w}
+			w.engine.Lookups.ExternalStacks = abroad{}
 		}
 		w.deployStack("Shared", passingOn("ours"))
 		h := w.deploy(passingOn(c.value), func(o *run.Options) { o.NoCloudFormation = c.strict })

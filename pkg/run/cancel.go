@@ -36,7 +36,7 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 	}
 	err = runstore.PutOnce(ctx, e.Objects, runstore.CancelKey(runID), &scheduler.Cancellation{By: state.Printable(by), At: e.Clock.Now().UTC()})
 	if err == nil && h.Status == runlog.StatusNew && h.Kind == runlog.KindDeployment {
-		e.gate().wake(ctx, runID)
+		e.wakeAtGate(ctx, runID)
 	}
 	return err
 }

@@ -19,20 +19,20 @@ func (e *Engine) Close(ctx context.Context, in PlannerInput) (Ended, error) {
 		ctx = e.states().Of(h.State()).AheadOfEnd(ctx)
 	}
 	if h.Result == "" {
-		if h, err = e.header().conclude(ctx, h); err != nil {
+		if h, err = e.decideResult(ctx, h); err != nil {
 			return Ended{}, err
 		}
 	}
 	// The end of the run is written after this, and the lock is still the one that was read when that stands.
-	leaving := e.header().aheadOfUnlock(ctx, h)
-	if h, err = e.header().closeHeader(ctx, h, h.Result); err != nil {
+	leaving := e.prefetchLock(ctx, h)
+	if h, err = e.closeHeader(ctx, h, h.Result); err != nil {
 		return Ended{}, err
 	}
-	return Ended{RunID: h.RunID, Result: string(h.Result)}, e.header().unlock(leaving, h)
+	return Ended{RunID: h.RunID, Result: string(h.Result)}, e.unlock(leaving, h)
 }
 
-// conclude finishes the files of a run and says in the header, which is not stored yet, how it has ended.
-func (e headers) conclude(ctx context.Context, h runlog.Header) (runlog.Header, error) {
+// decideResult finishes the files of a run and says in the header, which is not stored yet, how it has ended.
+func (e *Engine) decideResult(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if h.Status == runlog.StatusSettling {
 		return h, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 	}

@@ -8,13 +8,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // cloudFormation has the status of each stack by its name or ID, or fails with err.
 type cloudFormation struct {
-	run.Macros
 	cfn.Service
 	stacks map[string]string
 	err    error
@@ -50,7 +48,7 @@ func TestAFirstDeployLooksForTheStackInCloudFormation(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.engine.Macros = &c.cloudFormation
+			w.engine.CloudFormation = &c.cloudFormation
 			if c.exported {
 				at := runlog.StateAddress{StackRef: stackRef("App")}
 				if err := stackstate.New(w.engine.States, nil).Of(at).MarkExported(t.Context(), id); err != nil {

@@ -62,7 +62,7 @@ func inCompany(t *testing.T, concurrency int, policy string, test func(c *compan
 		e.Vault = h.guard().Vault(&secret.Vault{Objects: h.objects, Sealer: &secret.KeyFile{Path: filepath.Join(h.TempDir(), "key")}})
 		reports := &admission.Reports{API: c.bucket, Bucket: uploads, Account: account}
 		desk := &admission.Desk{Engine: e, Bucket: c.bucket, Name: uploads, Account: account, Region: region, Reports: reports}
-		e.Admission, e.Queries, e.Reports = desk, desk, reports
+		e.Admission, e.Queries, e.Reports, e.TaskReports = desk, desk, reports, reports
 		e.Plane, e.Limit = hostedMachines+"run", descriptor.Descriptor{AccountConcurrency: concurrency}.Limit()
 		e.Start, e.Ending = c.StartExecution, c.ending
 		c.setPolicy(policy)

@@ -25,16 +25,24 @@ import (
 // deploymentRun is the run of a deployment: over assets, and stacks that have runs of their own.
 type deploymentRun struct{ *Engine }
 
-// open plans a deployment: it checks every stack before anything is touched, and writes the request
+func (e deploymentRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
+	return e.openWithPlan(ctx, h, e.makePlan)
+}
+
+func (e deploymentRun) next(ctx context.Context, h runlog.Header, in PlannerInput) (step.Step, error) {
+	return e.decide(ctx, h, in, e.choose)
+}
+
+// makePlan plans a deployment: it checks every stack before anything is touched, and writes the request
 // and header of each stack's own run.
-func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
-	if wait, err := e.queue().awaitEarlier(ctx, h, req.After); err != nil || wait > 0 {
+func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
+	if wait, err := e.awaitEarlier(ctx, h, req.After); err != nil || wait > 0 {
 		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: wait}, err
 	}
 	if h.Command == runlog.CommandPlan {
 		return e.openPlan(ctx, h, req)
 	}
-	if held, err := e.gate().resume(ctx, &h, req); held != nil || err != nil {
+	if held, err := e.resumeAtGate(ctx, &h, req); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
 	order, planned := req, req
@@ -48,7 +56,7 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 		return step.Step{}, err
 	}
 	if diags.HasErrors() {
-		return e.header().refuse(ctx, h, diags)
+		return e.refuse(ctx, h, diags)
 	}
 	req.Slots = planner.SlotHolders(plans)
 	var cleanups map[string][]string
@@ -71,11 +79,11 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 			return step.Step{}, err
 		}
 		if diags.HasErrors() {
-			return e.header().refuse(ctx, h, diags)
+			return e.refuse(ctx, h, diags)
 		}
 	}
 	shown := req.PlanRun != ""
-	held, slots, err := e.gate().pass(ctx, &h, &req, plans)
+	held, slots, err := e.passGate(ctx, &h, &req, plans)
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
@@ -111,7 +119,7 @@ func (e deploymentRun) open(ctx context.Context, h runlog.Header, req request.Re
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file); err != nil {
 		return step.Step{}, err
 	}
-	return e.header().opened(ctx, h, file)
+	return e.markOpen(ctx, h, file)
 }
 
 // abreast is how many runs of stacks are prepared at once.
@@ -148,7 +156,7 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 		return step.Step{}, err
 	}
 	if diags = append(diags, more...); diags.HasErrors() {
-		return e.header().refuse(ctx, h, diags)
+		return e.refuse(ctx, h, diags)
 	}
 	views := planner.ViewsToStore(req, plans)
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &views); err != nil {
@@ -160,13 +168,13 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 		}
 	}
 	h.Diagnostics = diags
-	if h, err = e.header().closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {
+	if h, err = e.closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {
 		return step.Step{}, err
 	}
-	return e.header().closed(ctx, h)
+	return e.finishClosed(ctx, h)
 }
 
-func (e deploymentRun) next(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
+func (e deploymentRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
 	return e.follow(t).Decide(ctx)
 }
 
@@ -221,9 +229,9 @@ func (e deploymentRun) settle(ctx context.Context, h runlog.Header) (Settled, er
 		if err != nil {
 			return Settled{}, err
 		}
-		return e.header().interrupted(ctx, h)
+		return e.closeInterrupted(ctx, h)
 	}
-	return e.header().settled(ctx, h, result)
+	return e.closeRecovered(ctx, h, result)
 }
 
 // abandon closes the stack runs of a deployment that ends before their turn came.
@@ -254,10 +262,10 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 			continue
 		}
 		child.Failure = &runlog.Failure{Summary: runlog.SummaryNotBegun, Detail: "its deployment ended before its turn came"}
-		if child, err = e.header().closeHeader(ctx, child, runlog.ResultFailed); err != nil {
+		if child, err = e.closeHeader(ctx, child, runlog.ResultFailed); err != nil {
 			return err
 		}
-		if err := e.queue().desk().Leave(ctx, lock.RunOf(child)); err != nil {
+		if err := e.locker().Leave(ctx, lock.RunOf(child)); err != nil {
 			return err
 		}
 	}
@@ -280,3 +288,6 @@ func (e deploymentRun) neverStarted(ctx context.Context, h runlog.Header, why *r
 	_, err := e.Settle(ctx, h.RunID)
 	return err
 }
+
+// unlock has nothing to do, because only the runs of stacks hold locks.
+func (e deploymentRun) unlock(context.Context, runlog.Header) error { return nil }

@@ -9,16 +9,19 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/execution"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -34,6 +37,14 @@ type Engine struct {
 	Providers Providers
 	Assets    Publisher
 	Facts     Facts
+	// Lookups are the optional requests that a plan makes to an account.
+	Lookups Lookups
+	// CloudFormation reads and changes CloudFormation's stacks. If it is nil, the account has none, like the sandbox.
+	CloudFormation cfn.Connector
+	// CustomCleaner deletes the response of a custom resource's handler once its result is recorded. It may be nil.
+	CustomCleaner provider.Cleaner
+	// UncachedHeader reads a run's header from the store, past the cache in Log. It is needed only if Log has a cache.
+	UncachedHeader func(ctx context.Context, runID string) (runlog.Header, error)
 	// Roles checks the stacks' roles; nil where stacks have none.
 	Roles acting.Roles
 	// AssetTargets checks that the buckets and repositories of assets exist; nil where publishing creates them.
@@ -49,6 +60,8 @@ type Engine struct {
 	Admission Admission
 	Uploads   UploadPublisher
 	Reports   Reports
+	// TaskReports sends the report of a state command to its caller. It is nil where nothing is uploaded.
+	TaskReports statecmd.Reports
 	// Queries answers the uploads that need no stack's run; nil where there are none.
 	Queries Queries
 	// Limit is how many operations the engine's runs may have at once, together. 0 is no limit. Plane is the ARN of the run state

@@ -16,13 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// gate holds a NEW deployment back until it has its approval and its slots in the queue. While it waits, the run has no lock and uses
-// no function: its execution waits for a task token, which a review, a free slot or a cancellation sends.
-//
-// Open checks resume first, which is cheap. Then it plans, and passes the plan to pass. A run that has waited is planned again.
-type gate struct{ *Engine }
-
-func (e *Engine) gate() gate { return gate{e} }
+// The gate holds a NEW run back until it has its approval and its slots in the queue. While it waits, the run has no lock and uses
+// no function: its execution waits for a task token, which a review, a free slot or a cancellation sends. Open calls resumeAtGate first,
+// which is cheap. Then it plans, and calls passGate with the plan. A run that has waited is planned again.
 
 // A waiting run checks its situation after a twentieth of the time that it has waited, within these bounds. That updates its place, and
 // makes up for a lost task token. A week of these checks adds about 4,000 events to the history of its execution.
@@ -31,8 +27,8 @@ const (
 	maxLook = time.Hour
 )
 
-// resume returns the step of a run that must keep waiting or that ends here. It returns nil if the run may be planned.
-func (e gate) resume(ctx context.Context, h *runlog.Header, req request.Request) (*step.Step, error) {
+// resumeAtGate returns the step of a run that must keep waiting or that ends here. It returns nil if the run may be planned.
+func (e *Engine) resumeAtGate(ctx context.Context, h *runlog.Header, req request.Request) (*step.Step, error) {
 	if early := req.NotBefore.Sub(e.Clock.Now()); early > 0 {
 		return &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int(early/time.Second) + 1}, nil
 	}
@@ -53,24 +49,24 @@ func (e gate) resume(ctx context.Context, h *runlog.Header, req request.Request)
 	return e.awaitApproval(ctx, h, req, asked)
 }
 
-// pass returns the step of a planned deployment that has to wait or that ends here. Otherwise it returns the run's slots, which are 0
+// passGate returns the step of a planned deployment that has to wait or that ends here. Otherwise it returns the run's slots, which are 0
 // without a limit, and binds the request to the plan that was approved.
-func (e gate) pass(ctx context.Context, h *runlog.Header, req *request.Request, plans []*planner.Stack) (held *step.Step, slots int, err error) {
+func (e *Engine) passGate(ctx context.Context, h *runlog.Header, req *request.Request, plans []*planner.Stack) (held *step.Step, slots int, err error) {
 	if demandsApproval(*req) {
 		if held, err = e.approvePlans(ctx, h, *req, plans); held != nil || err != nil {
 			return held, 0, err
 		}
 		req.PlanRun = h.RunID
 	}
-	held, slots, err = e.join(ctx, *h, *req, entryOf(*req, plans))
+	held, slots, err = e.joinQueue(ctx, *h, *req, entryOf(*req, plans))
 	if slots > 0 {
 		req.Width = slots / stacksAtOnce(*req, plans, slots)
 	}
 	return held, slots, err
 }
 
-// passTask is resume and pass for a task. It returns the ETags of the state that was approved, if any was.
-func (e gate) passTask(ctx context.Context, h *runlog.Header) (held *step.Step, seen map[string]string, err error) {
+// passGateAsTask is resumeAtGate and passGate for a task. It returns the ETags of the state that was approved, if any was.
+func (e *Engine) passGateAsTask(ctx context.Context, h *runlog.Header) (held *step.Step, seen map[string]string, err error) {
 	req, err := e.Request(ctx, h.RunID)
 	if runstore.IsAbsent(err) {
 		return nil, nil, nil // the task reports an upload that was not admitted
@@ -92,18 +88,18 @@ func (e gate) passTask(ctx context.Context, h *runlog.Header) (held *step.Step, 
 			return nil, nil, err
 		}
 		if stop != nil {
-			held, err = e.refuse(ctx, *h, stop.Refusal(""))
+			held, err = e.refuseAtGate(ctx, *h, stop.Refusal(""))
 			return held, nil, err
 		}
 	}
-	if held, err = e.resume(ctx, h, req); held != nil || err != nil {
+	if held, err = e.resumeAtGate(ctx, h, req); held != nil || err != nil {
 		return held, nil, err
 	}
 	if needsApproval {
 		return e.approveTask(ctx, h, req)
 	}
 	if req.Audit != nil && req.Audit.Principal == Schedule {
-		held, _, err = e.join(ctx, *h, req, &runqueue.Entry{RunID: h.RunID, Caller: Schedule, Class: runqueue.Scheduled})
+		held, _, err = e.joinQueue(ctx, *h, req, &runqueue.Entry{RunID: h.RunID, Caller: Schedule, Class: runqueue.Scheduled})
 	}
 	return held, nil, err
 }
@@ -111,13 +107,13 @@ func (e gate) passTask(ctx context.Context, h *runlog.Header) (held *step.Step, 
 // Schedule is the principal of the runs that a control plane starts by itself.
 const Schedule = "schedule"
 
-func (e gate) refuse(ctx context.Context, h runlog.Header, why diag.Diagnostics) (*step.Step, error) {
-	s, err := e.header().refuse(ctx, h, why)
+func (e *Engine) refuseAtGate(ctx context.Context, h runlog.Header, why diag.Diagnostics) (*step.Step, error) {
+	s, err := e.refuse(ctx, h, why)
 	return &s, err
 }
 
-// wait returns the step that waits for at most the given time. If the reason is new, it reports an event and stores the reason.
-func (e gate) wait(ctx context.Context, h runlog.Header, req request.Request, why runlog.Waiting, ev runlog.Event, atMost time.Duration) (*step.Step, error) {
+// waitAtGate returns the step that waits for at most the given time. If the reason is new, it reports an event and stores the reason.
+func (e *Engine) waitAtGate(ctx context.Context, h runlog.Header, req request.Request, why runlog.Waiting, ev runlog.Event, atMost time.Duration) (*step.Step, error) {
 	if h.Waiting == nil || h.Waiting.Place != why.Place || !h.Waiting.ApprovalUntil.Equal(why.ApprovalUntil) {
 		ev.ID = runlog.EventID(0, "wait."+runstore.Digest(ev.Message)[:8], ev.Type, 0)
 		list := []runlog.Event{runstore.RunEvent(h, 0, runlog.RunStarted), ev}
@@ -144,9 +140,9 @@ type parked struct {
 	Token string `json:"token"`
 }
 
-// park stores the token of a waiting run, and then checks whether the wait is already over. Whoever ends the wait does these two things
+// parkAtGate stores the token of a waiting run, and then checks whether the wait is already over. Whoever ends the wait does these two things
 // in the opposite order, so one of the two always wakes the run.
-func (e gate) park(ctx context.Context, in PlannerInput) error {
+func (e *Engine) parkAtGate(ctx context.Context, in PlannerInput) error {
 	h, err := e.ownHeader(ctx, in)
 	if err != nil {
 		return err
@@ -159,13 +155,13 @@ func (e gate) park(ctx context.Context, in PlannerInput) error {
 	if err != nil {
 		return fmt.Errorf("storing the task token of run %s: %w", h.RunID, err)
 	}
-	if waits, err := e.stillWaits(ctx, h); err != nil || waits {
+	if waits, err := e.stillWaitsAtGate(ctx, h); err != nil || waits {
 		return err
 	}
 	return e.Wake(ctx, in.Token)
 }
 
-func (e gate) stillWaits(ctx context.Context, h runlog.Header) (bool, error) {
+func (e *Engine) stillWaitsAtGate(ctx context.Context, h runlog.Header) (bool, error) {
 	if stop, err := e.Cancellation(ctx, h); err != nil || stop != nil || h.Waiting == nil {
 		return false, err
 	}
@@ -177,8 +173,8 @@ func (e gate) stillWaits(ctx context.Context, h runlog.Header) (bool, error) {
 	return asked.Pending(e.Clock.Now()), err
 }
 
-// wake ends the wait of a run, if it has one. A failure only delays the run until its next check.
-func (e gate) wake(ctx context.Context, runID string) {
+// wakeAtGate ends the wait of a run, if it has one. A failure only delays the run until its next check.
+func (e *Engine) wakeAtGate(ctx context.Context, runID string) {
 	if e.Wake == nil {
 		return
 	}

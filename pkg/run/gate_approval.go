@@ -27,12 +27,12 @@ func demandsApproval(req request.Request) bool {
 
 // approvePlans requests the approval of a deployment's plans. Once they are approved, it checks that they are still the same. The runs of
 // the stacks are bound to the stored plans even if those need no approval, because other plans might.
-func (e gate) approvePlans(ctx context.Context, h *runlog.Header, req request.Request, plans []*planner.Stack) (*step.Step, error) {
+func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request.Request, plans []*planner.Stack) (*step.Step, error) {
 	now := planner.ViewsToStore(req, plans)
 	if changed, err := e.planner().CheckBases(ctx, req, now); err != nil {
 		return nil, err
 	} else if changed != nil {
-		return e.refuse(ctx, *h, changed)
+		return e.refuseAtGate(ctx, *h, changed)
 	}
 	first := now
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &first); err != nil {
@@ -45,10 +45,10 @@ func (e gate) approvePlans(ctx context.Context, h *runlog.Header, req request.Re
 	})
 	asked.Plans = first.Views
 	if why := (planfile.File{Plan: first.Views}).Holds(now.Views); why != nil {
-		return e.refuse(ctx, *h, stale(diag.From(why)))
+		return e.refuseAtGate(ctx, *h, stale(diag.From(why)))
 	}
 	if !maps.Equal(first.Bindings, now.Bindings) {
-		return e.refuse(ctx, *h, stale(diag.Errorf("the plan is stale", "the rollback journal or the result of a macro has changed")))
+		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale", "the rollback journal or the result of a macro has changed")))
 	}
 	asked, err := approval.Create(ctx, e.Objects, h.RunID, asked)
 	if err != nil {
@@ -59,9 +59,9 @@ func (e gate) approvePlans(ctx context.Context, h *runlog.Header, req request.Re
 
 // approveTask is approvePlans for a task, whose plan is the report of a dry run. No rule can tell whether that is destructive, so every
 // rule with an approval demands it.
-func (e gate) approveTask(ctx context.Context, h *runlog.Header, req request.Request) (held *step.Step, seen map[string]string, err error) {
+func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.Request) (held *step.Step, seen map[string]string, err error) {
 	if req.OldClient { // it would wait without showing anything
-		held, err = e.refuse(ctx, *h, diag.Diagnostics{{
+		held, err = e.refuseAtGate(ctx, *h, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the admission policy demands an approval for " + string(h.Command),
 			Detail: "this release of the command line can't wait for one", Next: "Use the release of Slipway that the control plane has.",
 		}})
@@ -70,7 +70,7 @@ func (e gate) approveTask(ctx context.Context, h *runlog.Header, req request.Req
 	asked, err := approval.Read(ctx, e.Objects, h.RunID)
 	if errors.Is(err, approval.ErrAbsent) {
 		asked = e.newApproval(req, func(request.Stack) bool { return true })
-		if asked.Task, held, err = e.preview(ctx, *h, "requested"); held != nil || err != nil {
+		if asked.Task, held, err = e.previewTask(ctx, *h, "requested"); held != nil || err != nil {
 			return held, nil, err
 		}
 		asked, err = approval.Create(ctx, e.Objects, h.RunID, asked)
@@ -81,24 +81,24 @@ func (e gate) approveTask(ctx context.Context, h *runlog.Header, req request.Req
 	if held, err = e.awaitApproval(ctx, h, req, asked); held != nil || err != nil {
 		return held, nil, err
 	}
-	now, held, err := e.preview(ctx, *h, "approved")
+	now, held, err := e.previewTask(ctx, *h, "approved")
 	if held == nil && err == nil && (!bytes.Equal(now.Body, asked.Task.Body) || !maps.Equal(now.Seen, asked.Task.Seen)) {
-		held, err = e.refuse(ctx, *h, stale(diag.Errorf("the plan is stale", "the state or a resource has changed since the approval was requested")))
+		held, err = e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale", "the state or a resource has changed since the approval was requested")))
 	}
 	return held, asked.Task.Seen, err
 }
 
-// preview takes a turn of a task's dry run. It returns a step if that needs another turn or has failed.
-func (e gate) preview(ctx context.Context, h runlog.Header, name string) (request.TaskReport, *step.Step, error) {
-	p, err := tasksOf(e.Engine).Preview(ctx, h, taskKinds[h.Command], name)
+// previewTask takes a turn of a task's dry run. It returns a step if that needs another turn or has failed.
+func (e *Engine) previewTask(ctx context.Context, h runlog.Header, name string) (request.TaskReport, *step.Step, error) {
+	p, err := e.taskRunner().Preview(ctx, h, taskKinds[h.Command], name)
 	if err == nil && p.Problems.HasErrors() {
-		p.Again, err = e.refuse(ctx, h, p.Problems)
+		p.Again, err = e.refuseAtGate(ctx, h, p.Problems)
 	}
 	return p.Report, p.Again, err
 }
 
 // newApproval returns a request for those stacks whose rule demands an approval and that need it.
-func (e gate) newApproval(req request.Request, needs func(request.Stack) bool) approval.Request {
+func (e *Engine) newApproval(req request.Request, needs func(request.Stack) bool) approval.Request {
 	var asked approval.Request
 	now := e.Clock.Now().UTC().Truncate(time.Second)
 	for _, s := range req.Stacks {
@@ -114,7 +114,7 @@ func (e gate) newApproval(req request.Request, needs func(request.Stack) bool) a
 }
 
 // awaitApproval copies the reviews into the header. It returns nil if the run is approved, and otherwise the step that waits or ends it.
-func (e gate) awaitApproval(ctx context.Context, h *runlog.Header, req request.Request, asked approval.Request) (*step.Step, error) {
+func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req request.Request, asked approval.Request) (*step.Step, error) {
 	setReviews(h, asked)
 	const again = "Nothing was changed. Run the command again to request another approval."
 	var names []string
@@ -124,22 +124,22 @@ func (e gate) awaitApproval(ctx context.Context, h *runlog.Header, req request.R
 	expires, now := asked.Expires.Format(time.RFC3339), e.Clock.Now()
 	switch no := asked.Rejection(); {
 	case no != nil:
-		return e.refuse(ctx, *h, diag.Diagnostics{{Severity: diag.Error, Summary: "the run was rejected by " + no.Principal, Detail: no.Comment, Next: again}})
+		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{Severity: diag.Error, Summary: "the run was rejected by " + no.Principal, Detail: no.Comment, Next: again}})
 	case len(names) == 0:
 		return nil, nil
 	case !asked.Pending(now):
-		return e.refuse(ctx, *h, diag.Diagnostics{{
+		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the request for approval has expired", Detail: "nobody approved " + strings.Join(names, ", ") + " by " + expires, Next: again,
 		}})
 	}
 	ev := runstore.RunEvent(*h, 0, runlog.ApprovalRequested)
 	ev.Message = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
 		strings.Join(names, ", "), h.RunID, expires)
-	return e.wait(ctx, *h, req, runlog.Waiting{ApprovalUntil: asked.Expires}, ev, asked.Expires.Sub(now))
+	return e.waitAtGate(ctx, *h, req, runlog.Waiting{ApprovalUntil: asked.Expires}, ev, asked.Expires.Sub(now))
 }
 
 // copyReviews copies the reviews into the header of a deployment that was approved by a call which died before it could store them there.
-func (e gate) copyReviews(ctx context.Context, h *runlog.Header) error {
+func (e *Engine) copyReviews(ctx context.Context, h *runlog.Header) error {
 	if h.Audit == nil || h.Audit.Principal == "" {
 		return nil
 	}

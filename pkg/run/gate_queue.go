@@ -20,7 +20,7 @@ import (
 )
 
 func (e *Engine) runQueue() runqueue.Queue {
-	return runqueue.Queue{Objects: e.Objects, Clock: e.Clock, Name: runstore.Digest(e.Plane)[:16], Limit: max(e.Limit, 2), Granted: e.gate().wake}
+	return runqueue.Queue{Objects: e.Objects, Clock: e.Clock, Name: runstore.Digest(e.Plane)[:16], Limit: max(e.Limit, 2), Granted: e.wakeAtGate}
 }
 
 // entryOf returns a deployment's entry in the queue, or nil if it has no operation.
@@ -58,8 +58,8 @@ func stacksAtOnce(req request.Request, plans []*planner.Stack, slots int) int {
 	return max(min(changing, cmp.Or(req.Options.Stacks, request.StacksAtOnce), slots), 1)
 }
 
-// join puts a run into the queue. It returns the run's slots, or the step that waits for them. entry may be nil.
-func (e gate) join(ctx context.Context, h runlog.Header, req request.Request, entry *runqueue.Entry) (*step.Step, int, error) {
+// joinQueue puts a run into the queue. It returns the run's slots, or the step that waits for them. entry may be nil.
+func (e *Engine) joinQueue(ctx context.Context, h runlog.Header, req request.Request, entry *runqueue.Entry) (*step.Step, int, error) {
 	if e.Limit == 0 || entry == nil {
 		return nil, 0, nil
 	}
@@ -74,14 +74,14 @@ func (e gate) join(ctx context.Context, h runlog.Header, req request.Request, en
 	return held, 0, err
 }
 
-func (e gate) awaitSlots(ctx context.Context, h runlog.Header, req request.Request, place int) (*step.Step, error) {
+func (e *Engine) awaitSlots(ctx context.Context, h runlog.Header, req request.Request, place int) (*step.Step, error) {
 	ev := runstore.RunEvent(h, 0, runlog.Queued)
 	ev.Message = fmt.Sprintf("the control plane is busy, and this run is number %d in its queue", place)
-	return e.wait(ctx, h, req, runlog.Waiting{Place: place}, ev, maxLook)
+	return e.waitAtGate(ctx, h, req, runlog.Waiting{Place: place}, ev, maxLook)
 }
 
-// leave frees the slots of a deployment that has ended. If that fails, the next sweep frees them.
-func (e gate) leave(ctx context.Context, h runlog.Header) {
+// leaveQueue frees the slots of a deployment that has ended. If that fails, the next sweep frees them.
+func (e *Engine) leaveQueue(ctx context.Context, h runlog.Header) {
 	mayHaveJoined := []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, tasks.Drift}
 	if e.Limit == 0 || !slices.Contains(mayHaveJoined, h.Command) {
 		return
@@ -91,8 +91,8 @@ func (e gate) leave(ctx context.Context, h runlog.Header) {
 	}
 }
 
-// prune removes the runs that have ended from the queue, and returns how many wait in it.
-func (e gate) prune(ctx context.Context) (int, error) {
+// pruneQueue removes the runs that have ended from the queue, and returns how many wait in it.
+func (e *Engine) pruneQueue(ctx context.Context) (int, error) {
 	if e.Limit == 0 {
 		return 0, nil
 	}

@@ -94,9 +94,9 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 			}
 			return status, err
 		case ActionAwait:
-			return struct{}{}, bellOf(e).Await(ctx, in.RunID, in.Decision, in.Token)
+			return struct{}{}, e.notifier().Await(ctx, in.RunID, in.Decision, in.Token)
 		case ActionPark:
-			return struct{}{}, e.gate().park(ctx, in)
+			return struct{}{}, e.parkAtGate(ctx, in)
 		case ActionClose:
 			return e.Close(ctx, in)
 		}
@@ -119,7 +119,7 @@ func (e *Engine) HandleJanitor(ctx context.Context, payload []byte) ([]byte, err
 	return handle(ctx, payload, func(ctx context.Context, in SettleInput) (any, error) {
 		switch in.Action {
 		case ActionSettle:
-			return e.settleAsked(ctx, in)
+			return e.settleRequested(ctx, in)
 		case ActionSweep:
 			return e.Sweep(ctx)
 		}

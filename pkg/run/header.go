@@ -17,15 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// headers moves the headers of runs on: opened, fenced, with a result, closed. What a header says counts, and every write of it is
-// conditional.
-type headers struct{ *Engine }
-
-// header moves headers.
-func (e *Engine) header() headers { return headers{e} }
 
 // ownHeader returns the header of the run that a call is about. It refuses an execution that does not belong to that run.
 func (e *Engine) ownHeader(ctx context.Context, in PlannerInput) (runlog.Header, error) {
@@ -44,8 +36,8 @@ func (e *Engine) ownHeader(ctx context.Context, in PlannerInput) (runlog.Header,
 	return h, err
 }
 
-// opened moves the header to OPEN and tells how much there is to do.
-func (e headers) opened(ctx context.Context, h runlog.Header, file planner.File) (step.Step, error) {
+// markOpen moves the header to OPEN and tells how much there is to do.
+func (e *Engine) markOpen(ctx context.Context, h runlog.Header, file planner.File) (step.Step, error) {
 	h.Status, h.Epoch, h.Diagnostics, h.Waiting = runlog.StatusOpen, 1, file.Warnings, nil
 	h.StartedAt = e.Clock.Now().UTC()
 	stored, err := e.Log.UpdateHeader(ctx, h)
@@ -54,7 +46,7 @@ func (e headers) opened(ctx context.Context, h runlog.Header, file planner.File)
 		switch {
 		case err != nil:
 		case stored.Result != "":
-			return e.closed(ctx, stored)
+			return e.finishClosed(ctx, stored)
 		case stored.Status == runlog.StatusSettling:
 			return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 		}
@@ -67,7 +59,7 @@ func (e headers) opened(ctx context.Context, h runlog.Header, file planner.File)
 }
 
 // reportPlan writes the events of a plan: how much there is to do, and its warnings.
-func (e headers) reportPlan(ctx context.Context, h runlog.Header, file planner.File) {
+func (e *Engine) reportPlan(ctx context.Context, h runlog.Header, file planner.File) {
 	list := file.Display.Outlined(runstore.RunEvent(h, 0, runlog.Planned), file.Plan)
 	for i, d := range file.Warnings {
 		ev := runstore.RunEvent(h, 0, runlog.Warned)
@@ -79,7 +71,7 @@ func (e headers) reportPlan(ctx context.Context, h runlog.Header, file planner.F
 }
 
 // refuse closes a run that never touched anything.
-func (e headers) refuse(ctx context.Context, h runlog.Header, diags diag.Diagnostics) (step.Step, error) {
+func (e *Engine) refuse(ctx context.Context, h runlog.Header, diags diag.Diagnostics) (step.Step, error) {
 	// An earlier try may have come as far as making the runs of the stacks.
 	if err := e.work(h).abandon(ctx, h); err != nil {
 		return step.Step{}, err
@@ -94,7 +86,7 @@ func (e headers) refuse(ctx context.Context, h runlog.Header, diags diag.Diagnos
 	if err != nil {
 		return step.Step{}, err
 	}
-	return e.closed(ctx, h)
+	return e.finishClosed(ctx, h)
 }
 
 // withNext gives every error a next step; many have a better one of their own.
@@ -123,7 +115,7 @@ func firstFailure(diags diag.Diagnostics) *runlog.Failure {
 
 // setResult stores the result in the header. From here on it stands: of two processes that would decide differently
 // one is refused, and takes the other's word.
-func (e headers) setResult(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
+func (e *Engine) setResult(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
 	h.Result, h.Waiting = result, nil
 	h.FinishedAt = e.Clock.Now().UTC()
 	if h.StartedAt.IsZero() {
@@ -147,7 +139,7 @@ func (e headers) setResult(ctx context.Context, h runlog.Header, result runlog.R
 // closeHeader closes a run with a result, or with the one that it already has. The terminal event is made from the
 // header once its result stands, and the run is CLOSED only after that: whoever finds a run that has a result and
 // is not CLOSED finishes this, and event and header never contradict each other.
-func (e headers) closeHeader(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
+func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
 	var err error
 	if h.Result == "" {
 		if h, err = e.setResult(ctx, h, result); err != nil {
@@ -190,13 +182,13 @@ func (e headers) closeHeader(ctx context.Context, h runlog.Header, result runlog
 }
 
 // cleanUp removes the secrets and macro stacks that a deployment has kept for its steps, frees its slots and writes its audit record.
-func (e headers) cleanUp(ctx context.Context, h runlog.Header) error {
+func (e *Engine) cleanUp(ctx context.Context, h runlog.Header) error {
 	root := h.RunID
 	var steps errgroup.Group
 	if h.Audit != nil && h.Command != runlog.CommandPlan && h.Audit.Principal != Schedule {
-		steps.Go(func() error { return e.audit(ctx, h) })
+		steps.Go(func() error { return e.writeAudit(ctx, h) })
 	}
-	defer e.gate().leave(ctx, h)
+	defer e.leaveQueue(ctx, h)
 	if e.Vault != nil {
 		e.resolvers.Forget(root)
 		steps.Go(func() error { return e.Vault.Purge(ctx, root) })
@@ -205,8 +197,8 @@ func (e headers) cleanUp(ctx context.Context, h runlog.Header) error {
 	return steps.Wait()
 }
 
-// audit writes a run's audit record. A user of --direct whose permissions are older than the audit trail gets a warning instead.
-func (e headers) audit(ctx context.Context, h runlog.Header) error {
+// writeAudit writes a run's audit record. A user of --direct whose permissions are older than the audit trail gets a warning instead.
+func (e *Engine) writeAudit(ctx context.Context, h runlog.Header) error {
 	err := audit.Write(ctx, e.Objects, h)
 	if e.Admission == nil && awscall.Code(err) == "AccessDenied" {
 		e.logger().WarnContext(ctx, "the run has no audit record, because s3:PutObject is denied for slipway/audit/*", "run", h.RunID)
@@ -216,15 +208,15 @@ func (e headers) audit(ctx context.Context, h runlog.Header) error {
 }
 
 // reportEnd writes the terminal event of a run. Unlike other events it must not be lost.
-func (e headers) reportEnd(ctx context.Context, h runlog.Header) error {
+func (e *Engine) reportEnd(ctx context.Context, h runlog.Header) error {
 	if err := e.Log.Append(ctx, runstore.TerminalEvent(h)); err != nil {
 		return fmt.Errorf("reporting the end of run %s: %w", h.RunID, err)
 	}
 	return nil
 }
 
-// closed answers for a run that has its result, and finishes what whoever decided it may have left undone.
-func (e headers) closed(ctx context.Context, h runlog.Header) (step.Step, error) {
+// finishClosed answers for a run that has its result, and finishes what whoever decided it may have left undone.
+func (e *Engine) finishClosed(ctx context.Context, h runlog.Header) (step.Step, error) {
 	h, err := e.closeHeader(ctx, h, h.Result)
 	if err != nil {
 		return step.Step{}, err
@@ -237,7 +229,7 @@ func (e headers) closed(ctx context.Context, h runlog.Header) (step.Step, error)
 }
 
 // fence moves a run to SETTLING, so that its own late processes are refused, unless it has its result already.
-func (e headers) fence(ctx context.Context, h runlog.Header) (runlog.Header, error) {
+func (e *Engine) fence(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	for range 5 {
 		if h.Status == runlog.StatusSettling || h.Result != "" {
 			return h, nil
@@ -258,39 +250,14 @@ func (e headers) fence(ctx context.Context, h runlog.Header) (runlog.Header, err
 	return h, fmt.Errorf("fencing run %s: %w", h.RunID, runlog.ErrConflict)
 }
 
-// aheadOfUnlock asks at once for what unlock reads, and while the run is closed. The lock is released on condition that it is the one
+// prefetchLock asks at once for what unlock reads, and while the run is closed. The lock is released on condition that it is the one
 // that was read.
-func (e headers) aheadOfUnlock(ctx context.Context, h runlog.Header) context.Context {
+func (e *Engine) prefetchLock(ctx context.Context, h runlog.Header) context.Context {
 	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
 		return ctx
 	}
 	return ahead.Read(ctx, e.Objects, lock.ArrivalKey(h.RunID), e.states().Of(h.State()).LockKey())
 }
 
-// unlock releases the lock of a closed stack run, if it still is this run's, and wakes who waits for the run.
-func (e headers) unlock(ctx context.Context, h runlog.Header) error {
-	if isTask(h.Command) {
-		return tasksOf(e.Engine).Unlock(ctx, h)
-	}
-	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
-		return nil
-	}
-	defer bellOf(e.Engine).Ring(ctx, h)
-	if err := e.queue().desk().Leave(ctx, lock.RunOf(h)); err != nil {
-		return err
-	}
-	if err := e.mover().Finish(ctx, h); err != nil {
-		return err
-	}
-	lock, err := e.states().Of(h.State()).Attach(ctx, h.Owner)
-	if errors.Is(err, state.ErrLockLost) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if err := lock.Release(ctx); err != nil && !errors.Is(err, state.ErrLockLost) {
-		return err
-	}
-	return nil
-}
+// unlock releases the locks that a closed run still holds.
+func (e *Engine) unlock(ctx context.Context, h runlog.Header) error { return e.work(h).unlock(ctx, h) }

@@ -41,7 +41,7 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 	var made scheduler.Decision
 	switch err := runstore.Get(ctx, e.Objects, runstore.DecisionKey(in.RunID, in.Decision), &made); {
 	case err == nil:
-		return e.header().remember(ctx, h, made)
+		return e.repeatDecision(ctx, h, made)
 	case !errors.Is(err, objectstore.ErrNotFound):
 		return step.Step{}, err
 	}
@@ -50,9 +50,16 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 		return step.Step{RunID: h.RunID, Kind: step.Done, Decision: in.Decision}, nil
 	case h.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
-	case h.Status == runlog.StatusNew, isTask(h.Command):
+	case h.Status == runlog.StatusNew:
 		return e.Open(ctx, in) // Open has waited for something, and goes on
 	}
+	return e.work(h).next(ctx, h, in)
+}
+
+// decide loads the run, calls choose for its next step, and stores that decision.
+func (e *Engine) decide(
+	ctx context.Context, h runlog.Header, in PlannerInput, choose func(context.Context, *scheduler.Turn) (step.Step, error),
+) (step.Step, error) {
 	if in.Decision != h.Decision+1 {
 		return step.Step{}, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("run %s is at decision %d, and %d was requested", h.RunID, h.Decision, in.Decision)}
 	}
@@ -62,14 +69,14 @@ func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
 	}
 	t.Throttled = in.Last.throttled()
 	t.Decision.History += historyOfRetries(t, in.Retries)
-	answer, err := e.work(h).next(ctx, t)
+	answer, err := choose(ctx, t)
 	if err != nil {
 		return step.Step{}, err
 	}
 	if answer.Kind == step.Wave {
 		answer.Seconds = t.BackOff(ctx)
 	}
-	return e.header().commit(ctx, t, answer)
+	return e.commitDecision(ctx, t, answer)
 }
 
 // throttled returns the operations that the state machine has given up on because of throttling.
@@ -86,8 +93,8 @@ func (l *LastStep) throttled() map[string]bool {
 	return ops
 }
 
-// remember repeats a decision that stands, and finishes what the process that made it may have left undone.
-func (e headers) remember(ctx context.Context, h runlog.Header, made scheduler.Decision) (step.Step, error) {
+// repeatDecision repeats a decision that stands, and finishes what the process that made it may have left undone.
+func (e *Engine) repeatDecision(ctx context.Context, h runlog.Header, made scheduler.Decision) (step.Step, error) {
 	if h.Status == runlog.StatusSettling {
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 	}
@@ -101,8 +108,8 @@ func (e headers) remember(ctx context.Context, h runlog.Header, made scheduler.D
 	return made.Step, nil
 }
 
-// commit writes the decision, once, and moves the header on.
-func (e headers) commit(ctx context.Context, t *scheduler.Turn, answer step.Step) (step.Step, error) {
+// commitDecision writes the decision, once, and moves the header on.
+func (e *Engine) commitDecision(ctx context.Context, t *scheduler.Turn, answer step.Step) (step.Step, error) {
 	answer.RunID, answer.Epoch, answer.Decision = t.Header.RunID, t.Header.Epoch, t.Number+1
 	t.Decision.History += historyOf(answer)
 	if t.Decision.History > cmp.Or(e.History, defaultHistory) && t.Last.History > 0 && (answer.Kind == step.Wave || answer.Kind == step.Wait) {
@@ -132,7 +139,7 @@ func (e headers) commit(ctx context.Context, t *scheduler.Turn, answer step.Step
 		if err != nil {
 			return step.Step{}, err
 		}
-		return e.remember(ctx, now, t.Decision)
+		return e.repeatDecision(ctx, now, t.Decision)
 	case err != nil:
 		return step.Step{}, fmt.Errorf("updating the header of run %s: %w", t.Header.RunID, err)
 	}

@@ -27,21 +27,26 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 	}
 	switch {
 	case h.Result != "":
-		return e.header().closed(ctx, h)
+		return e.finishClosed(ctx, h)
 	case h.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
-	case isTask(h.Command):
-		return e.taskTurn(ctx, h)
 	}
+	return e.work(h).open(ctx, h)
+}
+
+// openWithPlan opens a run that follows a stored plan. It calls makePlan unless an earlier call has stored the plan.
+func (e *Engine) openWithPlan(
+	ctx context.Context, h runlog.Header, makePlan func(context.Context, runlog.Header, request.Request) (step.Step, error),
+) (step.Step, error) {
 	ctx = ahead.Read(ctx, e.Objects, append(scheduler.CancelKeys(h), runstore.PlanKey(h.RunID), runstore.RequestKey(h.RunID))...)
 	var file planner.File
-	err = runstore.Get(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
+	err := runstore.Get(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
 	if err != nil && !runstore.IsAbsent(err) {
 		return step.Step{}, err
 	}
 	planned := err == nil
 	if h.Status == runlog.StatusOpen {
-		e.header().reportPlan(ctx, h, file)
+		e.reportPlan(ctx, h, file)
 		return nextStep(h), nil
 	}
 	if h.Waiting == nil {
@@ -49,28 +54,28 @@ func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 	}
 	if planned {
 		// The plan was made under the lock that this run still has.
-		if err := e.gate().copyReviews(ctx, &h); err != nil {
+		if err := e.copyReviews(ctx, &h); err != nil {
 			return step.Step{}, err
 		}
-		return e.header().opened(ctx, h, file)
+		return e.markOpen(ctx, h, file)
 	}
 	stop, err := e.Cancellation(ctx, h)
 	if err != nil {
 		return step.Step{}, err
 	}
 	if stop != nil {
-		return e.header().refuse(ctx, h, stop.Refusal(h.Stack.Name))
+		return e.refuse(ctx, h, stop.Refusal(h.Stack.Name))
 	}
 	var req request.Request
 	if err := runstore.Get(ctx, e.Objects, runstore.RequestKey(h.RunID), &req); err != nil {
 		return step.Step{}, err
 	}
-	answer, err := e.work(h).open(ctx, h, req)
+	answer, err := makePlan(ctx, h, req)
 	if running := resolver.MacroStillRunning(err); running != nil {
-		return e.queue().awaitMacros(ctx, h, running), nil
+		return e.awaitMacros(ctx, h, running), nil
 	}
 	if format.IsRefused(err) {
-		return e.header().refuse(ctx, h, diag.From(err))
+		return e.refuse(ctx, h, diag.From(err))
 	}
 	return answer, err
 }

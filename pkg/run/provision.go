@@ -18,7 +18,7 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	op, err := e.worker().InWave(ctx, executor.Order{
+	op, err := e.executor().InWave(ctx, executor.Order{
 		RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, In: runlog.StatusOpen, Slice: time.Duration(max(in.Slice, 1)) * time.Second,
 	}, input)
 	if err != nil {
@@ -38,7 +38,7 @@ func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus,
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	op, err := e.worker().Publish(ctx, executor.Order{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch}, input, req)
+	op, err := e.executor().Publish(ctx, executor.Order{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch}, input, req)
 	return OperationStatus{Op: in.Op, Status: string(op.Status)}, err
 }
 

@@ -20,18 +20,13 @@ import (
 // run's execution, which has a limit.
 const MaxWaitForLock = 2 * 60 * 60
 
-// queue gets runs their turn: on the lock of a stack, behind an earlier upload, after a run that has died.
-type queue struct{ *Engine }
-
-func (e *Engine) queue() queue { return queue{e} }
-
-// desk is where this engine takes the locks of stacks.
-func (e queue) desk() lock.Locker {
-	return lock.Locker{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, Settle: e.settlePredecessor, Header: e.runs().Header}
+// locker is where this engine takes the locks of stacks.
+func (e *Engine) locker() lock.Locker {
+	return lock.Locker{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, Settle: e.recoverLockHolder, Header: e.runs().Header}
 }
 
 // waitsForLock reports whether a run still waits for the lock of its stack.
-func (e queue) waitsForLock(ctx context.Context, runID string) (bool, error) {
+func (e *Engine) waitsForLock(ctx context.Context, runID string) (bool, error) {
 	h, err := e.runs().Header(ctx, runID)
 	switch {
 	case errors.Is(err, runlog.ErrNotFound):
@@ -48,9 +43,9 @@ func (e queue) waitsForLock(ctx context.Context, runID string) (bool, error) {
 	return running, nil
 }
 
-// settlePredecessor ends the run that holds a lock if its execution has died. It reports whether the lock may be
+// recoverLockHolder ends the run that holds a lock if its execution has died. It reports whether the lock may be
 // tried again, or for how many seconds the run can't be settled yet.
-func (e queue) settlePredecessor(ctx context.Context, standing state.StandingLock) (free bool, wait int, err error) {
+func (e *Engine) recoverLockHolder(ctx context.Context, standing state.StandingLock) (free bool, wait int, err error) {
 	runID, ours := state.RunOfOwner(standing.Owner)
 	if !ours || standing.Unreadable {
 		return false, 0, nil
@@ -62,12 +57,12 @@ func (e queue) settlePredecessor(ctx context.Context, standing state.StandingLoc
 	if err != nil {
 		return false, 0, err
 	}
-	return e.settleDead(ctx, h)
+	return e.recoverIfDead(ctx, h)
 }
 
-// settleDead ends a run whose execution has died. It reports whether the run has ended, or for how many seconds it can't be
+// recoverIfDead ends a run whose execution has died. It reports whether the run has ended, or for how many seconds it can't be
 // settled yet; neither: it is alive.
-func (e queue) settleDead(ctx context.Context, h runlog.Header) (ended bool, wait int, err error) {
+func (e *Engine) recoverIfDead(ctx context.Context, h runlog.Header) (ended bool, wait int, err error) {
 	if h.Status != runlog.StatusClosed {
 		running, err := e.runs().Running(ctx, h)
 		if err != nil {
@@ -87,9 +82,9 @@ func (e queue) settleDead(ctx context.Context, h runlog.Header) (ended bool, wai
 	return true, 0, nil
 }
 
-// settledFirst has the run settled that holds a stack's lock, if it is dead: only then does the rollback journal tell what
+// recoverBeforeRollback has the run settled that holds a stack's lock, if it is dead: only then does the rollback journal tell what
 // there is to undo. While somebody is at work on the stack a rollback is refused, and never finds "nothing to undo".
-func (e queue) settledFirst(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error) {
+func (e *Engine) recoverBeforeRollback(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error) {
 	held, err := e.states().Of(s.State()).ReadLock(ctx)
 	if state.IsNotFound(err) {
 		return nil, nil
@@ -100,7 +95,7 @@ func (e queue) settledFirst(ctx context.Context, req request.Request, s request.
 	if run, ours := state.RunOfOwner(held.Owner); ours && run == req.RunID {
 		return nil, nil
 	}
-	free, wait, err := e.settlePredecessor(ctx, held)
+	free, wait, err := e.recoverLockHolder(ctx, held)
 	if err != nil || free {
 		return nil, err
 	}
@@ -117,15 +112,15 @@ func (e queue) settledFirst(ctx context.Context, req request.Request, s request.
 
 // awaitLock takes the stack's lock when it is this run's turn. Else it says for how many seconds to wait, or, for a run
 // that does not wait or has waited long enough, what is in the way.
-func (e queue) awaitLock(ctx context.Context, h runlog.Header, req request.Request) (refused *diag.Diagnostic, wait int, err error) {
+func (e *Engine) awaitLock(ctx context.Context, h runlog.Header, req request.Request) (refused *diag.Diagnostic, wait int, err error) {
 	r := lock.RunOf(h)
 	r.Patience = time.Duration(min(req.Options.WaitForLock, MaxWaitForLock)) * time.Second
-	answer, err := e.desk().Take(ctx, r)
+	answer, err := e.locker().Take(ctx, r)
 	switch {
 	case err != nil || answer.Taken:
 		return nil, 0, err
 	case answer.Seconds == 0:
-		return e.desk().InTheWay(ctx, h.Stack.Name, answer), 0, nil
+		return e.locker().InTheWay(ctx, h.Stack.Name, answer), 0, nil
 	case answer.Held == nil && answer.Ahead == 0:
 		return nil, answer.Seconds, nil // a dead run is being settled
 	}
@@ -135,7 +130,7 @@ func (e queue) awaitLock(ctx context.Context, h runlog.Header, req request.Reque
 
 // awaitEarlier waits until the run of the upload before has ended, and settles it if it has died. It returns for how many
 // seconds to wait, 0 when it is this run's turn.
-func (e queue) awaitEarlier(ctx context.Context, h runlog.Header, after string) (int, error) {
+func (e *Engine) awaitEarlier(ctx context.Context, h runlog.Header, after string) (int, error) {
 	if after == "" {
 		return 0, nil
 	}
@@ -148,7 +143,7 @@ func (e queue) awaitEarlier(ctx context.Context, h runlog.Header, after string) 
 	case earlier.Status == runlog.StatusClosed:
 		return 0, nil
 	}
-	if ended, wait, err := e.settleDead(ctx, earlier); err != nil || ended || wait > 0 {
+	if ended, wait, err := e.recoverIfDead(ctx, earlier); err != nil || ended || wait > 0 {
 		return wait, err
 	}
 	// The earlier run may wait for days, for an approval. Growing pauses keep this run's history short.
@@ -158,7 +153,7 @@ func (e queue) awaitEarlier(ctx context.Context, h runlog.Header, after string) 
 }
 
 // reportWaiting writes an event whenever it changes for what the run waits.
-func (e queue) reportWaiting(ctx context.Context, h runlog.Header, no lock.Result) {
+func (e *Engine) reportWaiting(ctx context.Context, h runlog.Header, no lock.Result) {
 	ev := runstore.RunEvent(h, 0, runlog.WaitingForLock)
 	ev.Message = fmt.Sprintf("place %d in the line", no.Ahead+1)
 	if no.Held != nil {
@@ -169,7 +164,7 @@ func (e queue) reportWaiting(ctx context.Context, h runlog.Header, no lock.Resul
 }
 
 // awaitMacros answers for a run whose stacks can't be planned before their macros have run.
-func (e queue) awaitMacros(ctx context.Context, h runlog.Header, running *resolver.MacroRunning) step.Step {
+func (e *Engine) awaitMacros(ctx context.Context, h runlog.Header, running *resolver.MacroRunning) step.Step {
 	for _, s := range running.Stacks {
 		ev := runstore.RunEvent(h, 0, runlog.RunningMacros)
 		ev.ID = runlog.EventID(0, "macros."+runstore.Digest(runstore.StackID(s))[:8], runlog.RunningMacros, 0)

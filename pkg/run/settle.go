@@ -32,18 +32,15 @@ func (e *Engine) settle(ctx context.Context, runID string, caught *Refusal) (Set
 	}
 	if h.Result == "" && h.Status != runlog.StatusSettling {
 		h.Cause = e.causeOf(ctx, h, caught)
-		if h, err = e.header().fence(ctx, h); err != nil {
+		if h, err = e.fence(ctx, h); err != nil {
 			return Settled{}, err
 		}
 	}
 	if h.Result != "" {
-		if h, err = e.header().closeHeader(ctx, h, h.Result); err != nil {
+		if h, err = e.closeHeader(ctx, h, h.Result); err != nil {
 			return Settled{}, err
 		}
-		return Settled{RunID: runID, Settled: true}, e.header().unlock(ctx, h)
-	}
-	if isTask(h.Command) {
-		return Settled{RunID: runID, Settled: true}, tasksOf(e).Settle(ctx, h)
+		return Settled{RunID: runID, Settled: true}, e.unlock(ctx, h)
 	}
 	return e.work(h).settle(ctx, h)
 }
@@ -61,8 +58,8 @@ func (e *Engine) accountPrefix(ctx context.Context, h runlog.Header) (bool, erro
 	return err == nil && len(req.Stacks) == 1 && req.Stacks[0].AccountPrefix, err
 }
 
-// settled closes a run with its result and frees its lock.
-func (e headers) settled(ctx context.Context, h runlog.Header, result runlog.Result) (Settled, error) {
+// closeRecovered closes a run with its result and frees its lock.
+func (e *Engine) closeRecovered(ctx context.Context, h runlog.Header, result runlog.Result) (Settled, error) {
 	h, err := e.closeHeader(ctx, h, result)
 	if err != nil {
 		return Settled{}, err
@@ -70,8 +67,8 @@ func (e headers) settled(ctx context.Context, h runlog.Header, result runlog.Res
 	return Settled{RunID: h.RunID, Settled: true}, e.unlock(ctx, h)
 }
 
-// interrupted closes a settled run.
-func (e headers) interrupted(ctx context.Context, h runlog.Header) (Settled, error) {
+// closeInterrupted closes a settled run.
+func (e *Engine) closeInterrupted(ctx context.Context, h runlog.Header) (Settled, error) {
 	if h.Failure == nil {
 		h.Failure = &runlog.Failure{
 			Summary: "the run was interrupted",
@@ -85,11 +82,11 @@ func (e headers) interrupted(ctx context.Context, h runlog.Header) (Settled, err
 			h.Failure.Summary = stop.Summary()
 		}
 	}
-	return e.settled(ctx, h, runlog.ResultFailed)
+	return e.closeRecovered(ctx, h, runlog.ResultFailed)
 }
 
-// settleAsked settles a run, unless it was another's execution that has died.
-func (e *Engine) settleAsked(ctx context.Context, in SettleInput) (Settled, error) {
+// settleRequested settles a run, unless it was another's execution that has died.
+func (e *Engine) settleRequested(ctx context.Context, in SettleInput) (Settled, error) {
 	if in.Asked == nil || in.Asked.Dead == "" {
 		return e.Settle(ctx, in.RunID)
 	}

@@ -24,24 +24,32 @@ import (
 // stackRun is the run of one stack, over its resources.
 type stackRun struct{ *Engine }
 
-// open opens a stack's own run.
-func (e stackRun) open(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
+func (e stackRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
+	return e.openWithPlan(ctx, h, e.makePlan)
+}
+
+func (e stackRun) next(ctx context.Context, h runlog.Header, in PlannerInput) (step.Step, error) {
+	return e.decide(ctx, h, in, e.choose)
+}
+
+// makePlan takes the stack's lock, plans the stack and stores the plan.
+func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
 	if ended, err := e.endUnchanged(ctx, h, req); ended || err != nil {
 		return step.Step{RunID: h.RunID, Kind: step.Ended}, err
 	}
-	held, wait, err := e.queue().awaitLock(ctx, h, req)
+	held, wait, err := e.awaitLock(ctx, h, req)
 	switch {
 	case err != nil:
 		return step.Step{}, err
 	case wait > 0:
 		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: wait}, nil
 	case held != nil:
-		return e.header().refuse(ctx, h, diag.Diagnostics{*held})
+		return e.refuse(ctx, h, diag.Diagnostics{*held})
 	}
 	if occupant := req.Stacks[0].Displaces; occupant != "" {
 		var refused diag.Diagnostics
 		if h, err = e.mover().MakeRoom(ctx, h, h.Stack, occupant); errors.As(err, &refused) {
-			return e.header().refuse(ctx, h, refused)
+			return e.refuse(ctx, h, refused)
 		} else if err != nil {
 			return step.Step{}, err
 		}
@@ -53,7 +61,7 @@ func (e stackRun) open(ctx context.Context, h runlog.Header, req request.Request
 	case err != nil:
 		return step.Step{}, err
 	case now.Result != "":
-		return e.header().closed(ctx, now)
+		return e.finishClosed(ctx, now)
 	case now.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 	}
@@ -71,9 +79,9 @@ func (e stackRun) open(ctx context.Context, h runlog.Header, req request.Request
 	case err != nil:
 		return step.Step{}, err
 	case diags.HasErrors():
-		return e.header().refuse(ctx, h, diags)
+		return e.refuse(ctx, h, diags)
 	}
-	return e.header().opened(ctx, h, file)
+	return e.markOpen(ctx, h, file)
 }
 
 // endUnchanged ends a deploy that has nothing to do and nothing to write, while nobody works on its stack or waits to: that needs no lock.
@@ -84,7 +92,7 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	}
 	h.StartedAt = e.Clock.Now().UTC()
 	ctx = e.states().Of(h.State()).AheadOfIdle(ctx)
-	if !e.queue().desk().Free(ctx, lock.RunOf(h)) {
+	if !e.locker().Free(ctx, lock.RunOf(h)) {
 		return false, nil
 	}
 	record, unread := e.states().Of(h.State()).ETag(ctx)
@@ -96,16 +104,16 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	if h, ended = e.closer().Idle(ctx, h, req, file, record); !ended {
 		return false, nil
 	}
-	e.header().reportPlan(ctx, h, file)
-	_, err = e.header().closeHeader(ctx, h, runlog.ResultSucceeded)
-	bellOf(e.Engine).Ring(ctx, h)
+	e.reportPlan(ctx, h, file)
+	_, err = e.closeHeader(ctx, h, runlog.ResultSucceeded)
+	e.notifier().Ring(ctx, h)
 	return true, err
 }
 
-func (e stackRun) next(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
-	s := &scheduler.StackTurn{Turn: t, Live: e.live(), Journal: e.journal(), Recorder: e.recorder(), Nested: scheduler.Nested{
+func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
+	s := &scheduler.StackTurn{Turn: t, Live: e.live(), Journal: e.journal(), Recorder: e.stateWriter(), Nested: scheduler.Nested{
 		CarryOut: func(ctx context.Context, h runlog.Header, wave int, in runstore.OperationInput) (runlog.Op, error) {
-			return e.worker().CarryOut(ctx, executor.Order{RunID: h.RunID, Wave: wave, Epoch: h.Epoch, In: runlog.StatusOpen}, in)
+			return e.executor().CarryOut(ctx, executor.Order{RunID: h.RunID, Wave: wave, Epoch: h.Epoch, In: runlog.StatusOpen}, in)
 		},
 		Nurse: func(ctx context.Context, t *scheduler.Turn, opID string, child runlog.Header) (bool, error) {
 			return deploymentRun(e).follow(t).Nurse(ctx, opID, child)
@@ -139,7 +147,7 @@ func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) 
 	var file planner.File
 	err = runstore.Get(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
 	if runstore.IsAbsent(err) {
-		return e.header().interrupted(ctx, h) // it died before it had a plan: nothing was touched
+		return e.closeInterrupted(ctx, h) // it died before it had a plan: nothing was touched
 	}
 	if err != nil {
 		return Settled{}, err
@@ -154,7 +162,7 @@ func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) 
 	if err := file.AddUndone(ops); err != nil {
 		return Settled{}, err
 	}
-	wait, err := e.worker().Recover(ctx, h, ops)
+	wait, err := e.executor().Recover(ctx, h, ops)
 	if err != nil {
 		return Settled{}, err
 	}
@@ -181,7 +189,7 @@ func (e stackRun) closeDead(ctx context.Context, h runlog.Header) (closed bool, 
 	if err != nil {
 		return false, Settled{}, err
 	}
-	s, err = e.header().settled(ctx, h, result)
+	s, err = e.closeRecovered(ctx, h, result)
 	return true, s, err
 }
 
@@ -209,12 +217,12 @@ func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planner.Fi
 		if err != nil {
 			return Settled{}, err
 		}
-		return e.header().settled(ctx, now, now.Result)
+		return e.closeRecovered(ctx, now, now.Result)
 	}
-	if err := e.recorder().Fold(ctx, &h, file, ops, l); err != nil {
+	if err := e.stateWriter().Fold(ctx, &h, file, ops, l); err != nil {
 		return Settled{}, err
 	}
-	if err := e.recorder().Save(ctx, l, h, file.Interim(l)); err != nil {
+	if err := e.stateWriter().Save(ctx, l, h, file.Interim(l)); err != nil {
 		return Settled{}, err
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
@@ -233,7 +241,7 @@ func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planner.Fi
 		}
 	}
 	e.closer().Verdict(&h, file, ops)
-	return e.header().interrupted(ctx, h)
+	return e.closeInterrupted(ctx, h)
 }
 
 // actingFor is the context of calls for a stack's own run, whose request has the role.
@@ -243,4 +251,29 @@ func (e stackRun) actingFor(ctx context.Context, h runlog.Header) (context.Conte
 		return ctx, err
 	}
 	return req.Stacks[0].Acting(ctx, h.RunID), nil
+}
+
+// unlock releases the lock of a closed stack run, if it still is this run's, and wakes who waits for the run.
+func (e stackRun) unlock(ctx context.Context, h runlog.Header) error {
+	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
+		return nil
+	}
+	defer e.notifier().Ring(ctx, h)
+	if err := e.locker().Leave(ctx, lock.RunOf(h)); err != nil {
+		return err
+	}
+	if err := e.mover().Finish(ctx, h); err != nil {
+		return err
+	}
+	lock, err := e.states().Of(h.State()).Attach(ctx, h.Owner)
+	if errors.Is(err, state.ErrLockLost) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := lock.Release(ctx); err != nil && !errors.Is(err, state.ErrLockLost) {
+		return err
+	}
+	return nil
 }

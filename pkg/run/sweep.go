@@ -60,7 +60,7 @@ func (e *Engine) Dead(ctx context.Context) ([]runlog.Header, error) {
 		}
 		abandoned := false
 		if err == nil {
-			abandoned, err = sweep{e}.abandoned(ctx, h)
+			abandoned, err = e.abandonedRuns(ctx, h)
 		}
 		switch {
 		case err != nil:
@@ -81,11 +81,8 @@ func (e *Engine) Dead(ctx context.Context) ([]runlog.Header, error) {
 	return dead, errors.Join(errs...)
 }
 
-// sweep looks for what was left.
-type sweep struct{ *Engine }
-
-// abandoned decides about a run whose execution does not run.
-func (e sweep) abandoned(ctx context.Context, h runlog.Header) (bool, error) {
+// abandonedRuns decides about a run whose execution does not run.
+func (e *Engine) abandonedRuns(ctx context.Context, h runlog.Header) (bool, error) {
 	switch {
 	case h.Status == runlog.StatusClosed:
 		return false, nil
@@ -141,12 +138,12 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 			out.Waiting = append(out.Waiting, h.RunID)
 		}
 	}
-	left := lock.Sweeper{States: e.states(), Runs: e.runs(), Clock: e.Clock, Desk: e.queue().desk(), Vault: e.Vault, Unlock: e.header().unlock}
+	left := lock.Sweeper{States: e.states(), Runs: e.runs(), Clock: e.Clock, Desk: e.locker(), Vault: e.Vault, Unlock: e.unlock}
 	failed(left.Locks(ctx))
 	out.Emptied, err = left.Vaults(ctx)
 	failed(err)
-	failed(sweep{e}.notices(ctx))
-	out.Queued, err = e.gate().prune(ctx)
+	failed(e.sweepInboxNotices(ctx))
+	out.Queued, err = e.pruneQueue(ctx)
 	failed(err)
 	return out, errors.Join(errs...)
 }

@@ -10,22 +10,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// notices makes sure that every upload which the trigger has announced ends in a run, and deletes the notices of the runs that have ended.
-func (e sweep) notices(ctx context.Context) error {
+// sweepInboxNotices makes sure that every upload which the trigger has announced ends in a run, and deletes the notices of the runs that have ended.
+func (e *Engine) sweepInboxNotices(ctx context.Context) error {
 	if e.Start == nil || e.Ending == nil || e.Admission == nil {
 		return nil
 	}
 	ids, err := inboxnotice.Before(ctx, e.Objects, e.Clock.Now().Add(-unstartedGrace))
 	errs := []error{err}
 	for _, id := range ids {
-		if err := e.notice(ctx, id); err != nil {
+		if err := e.sweepInboxNotice(ctx, id); err != nil {
 			errs = append(errs, fmt.Errorf("checking the upload of run %s: %w", id, err))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (e sweep) notice(ctx context.Context, runID string) error {
+func (e *Engine) sweepInboxNotice(ctx context.Context, runID string) error {
 	h, err := e.runs().Header(ctx, runID)
 	if err == nil && h.Status == runlog.StatusClosed {
 		return inboxnotice.Delete(ctx, e.Objects, runID)

@@ -15,24 +15,48 @@ func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskRepor
 	return statecmd.ReportOf(ctx, e.Objects, runID)
 }
 
-// tasksOf carries out tasks.
-func tasksOf(e *Engine) statecmd.Runner {
-	reports, _ := e.Reports.(statecmd.Reports)
+// taskRunner carries out tasks.
+func (e *Engine) taskRunner() statecmd.Runner {
 	return statecmd.Runner{
-		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Desk: e.queue().desk(), Mover: e.mover(),
-		Reports: reports, Linger: e.linger, Close: e.header().closeHeader,
+		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Desk: e.locker(), Mover: e.mover(),
+		Reports: orReleased(e.TaskReports, e.Reports), Linger: e.linger, Close: e.closeHeader,
 	}
 }
 
-// taskTurn takes a turn of a task, unless it waits for an approval or in the queue.
-func (e *Engine) taskTurn(ctx context.Context, h runlog.Header) (step.Step, error) {
-	runner := tasksOf(e)
+// taskRun is the run of a state command. It has no plan and no waves: the planner function does its work, in one or more turns.
+type taskRun struct{ *Engine }
+
+// open takes a turn of the command, unless it waits for an approval or in the queue.
+func (e taskRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
+	runner := e.taskRunner()
 	if e.Admission != nil {
-		held, seen, err := e.gate().passTask(ctx, &h)
+		held, seen, err := e.passGateAsTask(ctx, &h)
 		if held != nil || err != nil {
 			return *cmp.Or(held, &step.Step{}), err
 		}
 		runner.Approved, h.Waiting = seen, nil
 	}
 	return runner.Turn(ctx, h, taskKinds[h.Command])
+}
+
+// next takes another turn.
+func (e taskRun) next(ctx context.Context, _ runlog.Header, in PlannerInput) (step.Step, error) {
+	return e.Open(ctx, in)
+}
+
+// conclude is reached only by a Close that comes before the last turn, which closes the run itself.
+func (e taskRun) conclude(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
+	return deploymentRun(e).conclude(ctx, h)
+}
+
+func (e taskRun) settle(ctx context.Context, h runlog.Header) (Settled, error) {
+	return Settled{RunID: h.RunID, Settled: true}, e.taskRunner().Settle(ctx, h)
+}
+
+func (e taskRun) abandon(ctx context.Context, h runlog.Header) error {
+	return deploymentRun(e).abandon(ctx, h)
+}
+
+func (e taskRun) unlock(ctx context.Context, h runlog.Header) error {
+	return e.taskRunner().Unlock(ctx, h)
 }

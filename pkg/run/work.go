@@ -3,28 +3,34 @@ package run
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// work is what differs between the run of a deployment and that of a stack.
+// work is the part of each step that depends on the kind of the run. It has three implementations: stackRun deploys, destroys or rolls
+// back one stack, deploymentRun publishes assets and starts the runs of stacks, and taskRun carries out a state command.
+//
+// The engine has read the run's header and checked its execution before it calls a method. Every method is idempotent.
 type work interface {
-	// open plans the run, and prepares all that it needs.
-	open(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error)
-	// next decides what comes now.
-	next(ctx context.Context, t *scheduler.Turn) (step.Step, error)
-	// conclude finishes what the run leaves, and says how it has ended; the header gets counts and problems.
+	// open starts a run that has no result and is not fenced. It is called again after a wait.
+	open(ctx context.Context, h runlog.Header) (step.Step, error)
+	// next returns the next step of an open run, for a decision that is not stored yet.
+	next(ctx context.Context, h runlog.Header, in PlannerInput) (step.Step, error)
+	// conclude writes the run's last files and returns its result. It adds counts and problems to the header.
 	conclude(ctx context.Context, h *runlog.Header) (runlog.Result, error)
-	// settle ends a run whose execution has died, after its header was fenced.
+	// settle recovers an interrupted run, after its header was fenced.
 	settle(ctx context.Context, h runlog.Header) (Settled, error)
-	// abandon closes what was prepared and has not begun.
+	// abandon closes the runs that this run has created and not started.
 	abandon(ctx context.Context, h runlog.Header) error
+	// unlock releases the locks that a closed run still holds.
+	unlock(ctx context.Context, h runlog.Header) error
 }
 
 func (e *Engine) work(h runlog.Header) work {
-	if h.Kind == runlog.KindDeployment {
+	switch {
+	case isTask(h.Command):
+		return taskRun{e}
+	case h.Kind == runlog.KindDeployment:
 		return deploymentRun{e}
 	}
 	return stackRun{e}

@@ -14,6 +14,8 @@ import (
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/macro"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
@@ -72,4 +74,11 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 		return nil, nil // it has been deregistered
 	}
 	return []byte(*out.Schema), nil
+}
+
+// Connect sets the fields through which an engine reads from AWS. The other arguments are those of Macros.
+func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.Clock, denied string) {
+	f, m := facts{aws: a}, macros{aws: a, templates: templates, clock: clk, denied: denied}
+	e.Facts, e.Roles, e.Secrets, e.Templates, e.Macros, e.CloudFormation = f, a, a.Secrets(), a.Templates(), m, m
+	e.Lookups = run.Lookups{Attributes: f, TypeSchemas: f, Inventory: f, ExternalStacks: f, Roles: f}
 }

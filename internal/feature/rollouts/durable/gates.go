@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -31,12 +32,7 @@ func (t *turn) sleep(c rollout.Call) error {
 	if err := c.Argument("seconds", &seconds); err != nil {
 		return err
 	}
-	d := time.Duration(seconds * float64(time.Second))
-	if scaled, ok := t.Runs.Clock.(interface {
-		Wall(time.Duration) time.Duration
-	}); ok {
-		d = scaled.Wall(d)
-	}
+	d := clock.Wall(t.Runs.Clock)(time.Duration(seconds * float64(time.Second)))
 	switch left := t.left(d); {
 	case d <= 0 || left <= 0:
 		return nil

@@ -38,6 +38,8 @@ type Executor struct {
 	// Assets publishes assets, and Uploads those that are in an upload; nil where nothing is uploaded.
 	Assets  Publisher
 	Uploads UploadPublisher
+	// Cleaner returns what removes the temporary data of a type's provider, or nil.
+	Cleaner func(typeName string, p provider.Provider) provider.Cleaner
 }
 
 // leaseSlack is added to a slice: the time between a provisioner's last look at the clock and its return.
@@ -132,8 +134,8 @@ func mayHaveHadEffect(last runlog.Op, attempt int) bool {
 // remove is of no further use to anybody, so a failure is only logged.
 func (w Executor) clean(ctx context.Context, input runstore.OperationInput, op runlog.Op) {
 	p, _, err := w.Providers.For(op.Type, input.Route, provider.Given(op.Type, input.Properties))
-	cleaner, ok := p.(provider.Cleaner)
-	if err != nil || !ok {
+	cleaner := w.Cleaner(op.Type, p)
+	if err != nil || cleaner == nil {
 		return
 	}
 	tokens := []string{op.Token}

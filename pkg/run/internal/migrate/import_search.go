@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -176,7 +175,7 @@ func (q *search) read(ctx context.Context, id string) (*found, error) {
 func (q *search) list(ctx context.Context) (ids []string, err error) {
 	a := q.adopter
 	ids, known := a.listed[q.Type.Name]
-	if inventory, can := a.session.Planner.Facts.Account.(resolver.Inventory); can && !known {
+	if inventory := a.session.Planner.Facts.Lookups.Inventory; inventory != nil && !known {
 		if ids, err = inventory.Identifiers(ctx, q.Account, q.Region, q.Type.Name); err == nil {
 			a.listed[q.Type.Name] = ids
 		}

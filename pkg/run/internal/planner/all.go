@@ -80,7 +80,7 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 			return nil, nil, err
 		}
 		diags = append(diags, doubled...)
-		survey := &Preflight{Providers: planner.Providers, Account: planner.Facts.Account}
+		survey := &Preflight{Providers: planner.Providers, Inventory: planner.Facts.Lookups.Inventory}
 		for i, s := range req.Stacks {
 			diags = append(diags, inAccount(s, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], survey))...)
 		}

@@ -31,7 +31,7 @@ const abreast = 8
 // Preflight looks at the stacks of one deployment, in their order.
 type Preflight struct {
 	Providers workingstate.Providers
-	Account   resolver.Account
+	Inventory resolver.Inventory // nil if resources cannot be listed
 
 	// named are the resources that get a fixed name, and grown by how many earlier stacks change a kind.
 	named map[name]string
@@ -136,14 +136,13 @@ func (s *Preflight) find(ctx context.Context, v plan.StackView, r physical.Descr
 
 // list lists a kind, once.
 func (s *Preflight) list(ctx context.Context, v plan.StackView, typeName string) ([]string, error) {
-	inventory, can := s.Account.(resolver.Inventory)
-	if !can {
+	if s.Inventory == nil {
 		return nil, errors.New("resources can't be listed here")
 	}
 	k := kindOf(v, typeName)
 	s.mu.Lock()
 	if s.lists[k] == nil {
-		s.lists[k] = sync.OnceValues(func() ([]string, error) { return inventory.Identifiers(ctx, v.Account, v.Region, typeName) })
+		s.lists[k] = sync.OnceValues(func() ([]string, error) { return s.Inventory.Identifiers(ctx, v.Account, v.Region, typeName) })
 	}
 	list := s.lists[k]
 	s.mu.Unlock()

@@ -42,7 +42,7 @@ func (r references) beyond(ctx context.Context, o intrinsic.StackOutput, missing
 	name := o.Output
 	o.Output = ""
 	a, asked := r.asked[o]
-	if aws, can := r.Account.(Beyond); can && !asked {
+	if aws := r.Lookups.ExternalStacks; aws != nil && !asked {
 		a.values, a.err = r.ask(ctx, aws, o)
 		r.asked[o] = a
 	}
@@ -103,11 +103,10 @@ func (r references) accountOf(o intrinsic.StackOutput) (string, error) {
 // assume checks that the stack may assume the role that a reference names. The state bucket may hold the other account's state, and
 // the role is what permits the stack to read it.
 func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
-	aws, can := r.Account.(Roles)
-	if o.RoleARN == "" || !can {
+	if o.RoleARN == "" || r.Lookups.Roles == nil {
 		return nil
 	}
-	denied, err := aws.AssumeRole(ctx, r.stack.Account, o.RoleARN, o.Region)
+	denied, err := r.Lookups.Roles.AssumeRole(ctx, r.stack.Account, o.RoleARN, o.Region)
 	if err != nil || denied == "" {
 		return err
 	}

@@ -31,7 +31,22 @@ type Gatherer struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
 	Account Account
+	Lookups Lookups
 	Sealing secrets.Vault
+}
+
+// Lookups are the optional requests that a plan makes to an account. Each field may be nil.
+type Lookups struct {
+	// Attributes serves Fn::ValueOf. Without it, the rules that use that function are not checked.
+	Attributes Attributes
+	// TypeSchemas describes the types that are registered in the account. Without it, such a type is unknown.
+	TypeSchemas Registry
+	// Inventory lists resources, for imports and rehearsals.
+	Inventory Inventory
+	// ExternalStacks reads the stacks of CloudFormation and of other accounts. Without it, a reference sees only this state bucket.
+	ExternalStacks Beyond
+	// Roles checks the RoleArn of a reference. The sandbox has no trust policies, and leaves it nil.
+	Roles Roles
 }
 
 // Account are what a plan needs to know of AWS, read under the stack's role.

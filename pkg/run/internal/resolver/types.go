@@ -24,8 +24,8 @@ type Registry interface {
 // Types asks the account, once each, for those of some resources' types that the embedded index lacks. typeOf is by logical id. A type that
 // the account does not have either is left out, for the check of the template to refuse.
 func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[string]string) (schema.Registered, diag.Diagnostics) {
-	source, ok := g.Account.(Registry)
-	if !ok {
+	source := g.Lookups.TypeSchemas
+	if source == nil {
 		return nil, nil
 	}
 	var diags diag.Diagnostics

@@ -53,8 +53,8 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 // ruleAttributes reads the attributes that the template's Rules ask for. Without Attributes there are none, and such a rule is
 // refused.
 func (g Gatherer) ruleAttributes(ctx context.Context, s request.Stack, t *template.Template, params map[string]any) (map[string]any, diag.Diagnostics) {
-	source, ok := g.Account.(Attributes)
-	if !ok {
+	source := g.Lookups.Attributes
+	if source == nil {
 		return nil, nil
 	}
 	facts := map[string]any{}

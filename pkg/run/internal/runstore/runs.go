@@ -18,6 +18,8 @@ type Runs struct {
 	Executions interface {
 		Running(ctx context.Context, name string) (bool, error)
 	}
+	// Uncached, when set, reads a header past the cache in Store.
+	Uncached func(ctx context.Context, runID string) (runlog.Header, error)
 	// Locks, when set, tells that the closed run of a stack is over before its execution is: it has freed its lock.
 	Locks *stackstate.Bucket
 	// Shared is true if callers can start executions too. New runs then get secret execution names, which are derived with Vault's key.
@@ -36,8 +38,12 @@ func (l Runs) Header(ctx context.Context, runID string) (runlog.Header, error) {
 
 // Standing returns the header of a run as it stands in the store, also where this process remembers it: for a decision that a
 // fence which has come already must stop.
-func (l Runs) Standing(ctx context.Context, runID string) (runlog.Header, error) {
-	h, err := runlog.Standing(ctx, l.Store, runID)
+func (l Runs) Standing(ctx context.Context, runID string) (h runlog.Header, err error) {
+	if l.Uncached != nil {
+		h, err = l.Uncached(ctx, runID)
+	} else {
+		h, err = runlog.Standing(ctx, l.Store, runID)
+	}
 	if err != nil {
 		return h, fmt.Errorf("reading the header of run %s: %w", runID, err)
 	}

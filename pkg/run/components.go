@@ -6,8 +6,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/aws/cfn"
-
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
@@ -26,7 +24,7 @@ func (e *Engine) states() stackstate.Bucket { return stackstate.New(e.States, e.
 
 // runs reads runs and their executions.
 func (e *Engine) runs() runstore.Runs {
-	l := runstore.Runs{Store: e.Log, Executions: e.Executions, Shared: e.Admission != nil && e.Vault != nil, Vault: e.Vault}
+	l := runstore.Runs{Store: e.Log, Uncached: e.UncachedHeader, Executions: e.Executions, Shared: e.Admission != nil && e.Vault != nil, Vault: e.Vault}
 	if e.Wake != nil {
 		l.Locks = new(e.states()) // who is woken may come before the execution has ended
 	}
@@ -36,8 +34,8 @@ func (e *Engine) runs() runstore.Runs {
 // mover moves the state of other accounts out of the way.
 func (e *Engine) mover() stackstate.Mover { return stackstate.Mover{Bucket: e.states(), Log: e.Log} }
 
-// bellOf wakes those who wait for stacks.
-func bellOf(e *Engine) scheduler.Notifier {
+// notifier wakes those who wait for stacks.
+func (e *Engine) notifier() scheduler.Notifier {
 	return scheduler.Notifier{Objects: e.Objects, Runs: e.runs(), Wake: e.Wake, Logger: e.logger()}
 }
 
@@ -51,13 +49,13 @@ func (e *Engine) events() runstore.EventWriter {
 	return runstore.EventWriter{Log: e.Log, States: e.states(), Clock: e.Clock, Logger: e.logger(), Beside: e.Beside}
 }
 
-// sealing keeps the secrets of runs.
-func (e *Engine) sealing() secrets.Vault {
+// secrets keeps the secrets of runs.
+func (e *Engine) secrets() secrets.Vault {
 	return secrets.Vault{Vault: e.Vault, Secrets: e.Secrets, Resolvers: &e.resolvers}
 }
 
-// providersOf are those of resources, and the engine's own of nested stacks.
-func providersOf(e *Engine) Providers {
+// providers are those of resources, and the engine's own of nested stacks.
+func (e *Engine) providers() Providers {
 	return nested.Among(e.Providers, nested.Provider{
 		Objects: e.Objects, States: e.states(), Runs: e.runs(), Clock: e.Clock, Vault: e.Vault, Fetcher: e.fetcher(),
 		Settle: func(ctx context.Context, runID string) error {
@@ -74,7 +72,7 @@ func (e *Engine) fetcher() nested.Fetcher {
 
 // live looks at resources in AWS.
 func (e *Engine) live() workingstate.LiveReader {
-	return workingstate.LiveReader{Providers: providersOf(e)}
+	return workingstate.LiveReader{Providers: e.providers()}
 }
 
 // journal is the rollback journal of stacks.
@@ -94,35 +92,35 @@ func (e *Engine) exports() resolver.ExportGuard {
 
 // planner plans stacks.
 func (e *Engine) planner() planner.Planner {
-	cloudFormation, _ := e.Macros.(cfn.Connector)
 	return planner.Planner{
-		Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: providersOf(e), Roles: e.Roles,
-		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Sealing: e.sealing()},
+		Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: e.providers(), Roles: e.Roles,
+		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets()},
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Orphans:    workingstate.OrphanFinder{Live: e.live()}, Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
-		Sealing: e.sealing(), SettledFirst: e.queue().settledFirst, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
-		CloudFormation: cloudFormation, Fetcher: e.fetcher(),
+		Sealing: e.secrets(), SettledFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
+		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(),
 	}
 }
 
-// recorder saves the records of stacks.
-func (e *Engine) recorder() scheduler.StateWriter {
+// stateWriter saves the records of stacks.
+func (e *Engine) stateWriter() scheduler.StateWriter {
 	return scheduler.StateWriter{Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Live: e.live(), Waves: e.waves(), Unsaved: e.Unsaved}
 }
 
 // closer finishes what runs leave.
 func (e *Engine) closer() scheduler.Closer {
 	return scheduler.Closer{
-		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Sealing: e.sealing(), Journal: e.journal(),
-		Recorder: e.recorder(), Reports: e.Reports,
+		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Sealing: e.secrets(), Journal: e.journal(),
+		Recorder: e.stateWriter(), Reports: e.Reports,
 	}
 }
 
-// worker carries out operations.
-func (e *Engine) worker() executor.Executor {
+// executor carries out operations.
+func (e *Engine) executor() executor.Executor {
 	return executor.Executor{
-		Log: e.Log, States: e.states(), Clock: e.Clock, Providers: providersOf(e), Sealing: e.sealing(), Events: e.events(), Logger: e.logger(),
+		Log: e.Log, States: e.states(), Clock: e.Clock, Providers: e.providers(), Sealing: e.secrets(), Events: e.events(), Logger: e.logger(),
 		Holder: e.Holder, AtWork: cmp.Or(e.Work, &e.own), Waves: e.waves(), HolderAlive: e.Executions.HolderAlive, Assets: e.Assets, Uploads: e.Uploads,
+		Cleaner: e.cleanerOf,
 	}
 }
 
@@ -132,7 +130,7 @@ func (e *Engine) memory() *Memory { return cmp.Or(e.Memory, &e.turns) }
 // turn begins a decision of a run.
 func (e *Engine) turn(h runlog.Header, decision int) *scheduler.Turn {
 	t := &scheduler.Turn{
-		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.sealing(),
+		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.secrets(),
 		Header: h, Number: decision,
 	}
 	if t.Tokens = e.Wake != nil; t.Tokens {

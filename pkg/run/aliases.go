@@ -76,6 +76,8 @@ type (
 	Providers = workingstate.Providers
 	// Facts are what a plan needs to know of AWS, read under the stack's role.
 	Facts = resolver.Account
+	// Lookups are the optional requests that a plan makes to an account.
+	Lookups = resolver.Lookups
 	// Attributes is what Facts may tell as well: the attributes that Fn::ValueOf reads in the Rules of a template.
 	Attributes = resolver.Attributes
 )
