@@ -96,7 +96,7 @@ func (e *Engine) planner() planner.Planner {
 		Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: e.providers(), Roles: e.Roles,
 		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets()},
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
-		Orphans:    workingstate.OrphanFinder{Live: e.live()}, Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
+		Live:       e.live(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.secrets(), SettledFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
 		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(),
 	}
@@ -109,10 +109,7 @@ func (e *Engine) stateWriter() scheduler.StateWriter {
 
 // closer finishes what runs leave.
 func (e *Engine) closer() scheduler.Closer {
-	return scheduler.Closer{
-		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Sealing: e.secrets(), Journal: e.journal(),
-		Recorder: e.stateWriter(), Reports: e.Reports,
-	}
+	return scheduler.Closer{StateWriter: e.stateWriter(), Sealing: e.secrets(), Journal: e.journal(), Reports: e.Reports}
 }
 
 // executor carries out operations.

@@ -111,7 +111,7 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 }
 
 func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
-	s := &scheduler.StackTurn{Turn: t, Live: e.live(), Journal: e.journal(), Recorder: e.stateWriter(), Nested: scheduler.Nested{
+	s := &scheduler.StackTurn{Turn: t, Journal: e.journal(), Writer: e.stateWriter(), Nested: scheduler.Nested{
 		CarryOut: func(ctx context.Context, h runlog.Header, wave int, in runstore.OperationInput) (runlog.Op, error) {
 			return e.executor().CarryOut(ctx, executor.Order{RunID: h.RunID, Wave: wave, Epoch: h.Epoch, In: runlog.StatusOpen}, in)
 		},

@@ -92,7 +92,7 @@ func (c *comparison) gather(ctx context.Context) error {
 // replaced at once.
 func (c *comparison) compare(ctx context.Context) error {
 	t, l, o := c.template, c.ledger, c.req.Options
-	orphans, err := c.Orphans.Adoptable(ctx, c.stack, t, c.facts.Conditions, l)
+	orphans, err := c.Live.Adoptable(ctx, c.stack, t, c.facts.Conditions, l)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		if recorded != nil && orphans.Release(c.result.Changes, recorded.Orphans) {
 			continue
 		}
-		if swapped, err := c.Orphans.Swap(ctx, &orphans, c.stack.StackRef, l, c.replaceable(recorded)); err != nil {
+		if swapped, err := c.Live.Swap(ctx, &orphans, c.stack.StackRef, l, c.replaceable(recorded)); err != nil {
 			return err
 		} else if swapped {
 			continue

@@ -33,7 +33,7 @@ type Planner struct {
 	Roles      acting.Roles
 	Facts      resolver.Gatherer
 	Identities workingstate.IdentityFinder
-	Orphans    workingstate.OrphanFinder
+	Live       workingstate.LiveReader
 	Journal    workingstate.Journal
 	Macros     resolver.MacroRunner
 	Fetcher    nested.Fetcher

@@ -8,10 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -25,14 +22,10 @@ import (
 
 // Closer finishes runs.
 type Closer struct {
-	Objects  objectstore.Store
-	States   stackstate.Bucket
-	Clock    clock.Clock
-	Runs     runstore.Runs
-	Sealing  secrets.Vault
-	Journal  workingstate.Journal
-	Recorder StateWriter
-	Reports  Reports // nil where nobody is reported to
+	StateWriter
+	Sealing secrets.Vault
+	Journal workingstate.Journal
+	Reports Reports // nil where nobody is reported to
 }
 
 // Reports tell the caller of an admitted run what the run log does not hold. They may be written again.
@@ -83,10 +76,10 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 		return "", err
 	}
 	if l.StateETag != h.StateETag || cut != nil {
-		if err := c.Recorder.Fold(ctx, h, file, ops, l); err != nil {
+		if err := c.Fold(ctx, h, file, ops, l); err != nil {
 			return "", err
 		}
-		if err := c.Recorder.Save(ctx, l, *h, file.Interim(l)); err != nil {
+		if err := c.Save(ctx, l, *h, file.Interim(l)); err != nil {
 			return "", err
 		}
 	}

@@ -69,7 +69,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	if !maps.EqualFunc(l.Sidecar.InUse, file.InUse, slices.Equal) {
 		l.Sidecar.InUse, l.CleanupChanged = file.InUse, true
 	}
-	if err := c.Recorder.Save(ctx, l, *h, l.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
+	if err := c.Save(ctx, l, *h, l.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
 		return err
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag

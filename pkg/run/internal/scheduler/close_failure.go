@@ -53,7 +53,7 @@ func (c Closer) revertOrphans(ctx context.Context, h *runlog.Header, file planne
 	if !workingstate.RevertAdoptions(l, fates, c.Clock.Now()) {
 		return nil
 	}
-	if err := c.Recorder.Save(ctx, l, *h, file.Interim(l)); err != nil {
+	if err := c.Save(ctx, l, *h, file.Interim(l)); err != nil {
 		return err
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag

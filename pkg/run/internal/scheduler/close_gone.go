@@ -68,7 +68,7 @@ func (c Closer) emptied(ctx context.Context, h *runlog.Header, l *workingstate.S
 	if l.Generation != nil {
 		gen = *l.Generation
 	}
-	if err := c.Recorder.Save(ctx, l, *h, gen); err != nil {
+	if err := c.Save(ctx, l, *h, gen); err != nil {
 		return err
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag

@@ -24,7 +24,7 @@ func (c Closer) Idle(ctx context.Context, h runlog.Header, req request.Request, 
 		files.Store = objects
 		return files
 	})
-	c.States, c.Recorder.States, c.Journal.States = states, states, states
+	c.States, c.Journal.States = states, states
 	l, err := workingstate.Load(ctx, c.States.Of(h.State()))
 	if err != nil || l.StateETag != record || len(l.Cleanup) > 0 {
 		return h, false

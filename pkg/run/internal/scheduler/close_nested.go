@@ -77,7 +77,7 @@ func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req requ
 	was := file.Before
 	l.Record.Outputs, l.Record.ExportNames = was.Outputs.Outputs, was.Outputs.ExportNames
 	l.Record.Imports, l.Record.OutputReads, l.Changed = was.Reads.Imports, was.Reads.OutputReads, true
-	if err := c.Recorder.Save(ctx, l, *h, file.Interim(l)); err != nil {
+	if err := c.Save(ctx, l, *h, file.Interim(l)); err != nil {
 		return err
 	}
 	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag

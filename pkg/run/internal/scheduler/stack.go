@@ -19,10 +19,9 @@ import (
 // StackTurn is a turn of a stack's own run.
 type StackTurn struct {
 	*Turn
-	Live     workingstate.LiveReader
-	Journal  workingstate.Journal
-	Recorder StateWriter
-	Nested   Nested
+	Journal workingstate.Journal
+	Writer  StateWriter
+	Nested  Nested
 
 	// followed counts the runs of nested stacks in flight.
 	followed int
@@ -83,8 +82,8 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	if next.Done && s.Undo == nil && s.Stop == nil {
 		s.File.EndAssets(s.ledger, s.Ops)
 	}
-	if next.Done || turned || s.Recorder.Due(s.ledger, len(s.byID)) {
-		if err := s.Recorder.Save(ctx, s.ledger, s.Header, s.File.Interim(s.ledger)); err != nil {
+	if next.Done || turned || s.Writer.Due(s.ledger, len(s.byID)) {
+		if err := s.Writer.Save(ctx, s.ledger, s.Header, s.File.Interim(s.ledger)); err != nil {
 			return step.Step{}, err
 		}
 	}
@@ -115,7 +114,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 func (s *StackTurn) settleReady(ctx context.Context) (plan.Wave, error) {
 	for {
 		done := workingstate.Work{Ops: s.Ops, ByID: s.byID, Recent: s.Recent}
-		folded, err := s.ledger.Fold(ctx, s.Live.LookerOf(s.Header.Stack), done, s.foreign)
+		folded, err := s.ledger.Fold(ctx, s.Writer.Live.LookerOf(s.Header.Stack), done, s.foreign)
 		if err != nil {
 			return plan.Wave{}, err
 		}

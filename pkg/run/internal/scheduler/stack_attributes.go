@@ -54,7 +54,7 @@ func (s *StackTurn) refreshAttributes(ctx context.Context, finished []runlog.Op)
 // refresh puts the live values of some attributes into the state. A resource that can't be read keeps the values that it has.
 func (s *StackTurn) refresh(ctx context.Context, id string, attributes []string) error {
 	r := *s.ledger.Record.Resources[id]
-	found, err := s.Live.Read(ctx, s.Header.Stack, &r, provider.Request{WantAttributes: attributes})
+	found, err := s.Writer.Live.Read(ctx, s.Header.Stack, &r, provider.Request{WantAttributes: attributes})
 	if provider.Retryable(err) {
 		return fmt.Errorf("reading the attributes of %s: %w", id, err)
 	}

@@ -16,9 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// OrphanFinder finds the orphans that a deploy takes back.
-type OrphanFinder struct{ Live LiveReader }
-
 // The fates of orphans. One that has none stays what it is.
 const (
 	Adopted = "adopt"   // it becomes the resource of its logical id again
@@ -124,7 +121,7 @@ func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 // Adoptable finds out which orphans a deploy takes back: those whose logical id the template has again, with
 // the same type, and which still exist. The plan then starts from their record, as if they had never left it: creating
 // them again would collide with their names. One that has gone is dropped, and the resource is created.
-func (f OrphanFinder) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, l *State) (OrphanAdoption, error) {
+func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, l *State) (OrphanAdoption, error) {
 	a := OrphanAdoption{stack: s.Name, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}}
 	if l.Stands == nil {
 		return a, nil
@@ -142,7 +139,7 @@ func (f OrphanFinder) Adoptable(ctx context.Context, s request.Stack, t *templat
 			a.keep(o, "the template has a "+wanted.Type+" in its place")
 			continue
 		}
-		now, err := f.Live.Look(ctx, s.StackRef, o.Resource)
+		now, err := live.Look(ctx, s.StackRef, o.Resource)
 		if err != nil {
 			return a, err
 		}

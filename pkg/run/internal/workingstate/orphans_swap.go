@@ -14,7 +14,7 @@ import (
 // Swap looks for resources that a deploy can take back instead of creating or replacing one: the old resource of an earlier replacement,
 // or a replacement that a rollback retained. It adopts one candidate for each such change, and reports whether there was any. The caller
 // compares again, and Release gives up the candidates that would have to be replaced too.
-func (f OrphanFinder) Swap(ctx context.Context, a *OrphanAdoption, stack runlog.StackRef, l *State, changes []diff.Change) (bool, error) {
+func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog.StackRef, l *State, changes []diff.Change) (bool, error) {
 	candidates := slices.Clone(l.Record.Orphans)
 	for _, old := range l.Cleanup {
 		if !old.Remnant {
@@ -32,7 +32,7 @@ func (f OrphanFinder) Swap(ctx context.Context, a *OrphanAdoption, stack runlog.
 			continue
 		}
 		a.tried[o.Resource] = true
-		now, err := f.Live.Look(ctx, stack, o.Resource)
+		now, err := live.Look(ctx, stack, o.Resource)
 		if err != nil {
 			return false, err
 		}
