@@ -3,14 +3,12 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
 // mayConcernStores reports whether an action can be one of the services that package functionroles checks.
@@ -33,16 +31,6 @@ func TestTheEngineIsTestedUnderTheseRoles(t *testing.T) {
 			}
 		}
 	}
-	if os.Getenv("SLIPWAY_TEST_UPDATE") != "" {
-		if err := os.WriteFile(file, want.Bytes(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff(string(got), want.String()); d != "" {
-		t.Errorf("%s differs from the template. Run this test with SLIPWAY_TEST_UPDATE=1, then the tests of pkg/run.\n%s", file, d)
-	}
+	// After an update of the file, run the tests of pkg/run, which work under these roles.
+	golden.Check(t, file, want.String())
 }

@@ -8,12 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Package guidetest describes how a page is followed. With -update this test records the assemblies that are missing.
+// Package guidetest describes how a page is followed. With SLIPWAY_TEST_UPDATE=1 this test records the missing assemblies.
 func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	exe, err := os.Executable()
 	if err != nil {
@@ -21,11 +22,11 @@ func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	}
 	for _, page := range guidetest.SandboxPages {
 		t.Run(filepath.Base(page), func(t *testing.T) {
-			if !*update { // two guides would record the same assembly at once
+			if !golden.Update() { // two guides would record the same assembly at once
 				t.Parallel()
 			}
 			r := guidetest.NewReader(t, guidetest.Sandbox, exe)
-			r.Env, r.Record = []string{processTest + "=1"}, *update
+			r.Env, r.Record = []string{processTest + "=1"}, golden.Update()
 			r.Directives = map[string]func(string){
 				"drift": func(argument string) { driftInSandbox(t, r.Dir, strings.Fields(argument)) },
 				"rule":  nil, "until": nil,

@@ -15,11 +15,13 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
 const (
 	manualPage  = "../../docs/cli.md"
-	manualBegin = "<!-- written by go test ./cli/command -run TestTheManualListsCommandsAndFlags -update -->\n"
+	manualBegin = "<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run TestTheManualListsCommandsAndFlags -->\n"
 	manualEnd   = "<!-- end -->\n"
 )
 
@@ -36,12 +38,12 @@ func TestTheManualListsCommandsAndFlags(t *testing.T) {
 	want := manualTables(newRoot(commandTree(func(string) string { return "" })))
 	switch {
 	case have == want:
-	case *update:
+	case golden.Update():
 		if err := os.WriteFile(manualPage, []byte(before+manualBegin+want+manualEnd+after), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	default:
-		t.Errorf("%s has not the commands and flags of today: `go test ./cli/command -run %s -update` writes them", manualPage, t.Name())
+		t.Errorf("%s has not the commands and flags of today: `SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run %s` writes them", manualPage, t.Name())
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -54,13 +55,13 @@ func TestWhatScriptsRelyOnStays(t *testing.T) {
 				strings.TrimSuffix(release.Name(), ".txt"), strings.Join(gone, "\n  "))
 		}
 	}
-	if *update {
+	if golden.Update() {
 		if err := os.WriteFile(unreleasedFile, []byte(strings.Join(append(added, ""), "\n")), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if gone, unlisted := compareLines(linesOf(t, unreleasedFile), added); len(gone)+len(unlisted) > 0 {
-		t.Errorf("%s is out of date. Added: %q. Removed: %q.\nRun `go test ./cli/command -run %s -update`.", unreleasedFile, unlisted, gone, t.Name())
+		t.Errorf("%s is out of date. Added: %q. Removed: %q.\nRun `SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run %s`.", unreleasedFile, unlisted, gone, t.Name())
 	}
 }
 

@@ -3,7 +3,6 @@ package command
 import (
 	"bytes"
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -16,10 +15,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
-
-var update = flag.Bool("update", false, "rewrite golden files")
 
 // TestMain gives the scripts a slipway that runs on a fake plane, scripted by fake.json in its directory, or on the real one of
 // --local where SIMULATED is set.
@@ -76,7 +74,7 @@ func TestScripts(t *testing.T) {
 	}
 	testscript.Run(t, testscript.Params{
 		Dir:           "testdata/script",
-		UpdateScripts: *update,
+		UpdateScripts: golden.Update(),
 		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"follow": followAdvice},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("AWS_REGION", "")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mattn/go-runewidth"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -116,7 +117,7 @@ func TestLiveFrames(t *testing.T) {
 				t.Errorf("the block is still there: %q", v.lines[len(v.lines)-1])
 			}
 			if size[0] >= 28 {
-				golden(t, fmt.Sprintf("live-%dx%d.golden", size[0], size[1]), frames.String())
+				golden.Check(t, fmt.Sprintf("testdata/live-%dx%d.golden", size[0], size[1]), frames.String())
 			}
 		})
 	}

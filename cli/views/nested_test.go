@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -30,7 +31,7 @@ func nestedPlan() []plan.StackView {
 func TestNestedStacksAreHeadedByTheWayToThem(t *testing.T) {
 	s, out, _ := buffers()
 	s.Plan(s.Out, nestedPlan(), Detail)
-	golden(t, "nested.golden", out.String())
+	golden.Check(t, "testdata/nested.golden", out.String())
 }
 
 func TestNestedStacksCount(t *testing.T) {

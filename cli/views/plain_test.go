@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -17,7 +18,7 @@ func TestPlainIsOneLinePerChange(t *testing.T) {
 		v.Tick(e.Time)
 	}
 	v.Finish()
-	golden(t, "plain.golden", out.String())
+	golden.Check(t, "testdata/plain.golden", out.String())
 	if strings.Contains(out.String(), "\x1b") {
 		t.Error("there is an escape in the plain view")
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -64,7 +65,7 @@ func TestPlanForPeople(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, out, _ := buffers()
 			s.Plan(s.Out, bigPlan(), style)
-			golden(t, name, out.String())
+			golden.Check(t, "testdata/"+name, out.String())
 			if strings.ContainsAny(out.String(), "\x1b\a\u202e") {
 				t.Error("a control character of the template reached the output")
 			}

@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -88,7 +89,7 @@ func TestDiagnosticsHaveOneShape(t *testing.T) {
 		{Severity: diag.Error, Summary: "the app failed\nwith two lines", Detail: "exit code 3\nand a \x1b[31mtrace", Stack: "web", LogicalID: "Api", Path: "Properties.X", Next: "Correct it."},
 		{Severity: diag.Warning, Summary: "only a warning"},
 	})
-	golden(t, "diagnostics.golden", errs.String())
+	golden.Check(t, "testdata/diagnostics.golden", errs.String())
 	if out.Len() > 0 {
 		t.Errorf("problems went to standard output: %q", out.String())
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -69,7 +70,7 @@ func TestPlansAndEventsShowConstructPathsAndKeepTheirColumns(t *testing.T) {
 		s.EventTable(append(events, runEvent(runlog.PlannedMore, 0, "s1")))
 		all.WriteString(v.text() + "---\n")
 	}
-	golden(t, "paths.golden", all.String())
+	golden.Check(t, "testdata/paths.golden", all.String())
 }
 
 func TestQuietAndVerboseProgress(t *testing.T) {
@@ -84,7 +85,7 @@ func TestQuietAndVerboseProgress(t *testing.T) {
 		}
 		log.WriteString("---\n")
 	}
-	golden(t, "manners.golden", log.String())
+	golden.Check(t, "testdata/manners.golden", log.String())
 }
 
 func TestWhoIsAskedCanSeeDetailsFirst(t *testing.T) {

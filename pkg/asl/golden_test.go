@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/statemachine"
 )
@@ -174,7 +175,7 @@ func TestTheRunMachine(t *testing.T) {
 			if strings.Contains(text, "NotInTheScript") {
 				t.Errorf("a call is not in the script: %v", s.calls)
 			}
-			golden(t, "history/"+strings.ReplaceAll(test.name, " ", "-")+".txt", startDates.ReplaceAllString(text, `$1\":0`))
+			golden.Check(t, "testdata/history/"+strings.ReplaceAll(test.name, " ", "-")+".txt", startDates.ReplaceAllString(text, `$1\":0`))
 		})
 	}
 }

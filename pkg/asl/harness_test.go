@@ -3,11 +3,8 @@ package asl_test
 import (
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -15,14 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files")
 
 const (
 	machineARN = "arn:aws:states:eu-west-1:111122223333:stateMachine:machine"
@@ -209,28 +202,6 @@ func render(t testing.TB, events []asl.Event) string {
 		fmt.Fprintf(&b, "%3d < %-3d %s%s\n", e.ID, e.PreviousEventID, e.Type, details)
 	}
 	return plain(b.String())
-}
-
-// golden compares text with a file of testdata, or writes it with -update.
-func golden(t testing.TB, name, got string) {
-	t.Helper()
-	file := filepath.Join("testdata", name)
-	if *update {
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff(string(want), got); d != "" {
-		t.Errorf("%s (-want +got):\n%s", file, d)
-	}
 }
 
 // bubble is a test in which time passes when nothing else is left to do.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/statemachine"
 )
@@ -219,7 +220,7 @@ func TestWhatIsNotSupportedIsRefused(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "%s:\n    %s\n", r.name, strings.ReplaceAll(err.Error(), "\n", "\n    "))
 	}
-	golden(t, "refusals.txt", b.String())
+	golden.Check(t, "testdata/refusals.txt", b.String())
 }
 
 func TestARefusalNamesItsState(t *testing.T) {

@@ -2,21 +2,18 @@ package run_test
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
-
-var update = flag.Bool("update", false, "write the golden files anew")
 
 // TestWhatRunsCostAControlPlane holds what is paid and waited for to testdata/cost.txt: steps of executions, calls of stores, and how many of
 // those wait for each other when the steps take turns. A change that adds to it should be meant to.
@@ -48,11 +45,7 @@ func TestWhatRunsCostAControlPlane(t *testing.T) {
 			fmt.Fprintf(&got, "  calls: %v\n%s", w.faults.byVerb(), stepsOfAll(w))
 		}
 	})
-	const golden = "testdata/cost.txt"
-	if *update {
-		equal(t, nil, os.WriteFile(golden, []byte(got.String()), 0o644), "%v")
-	}
-	same(t, golden, string(must(os.ReadFile(golden))(t)), got.String())
+	golden.Check(t, "testdata/cost.txt", got.String())
 }
 
 func (f *faults) byVerb() map[string]int {

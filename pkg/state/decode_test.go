@@ -3,19 +3,15 @@ package state
 import (
 	"encoding/json"
 	"errors"
-	"flag"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
-
-var updateGolden = flag.Bool("update", false, "rewrite the golden files")
 
 func full() *Record {
 	return &Record{
@@ -50,19 +46,7 @@ func TestEncodeWritesWhatCdkdWrites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join("testdata", "full-state.json")
-	if *updateGolden {
-		if err := os.WriteFile(path, got, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff(string(want), string(got)); d != "" {
-		t.Fatalf("(-want +got):\n%s", d)
-	}
+	golden.Check(t, "testdata/full-state.json", string(got))
 	rec, err := Decode(got)
 	if err != nil {
 		t.Fatal(err)
@@ -71,7 +55,7 @@ func TestEncodeWritesWhatCdkdWrites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := cmp.Diff(string(want), string(again)); d != "" {
+	if d := cmp.Diff(string(got), string(again)); d != "" {
 		t.Fatalf("second time (-want +got):\n%s", d)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
@@ -72,7 +73,7 @@ func TestApps(t *testing.T) {
 			switch {
 			case t.Failed():
 				t.Logf("the commands and calls are in %s", l.log.Name())
-			case os.Getenv("SLIPWAY_TEST_UPDATE") != "":
+			case golden.Update():
 				updated := readResults(t)
 				updated[name] = now
 				if err := os.WriteFile(resultsFile, append(must(json.MarshalIndent(updated, "", "  ")), '\n'), 0o644); err != nil {

@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,17 +10,14 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden file")
 
 const manifest = `{"version": "48.0.0", "artifacts": {"Shop": {
 	"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "shop.json"},
@@ -135,15 +131,7 @@ func TestFromAFailedRunToItsCause(t *testing.T) {
 		}
 		fmt.Fprintf(&got, "%s %q\n\n", report.Standing, report.Aftermath)
 	}
-	const golden = "testdata/causes.txt"
-	if *update {
-		check(t, os.WriteFile(golden, []byte(got.String()), 0o600))
-	}
-	want, err := os.ReadFile(golden)
-	check(t, err)
-	if d := cmp.Diff(string(want), got.String()); d != "" {
-		t.Errorf("%s (-want +got):\n%s", golden, d)
-	}
+	golden.Check(t, "testdata/causes.txt", got.String())
 }
 
 func TestWhatHasFailedComesBeforeWhatIsStillTried(t *testing.T) {

@@ -8,16 +8,18 @@ import (
 	"testing"
 
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
 func pathOf(name string) string { return inCheckout("cli/schemas/" + name + ".json") }
 
-// Keep fails a test unless the schema of this name is s. With UPDATE_SCHEMAS set it writes it instead.
+// Keep fails a test unless the schema of this name is s. With SLIPWAY_TEST_UPDATE set it writes it instead.
 func Keep(t testing.TB, name, title string, s *Schema) {
 	t.Helper()
 	s.Schema, s.Title = "https://json-schema.org/draft/2020-12/schema", title
 	want, err := json.MarshalIndent(s, "", "\t")
-	if want = append(want, '\n'); err == nil && os.Getenv("UPDATE_SCHEMAS") != "" {
+	if want = append(want, '\n'); err == nil && golden.Update() {
 		err = os.WriteFile(pathOf(name), want, 0o644)
 	}
 	if err != nil {

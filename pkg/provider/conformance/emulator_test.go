@@ -18,6 +18,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	sweep "github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
@@ -40,7 +41,7 @@ func TestMatrix(t *testing.T) {
 	}
 	emulator := os.Getenv("SLIPWAY_TEST_EMULATOR")
 	for i, c := range cases {
-		whole := *update || sweep.Has(t, i, len(cases))
+		whole := golden.Update() || sweep.Has(t, i, len(cases))
 		t.Run(c.Name, func(t *testing.T) {
 			known, err := measured.Read[results]("results", c.Name)
 			if err != nil {
@@ -55,7 +56,7 @@ func TestMatrix(t *testing.T) {
 					result := run(t, c, check, emulator)
 					t.Logf("%-10s %-28s %-14s %s", emulator, c.Type, check.name, result)
 					now[check.name] = result
-					if was := known[emulator][check.name]; was != result && !*update {
+					if was := known[emulator][check.name]; was != result && !golden.Update() {
 						t.Errorf("the result is %q, and the matrix says %q. If the new result is right, run with SLIPWAY_TEST_UPDATE=1.", result, was)
 					}
 				})
@@ -67,7 +68,7 @@ func TestMatrix(t *testing.T) {
 					}
 				})
 			}
-			if *update && len(now) == len(checks) {
+			if golden.Update() && len(now) == len(checks) {
 				if known == nil {
 					known = results{}
 				}

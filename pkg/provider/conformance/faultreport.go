@@ -136,7 +136,7 @@ A proxy stands in front of an emulator of AWS (` + "`pkg/emulators/faultproxy`" 
 update and of a deletion, then to the second, and so on to the last. Each step is driven as the engine drives it: the same
 token again where nobody knows what a call has done, the next attempt where a failure passes, handles polled by another process.
 Afterwards the service itself lists exactly one resource more than before, that has the desired properties; after the deletion
-none more. This file is generated (` + "`go test ./pkg/provider/conformance -update`" + `) from ` + "`pkg/provider/conformance/faults`" + `, which a run of
+none more. This file is generated (` + "`SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance`" + `) from ` + "`pkg/provider/conformance/faults`" + `, which a run of
 ` + "`make test-emulators`" + ` compares with what it measures.
 
 | fault | what is done |

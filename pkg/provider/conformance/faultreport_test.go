@@ -3,6 +3,7 @@ package conformance
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
@@ -18,9 +19,7 @@ func TestFaultReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := measured.Report(faultFile, want, *update); err != nil {
-		t.Error(err)
-	}
+	golden.Check(t, faultFile, want)
 }
 
 // TestNoFaultLeavesAFailureOnRecord: what a fault run finds is mended, or explained where it is the emulator's.

@@ -19,6 +19,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
@@ -51,7 +52,7 @@ func TestFaults(t *testing.T) {
 			}
 			r := faultRun(t, c, emulator)
 			switch {
-			case *update:
+			case golden.Update():
 				if err := measured.Write("faults", c.Name, r); err != nil {
 					t.Fatal(err)
 				}

@@ -25,7 +25,7 @@ func matrix(dir string, cases []Case) (string, error) {
 
 Every direct provider is put through these checks against two emulators of AWS (` + "`make test-emulators`" + `). A cell tells what the run has
 measured: ✓ it ran and passed; a number refers to the notes below; – it has not run. This file is generated
-(` + "`go test ./pkg/provider/conformance -update`" + `) from ` + "`pkg/provider/conformance/results`" + `.
+(` + "`SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance`" + `) from ` + "`pkg/provider/conformance/results`" + `.
 
 | check | what is done |
 |---|---|

@@ -1,21 +1,18 @@
 package conformance
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
-
-var update = flag.Bool("update", os.Getenv("SLIPWAY_TEST_UPDATE") != "", "write the reports and what has been measured")
 
 // TestReports keeps the generated reports true.
 func TestReports(t *testing.T) {
@@ -34,9 +31,7 @@ func TestReports(t *testing.T) {
 	for name, want := range map[string]string{
 		"testdata/matrix.md": checked, "testdata/coverage.md": coverageTable(services.Coverage()), "../coverage/coverage.json": string(data),
 	} {
-		if err := measured.Report(name, want, *update); err != nil {
-			t.Error(err)
-		}
+		golden.Check(t, name, want)
 	}
 }
 
@@ -94,7 +89,7 @@ func coverageTable(list []direct.Coverage) string {
 
 These types are made through their services' own APIs. A new resource that has a property which is not handled is made through
 Cloud Control, where that can provision the type; where it can't, the plan says so. Every other type is
-Cloud Control's. This file is generated: ` + "`go test ./pkg/provider/conformance -update`" + `.
+Cloud Control's. This file is generated: ` + "`SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance`" + `.
 
 | type | handled | not handled | with one of those |
 |---|---|---|---|

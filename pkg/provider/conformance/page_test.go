@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
@@ -27,9 +28,7 @@ func TestThePageOfResourceTypes(t *testing.T) {
 	if err := writeLaws(&b, coverage, cases); err != nil {
 		t.Fatal(err)
 	}
-	if err := measured.Report("../../../docs/resource-types.md", b.String(), *update); err != nil {
-		t.Error(err)
-	}
+	golden.Check(t, "../../../docs/resource-types.md", b.String())
 }
 
 // prose writes text in which ´ stands for a backquote.
@@ -78,7 +77,7 @@ Slipway provisions %d resource types through their services' own APIs, with SDK 
 [through Cloud Control](templates.md#resource-types), which runs CloudFormation's own handler. This page lists the types with an SDK
 provider, what happens to [removed settings](#removed-settings), and the [laws](#laws) that the providers obey.
 
-This page is generated: ´go test ./pkg/provider/conformance -update´.
+This page is generated: ´SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance´.
 
 ## Routes and evidence
 

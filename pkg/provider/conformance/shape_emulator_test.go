@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
@@ -46,7 +47,7 @@ func TestShapes(t *testing.T) {
 			if err := l.clear(); err != nil {
 				t.Error(err)
 			}
-			if *update {
+			if golden.Update() {
 				if recorded[c.Name] == nil {
 					recorded[c.Name] = map[string]shape{}
 				}
@@ -58,7 +59,7 @@ func TestShapes(t *testing.T) {
 			}
 		})
 	}
-	if *update && !t.Failed() {
+	if golden.Update() && !t.Failed() {
 		if err := recorded.write(); err != nil {
 			t.Fatal(err)
 		}

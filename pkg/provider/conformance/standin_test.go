@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/smithy-go/middleware"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -68,14 +69,14 @@ func checkStandInShape(t *testing.T, c Case) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *update {
+	if golden.Update() {
 		recorded[c.Name] = map[string]shape{standInName: s}
 		if err := recorded.write(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, d := range s.differences(recorded[c.Name]) {
-		t.Errorf("%s: run with -update", d)
+		t.Errorf("%s: run with SLIPWAY_TEST_UPDATE=1", d)
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package coverage is what the direct providers can set, as data: which types have one, and which properties. Whoever has to
 // route a type as on AWS and has no use for the services' clients asks it. The data is generated from the providers
-// (go test ./pkg/provider/conformance -update); its test keeps it true.
+// (SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance); its test keeps it true.
 package coverage
 
 import (

@@ -20,11 +20,11 @@ func TestTheDataSaysWhatTheProvidersSay(t *testing.T) {
 		}
 		slices.Sort(properties)
 		if got, want := data.Unhandled(c.Type, properties), unhandled(c.Type, properties); !slices.Equal(got, want) {
-			t.Errorf("%s: unhandled are %v, the provider says %v: run go test ./pkg/provider/conformance -update", c.Type, got, want)
+			t.Errorf("%s: unhandled are %v, the provider says %v: run SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance", c.Type, got, want)
 		}
 	}
 	if !slices.Equal(data.Types(), types) {
-		t.Errorf("the types are %v, want %v: run go test ./pkg/provider/conformance -update", data.Types(), types)
+		t.Errorf("the types are %v, want %v: run SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance", data.Types(), types)
 	}
 	if got := data.Unhandled("AWS::Athena::WorkGroup", []string{"Name"}); got != nil {
 		t.Errorf("a type without a direct provider: %v", got)

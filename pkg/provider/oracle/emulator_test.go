@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
@@ -69,7 +70,7 @@ func TestBothWays(t *testing.T) {
 			}
 			t.Logf("%-24s %2d resources, %3d values after the create, %3d after the update, %2d differences", trial.Name, m.Resources, m.Create, m.Update, len(m.Differences))
 			switch {
-			case *update:
+			case golden.Update():
 				if err := measured.Write("results", trial.Name, m); err != nil {
 					t.Fatal(err)
 				}

@@ -36,7 +36,7 @@ func report(dir string, trials []Trial, explanations []Explanation) (string, err
 Each template is created, changed and deleted twice on MiniStack: by its own CloudFormation, and by the engine with the direct providers
 on its other services. After each step the services are asked for every resource, and all properties, attributes, physical ids
 (` + "`Ref`" + `) and outputs are compared, with made-up names and ids replaced by logical ids. After the deletion nothing may be left. This file
-is generated (` + "`go test ./pkg/provider/oracle -update`" + `) from ` + "`pkg/provider/oracle/results`" + `, which a run of ` + "`make test-emulators`" + `
+is generated (` + "`SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/oracle`" + `) from ` + "`pkg/provider/oracle/results`" + `, which a run of ` + "`make test-emulators`" + `
 compares with what it measures. A number in brackets counts values that differ; every one of them is explained below.
 
 | template | what | resources | values after the create | after the update | left by our deletion | left by CloudFormation's |

@@ -1,17 +1,14 @@
 package oracle
 
 import (
-	"flag"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
-
-var update = flag.Bool("update", os.Getenv("SLIPWAY_TEST_UPDATE") != "", "write the report and what has been measured")
 
 const reportFile = "testdata/report.md"
 
@@ -29,9 +26,7 @@ func TestReport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := measured.Report(reportFile, want, *update); err != nil {
-		t.Error(err)
-	}
+	golden.Check(t, reportFile, want)
 }
 
 // itsOwn are the types that their direct providers have CloudFormation make: there is nothing to compare.

@@ -1,4 +1,4 @@
-// Package measured keeps what runs against emulators have measured, a JSON file for each case, and the reports that are made of it.
+// Package measured keeps what runs against emulators have measured, a JSON file for each case.
 package measured
 
 import (
@@ -32,16 +32,4 @@ func Write(dir, name string, v any) error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(dir, name+".json"), append(raw, '\n'), 0o644)
-}
-
-// Report compares a file with what it should say, or writes it.
-func Report(file, want string, write bool) error {
-	if write {
-		return os.WriteFile(file, []byte(want), 0o644)
-	}
-	have, err := os.ReadFile(file)
-	if err == nil && string(have) != want {
-		err = fmt.Errorf("%s is not what the code says and the runs have measured: run go test with -update", file)
-	}
-	return err
 }
