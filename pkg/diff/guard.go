@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -26,16 +27,7 @@ func StatefulReplacements(changes []Change) []Change {
 
 // stateful reports whether deleting a deployed resource loses data: what the schema says, and the types that cdkd adds.
 func stateful(t *schema.Type, typ string) bool {
-	switch typ {
-	case "AWS::RDS::DBInstance", "AWS::RDS::DBCluster", "AWS::DocDB::DBInstance", "AWS::DocDB::DBCluster",
-		"AWS::Neptune::DBInstance", "AWS::Neptune::DBCluster", "AWS::DynamoDB::Table", "AWS::DynamoDB::GlobalTable",
-		"AWS::EFS::FileSystem", "AWS::FSx::FileSystem", "AWS::S3::Bucket", "AWS::ECR::Repository", "AWS::EC2::Volume",
-		"AWS::Kinesis::Stream", "AWS::Elasticsearch::Domain", "AWS::OpenSearchService::Domain", "AWS::Cognito::UserPool",
-		"AWS::SecretsManager::Secret", "AWS::SSM::Parameter", "AWS::Glue::Database", "AWS::Glue::Table", "AWS::CloudFront::Distribution",
-		"AWS::Logs::LogGroup":
-		return true
-	}
-	return t != nil && t.Stateful
+	return resourcetype.Of(typ).Stateful || t != nil && t.Stateful
 }
 
 // replacement completes the verdict on a resource that is replaced: what becomes of its old half, and whether
@@ -182,17 +174,8 @@ func identity(t *schema.Type) []string {
 	if t == nil {
 		return nil
 	}
-	if t.Name == "AWS::EC2::SecurityGroup" {
-		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateSecurityGroup.html
-		return []string{"GroupName", "VpcId"}
-	}
-	if t.Name == "AWS::EC2::Subnet" {
-		// Subnets don't overlap (https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html).
-		return []string{"CidrBlock", "VpcId"}
-	}
-	if t.Name == "AWS::Glue::Table" {
-		// The name is usually inside TableInput. The database alone does not identify a table.
-		return []string{"Name", "DatabaseName", "CatalogId"}
+	if key := resourcetype.Of(t.Name).UniqueBy; key != nil {
+		return key
 	}
 	settable := func(path string) bool { return t.Properties[path] != nil && !t.IsReadOnly([]string{path}) }
 	var key []string

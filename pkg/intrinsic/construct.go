@@ -2,8 +2,10 @@ package intrinsic
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
@@ -22,24 +24,14 @@ func construct(p Pseudo, r Resource, name string) any {
 			return ruleARN(p, r)
 		}
 		return nil
-	case "AWS::RDS::DBInstance":
-		if name == "DBInstanceArn" {
-			return p.arn("rds", "db:"+r.PhysicalID, r.PhysicalID)
-		}
-		return nil
-	case "AWS::RDS::DBCluster":
-		if name == "DBClusterArn" {
-			return p.arn("rds", "cluster:"+r.PhysicalID, r.PhysicalID)
-		}
-		return nil
 	}
-	if prefix := iamPrefixes[r.Type]; prefix != "" && name == "Arn" {
-		return iamAttribute(p, r, prefix)
-	}
-	if of, ok := arns[r.Type+"."+name]; ok {
-		return p.arn(of[0], strings.ReplaceAll(of[1], "{id}", r.PhysicalID), r.PhysicalID)
-	}
-	if idAttribute(r.Type, name) {
+	facts := resourcetype.Of(r.Type)
+	switch {
+	case facts.IAMResource != "" && name == "Arn":
+		return iamAttribute(p, r, facts.IAMResource)
+	case facts.ARN.Service != "" && name == facts.ARN.Attribute:
+		return p.arn(facts.ARN.Service, strings.ReplaceAll(facts.ARN.Resource, "{id}", r.PhysicalID), r.PhysicalID)
+	case slices.Contains(facts.IDAttributes, name):
 		return first(r.PhysicalID)
 	}
 	return otherAttribute(p, r, name)
@@ -59,64 +51,6 @@ func (p Pseudo) arn(service, resource, id string) any {
 func first(id string) string {
 	s, _, _ := strings.Cut(id, "|")
 	return s
-}
-
-// arns are the service and the resource part of the ARNs that are attributes; {id} stands for the physical id. That of a schedule, which has
-// its group, can't be made so.
-var arns = map[string][2]string{
-	"AWS::DynamoDB::Table.Arn":                       {"dynamodb", "table/{id}"},
-	"AWS::DynamoDB::GlobalTable.Arn":                 {"dynamodb", "table/{id}"},
-	"AWS::Lambda::Function.Arn":                      {"lambda", "function:{id}"},
-	"AWS::KMS::Key.Arn":                              {"kms", "key/{id}"},
-	"AWS::Cognito::UserPool.Arn":                     {"cognito-idp", "userpool/{id}"},
-	"AWS::Kinesis::Stream.Arn":                       {"kinesis", "stream/{id}"},
-	"AWS::KinesisFirehose::DeliveryStream.Arn":       {"firehose", "deliverystream/{id}"},
-	"AWS::Events::EventBus.Arn":                      {"events", "event-bus/{id}"},
-	"AWS::EFS::FileSystem.Arn":                       {"elasticfilesystem", "file-system/{id}"},
-	"AWS::EFS::AccessPoint.Arn":                      {"elasticfilesystem", "access-point/{id}"},
-	"AWS::CodeBuild::Project.Arn":                    {"codebuild", "project/{id}"},
-	"AWS::CloudTrail::Trail.Arn":                     {"cloudtrail", "trail/{id}"},
-	"AWS::AppSync::GraphQLApi.Arn":                   {"appsync", "apis/{id}"},
-	"AWS::ServiceDiscovery::PrivateDnsNamespace.Arn": {"servicediscovery", "namespace/{id}"},
-	"AWS::ServiceDiscovery::PublicDnsNamespace.Arn":  {"servicediscovery", "namespace/{id}"},
-	"AWS::ServiceDiscovery::HttpNamespace.Arn":       {"servicediscovery", "namespace/{id}"},
-	"AWS::ServiceDiscovery::Service.Arn":             {"servicediscovery", "service/{id}"},
-	"AWS::CloudWatch::Alarm.Arn":                     {"cloudwatch", "alarm:{id}"},
-	"AWS::CloudWatch::CompositeAlarm.Arn":            {"cloudwatch", "alarm:{id}"},
-	"AWS::SNS::Topic.TopicArn":                       {"sns", "{id}"},
-	"AWS::Logs::LogGroup.Arn":                        {"logs", "log-group:{id}:*"},
-	"AWS::ECR::Repository.Arn":                       {"ecr", "repository/{id}"},
-	"AWS::ECS::Cluster.Arn":                          {"ecs", "cluster/{id}"},
-	"AWS::Backup::BackupVault.BackupVaultArn":        {"backup", "backup-vault:{id}"},
-}
-
-// idAttribute lists the attributes that repeat the physical id (the first part of it).
-func idAttribute(typ, name string) bool {
-	switch typ + "." + name {
-	case "AWS::KMS::Key.KeyId", "AWS::EC2::SecurityGroup.GroupId", "AWS::EC2::SecurityGroup.Id", "AWS::EC2::VPC.VpcId", "AWS::EC2::Subnet.SubnetId",
-		"AWS::EC2::RouteTable.RouteTableId", "AWS::EC2::InternetGateway.InternetGatewayId", "AWS::EC2::NatGateway.NatGatewayId",
-		"AWS::EC2::Instance.InstanceId", "AWS::EC2::Volume.VolumeId", "AWS::EC2::NetworkInterface.Id", "AWS::EC2::LaunchTemplate.LaunchTemplateId",
-		"AWS::EC2::EIP.PublicIp", "AWS::EC2::VPCEndpoint.Id",
-		"AWS::ApiGateway::RestApi.RestApiId", "AWS::ApiGateway::Deployment.DeploymentId", "AWS::ApiGatewayV2::Api.ApiId",
-		"AWS::ApiGatewayV2::Authorizer.AuthorizerId", "AWS::CloudFront::Distribution.Id", "AWS::CloudFront::CachePolicy.Id",
-		"AWS::CloudFront::OriginAccessControl.Id", "AWS::CloudFront::OriginRequestPolicy.Id", "AWS::CloudFront::ResponseHeadersPolicy.Id",
-		"AWS::CloudFront::CloudFrontOriginAccessIdentity.Id", "AWS::Cognito::UserPool.UserPoolId", "AWS::EFS::FileSystem.FileSystemId",
-		"AWS::EFS::AccessPoint.AccessPointId", "AWS::Route53::HostedZone.Id", "AWS::ServiceDiscovery::PrivateDnsNamespace.Id",
-		"AWS::ServiceDiscovery::PublicDnsNamespace.Id", "AWS::ServiceDiscovery::HttpNamespace.Id", "AWS::ServiceDiscovery::Service.Id",
-		"AWS::AppSync::GraphQLApi.ApiId", "AWS::Events::EventBus.Name", "AWS::SecretsManager::Secret.Id", "AWS::Lambda::EventSourceMapping.Id",
-		"AWS::ElasticLoadBalancingV2::LoadBalancer.LoadBalancerArn", "AWS::ElasticLoadBalancingV2::TargetGroup.TargetGroupArn",
-		"AWS::ElasticLoadBalancingV2::Listener.ListenerArn", "AWS::ElasticLoadBalancingV2::ListenerRule.RuleArn",
-		"AWS::StepFunctions::StateMachine.Arn", "AWS::SNS::Topic.TopicArn", "AWS::IAM::ManagedPolicy.PolicyArn", "AWS::ECS::Service.ServiceArn",
-		"AWS::ECS::TaskDefinition.TaskDefinitionArn", "AWS::Lambda::Version.FunctionArn", "AWS::Lambda::LayerVersion.LayerVersionArn",
-		"AWS::CertificateManager::Certificate.CertificateArn", "AWS::S3Express::DirectoryBucket.BucketName":
-		return true
-	}
-	return false
-}
-
-// iamPrefixes are the resource prefixes of the ARNs of IAM's entities.
-var iamPrefixes = map[string]string{
-	"AWS::IAM::Role": "role", "AWS::IAM::User": "user", "AWS::IAM::Group": "group", "AWS::IAM::InstanceProfile": "instance-profile",
 }
 
 // iamAttribute builds arn:aws:iam::account:role/path/name. The path counts: cdkd leaves it out.
@@ -230,8 +164,6 @@ func otherAttribute(p Pseudo, r Resource, name string) any {
 		if s, ok := r.Properties[name].(string); ok && s != "" {
 			return s
 		}
-	case "AWS::S3Express::DirectoryBucket.Arn":
-		return p.arn("s3express", "bucket/"+id, id)
 	case "AWS::ApiGatewayV2::Api.ApiEndpoint":
 		protocol, _ := r.Properties["ProtocolType"].(string)
 		scheme := map[string]string{"HTTP": "https", "WEBSOCKET": "wss"}[protocol]

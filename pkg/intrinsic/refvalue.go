@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -17,43 +18,8 @@ func Ref(scope *Scope, r Resource) (value any, ok bool) {
 	return v, problem == ""
 }
 
-// refRule tells how Ref is read from a physical id that is not the type's identifier as the schema has it: records of other
-// tools, and of services' own APIs, hold other ids for these types. All else is in the schema.
-type refRule int
-
-const (
-	refSchema    refRule = iota
-	refGlueTable         // database|table beside catalog|database|table
-	refRecordSet         // zone|name|type
-	refRuleARN           // the name in an Events rule's ARN
-	refTrailARN          // the name in a trail's ARN
-	refWebACLARN         // name|id|scope of a WAFv2 ARN
-	refAttribute         // an id of the service's own beside the recorded attribute that Ref returns
-	refTable             // the name of an S3 table
-)
-
-func refRuleOf(typ string) refRule {
-	switch typ {
-	case "AWS::Glue::Table":
-		return refGlueTable
-	case "AWS::Route53::RecordSet":
-		return refRecordSet
-	case "AWS::Events::Rule":
-		return refRuleARN
-	case "AWS::CloudTrail::Trail":
-		return refTrailARN
-	case "AWS::WAFv2::WebACL":
-		return refWebACLARN
-	case "AWS::S3Tables::Table":
-		return refTable
-	case "AWS::AppSync::ApiKey", "AWS::AppSync::DataSource", "AWS::AppSync::GraphQLApi", "AWS::AppSync::GraphQLSchema", "AWS::AppSync::Resolver",
-		"AWS::Backup::BackupSelection", "AWS::CodeCommit::Repository":
-		return refAttribute
-	}
-	return refSchema
-}
-
-// refValue applies the rules; problem says why there is no value.
+// refValue returns the value of Ref, or a problem that says why there is none. The schema says what Ref returns, except for types whose
+// physical ID, as other tools and the services' own APIs record it, is not the identifier in the schema.
 func refValue(scope *Scope, r Resource) (v any, problem string) {
 	if scope == nil {
 		scope = &Scope{}
@@ -62,32 +28,33 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 	if id == "" {
 		return nil, "no physical ID is recorded"
 	}
-	switch refRuleOf(r.Type) {
-	case refGlueTable:
+	switch r.Type {
+	case "AWS::Glue::Table": // database|table, or catalog|database|table
 		return glueTable(r), ""
-	case refRecordSet:
+	case "AWS::Route53::RecordSet": // zone|name|type
 		if parts := strings.Split(id, "|"); len(parts) == 3 {
 			return parts[1], ""
 		}
-	case refRuleARN:
+	case "AWS::Events::Rule":
 		// arn:…:rule/name, and arn:…:rule/bus/name, whose Ref is bus|name.
 		if _, name, ok := strings.Cut(id, ":rule/"); ok {
 			return strings.Replace(name, "/", "|", 1), ""
 		}
 		return id, ""
-	case refTrailARN:
+	case "AWS::CloudTrail::Trail":
 		if _, name, ok := strings.Cut(id, ":trail/"); ok {
 			return name, ""
 		}
 		return id, ""
-	case refWebACLARN:
+	case "AWS::WAFv2::WebACL":
 		return webACLRef(id), ""
-	case refTable:
+	case "AWS::S3Tables::Table":
 		if strings.Contains(id, "|") {
 			return id[strings.LastIndexByte(id, '|')+1:], ""
 		}
 		return recorded(r, id, "TableName", "Name"), ""
-	case refAttribute:
+	}
+	if resourcetype.Of(r.Type).RefIsAttribute {
 		if t, ok := scope.lookupSchema(r.Type); ok {
 			return refFromAttribute(r, t.RefProperty)
 		}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
@@ -28,74 +29,11 @@ type NameRule struct {
 	Unless string
 }
 
-// nameRules are the types whose names Slipway generates itself (docs/state-format.md#names), so that they are
-// deterministic and speak of their stack; every other type gets its name from its service.
-var nameRules = map[string]NameRule{
-	"AWS::AutoScaling::AutoScalingGroup": {Property: "AutoScalingGroupName", MaxLen: 255},
-	"AWS::EC2::LaunchTemplate":           {Property: "LaunchTemplateName", MaxLen: 128},
-	"AWS::ECS::Service":                  {Property: "ServiceName", MaxLen: 255},
-	"AWS::ElastiCache::CacheCluster":     {Property: "ClusterName", MaxLen: 40, Lower: true, Letter: true},
-	"AWS::ElastiCache::ReplicationGroup": {Property: "ReplicationGroupId", MaxLen: 40, Lower: true, Letter: true},
-	"AWS::ElastiCache::SubnetGroup":      {Property: "CacheSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
-	"AWS::RDS::DBCluster":                {Property: "DBClusterIdentifier", MaxLen: 52, Lower: true, Letter: true},
-	"AWS::RDS::DBClusterParameterGroup":  {Property: "DBClusterParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
-	"AWS::RDS::DBInstance":               {Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
-	"AWS::RDS::DBParameterGroup":         {Property: "DBParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
-	"AWS::RDS::DBSubnetGroup":            {Property: "DBSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
-	"AWS::S3::Bucket": {
-		// https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html
-		Property: "BucketName", MaxLen: 63, Lower: true, Unless: "BucketNamePrefix",
-		Reserved: []string{"^sthree-", "^amzn-s3-demo-", "-s3alias$"},
-	},
-	"AWS::SQS::Queue":             {Property: "QueueName", MaxLen: 80, FifoProperty: "FifoQueue"},
-	"AWS::SNS::Topic":             {Property: "TopicName", MaxLen: 256, FifoProperty: "FifoTopic"},
-	"AWS::DynamoDB::Table":        {Property: "TableName", MaxLen: 255},
-	"AWS::DynamoDB::GlobalTable":  {Property: "TableName", MaxLen: 255},
-	"AWS::Lambda::Function":       {Property: "FunctionName", MaxLen: 64},
-	"AWS::Lambda::LayerVersion":   {Property: "LayerName", MaxLen: 140},
-	"AWS::IAM::Role":              {Property: "RoleName", MaxLen: 64},
-	"AWS::IAM::User":              {Property: "UserName", MaxLen: 64},
-	"AWS::IAM::Group":             {Property: "GroupName", MaxLen: 128},
-	"AWS::IAM::ManagedPolicy":     {Property: "ManagedPolicyName", MaxLen: 128},
-	"AWS::IAM::InstanceProfile":   {Property: "InstanceProfileName", MaxLen: 128},
-	"AWS::Logs::LogGroup":         {Property: "LogGroupName", MaxLen: 512, Prefix: "/cdkd/"},
-	"AWS::CloudWatch::Dashboard":  {Property: "DashboardName", MaxLen: 255},
-	"AWS::CloudWatch::Alarm":      {Property: "AlarmName", MaxLen: 255},
-	"AWS::SecretsManager::Secret": {Property: "Name", MaxLen: 512},
-	"AWS::SSM::Parameter": {
-		// https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
-		Property: "Name", MaxLen: 1011, Reserved: []string{"^aws", "^ssm"},
-	},
-	"AWS::Events::Rule":                    {Property: "Name", MaxLen: 64},
-	"AWS::StepFunctions::StateMachine":     {Property: "StateMachineName", MaxLen: 80},
-	"AWS::Kinesis::Stream":                 {Property: "Name", MaxLen: 128},
-	"AWS::KinesisFirehose::DeliveryStream": {Property: "DeliveryStreamName", MaxLen: 64},
-	"AWS::ECS::Cluster":                    {Property: "ClusterName", MaxLen: 255},
-	"AWS::ECR::Repository":                 {Property: "RepositoryName", MaxLen: 256, Lower: true},
-	"AWS::Cognito::UserPool":               {Property: "UserPoolName", MaxLen: 128},
-	"AWS::ElasticLoadBalancingV2::LoadBalancer": {
-		// https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_CreateLoadBalancer.html
-		Property: "Name", MaxLen: 32, Reserved: []string{"^internal-"},
-	},
-	"AWS::ElasticLoadBalancingV2::TargetGroup": {Property: "Name", MaxLen: 32},
-	"AWS::EC2::SecurityGroup": {
-		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateSecurityGroup.html
-		Property: "GroupName", MaxLen: 255, Reserved: []string{"^sg-"},
-	},
-	"AWS::Scheduler::Schedule": {Property: "Name", MaxLen: 64},
-	"AWS::Pipes::Pipe":         {Property: "Name", MaxLen: 64},
-
-	"AWS::DAX::Cluster":             {Property: "ClusterName", MaxLen: 20, Lower: true, Letter: true},
-	"AWS::DMS::ReplicationInstance": {Property: "ReplicationInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
-	"AWS::DocDB::DBCluster":         {Property: "DBClusterIdentifier", MaxLen: 63, Lower: true, Letter: true},
-	"AWS::DocDB::DBInstance":        {Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
-	"AWS::Elasticsearch::Domain":    {Property: "DomainName", MaxLen: 28, Lower: true, Letter: true},
-}
-
-// NameRuleOf returns the rule of a type, if Slipway names it.
+// NameRuleOf returns the rule of a type, if Slipway generates its names (docs/state-format.md#names). Generated names are deterministic
+// and contain the name of their stack. Every other type gets its name from its service.
 func NameRuleOf(typeName string) (NameRule, bool) {
-	r, ok := nameRules[typeName]
-	return r, ok
+	rule := NameRule(resourcetype.Of(typeName).Name)
+	return rule, rule.Property != ""
 }
 
 var (

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -96,7 +97,7 @@ var serviceRules = map[string]struct{ allowed, reserved string }{
 
 // valid checks a name against what is known of its service.
 func valid(rt *rapid.T, name string, p *schema.Property, got string) {
-	rule := nameRules[name]
+	rule, _ := NameRuleOf(name)
 	if len(got) > rule.MaxLen || p.MaxLength != nil && len(got) > *p.MaxLength {
 		rt.Errorf("%q has %d characters", got, len(got))
 	}
@@ -128,9 +129,13 @@ func TestGeneratedNamesAreValid(t *testing.T) {
 	)
 	ids := rapid.OneOf(rapid.StringMatching(`[A-Za-z0-9]{1,255}`), rapid.SampledFrom([]string{"s3alias", "S3Alias", "OlS3", "0", "Mrap"}))
 	suffixes := rapid.OneOf(rapid.Just(""), rapid.StringMatching(`[0-9a-f]{4,8}`), rapid.Just("s3alias"))
-	for name := range nameRules {
+	for facts := range resourcetype.All() {
+		name := facts.Type
+		rule, named := NameRuleOf(name)
+		if !named {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
-			rule, _ := NameRuleOf(name)
 			typ, ok := schema.Lookup(name)
 			if !ok {
 				t.Fatal("it is no resource type")

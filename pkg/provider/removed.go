@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // KeptWhenRemoved reports whether a property keeps its value in AWS when it is removed from the template. value is what the template had.
@@ -17,7 +17,7 @@ func KeptWhenRemoved(typeName, property string, value any) bool {
 	if typeName == "AWS::EFS::FileSystem" && value == "provisioned" {
 		return false // CloudFormation switches a file system with provisioned throughput to bursting.
 	}
-	return evidence.Kept(typeName, property)
+	return resourcetype.Of(typeName).Kept(property)
 }
 
 // RemovedSetting is a setting that an update removes from the template, and that the resource goes on having.
@@ -34,12 +34,12 @@ type RemovedSetting struct {
 // only those for which CloudFormation's behavior is known.
 func RemovedSettings(typeName string, route Route, old, desired map[string]any) []RemovedSetting {
 	found := map[string]RemovedSetting{}
-	for _, rule := range evidence.Removals(typeName) {
+	for _, rule := range resourcetype.Of(typeName).Removals {
 		if route == RouteCloudControl && !rule.Source.OfCloudFormation {
 			continue
 		}
 		for _, path := range slices.AppendSeq(strings.Fields(rule.Kept), maps.Keys(rule.Resets)) {
-			if words, _ := rule.Resets[path].(evidence.Described); words == evidence.AttributeDefaults {
+			if words, _ := rule.Resets[path].(resourcetype.Described); words == resourcetype.AttributeDefaults {
 				maps.Insert(found, removedAttributes(typeName, path, old, desired))
 				continue
 			}
@@ -70,7 +70,7 @@ func removedAttributes(typeName, property string, old, desired map[string]any) i
 				continue
 			}
 			setting := RemovedSetting{Path: property + "." + key, Old: attribute["Value"]}
-			if value := evidence.AttributeDefault(typeName, desired, key); value != "" {
+			if value := resourcetype.AttributeDefault(typeName, desired, key); value != "" {
 				setting.Value = value
 			} else if property != "TargetGroupAttributes" {
 				continue // It is a text, and is cleared. A target group rejects an empty value, and keeps the old one.
@@ -133,8 +133,5 @@ func sameEntry(list []any, entry map[string]any) any {
 // RestoredAttribute returns the attribute that the rollback of an update sets back, or "". Resources that use the attribute are rolled
 // back to its former value, so the next deploy would otherwise update them.
 func RestoredAttribute(typeName string) string {
-	if typeName == "AWS::EC2::LaunchTemplate" {
-		return "LatestVersionNumber"
-	}
-	return ""
+	return resourcetype.Of(typeName).RestoredAttribute
 }

@@ -3,25 +3,12 @@ package provider
 import (
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// snapshotTypes are the types whose deletion can be preceded by a final snapshot
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html), with the
-// longest name that their service takes for one.
-var snapshotTypes = map[string]int{
-	"AWS::EC2::Volume":                   255, // the value of a tag: the service names its snapshots itself
-	"AWS::ElastiCache::CacheCluster":     50,
-	"AWS::ElastiCache::ReplicationGroup": 50,
-	"AWS::DocDB::DBCluster":              63,
-	"AWS::Neptune::DBCluster":            63,
-	"AWS::RDS::DBCluster":                63,
-	"AWS::RDS::DBInstance":               255,
-	"AWS::Redshift::Cluster":             255,
-}
-
 // CanSnapshot reports whether DeletionPolicy and UpdateReplacePolicy may be Snapshot for a type.
-func CanSnapshot(typeName string) bool { return snapshotTypes[typeName] > 0 }
+func CanSnapshot(typeName string) bool { return resourcetype.Of(typeName).SnapshotNameLen > 0 }
 
 var notSnapshotChar = lazy.Regexp(`[^A-Za-z0-9]+`)
 
@@ -34,7 +21,7 @@ func FinalSnapshotName(typeName, physicalID, runID string) string {
 	}
 	tail := "-final-" + stamp
 	name := strings.Trim(notSnapshotChar().ReplaceAllString(physicalID, "-"), "-")
-	if limit := snapshotTypes[typeName] - len(tail); limit > 0 && len(name) > limit {
+	if limit := resourcetype.Of(typeName).SnapshotNameLen - len(tail); limit > 0 && len(name) > limit {
 		name = strings.Trim(name[:limit], "-")
 	}
 	if name == "" || name[0] >= '0' && name[0] <= '9' {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // Deployed is what DeleteEdges needs to know of a recorded resource.
@@ -30,11 +32,7 @@ func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 	d.index()
 	var out []DeleteEdge
 	for _, then := range slices.Sorted(maps.Keys(records)) {
-		rule, ok := deleteRuleOf(records[then].Type)
-		if !ok {
-			continue
-		}
-		for _, typ := range rule {
+		for _, typ := range resourcetype.Of(records[then].Type).DeletedAfter {
 			for _, first := range d.byType[typ] {
 				if first != then && d.related(first, then) {
 					out = append(out, DeleteEdge{First: first, Then: then})
@@ -43,31 +41,6 @@ func DeleteEdges(records map[string]Deployed) []DeleteEdge {
 		}
 	}
 	return append(out, d.compositeAlarms()...)
-}
-
-// deleteRuleOf lists the types that must be gone before one of the given type.
-func deleteRuleOf(typ string) ([]string, bool) {
-	switch typ {
-	case "AWS::EC2::InternetGateway":
-		return []string{"AWS::EC2::VPCGatewayAttachment", "AWS::EC2::NatGateway"}, true
-	case "AWS::EC2::VPCGatewayAttachment":
-		return []string{"AWS::EC2::NatGateway"}, true
-	case "AWS::Events::EventBus":
-		return []string{"AWS::Events::Rule"}, true
-	case "AWS::Athena::WorkGroup":
-		return []string{"AWS::Athena::NamedQuery"}, true
-	case "AWS::CloudFront::ResponseHeadersPolicy", "AWS::CloudFront::CachePolicy", "AWS::CloudFront::OriginAccessControl":
-		return []string{"AWS::CloudFront::Distribution"}, true
-	case "AWS::EC2::VPC":
-		return []string{"AWS::EC2::Subnet", "AWS::EC2::SecurityGroup", "AWS::EC2::InternetGateway", "AWS::EC2::EgressOnlyInternetGateway", "AWS::EC2::VPCGatewayAttachment", "AWS::EC2::RouteTable"}, true
-	case "AWS::EC2::Subnet":
-		return []string{"AWS::EC2::SubnetRouteTableAssociation", "AWS::Lambda::Function"}, true
-	case "AWS::EC2::RouteTable":
-		return []string{"AWS::EC2::Route", "AWS::EC2::SubnetRouteTableAssociation"}, true
-	case "AWS::EC2::SecurityGroup":
-		return []string{"AWS::EC2::SecurityGroupIngress", "AWS::EC2::SecurityGroupEgress", "AWS::Lambda::Function"}, true
-	}
-	return nil, false
 }
 
 type deletion struct {

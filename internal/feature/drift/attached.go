@@ -5,36 +5,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// grants are the lists that give access and are empty unless somebody fills them: a first item is drift, too.
-var grants = map[string][]string{
-	"AWS::EC2::SecurityGroup": {"SecurityGroupIngress"},
-	"AWS::IAM::Role":          {"ManagedPolicyArns", "Policies"},
-}
 
 // itemLists are the lists whose items can be resources of their own, and are added and removed one by one.
 var itemLists = []string{"Groups", "ManagedPolicyArns", "Policies", "SecurityGroupEgress", "SecurityGroupIngress", "Subscription"}
 
-// attaching are the types that are items in a list of another resource, with the properties that name it.
-var attaching = map[string][]string{
-	"AWS::EC2::SecurityGroupEgress":  {"GroupId"},
-	"AWS::EC2::SecurityGroupIngress": {"GroupId"},
-	"AWS::IAM::GroupPolicy":          {"GroupName"},
-	"AWS::IAM::ManagedPolicy":        {"Groups", "Roles", "Users"},
-	"AWS::IAM::Policy":               {"Groups", "Roles", "Users"},
-	"AWS::IAM::RolePolicy":           {"RoleName"},
-	"AWS::IAM::UserPolicy":           {"UserName"},
-	"AWS::IAM::UserToGroupAddition":  {"Users"},
-	"AWS::SNS::Subscription":         {"TopicArn"},
-}
-
 // AttachedTo lists the physical IDs of the resources that r is an item of, or sets a property of. They can be in any stack.
 func AttachedTo(r *state.Resource) (ids []string) {
-	names := attaching[r.ResourceType]
-	if known, ok := setters[r.ResourceType]; ok {
-		names = []string{known.target}
+	facts := resourcetype.Of(r.ResourceType)
+	names := facts.AttachesTo
+	if facts.Sets.Target != "" {
+		names = []string{facts.Sets.Target}
 	}
 	for _, name := range names {
 		list, _ := r.Properties[name].([]any)
@@ -49,8 +32,8 @@ func AttachedTo(r *state.Resource) (ids []string) {
 
 // MayBeAttached reports whether a resource of another stack can explain the live value of a property.
 func MayBeAttached(property string) bool {
-	for _, known := range setters {
-		if slices.Contains(known.sets, property) {
+	for facts := range resourcetype.All() {
+		if slices.Contains(facts.Sets.Properties, property) {
 			return true
 		}
 	}

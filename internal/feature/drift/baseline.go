@@ -5,42 +5,24 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// initiallyUnset lists properties that an SDK provider reads with an extra API call, and that a new resource does not have unless its
-// template sets them. A deploy saves those calls and records the properties as unset. Drift detection makes them.
-var initiallyUnset = map[string][]string{
-	"AWS::AutoScaling::AutoScalingGroup": {"NotificationConfigurations"},
-	"AWS::CloudFront::Distribution":      {"Tags"},
-	"AWS::DynamoDB::Table":               {"KinesisStreamSpecification", "PointInTimeRecoverySpecification", "ResourcePolicy", "TimeToLiveSpecification"},
-	"AWS::ECR::Repository":               {"LifecyclePolicy", "RepositoryPolicyText"},
-	"AWS::EFS::FileSystem":               {"FileSystemPolicy", "LifecyclePolicies"},
-	"AWS::Events::EventBus":              {"Policy"},
-	"AWS::IAM::Group":                    {"ManagedPolicyArns", "Policies"},
-	"AWS::IAM::Role":                     {"ManagedPolicyArns", "Policies"},
-	"AWS::IAM::User":                     {"Groups", "ManagedPolicyArns", "Policies"},
-	"AWS::KMS::Key":                      {"EnableKeyRotation"},
-	"AWS::S3::Bucket": {
-		"AccelerateConfiguration", "CorsConfiguration", "InventoryConfigurations", "LifecycleConfiguration", "LoggingConfiguration",
-		"NotificationConfiguration", "ObjectLockConfiguration", "ReplicationConfiguration", "VersioningConfiguration", "WebsiteConfiguration",
-	},
-}
 
 // AlsoRead lists the properties that drift detection requests although the template may not set them.
 func (s Subject) AlsoRead() []string {
 	if s.byCloudControl() {
 		return nil // Cloud Control always returns the whole model.
 	}
-	return initiallyUnset[s.ResourceType]
+	return resourcetype.Of(s.ResourceType).InitiallyUnset
 }
 
 func (s Subject) byCloudControl() bool { return s.ProvisionedBy == "cc-api" }
 
 // knownUnset reports whether a property that is missing from the baseline was unset, as opposed to not read.
 func (s Subject) knownUnset(name string) bool {
-	if slices.Contains(grants[s.ResourceType], name) {
+	if slices.Contains(resourcetype.Of(s.ResourceType).AccessLists, name) {
 		return true
 	}
 	if complete, unread := s.Baseline(); complete {
@@ -52,7 +34,7 @@ func (s Subject) knownUnset(name string) bool {
 // AfterCreate marks the ObservedProperties of a new resource as its complete baseline. unread is what its provider skipped.
 func AfterCreate(r *state.Resource, unread []string) {
 	r.SetBaseline(r.ObservedProperties, true, slices.DeleteFunc(slices.Clone(unread), func(name string) bool {
-		return slices.Contains(initiallyUnset[r.ResourceType], name)
+		return slices.Contains(resourcetype.Of(r.ResourceType).InitiallyUnset, name)
 	}))
 }
 

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -118,7 +119,7 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 		return differences(nil, name, sent, asFarAs(sent, now)), Gap{}
 	case t.isTags(path) && (sent != nil || was != nil || s.knownUnset(name)):
 		return differences(nil, name, orEmpty(was), orEmpty(now)), Gap{}
-	case sent != nil, slices.Contains(grants[s.ResourceType], name):
+	case sent != nil, slices.Contains(resourcetype.Of(s.ResourceType).AccessLists, name):
 		return differences(nil, name, was, now), Gap{}
 	case slices.Contains(t.CreateOnly, name):
 		return nil, Gap{}

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -23,32 +24,9 @@ type Described struct {
 	Properties      map[string]any
 }
 
-// derived are the recorded IDs that follow from properties, of types that CloudFormation calls otherwise. Of properties with a
-// slash between them the first counts that is given; "0" takes the first of a list, "=" begins a default.
-var derived = map[string][]string{
-	"AWS::IAM::Policy":               {"PolicyName"},
-	"AWS::S3::BucketPolicy":          {"Bucket"},
-	"AWS::SQS::QueuePolicy":          {"0Queues"},
-	"AWS::SNS::TopicPolicy":          {"Topics"},
-	"AWS::ApiGateway::Stage":         {"StageName"},
-	"AWS::ApiGatewayV2::Stage":       {"StageName"},
-	"AWS::ApiGateway::Method":        {"RestApiId", "ResourceId", "HttpMethod"},
-	"AWS::Lambda::EventInvokeConfig": {"FunctionName", "Qualifier"},
-	"AWS::Route53::RecordSet":        {"HostedZoneId", "Name", "Type"},
-	"AWS::EC2::NetworkAclEntry":      {"NetworkAclId", "RuleNumber", "Egress/=false"},
-	"AWS::EC2::VPCGatewayAttachment": {"InternetGatewayId/VpnGatewayId", "VpcId"},
-	"AWS::EC2::Route":                {"RouteTableId", "DestinationCidrBlock/DestinationIpv6CidrBlock/DestinationPrefixListId"},
-	"AWS::EC2::SecurityGroupIngress": {"GroupId", "IpProtocol", "FromPort/=-1", "ToPort/=-1", "CidrIp/CidrIpv6/SourcePrefixListId/SourceSecurityGroupId"},
-	"AWS::AppSync::GraphQLSchema":    {"ApiId"},
-	"AWS::AppSync::DataSource":       {"ApiId", "Name"},
-	"AWS::AppSync::Resolver":         {"ApiId", "TypeName", "FieldName"},
-
-	"AWS::Cognito::IdentityPoolRoleAttachment": {"IdentityPoolId"},
-}
-
 // Derived is the recorded ID of a type whose properties decide it, "" for others.
 func (d Described) Derived() string {
-	choices := derived[d.Type.Name]
+	choices := resourcetype.Of(d.Type.Name).IDFrom
 	if d.Type.Name == "AWS::Route53::RecordSet" && d.Properties["SetIdentifier"] != nil {
 		choices = d.Type.PrimaryIdentifier // several sets share zone, name and type
 	}

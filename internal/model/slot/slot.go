@@ -10,6 +10,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // Slot is one place that a resource occupies.
@@ -38,14 +40,14 @@ type Placeholder string
 const redacted = "***"
 
 // Occupies reports whether resources of a type occupy slots.
-func Occupies(typeName string) bool { return rules[typeName] != nil }
+func Occupies(typeName string) bool { return resourcetype.Of(typeName).Slots != nil }
 
 // Of returns the slots of a resource in a region. It leaves out a slot if a property that identifies it is missing, or is neither a
 // scalar nor a Placeholder.
 func Of(region, typeName string, properties map[string]any) []Slot {
 	var slots []Slot
-	for _, r := range rules[typeName] {
-		names := strings.Fields(r.on)
+	for _, r := range resourcetype.Of(typeName).Slots {
+		names := strings.Fields(r.On)
 		targets, list := []any{nil}, ""
 		if len(names) > 0 {
 			targets = []any{properties[names[0]]}
@@ -54,7 +56,7 @@ func Of(region, typeName string, properties map[string]any) []Slot {
 			}
 		}
 		for _, target := range targets {
-			s, ok := r.slot(region, typeName, names, target, properties)
+			s, ok := slotOf(r, region, typeName, names, target, properties)
 			if s.list = list; ok && !slices.ContainsFunc(slots, s.Same) {
 				slots = append(slots, s)
 			}
@@ -71,9 +73,9 @@ func (s Slot) MayBe(known Slot) bool {
 	return s.Kind == known.Kind && !slices.ContainsFunc(s.Parts, func(part string) bool { return !slices.Contains(known.Parts, part) })
 }
 
-func (r rule) slot(region, typeName string, names []string, target any, properties map[string]any) (Slot, bool) {
-	s := Slot{Kind: cmp.Or(r.kind, typeName), Shared: r.shared}
-	if r.global {
+func slotOf(r resourcetype.Slot, region, typeName string, names []string, target any, properties map[string]any) (Slot, bool) {
+	s := Slot{Kind: cmp.Or(r.Kind, typeName), Shared: r.Shared}
+	if r.Global {
 		region = ""
 	}
 	key := []string{s.Kind, region}
@@ -149,13 +151,13 @@ func canonical(typeName, property, value string, properties map[string]any) stri
 // Inline returns the slots that a resource fills on itself: the Policies of a role, the rules of a security group.
 func Inline(region, typeName, physicalID string, properties map[string]any) []Slot {
 	var slots []Slot
-	for _, r := range inlineRules[typeName] {
-		items, _ := properties[r.property].([]any)
+	for _, r := range resourcetype.Of(typeName).InlineSlots {
+		items, _ := properties[r.Property].([]any)
 		for _, item := range items {
 			if fields, ok := item.(map[string]any); ok {
 				fields = maps.Clone(fields)
-				fields[r.target] = physicalID
-				slots = append(slots, Of(region, r.like, fields)...)
+				fields[r.Target] = physicalID
+				slots = append(slots, Of(region, r.Like, fields)...)
 			}
 		}
 	}

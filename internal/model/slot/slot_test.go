@@ -7,20 +7,27 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
 type object = map[string]any
 
+const (
+	ingress = "AWS::EC2::SecurityGroupIngress"
+	egress  = "AWS::EC2::SecurityGroupEgress"
+)
+
 func TestEveryRuleNamesPropertiesOfItsSchema(t *testing.T) {
-	for typeName, list := range rules {
+	for facts := range resourcetype.All() {
+		typeName, list := facts.Type, facts.Slots
 		described, ok := schema.Lookup(typeName)
 		if !ok {
 			t.Errorf("%s has no schema", typeName)
 			continue
 		}
 		for _, r := range list {
-			for name := range strings.FieldsSeq(r.on) {
+			for name := range strings.FieldsSeq(r.On) {
 				if described.Properties[strings.TrimSuffix(name, "?")] == nil {
 					t.Errorf("%s has no property %s", typeName, name)
 				}

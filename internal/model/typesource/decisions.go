@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -12,62 +13,14 @@ import (
 // where the rule of settle stands.
 func decided(name, path string) (verdict schema.Replacement, ok bool) {
 	switch {
-	case slices.Contains(immutable(name), path):
+	case slices.Contains(resourcetype.Of(name).ReplacedOnChange, path):
 		return schema.ReplaceAlways, true
-	case slices.Contains(updatable(name), path):
+	case slices.Contains(resourcetype.Of(name).UpdatedInPlace, path):
 		return schema.ReplaceNever, true
 	case name == "AWS::ECS::Service" && path == "LaunchType":
 		return schema.ReplaceMaybe, true
 	}
 	return "", false
-}
-
-// immutable lists the properties that are documented to need a replacement, although the registry is silent or
-// milder.
-func immutable(name string) []string {
-	switch name {
-	case "AWS::CertificateManager::Certificate":
-		return []string{"ValidationMethod"}
-	case "AWS::DynamoDB::Table", "AWS::DynamoDB::GlobalTable":
-		return []string{
-			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",
-			"LocalSecondaryIndexes/*/Projection",
-		}
-	case "AWS::Events::EventBus":
-		return []string{"EventSourceName"}
-	case "AWS::Lambda::EventSourceMapping":
-		return []string{"AmazonManagedKafkaEventSourceConfig/ConsumerGroupId", "SelfManagedKafkaEventSourceConfig/ConsumerGroupId"}
-	case "AWS::Glue::Database":
-		// The name is how the service finds it: another name is another database.
-		return []string{"DatabaseInput/Name"}
-	case "AWS::Route53::RecordSet":
-		return []string{"Name"}
-	}
-	return nil
-}
-
-// updatable lists the properties that are documented to be updated in place, although the service specification
-// still says that a change replaces.
-func updatable(name string) []string {
-	switch name {
-	case "AWS::DataSync::LocationS3":
-		return []string{"S3StorageClass", "Subdirectory"}
-	case "AWS::EC2::VPNConnection":
-		return []string{"CustomerGatewayId"}
-	case "AWS::ECS::Service":
-		return []string{"DeploymentController", "DeploymentController/Type"}
-	case "AWS::EKS::Cluster":
-		return []string{"ResourcesVpcConfig/SecurityGroupIds", "ResourcesVpcConfig/SubnetIds"}
-	case "AWS::Glue::Database":
-		return []string{"CatalogId"}
-	case "AWS::RDS::DBInstance":
-		return []string{"Port", "StorageType"}
-	case "AWS::SageMaker::Domain":
-		return []string{"SubnetIds"}
-	case "AWS::Transfer::Server":
-		return []string{"IdentityProviderType"}
-	}
-	return nil
 }
 
 // settle decides between the registry and the service specification, whose verdicts for older types stem from the

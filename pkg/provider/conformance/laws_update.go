@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
-	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
 )
 
 var (
@@ -36,7 +36,7 @@ func (a *audit) checkUpdates() error {
 		}
 		// Only a value that can be read before and after shows a dropped change. One property proves that the type is read back.
 		unread := slices.Contains(a.c.Unread, name) || provider.Request{Type: a.c.Type}.Schema().IsWriteOnly([]string{name})
-		if detected || !plainlyDiffers(a.c.Properties[name], to[name]) || len(writes) == 0 || unread || !evidence.ReadsBack(a.c.Type, name) {
+		if detected || !plainlyDiffers(a.c.Properties[name], to[name]) || len(writes) == 0 || unread || !resourcetype.Of(a.c.Type).ReadsBack(name) {
 			continue
 		}
 		if detected = a.failsWhenDropped(to, writes); !detected {

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
-	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
@@ -54,7 +54,7 @@ func link(text, url string) string {
 }
 
 func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
-	strongest := map[evidence.Kind]int{}
+	strongest := map[resourcetype.SourceKind]int{}
 	var rows strings.Builder
 	for _, c := range coverage {
 		route := "SDK provider only"
@@ -64,12 +64,12 @@ func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
 		case c.CloudControl:
 			route = "SDK provider"
 		}
-		best, links := evidence.Documentation, []string(nil)
-		for _, s := range evidence.Of(c.Type) {
+		best, links := resourcetype.Documentation, []string(nil)
+		for _, s := range resourcetype.Of(c.Type).Sources() {
 			best, links = max(best, s.Kind), append(links, link(s.Kind.String(), s.URL))
 		}
 		strongest[best]++
-		row(&rows, c.Type, route, cmp.Or(strings.Join(links, ", "), evidence.Documentation.String()))
+		row(&rows, c.Type, route, cmp.Or(strings.Join(links, ", "), resourcetype.Documentation.String()))
 	}
 	prose(b, fmt.Sprintf(`# Resource types
 
@@ -97,7 +97,7 @@ names the properties that send a resource to Cloud Control.
 
 | Type | Route | Evidence |
 |---|---|---|
-`, len(coverage), strongest[evidence.Handler], strongest[evidence.Recording], strongest[evidence.Peer], strongest[evidence.Documentation]))
+`, len(coverage), strongest[resourcetype.Handler], strongest[resourcetype.Recording], strongest[resourcetype.Peer], strongest[resourcetype.Documentation]))
 	b.WriteString(rows.String())
 }
 
@@ -122,12 +122,12 @@ result with CloudFormation's.
 | Type | Kept | Reset | Source |
 |---|---|---|---|
 `)
-	for _, name := range evidence.TypesWithRemovals() {
-		for _, r := range evidence.Removals(name) {
+	for _, name := range typesWithRemovals() {
+		for _, r := range resourcetype.Of(name).Removals {
 			var resets []string
 			for _, property := range slices.Sorted(maps.Keys(r.Resets)) {
 				value := quoted(direct.Text(r.Resets[property]))
-				if words, ok := r.Resets[property].(evidence.Described); ok {
+				if words, ok := r.Resets[property].(resourcetype.Described); ok {
 					value = string(words)
 				}
 				resets = append(resets, quoted(property)+" to "+value)
@@ -206,7 +206,7 @@ write-only properties, and changes that AWS may normalize, such as a name for an
 |---|---|---|
 `)
 	for _, c := range coverage {
-		for _, u := range evidence.NotReadBack(c.Type) {
+		for _, u := range resourcetype.Of(c.Type).NotReadBack {
 			row(b, c.Type, subjects(u.Names), u.Reason)
 		}
 	}

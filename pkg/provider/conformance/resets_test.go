@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
-	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -27,10 +27,10 @@ func empty(v any) bool {
 // unsourced returns the problems of the values that the removed properties of a type get.
 func unsourced(typeName string, results map[string]any) (problems []string) {
 	for _, name := range slices.Sorted(maps.Keys(results)) {
-		stated := evidence.Reset(typeName, name)
-		_, described := stated.(evidence.Described)
+		stated := resourcetype.Of(typeName).Reset(name)
+		_, described := stated.(resourcetype.Described)
 		switch value := results[name]; {
-		case empty(value), evidence.Kept(typeName, name), described:
+		case empty(value), resourcetype.Of(typeName).Kept(name), described:
 		case stated == nil:
 			problems = append(problems, fmt.Sprintf("%s resets %s to %s without a source: name one in package evidence, or keep the value", typeName, name, text(value)))
 		case !direct.Covers("", "", value, stated):
@@ -67,13 +67,13 @@ func TestAResetWithoutASourceIsRefused(t *testing.T) {
 }
 
 func TestTheEvidenceNamesSourcesAndProperties(t *testing.T) {
-	for _, name := range evidence.TypesWithRemovals() {
+	for _, name := range typesWithRemovals() {
 		typ, ok := schema.Lookup(name)
 		if !ok {
 			t.Fatalf("%s is not a type", name)
 		}
-		for _, r := range evidence.Removals(name) {
-			if len(r.Resets) > 0 && r.Source.Kind == evidence.None {
+		for _, r := range resourcetype.Of(name).Removals {
+			if len(r.Resets) > 0 && r.Source.Kind == resourcetype.NoSource {
 				t.Errorf("%s resets %s without a source", name, text(r.Resets))
 			}
 			for _, path := range slices.AppendSeq(strings.Fields(r.Kept), maps.Keys(r.Resets)) {
@@ -83,4 +83,15 @@ func TestTheEvidenceNamesSourcesAndProperties(t *testing.T) {
 			}
 		}
 	}
+}
+
+// typesWithRemovals returns the types that have rules for removed settings, sorted.
+func typesWithRemovals() (names []string) {
+	for facts := range resourcetype.All() {
+		if facts.Removals != nil {
+			names = append(names, facts.Type)
+		}
+	}
+	slices.Sort(names)
+	return names
 }

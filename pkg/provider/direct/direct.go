@@ -114,7 +114,7 @@ type Facet[C any] struct {
 	// Defaults are what a property that is removed from the template becomes: Put finds it among the properties as if the
 	// template gave it. For a property without one Put asks Call.Removed. A property that is provider.KeptWhenRemoved gets its
 	// default only in a rollback to a resource that had no value for it. Every other default that is not empty needs a source in
-	// package evidence.
+	// the Removals of package resourcetype.
 	Defaults map[string]any
 	// Put sets the facet to c.Properties. It has the same effect made twice. A facet that takes several calls, each of which
 	// has to wait for the one before, makes one of them and answers ErrAgain while others are left.

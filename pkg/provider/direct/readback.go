@@ -9,8 +9,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
 )
 
 const (
@@ -55,7 +55,7 @@ func stillPrevious[C any](c *Call[C], name string, live any) bool {
 		return len(add) > 0
 	}
 	compared := func(path []string) bool {
-		return !c.Schema().IsWriteOnly(path) && evidence.ReadsBack(c.Type, path[len(path)-1])
+		return !c.Schema().IsWriteOnly(path) && resourcetype.Of(c.Type).ReadsBack(path[len(path)-1])
 	}
 	return differ([]string{name}, was, is, compared)
 }

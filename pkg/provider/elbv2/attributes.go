@@ -4,8 +4,8 @@ import (
 	"context"
 	"maps"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
-	"github.com/slipway-cdk/slipway/pkg/provider/internal/evidence"
 )
 
 // attributes is the facet of a list of keys and values. put sends values, which has them as Attributes.
@@ -14,7 +14,7 @@ func attributes(property string, put func(ctx context.Context, c *call, values m
 		want := direct.TagsOf(c.Properties[property])
 		for key := range direct.TagsOf(c.Previous[property]) {
 			// A target group rejects an empty value, so an attribute without a default keeps its value there.
-			standard := evidence.AttributeDefault(c.Type, c.Properties, key)
+			standard := resourcetype.AttributeDefault(c.Type, c.Properties, key)
 			if _, stays := want[key]; !stays && (standard != "" || property != "TargetGroupAttributes") {
 				want[key] = standard
 			}
@@ -31,7 +31,7 @@ func readAttributes(c *call, live direct.Live, property string, answer any) {
 	all, given := direct.TagsOf(direct.Tree(answer)["Attributes"]), direct.TagsOf(c.Known(property))
 	maps.DeleteFunc(all, func(key, value string) bool {
 		_, stated := given[key]
-		return !stated && value == evidence.AttributeDefault(c.Type, live.Properties, key)
+		return !stated && value == resourcetype.AttributeDefault(c.Type, live.Properties, key)
 	})
 	if len(all) > 0 {
 		live.Properties[property] = direct.TagModel(all)

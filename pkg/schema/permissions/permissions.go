@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/archive"
 )
 
@@ -20,9 +21,6 @@ type Need struct {
 	// Elsewhere: the action is on something else than the resource itself.
 	Elsewhere bool
 }
-
-// parts are the types whose ARN is that of a part of what the actions are on: a function's version, a topic's subscription.
-var parts = []string{"AWS::Lambda::Alias", "AWS::Lambda::LayerVersion", "AWS::Lambda::Version", "AWS::SNS::Subscription"}
 
 // seldom is the key of what only a lost answer or a leftover needs.
 const seldom = "-"
@@ -48,7 +46,7 @@ func added(needs []Need, typeName, actions string) []Need {
 	for action := range strings.FieldsSeq(actions) {
 		action, elsewhere := strings.CutPrefix(action, "~")
 		if !slices.ContainsFunc(needs, func(n Need) bool { return n.Action == action }) {
-			needs = append(needs, Need{Action: action, Elsewhere: elsewhere || slices.Contains(parts, typeName)})
+			needs = append(needs, Need{Action: action, Elsewhere: elsewhere || resourcetype.Of(typeName).ARNIsOfPart})
 		}
 	}
 	return needs

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -186,7 +187,7 @@ func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err
 	for _, st := range family {
 		for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
 			r := st.Ledger.Record.Resources[id]
-			if r.ResourceType != inlinePolicy {
+			if r.ResourceType != resourcetype.IAMPolicy {
 				continue
 			}
 			p, req, err := st.Call(id, r)

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -44,13 +45,11 @@ type file struct {
 	body        []byte
 }
 
-const inlinePolicy = "AWS::IAM::Policy"
-
 // fate is what an export does with a resource, "" where it can do nothing. Policies that CloudFormation can't import it can put again.
 func fate(r *state.Resource) string {
 	t, embedded := schema.Lookup(r.ResourceType)
 	switch {
-	case provider.IsCustom(r.ResourceType), slices.Contains([]string{inlinePolicy, "AWS::SQS::QueuePolicy", "AWS::SNS::TopicPolicy"}, r.ResourceType):
+	case provider.IsCustom(r.ResourceType), resourcetype.Of(r.ResourceType).RecreatedOnExport:
 		return tasks.Recreated
 	case !embedded || t.Provisionable || r.ResourceType == cfn.NestedType:
 		return tasks.Exported

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -75,7 +76,7 @@ func (t templates) retaining(stamp string) map[string]any {
 	member(doc, "Metadata")[stampKey] = stamp
 	for id, r := range cfn.Section(doc, "Resources") {
 		r["DeletionPolicy"], r["UpdateReplacePolicy"] = "Retain", "Retain"
-		if r["Type"] == inlinePolicy {
+		if r["Type"] == resourcetype.IAMPolicy {
 			// CloudFormation creates no policy whose name a role has. With a stand-in the role never lacks its permissions.
 			r["DeletionPolicy"], member(r, "Properties")["PolicyName"] = "Delete", "slipway-export-"+runstore.Digest(t.Name, id)[:16]
 		}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -190,9 +191,9 @@ func creatorOf(t asset.Target, plans []*Stack) int {
 
 // creates reports whether the plan creates a bucket or repository with the target's name.
 func (p *Stack) creates(t asset.Target) bool {
-	typeName, property, name := "AWS::S3::Bucket", "BucketName", t.Bucket
+	typeName, property, name := resourcetype.S3Bucket, "BucketName", t.Bucket
 	if t.Repository != "" {
-		typeName, property, name = "AWS::ECR::Repository", "RepositoryName", t.Repository
+		typeName, property, name = resourcetype.ECRRepository, "RepositoryName", t.Repository
 	}
 	return slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
 		if c.Type != typeName || c.Action != diff.ActionCreate && c.Action != diff.ActionReplace {

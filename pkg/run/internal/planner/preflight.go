@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -49,7 +50,7 @@ type name struct {
 }
 
 func kindOf(v plan.StackView, typeName string) kind {
-	if typeName == "AWS::S3::Bucket" || strings.HasPrefix(typeName, "AWS::IAM::") || strings.HasPrefix(typeName, "AWS::CloudFront::") {
+	if resourcetype.SpansRegions(typeName) {
 		return kind{v.Account, "", typeName}
 	}
 	return kind{v.Account, v.Region, typeName}
@@ -113,7 +114,7 @@ func (s *Preflight) taken(ctx context.Context, v plan.StackView, r physical.Desc
 // find returns the ID of the resource that has the name of a described one, "" for none.
 func (s *Preflight) find(ctx context.Context, v plan.StackView, r physical.Described) (string, error) {
 	called := r.Name()
-	if r.Type.Name == "AWS::SQS::Queue" || strings.HasPrefix(r.Type.Name, "AWS::ElasticLoadBalancingV2::") { // a name does not tell their IDs
+	if resourcetype.FoundByListing(r.Type.Name) {
 		ids, err := s.list(ctx, v, r.Type.Name)
 		if i := slices.IndexFunc(ids, func(id string) bool { return r.Means(id, called) }); i >= 0 {
 			return ids[i], nil

@@ -3,47 +3,19 @@
 package planner
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-const (
-	service        = "AWS::ECS::Service"
-	distribution   = "AWS::CloudFront::Distribution"
-	taskDefinition = "AWS::ECS::TaskDefinition"
-	function       = "AWS::Lambda::Function"
-)
-
-// ServesOldConfiguration reports whether resources of a type serve their old configuration for minutes after an update.
-func ServesOldConfiguration(typeName string) bool {
-	return typeName == service || typeName == distribution
-}
-
 // MayFailLate reports whether an operation can still fail after AWS has accepted it, so that only a full wait shows its result.
-//
-// A circuit breaker or an alarm fails the deployment of a service, and CloudFormation then fails the stack. A new function is Pending
-// while Lambda creates its network interfaces or optimizes its image, and ends as Failed if it can't
-// (https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html). A replacement gets the traffic of the old function.
 func MayFailLate(op plan.Operation, properties map[string]any) bool {
-	switch op.Type {
-	case service:
-		deployment, _ := properties["DeploymentConfiguration"].(map[string]any)
-		return enabled(deployment["DeploymentCircuitBreaker"]) || enabled(deployment["Alarms"])
-	case function:
-		code, _ := properties["Code"].(map[string]any)
-		return op.Action == plan.ActionReplace || op.Action == plan.ActionCreate && (properties["VpcConfig"] != nil || code["ImageUri"] != nil)
-	}
-	return false
-}
-
-// enabled takes a value that is not known yet for true.
-func enabled(setting any) bool {
-	fields, _ := setting.(map[string]any)
-	return fields["Enable"] != nil && !strings.EqualFold(fmt.Sprint(fields["Enable"]), "false")
+	failsLate := resourcetype.Of(op.Type).FailsLate
+	write := resourcetype.Write{Creates: op.Action == plan.ActionCreate, Replaces: op.Action == plan.ActionReplace, Properties: properties}
+	return failsLate != nil && failsLate(write)
 }
 
 // DeletesInUse returns the deletes among ops that remove something which a deployed resource uses: the resource itself, whatever it refers to
@@ -72,7 +44,7 @@ func DeletesInUse(rec *state.Record, user string, ops []plan.Operation) []plan.O
 func GrantFirst(p *plan.Plan) {
 	ops := p.Operations
 	for user := range ops {
-		if ops[user].Type != distribution || ops[user].Action != plan.ActionUpdate {
+		if !resourcetype.Of(ops[user].Type).GrantsFirst || ops[user].Action != plan.ActionUpdate {
 			continue
 		}
 		for policy := range ops {
@@ -97,5 +69,5 @@ func isGrant(typeName string) bool {
 // WorthWaiting reports whether some deletes justify the wait for a deployment. Task definitions alone don't: every new image leaves one,
 // and it costs nothing to keep it until the next deploy.
 func WorthWaiting(deletes []plan.Operation) bool {
-	return slices.ContainsFunc(deletes, func(op plan.Operation) bool { return op.Type != taskDefinition })
+	return slices.ContainsFunc(deletes, func(op plan.Operation) bool { return !resourcetype.Of(op.Type).FreeToKeep })
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -50,7 +51,7 @@ func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[strin
 		wanted := WorthWaiting(deletes) || MayFailLate(op, c.result.Desired[op.LogicalID])
 		ops[i].Await = wanted && c.req.Options.Wait == provider.WaitDefault
 		switch {
-		case !ServesOldConfiguration(op.Type):
+		case !resourcetype.Of(op.Type).ServesOldConfiguration:
 		case ops[i].Await || c.req.Options.Wait == provider.WaitFull || c.handlerWaits(op):
 			if !op.Speculative {
 				delete(earlier, op.LogicalID)
@@ -90,7 +91,7 @@ func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]pla
 // deletesUsedBy returns the deletes that must not come before an operation has taken full effect, except those of earlier deploys.
 func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Operation) []plan.Operation {
 	switch {
-	case c.ledger.Stands == nil, !ServesOldConfiguration(op.Type) && op.Type != nested.Type:
+	case c.ledger.Stands == nil, !resourcetype.Of(op.Type).ServesOldConfiguration && op.Type != nested.Type:
 		return nil
 	case op.Action == plan.ActionCreate && op.Type == nested.Type:
 		return nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
@@ -17,7 +18,7 @@ import (
 func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string]resolver.Written {
 	out := map[string]resolver.Written{}
 	for _, c := range result.Changes {
-		if c.Type != resolver.ParameterType && c.Type != resolver.SecretType || c.RecordOnly || c.Action == diff.ActionNone {
+		if c.Type != resourcetype.SSMParameter && c.Type != resourcetype.Secret || c.RecordOnly || c.Action == diff.ActionNone {
 			continue
 		}
 		if before := workingstate.Entry(rec, c.LogicalID); before != nil && c.Action != diff.ActionUpdate && !c.Retain {
@@ -29,7 +30,7 @@ func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string
 			continue
 		}
 		w := resolver.Written{By: v.Stack.ID()}
-		if c.Type == resolver.ParameterType {
+		if c.Type == resourcetype.SSMParameter {
 			w.Text, w.Known = plainText(result, c.LogicalID)
 		}
 		out[resolver.NameOf(v.Stack.StackRef, c.Type, name)] = w

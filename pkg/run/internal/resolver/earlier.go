@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -85,7 +86,7 @@ func (pub *EarlierStacks) ssmParameter(s request.Stack, name string) (Written, b
 	if pub == nil {
 		return Written{}, false
 	}
-	w, ok := pub.written[NameOf(s.StackRef, ParameterType, name)]
+	w, ok := pub.written[NameOf(s.StackRef, resourcetype.SSMParameter, name)]
 	return w, ok
 }
 
@@ -114,9 +115,9 @@ func (pub *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[str
 		}
 		refs, _ := intrinsic.DynamicReferences(desired[id], "") // malformed ones are refused where they are resolved
 		for _, ref := range refs {
-			typeName := ParameterType
+			typeName := resourcetype.SSMParameter
 			if ref.Service == "secretsmanager" {
-				typeName = SecretType
+				typeName = resourcetype.Secret
 			}
 			if w, ok := pub.written[NameOf(s.StackRef, typeName, ref.Name)]; ok {
 				by = append(by, w.By)
@@ -163,7 +164,7 @@ func (g Gatherer) Presume(ctx context.Context, s request.Stack, earlier *Earlier
 	resolver := intrinsic.NewResolver(&intrinsic.Scope{Template: t, Pseudo: intrinsic.PseudoFor(s.Account, s.Region, s.Name)})
 	for _, r := range t.Resources {
 		earlier.custom[runstore.StackID(s.StackRef)] = earlier.custom[runstore.StackID(s.StackRef)] || provider.IsCustom(r.Type)
-		if r.Type != ParameterType && r.Type != SecretType {
+		if r.Type != resourcetype.SSMParameter && r.Type != resourcetype.Secret {
 			continue
 		}
 		if v, err := resolver.Resolve(r.Properties["Name"], "Properties.Name"); err == nil {
@@ -200,11 +201,6 @@ type Written struct {
 func NameOf(ref runlog.StackRef, typeName, name string) string {
 	return strings.Join([]string{ref.Account, state.Region(ref.Region), typeName, name}, "|")
 }
-
-const (
-	ParameterType = "AWS::SSM::Parameter"
-	SecretType    = "AWS::SecretsManager::Secret"
-)
 
 // callsCustom reports whether changes call a custom resource.
 func callsCustom(changes []diff.Change) bool {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -69,11 +70,6 @@ var addressesLadder = ladder{tries: 32, pause: inUseLadder.pause}
 // clock is sped up, a try takes less of it.
 var youngLadder = ladder{tries: 24, pause: doubling(3*time.Second, 20*time.Second)}
 
-// holdsInterfaces are the types that a network interface is in.
-func holdsInterfaces(typeName string) bool {
-	return typeName == "AWS::EC2::Subnet" || typeName == "AWS::EC2::SecurityGroup"
-}
-
 // nameTakenLadder is that of a resource whose old half this operation has deleted: its name is still seen for a while.
 var nameTakenLadder = ladder{tries: 9, pause: doubling(2*time.Second, 15*time.Second)}
 
@@ -82,9 +78,9 @@ func ladderOf(op runlog.Op) (l ladder, ok bool) {
 	switch {
 	case op.Status != runlog.OpFailed || op.Error == nil:
 		return ladder{}, false
-	case InUse(op) && holdsInterfaces(op.Type):
+	case InUse(op) && resourcetype.Of(op.Type).HoldsInterfaces:
 		return interfacesLadder, true
-	case InUse(op) && (op.Type == "AWS::EC2::VPCGatewayAttachment" || op.Type == "AWS::EC2::InternetGateway"):
+	case InUse(op) && resourcetype.Of(op.Type).HoldsAddresses:
 		return addressesLadder, true
 	case InUse(op):
 		return inUseLadder, true

@@ -7,26 +7,13 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// volatile lists the attributes that other resources change: by the type that has them, and by the type that changes them.
-// CloudFormation reads an attribute when a template uses it, so it sees those changes.
-var volatile = map[string]map[string][]string{
-	"AWS::EC2::VPC": {"AWS::EC2::VPCCidrBlock": {"CidrBlockAssociations", "Ipv6CidrBlocks"}},
-	"AWS::EC2::Subnet": {
-		"AWS::EC2::SubnetCidrBlock":             {"Ipv6CidrBlocks"},
-		"AWS::EC2::SubnetNetworkAclAssociation": {"NetworkAclAssociationId"},
-	},
-	"AWS::EC2::Instance": {"AWS::EC2::EIP": {"PublicDnsName", "PublicIp"}, "AWS::EC2::EIPAssociation": {"PublicDnsName", "PublicIp"}},
-	"AWS::ElasticLoadBalancingV2::TargetGroup": {
-		"AWS::ElasticLoadBalancingV2::Listener":     {"LoadBalancerArns"},
-		"AWS::ElasticLoadBalancingV2::ListenerRule": {"LoadBalancerArns"},
-	},
-}
-
 // refreshAttributes reads the attributes again that some finished operations have changed, if the template uses them.
+// CloudFormation reads an attribute when a template uses it, so it sees those changes.
 func (s *StackTurn) refreshAttributes(ctx context.Context, finished []runlog.Op) error {
 	stale := map[string][]string{}
 	for _, op := range finished {
@@ -35,7 +22,7 @@ func (s *StackTurn) refreshAttributes(ctx context.Context, finished []runlog.Op)
 		}
 		for _, id := range s.File.Dependencies[op.LogicalID] {
 			if r := s.ledger.Record.Resources[id]; r != nil {
-				for _, name := range volatile[r.ResourceType][op.Type] {
+				for _, name := range resourcetype.Of(r.ResourceType).AttributesChangedBy[op.Type] {
 					if slices.Contains(s.File.Attributes[id], name) {
 						stale[id] = append(stale[id], name)
 					}

@@ -2,9 +2,9 @@ package scheduler
 
 import (
 	"context"
-	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -13,19 +13,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// unusableEarly are the types that others can't be made with, or whose attributes are not known, before they are ready.
-var unusableEarly = []string{
-	"AWS::CertificateManager::Certificate", "AWS::EC2::Instance", "AWS::EC2::VPCEndpoint", "AWS::EC2::Volume", "AWS::EFS::MountTarget",
-	"AWS::ElastiCache::CacheCluster", "AWS::ElastiCache::ReplicationGroup", "AWS::RDS::DBCluster", "AWS::RDS::DBInstance",
-}
-
-// waitFor is the run's wait mode, but --no-wait holds for such a resource only where nothing depends on it.
+// waitFor is the run's wait mode, but --no-wait applies to a resource that is unusable early only if nothing depends on it.
 func (s *StackTurn) waitFor(planned plan.Operation) provider.WaitMode {
 	mode := s.Request.Options.Wait
 	if planned.Await {
 		return provider.WaitFull
 	}
-	if mode != provider.WaitNone || !slices.Contains(unusableEarly, planned.Type) {
+	if mode != provider.WaitNone || !resourcetype.Of(planned.Type).UnusableEarly {
 		return mode
 	}
 	if s.dependedOn == nil {
@@ -44,7 +38,8 @@ func (s *StackTurn) waitFor(planned plan.Operation) provider.WaitMode {
 
 // waitInRollback waits for a service or a distribution if the rollback deletes something that it has used since its update.
 func (s *StackTurn) waitInRollback(planned plan.Operation) provider.WaitMode {
-	if planner.ServesOldConfiguration(planned.Type) && planner.WorthWaiting(planner.DeletesInUse(s.ledger.Record, planned.LogicalID, s.Current().Operations)) {
+	if resourcetype.Of(planned.Type).ServesOldConfiguration &&
+		planner.WorthWaiting(planner.DeletesInUse(s.ledger.Record, planned.LogicalID, s.Current().Operations)) {
 		return provider.WaitFull
 	}
 	return provider.WaitDefault

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -62,7 +63,7 @@ func (v *Places) Echoed(result diff.Result, references map[string][]template.Ref
 	for _, id := range slices.Sorted(maps.Keys(written)) {
 		for _, ref := range references[id] {
 			target := v.Template.Resources[ref.Target]
-			if target == nil || target.Type != "AWS::SSM::Parameter" || ref.Attribute != attribute || !strings.HasPrefix(ref.Path, "Properties") {
+			if target == nil || target.Type != resourcetype.SSMParameter || ref.Attribute != attribute || !strings.HasPrefix(ref.Path, "Properties") {
 				continue
 			}
 			marks := result.Secrets[ref.Target]

@@ -1,15 +1,17 @@
-// Package evidence records where the SDK providers' beliefs about AWS come from: what happens to a setting that is removed from a
-// template, which changes can't be read back, and what each type was compared with. It is data only, so that the planner can use it
-// without the providers. docs/resource-types.md is generated from it.
-package evidence
+package resourcetype
 
-// Kind is how close a source is to what CloudFormation does.
-type Kind int
+import (
+	"cmp"
+	"slices"
+)
+
+// SourceKind is how close a source is to what CloudFormation does.
+type SourceKind int
 
 // The kinds, from the weakest to the strongest.
 const (
-	// None is the kind of a decision that has no source.
-	None Kind = iota
+	// NoSource is the kind of a decision that has no source.
+	NoSource SourceKind = iota
 	// Documentation is AWS's API reference or a registry schema.
 	Documentation
 	// Peer is what another tool, or a user in a public report, has found on AWS.
@@ -21,18 +23,30 @@ const (
 )
 
 // String returns the kind as the manual names it.
-func (k Kind) String() string {
+func (k SourceKind) String() string {
 	return [...]string{"no source", "documentation only", "a peer's measurement", "a recording", "AWS's handler"}[k]
 }
 
-// Source is a document that somebody can open to check a belief.
+// Source is a document that somebody can open to check a fact. docs/resource-types.md is generated from the sources.
 type Source struct {
-	Kind Kind
+	Kind SourceKind
 	// Name says what the source is, or what it says.
 	Name string
 	URL  string
 	// OfCloudFormation is true if the source shows what CloudFormation does, and not only what the service's API allows.
 	OfCloudFormation bool
+}
+
+// Sources returns the sources beyond documentation that the SDK provider of a type was compared with, the strongest first.
+func (f Facts) Sources() []Source {
+	sources := slices.Clone(f.ComparedWith)
+	for _, r := range f.Removals {
+		if r.Source.Kind > Documentation && !slices.ContainsFunc(sources, func(s Source) bool { return s.URL == r.Source.URL }) {
+			sources = append(sources, r.Source)
+		}
+	}
+	slices.SortStableFunc(sources, func(a, b Source) int { return cmp.Compare(b.Kind, a.Kind) })
+	return sources
 }
 
 func handler(service string) Source {
@@ -58,11 +72,14 @@ const registry = "https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateR
 
 var (
 	schemaDefault = Source{Documentation, "the default in the handler's schema", registry, true}
-	recordings    = Source{Recording, "recordings", "https://github.com/aws/aws-emulator-evaluation-suite", false}
+
+	// recordings are checks that were verified on real accounts. The tests of pkg/provider/services name them.
+	recordings = Source{Recording, "recordings", "https://github.com/aws/aws-emulator-evaluation-suite", false}
 
 	// removal is the source for a value that is no default: it is how the API expresses that a grant, a rule, a list entry or a
 	// reference to another resource is gone.
 	removal = Source{Documentation, "it removes a grant, rule, list entry or reference", "", false}
-	// unknown marks a setting that keeps its value because no source says what CloudFormation does.
-	unknown = Source{Name: None.String()}
+	// unknown marks a setting that keeps its value because no source says what CloudFormation does. That is always so for the types
+	// that Cloud Control lacks, because their handlers in CloudFormation are not public.
+	unknown = Source{Name: NoSource.String()}
 )

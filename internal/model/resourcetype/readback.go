@@ -1,0 +1,29 @@
+package resourcetype
+
+import (
+	"slices"
+	"strings"
+)
+
+// Unverified names settings that a correct update may leave at their previous value, so that reading them back proves nothing.
+type Unverified struct {
+	// Names are properties or nested fields, with spaces between them. Whole stands for all of the type.
+	Names  string
+	Reason string
+}
+
+// Whole is the Names of a type of which nothing is read back.
+const Whole = "*"
+
+// ReadsBack reports whether an update can verify a property, or a nested field, by reading it.
+func (f Facts) ReadsBack(name string) bool {
+	return !slices.ContainsFunc(f.NotReadBack, func(u Unverified) bool {
+		return u.Names == Whole || slices.Contains(strings.Fields(u.Names), name)
+	})
+}
+
+const (
+	scaled     = "auto scaling may change it at any time"
+	background = "AWS applies it in the background, which can take hours"
+	ignored    = "AWS may ignore it, depending on other settings"
+)

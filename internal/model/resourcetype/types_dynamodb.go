@@ -1,0 +1,68 @@
+package resourcetype
+
+var dynamodbTypes = []Facts{
+	{
+		Type:       "AWS::DynamoDB::GlobalTable",
+		Name:       NameRule{Property: "TableName", MaxLen: 255},
+		SharesID:   true,
+		ARN:        ARN{"Arn", "dynamodb", "table/{id}"},
+		Stateful:   true,
+		Safeguards: append(tableSafeguards("Replicas.*."), part("Replicas.*.Region", "replica in")),
+		ReplacedOnChange: []string{
+			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",
+			"LocalSecondaryIndexes/*/Projection",
+		},
+		// These are provisioned capacity, which another service scales, and replicas in other accounts.
+		Unsent: []string{
+			"GlobalSecondaryIndexes.ReadProvisionedThroughputSettings", "GlobalSecondaryIndexes.WriteProvisionedThroughputSettings",
+			"Replicas.DisassociationProtectionEnabled", "Replicas.GlobalSecondaryIndexes.ReadProvisionedThroughputSettings",
+			"Replicas.GlobalTableSettingsReplicationMode", "Replicas.ReadProvisionedThroughputSettings",
+		},
+		Removals:     []Removal{{Source: followed("dynamodb-table"), Resets: values{"BillingMode": "PROVISIONED"}}},
+		NotReadBack:  tableNotReadBack,
+		ComparedWith: []Source{ackController, recordings},
+	},
+	{
+		Type:       "AWS::DynamoDB::Table",
+		Name:       NameRule{Property: "TableName", MaxLen: 255},
+		ARN:        ARN{"Arn", "dynamodb", "table/{id}"},
+		Stateful:   true,
+		Safeguards: tableSafeguards(""),
+		ReplacedOnChange: []string{
+			"KeySchema", "LocalSecondaryIndexes", "LocalSecondaryIndexes/*/IndexName", "LocalSecondaryIndexes/*/KeySchema",
+			"LocalSecondaryIndexes/*/Projection",
+		},
+		Removals: []Removal{
+			{Source: followed("dynamodb-table"), Resets: values{
+				"BillingMode": "PROVISIONED", "TableClass": "STANDARD", "PointInTimeRecoverySpecification": values{"PointInTimeRecoveryEnabled": false},
+			}},
+			{Source: unknown, Kept: "DeletionProtectionEnabled WarmThroughput"},
+		},
+		NotReadBack:  tableNotReadBack,
+		ComparedWith: []Source{ackController},
+		Quota:        2500,
+		InitiallyUnset: []string{
+			"KinesisStreamSpecification", "PointInTimeRecoverySpecification", "ResourcePolicy", "TimeToLiveSpecification",
+		},
+		AllSettersListed: true,
+	},
+}
+
+func tableSafeguards(regional string) []Safeguard {
+	const recovery = "PointInTimeRecoverySpecification."
+	return []Safeguard{
+		part("GlobalSecondaryIndexes.*.IndexName", "global secondary index"),
+		part("StreamSpecification.StreamViewType", "stream of type"),
+		protection(regional+"DeletionProtectionEnabled", "false", "true"),
+		protection(regional+recovery+"PointInTimeRecoveryEnabled", "false", "true"),
+		retention(regional+recovery+"RecoveryPeriodInDays", "35"),
+	}
+}
+
+var ackController = Source{Peer, "the ACK controller's measurements", "https://github.com/aws-controllers-k8s/dynamodb-controller", false}
+
+var tableNotReadBack = []Unverified{
+	{"SSESpecification WarmThroughput", background},
+	{"ProvisionedThroughput", scaled},
+	{"AttributeDefinitions Mode RecoveryPeriodInDays TimeToLiveSpecification", ignored},
+}

@@ -1,0 +1,169 @@
+package resourcetype
+
+var ec2Types = []Facts{
+	{
+		Type: "AWS::EC2::ClientVpnEndpoint",
+		Removals: []Removal{{Source: unknown, Kept: `ClientConnectOptions ClientLoginBannerOptions ClientRouteEnforcementOptions Description
+			DevicePostureOptions
+		DisconnectOnSessionTimeout SecurityGroupIds SelfServicePortal SessionTimeoutHours SplitTunnel VpcId VpnPort`}},
+	},
+	{Type: "AWS::EC2::EgressOnlyInternetGateway", Quota: 5},
+	{
+		Type:          "AWS::EC2::EIP",
+		IDAttributes:  []string{"PublicIp"},
+		Removals:      []Removal{{Source: unknown, Kept: "Domain"}},
+		Quota:         5,
+		SetIndirectly: []string{"InstanceId"},
+	},
+	{Type: "AWS::EC2::EIPAssociation", Sets: Setter{"EIP", []string{"InstanceId"}}},
+	{Type: "AWS::EC2::GatewayRouteTableAssociation", Slots: []Slot{{On: "GatewayId"}}},
+	{
+		Type:         "AWS::EC2::Instance",
+		SharesID:     true,
+		IDAttributes: []string{"InstanceId"},
+		AttributesChangedBy: map[string][]string{
+			"AWS::EC2::EIP": {"PublicDnsName", "PublicIp"}, "AWS::EC2::EIPAssociation": {"PublicDnsName", "PublicIp"},
+		},
+		Safeguards: []Safeguard{protection("DisableApiTermination", "false", "true")},
+		Removals: []Removal{{
+			Source: unknown,
+			Kept: "CreditSpecification DisableApiTermination EbsOptimized InstanceInitiatedShutdownBehavior MetadataOptions Monitoring SourceDestCheck " +
+				under("MetadataOptions", "HttpEndpoint HttpProtocolIpv6 HttpPutResponseHopLimit HttpTokens InstanceMetadataTags"),
+		}},
+		ComparedWith:  []Source{recordings},
+		UnusableEarly: true,
+	},
+	{
+		Type:           "AWS::EC2::InternetGateway",
+		IDAttributes:   []string{"InternetGatewayId"},
+		DeletedAfter:   []string{"AWS::EC2::VPCGatewayAttachment", "AWS::EC2::NatGateway"},
+		HoldsAddresses: true,
+		Quota:          5,
+	},
+	{
+		Type:              "AWS::EC2::LaunchTemplate",
+		Name:              NameRule{Property: "LaunchTemplateName", MaxLen: 128},
+		IDAttributes:      []string{"LaunchTemplateId"},
+		RestoredAttribute: "LatestVersionNumber",
+		ComparedWith:      []Source{recordings},
+	},
+	{Type: "AWS::EC2::NatGateway", IDAttributes: []string{"NatGatewayId"}},
+	{Type: "AWS::EC2::NetworkAcl", ComparedWith: []Source{recordings}},
+	{
+		Type:         "AWS::EC2::NetworkAclEntry",
+		IDFrom:       []string{"NetworkAclId", "RuleNumber", "Egress/=false"},
+		ComparedWith: []Source{recordings},
+	},
+	{Type: "AWS::EC2::NetworkInterface", IDAttributes: []string{"Id"}},
+	{Type: "AWS::EC2::NetworkInterfaceAttachment", Sets: Setter{"InstanceId", []string{"NetworkInterfaces"}}},
+	{Type: "AWS::EC2::Route", IDFrom: []string{"RouteTableId", "DestinationCidrBlock/DestinationIpv6CidrBlock/DestinationPrefixListId"}},
+	{
+		Type:         "AWS::EC2::RouteTable",
+		IDAttributes: []string{"RouteTableId"},
+		DeletedAfter: []string{"AWS::EC2::Route", "AWS::EC2::SubnetRouteTableAssociation"},
+	},
+	{
+		Type: "AWS::EC2::SecurityGroup",
+		Name: NameRule{
+			// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateSecurityGroup.html
+			Property: "GroupName", MaxLen: 255, Reserved: []string{"^sg-"},
+		},
+		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateSecurityGroup.html
+		UniqueBy:        []string{"GroupName", "VpcId"},
+		IDAttributes:    []string{"GroupId", "Id"},
+		NotReadBack:     []Unverified{{"FromPort ToPort", ignored}},
+		ComparedWith:    []Source{recordings},
+		DeletedAfter:    []string{"AWS::EC2::SecurityGroupIngress", "AWS::EC2::SecurityGroupEgress", "AWS::Lambda::Function"},
+		HoldsInterfaces: true,
+		InlineSlots: []InlineSlot{
+			{"SecurityGroupIngress", "AWS::EC2::SecurityGroupIngress", "GroupId"},
+			{"SecurityGroupEgress", "AWS::EC2::SecurityGroupEgress", "GroupId"},
+		},
+		AccessLists:      []string{"SecurityGroupIngress"},
+		AllSettersListed: true,
+	},
+	{
+		Type: "AWS::EC2::SecurityGroupEgress",
+		// The CDK adds the same rule to every stack that needs it.
+		Slots: []Slot{{
+			On:     "GroupId IpProtocol FromPort? ToPort? CidrIp? CidrIpv6? DestinationPrefixListId? DestinationSecurityGroupId?",
+			Shared: true,
+		}},
+		AttachesTo: []string{"GroupId"},
+	},
+	{
+		Type: "AWS::EC2::SecurityGroupIngress",
+		IDFrom: []string{
+			"GroupId", "IpProtocol", "FromPort/=-1", "ToPort/=-1", "CidrIp/CidrIpv6/SourcePrefixListId/SourceSecurityGroupId",
+		},
+		// The CDK adds the same rule to every stack that needs it.
+		Slots: []Slot{{
+			On:     "GroupId IpProtocol FromPort? ToPort? CidrIp? CidrIpv6? SourcePrefixListId? SourceSecurityGroupId? SourceSecurityGroupName?",
+			Shared: true,
+		}},
+		AttachesTo: []string{"GroupId"},
+	},
+	{
+		Type: "AWS::EC2::Subnet",
+		// Subnets don't overlap (https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html).
+		UniqueBy:     []string{"CidrBlock", "VpcId"},
+		SharesID:     true,
+		IDAttributes: []string{"SubnetId"},
+		AttributesChangedBy: map[string][]string{
+			"AWS::EC2::SubnetCidrBlock":             {"Ipv6CidrBlocks"},
+			"AWS::EC2::SubnetNetworkAclAssociation": {"NetworkAclAssociationId"},
+		},
+		Removals: []Removal{
+			// EC2 can't take an IPv6 block from a subnet while these use it.
+			{Source: removal, Resets: values{"AssignIpv6AddressOnCreation": false, "EnableDns64": false}},
+			{Source: unknown, Kept: "MapPublicIpOnLaunch PrivateDnsNameOptionsOnLaunch"},
+		},
+		DeletedAfter:    []string{"AWS::EC2::SubnetRouteTableAssociation", "AWS::Lambda::Function"},
+		HoldsInterfaces: true,
+	},
+	{Type: "AWS::EC2::SubnetCidrBlock", Sets: Setter{"SubnetId", []string{"Ipv6CidrBlock"}}},
+	{Type: "AWS::EC2::SubnetNetworkAclAssociation", Slots: []Slot{{On: "SubnetId"}}},
+	{Type: "AWS::EC2::SubnetRouteTableAssociation", Slots: []Slot{{On: "SubnetId"}}},
+	{Type: "AWS::EC2::TransitGateway", Quota: 5},
+	{Type: "AWS::EC2::TransitGatewayRouteTableAssociation", Slots: []Slot{{On: "TransitGatewayAttachmentId"}}},
+	{
+		Type:         "AWS::EC2::Volume",
+		SharesID:     true,
+		IDAttributes: []string{"VolumeId"},
+		Stateful:     true,
+		// The limit is that of a tag's value, because EC2 names its snapshots itself.
+		SnapshotNameLen: 255,
+		Removals:        []Removal{{Source: unknown, Kept: "MultiAttachEnabled VolumeType"}},
+		ComparedWith:    []Source{recordings},
+		UnusableEarly:   true,
+	},
+	{Type: "AWS::EC2::VolumeAttachment", Sets: Setter{"InstanceId", []string{"BlockDeviceMappings", "Volumes"}}},
+	{
+		Type:                "AWS::EC2::VPC",
+		IDAttributes:        []string{"VpcId"},
+		AttributesChangedBy: map[string][]string{"AWS::EC2::VPCCidrBlock": {"CidrBlockAssociations", "Ipv6CidrBlocks"}},
+		Removals:            []Removal{{Source: unknown, Kept: "EnableDnsHostnames EnableDnsSupport InstanceTenancy"}},
+		DeletedAfter: []string{
+			"AWS::EC2::Subnet", "AWS::EC2::SecurityGroup", "AWS::EC2::InternetGateway", "AWS::EC2::EgressOnlyInternetGateway",
+			"AWS::EC2::VPCGatewayAttachment", "AWS::EC2::RouteTable",
+		},
+		Quota: 5,
+	},
+	{Type: "AWS::EC2::VPCDHCPOptionsAssociation", Slots: []Slot{{On: "VpcId"}}},
+	{
+		Type:          "AWS::EC2::VPCEndpoint",
+		IDAttributes:  []string{"Id"},
+		Removals:      []Removal{{Source: unknown, Kept: "DnsOptions IpAddressType PrivateDnsEnabled"}},
+		ComparedWith:  []Source{recordings},
+		UnusableEarly: true,
+	},
+	{Type: "AWS::EC2::VPCEndpointServicePermissions", Slots: []Slot{{On: "ServiceId"}}},
+	{
+		Type:           "AWS::EC2::VPCGatewayAttachment",
+		IDFrom:         []string{"InternetGatewayId/VpnGatewayId", "VpcId"},
+		DeletedAfter:   []string{"AWS::EC2::NatGateway"},
+		HoldsAddresses: true,
+	},
+	{Type: "AWS::EC2::VPNConnection", UpdatedInPlace: []string{"CustomerGatewayId"}},
+	{Type: "AWS::EC2::VPNGateway", Quota: 5},
+}

@@ -1,0 +1,112 @@
+package resourcetype
+
+var otherTypesDToF = []Facts{
+	{Type: "AWS::DataSync::LocationS3", UpdatedInPlace: []string{"S3StorageClass", "Subdirectory"}},
+	{
+		Type: "AWS::DAX::Cluster",
+		Name: NameRule{Property: "ClusterName", MaxLen: 20, Lower: true, Letter: true},
+		Removals: []Removal{
+			{Source: unknown, Kept: "AvailabilityZones Description ParameterGroupName PreferredMaintenanceWindow SecurityGroupIds"},
+		},
+	},
+	{
+		Type:      "AWS::DMS::ReplicationInstance",
+		Name:      NameRule{Property: "ReplicationInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
+		Immutable: []string{"AvailabilityZone"},
+		Removals: []Removal{{Source: unknown, Kept: `AllocatedStorage AutoMinorVersionUpgrade EngineVersion MultiAZ NetworkType PreferredMaintenanceWindow
+		ReplicationInstanceIdentifier VpcSecurityGroupIds`}},
+	},
+	{
+		Type:            "AWS::DocDB::DBCluster",
+		Name:            NameRule{Property: "DBClusterIdentifier", MaxLen: 63, Lower: true, Letter: true},
+		Stateful:        true,
+		SnapshotNameLen: 63,
+		Safeguards:      []Safeguard{retention("BackupRetentionPeriod", "1"), protection("DeletionProtection", "false", "true")},
+		Immutable:       []string{"GlobalClusterIdentifier", "RestoreToTime", "RestoreType", "UseLatestRestorableTime"},
+		Removals: []Removal{{Source: unknown, Kept: `BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName DeletionProtection
+			ManageMasterUserPassword
+		MasterUserSecretKmsKeyId NetworkType Port PreferredBackupWindow PreferredMaintenanceWindow ServerlessV2ScalingConfiguration StorageType
+		VpcSecurityGroupIds`}},
+	},
+	{
+		Type:     "AWS::DocDB::DBInstance",
+		Name:     NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
+		Stateful: true,
+		Removals: []Removal{
+			{Source: unknown, Kept: "AutoMinorVersionUpgrade CACertificateIdentifier EnablePerformanceInsights PreferredMaintenanceWindow"},
+		},
+	},
+	{Type: "AWS::ECR::RegistryPolicy", Slots: []Slot{{}}},
+	{
+		Type:             "AWS::ECR::Repository",
+		Name:             NameRule{Property: "RepositoryName", MaxLen: 256, Lower: true},
+		ARN:              ARN{"Arn", "ecr", "repository/{id}"},
+		Stateful:         true,
+		Removals:         []Removal{{Source: handler("ecr"), Kept: "ImageScanningConfiguration ImageTagMutability"}},
+		ComparedWith:     []Source{handler("ecr"), recordings},
+		InitiallyUnset:   []string{"LifecyclePolicy", "RepositoryPolicyText"},
+		AllSettersListed: true,
+	},
+	{
+		Type:         "AWS::EFS::AccessPoint",
+		IDAttributes: []string{"AccessPointId"},
+		ARN:          ARN{"Arn", "elasticfilesystem", "access-point/{id}"},
+		ComparedWith: []Source{recordings},
+	},
+	{
+		Type:         "AWS::EFS::FileSystem",
+		SharesID:     true,
+		IDAttributes: []string{"FileSystemId"},
+		ARN:          ARN{"Arn", "elasticfilesystem", "file-system/{id}"},
+		Stateful:     true,
+		Safeguards:   []Safeguard{protection("BackupPolicy.Status", "DISABLED", "ENABLED")},
+		Removals: []Removal{
+			// It is reset if it was "provisioned", and kept otherwise.
+			{Source: compared("efs"), Kept: "ThroughputMode", Resets: values{"ThroughputMode": "bursting"}},
+			{Source: unknown, Kept: "BackupPolicy"},
+		},
+		ComparedWith:     []Source{recordings},
+		InitiallyUnset:   []string{"FileSystemPolicy", "LifecyclePolicies"},
+		AllSettersListed: true,
+	},
+	{Type: "AWS::EFS::MountTarget", ComparedWith: []Source{recordings}, UnusableEarly: true},
+	{Type: "AWS::EKS::Cluster", UpdatedInPlace: []string{"ResourcesVpcConfig/SecurityGroupIds", "ResourcesVpcConfig/SubnetIds"}},
+	{
+		Type:      "AWS::Elasticsearch::Domain",
+		Name:      NameRule{Property: "DomainName", MaxLen: 28, Lower: true, Letter: true},
+		Stateful:  true,
+		Immutable: []string{"ElasticsearchVersion"},
+		Removals: []Removal{{Source: unknown, Kept: `AdvancedOptions AdvancedSecurityOptions CognitoOptions DomainEndpointOptions EBSOptions
+			ElasticsearchClusterConfig
+		EncryptionAtRestOptions NodeToNodeEncryptionOptions SnapshotOptions VPCOptions`}},
+	},
+	{
+		Type:             "AWS::Events::EventBus",
+		IDAttributes:     []string{"Name"},
+		ARN:              ARN{"Arn", "events", "event-bus/{id}"},
+		ReplacedOnChange: []string{"EventSourceName"},
+		DeletedAfter:     []string{"AWS::Events::Rule"},
+		Quota:            100,
+		InitiallyUnset:   []string{"Policy"},
+		AllSettersListed: true,
+	},
+	{
+		Type:  "AWS::Events::EventBusPolicy",
+		Slots: []Slot{{On: "StatementId EventBusName?"}},
+		Sets:  Setter{"EventBusName", []string{"Policy"}},
+	},
+	{
+		Type:         "AWS::Events::Rule",
+		Name:         NameRule{Property: "Name", MaxLen: 64},
+		Removals:     []Removal{{Source: handler("events"), Resets: values{"State": "ENABLED"}}},
+		ComparedWith: []Source{handler("events")},
+	},
+	{Type: "AWS::EventSchemas::RegistryPolicy", Slots: []Slot{{On: "RegistryName"}}},
+	{Type: "AWS::EventsV2::ResourcePolicy", Slots: []Slot{{On: "EventBusArn"}}},
+	{
+		Type:       "AWS::FSx::FileSystem",
+		Stateful:   true,
+		Safeguards: []Safeguard{retention("LustreConfiguration.AutomaticBackupRetentionDays", "0")},
+		Removals:   []Removal{{Source: unknown, Kept: "LustreConfiguration NetworkType StorageCapacity StorageType"}},
+	},
+}

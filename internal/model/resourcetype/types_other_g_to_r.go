@@ -1,0 +1,84 @@
+package resourcetype
+
+var otherTypesGToR = []Facts{
+	{
+		Type:     "AWS::Glue::Database",
+		SharesID: true,
+		Stateful: true,
+		// The name is how the service finds it: another name is another database.
+		ReplacedOnChange: []string{"DatabaseInput/Name"},
+		UpdatedInPlace:   []string{"CatalogId"},
+		ComparedWith:     []Source{recordings},
+	},
+	{Type: "AWS::Glue::DataCatalogEncryptionSettings", Slots: []Slot{{On: "CatalogId"}}},
+	{
+		Type: "AWS::Glue::Table",
+		// The name is usually inside TableInput. The database alone does not identify a table.
+		UniqueBy:     []string{"Name", "DatabaseName", "CatalogId"},
+		Stateful:     true,
+		ComparedWith: []Source{recordings},
+	},
+	{Type: "AWS::Kinesis::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
+	{
+		Type:       "AWS::Kinesis::Stream",
+		Name:       NameRule{Property: "Name", MaxLen: 128},
+		SharesID:   true,
+		ARN:        ARN{"Arn", "kinesis", "stream/{id}"},
+		Stateful:   true,
+		Safeguards: []Safeguard{retention("RetentionPeriodHours", "24")},
+		Removals: []Removal{
+			{Source: schemaDefault, Resets: values{"StreamModeDetails": values{"StreamMode": "PROVISIONED"}}},
+			{Source: unknown, Kept: "RetentionPeriodHours"},
+		},
+		ComparedWith: []Source{recordings},
+	},
+	{
+		Type:     "AWS::KinesisFirehose::DeliveryStream",
+		Name:     NameRule{Property: "DeliveryStreamName", MaxLen: 64},
+		SharesID: true,
+		ARN:      ARN{"Arn", "firehose", "deliverystream/{id}"},
+		Removals: []Removal{
+			{Source: handler("kinesisfirehose"), Kept: under(`ExtendedS3DestinationConfiguration S3DestinationConfiguration
+			ExtendedS3DestinationConfiguration.S3BackupConfiguration HttpEndpointDestinationConfiguration.S3Configuration`,
+				"BufferingHints CloudWatchLoggingOptions CompressionFormat EncryptionConfiguration ErrorOutputPrefix Prefix") + " " +
+				under("ExtendedS3DestinationConfiguration", "DataFormatConversionConfiguration ProcessingConfiguration S3BackupMode")},
+			{Source: unknown, Kept: under("ExtendedS3DestinationConfiguration", "CustomTimeZone DynamicPartitioningConfiguration FileExtension") + " " +
+				under("HttpEndpointDestinationConfiguration", `BufferingHints CloudWatchLoggingOptions ProcessingConfiguration RequestConfiguration
+				RetryOptions S3BackupMode SecretsManagerConfiguration`)},
+		},
+		ComparedWith: []Source{recordings},
+	},
+	{
+		Type:         "AWS::KMS::Key",
+		IDAttributes: []string{"KeyId"},
+		ARN:          ARN{"Arn", "kms", "key/{id}"},
+		Safeguards:   []Safeguard{protection("Enabled", "true", "true"), protection("EnableKeyRotation", "false", "true")},
+		Removals: []Removal{{Source: handler("kms"), Resets: values{
+			"EnableKeyRotation": false, "Enabled": true, "KeyPolicy": Described("the default key policy"), "RotationPeriodInDays": 365,
+			"KeySpec": "SYMMETRIC_DEFAULT", "KeyUsage": "ENCRYPT_DECRYPT", "MultiRegion": false, "Origin": "AWS_KMS",
+		}}},
+		NotReadBack:      []Unverified{{"RotationPeriodInDays", ignored}},
+		ComparedWith:     []Source{handler("kms")},
+		InitiallyUnset:   []string{"EnableKeyRotation"},
+		AllSettersListed: true,
+	},
+	{
+		Type:      "AWS::LakeFormation::Resource",
+		Immutable: []string{"UseServiceLinkedRole"},
+		Removals:  []Removal{{Source: unknown, Kept: "HybridAccessEnabled RoleArn WithFederation"}},
+	},
+	{Type: "AWS::Lex::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
+	{Type: "AWS::MediaPackageV2::ChannelPolicy", Slots: []Slot{{On: "ChannelName ChannelGroupName"}}},
+	{Type: "AWS::MediaPackageV2::OriginEndpointPolicy", Slots: []Slot{{On: "OriginEndpointName ChannelName ChannelGroupName"}}},
+	{Type: "AWS::MediaTailor::ChannelPolicy", Slots: []Slot{{On: "ChannelName"}}},
+	{Type: "AWS::MSK::BatchScramSecret", Slots: []Slot{{On: "ClusterArn"}}},
+	{Type: "AWS::MSK::ClusterPolicy", Slots: []Slot{{On: "ClusterArn"}}},
+	{Type: "AWS::Neptune::DBCluster", Stateful: true, SnapshotNameLen: 63},
+	{Type: "AWS::Neptune::DBInstance", Stateful: true},
+	{Type: "AWS::NetworkFirewall::LoggingConfiguration", Slots: []Slot{{On: "FirewallArn"}}},
+	{Type: "AWS::OpenSearchService::Domain", Stateful: true},
+	{Type: "AWS::Organizations::ResourcePolicy", Slots: []Slot{{Global: true}}},
+	{Type: "AWS::Pipes::Pipe", Name: NameRule{Property: "Name", MaxLen: 64}},
+	{Type: "AWS::Redshift::Cluster", SnapshotNameLen: 255},
+	{Type: "AWS::Route53Resolver::ResolverConfig", Slots: []Slot{{On: "ResourceId"}}},
+}

@@ -1,0 +1,74 @@
+package resourcetype
+
+var otherTypesSToZ = []Facts{
+	{Type: "AWS::S3Express::BucketPolicy", Slots: []Slot{{On: "Bucket"}}},
+	{Type: "AWS::S3Express::DirectoryBucket", IDAttributes: []string{"BucketName"}, ARN: ARN{"Arn", "s3express", "bucket/{id}"}},
+	{Type: "AWS::S3Files::FileSystemPolicy", Slots: []Slot{{On: "FileSystemId"}}},
+	{Type: "AWS::S3ObjectLambda::AccessPointPolicy", Slots: []Slot{{On: "ObjectLambdaAccessPoint"}}},
+	{Type: "AWS::S3Outposts::BucketPolicy", Slots: []Slot{{On: "Bucket"}}},
+	{Type: "AWS::S3Tables::TableBucketPolicy", Slots: []Slot{{On: "TableBucketARN"}}},
+	{Type: "AWS::S3Tables::TablePolicy", Slots: []Slot{{On: "TableARN"}}},
+	{Type: "AWS::S3Vectors::VectorBucketPolicy", Slots: []Slot{{On: "VectorBucketArn"}, {On: "VectorBucketName"}}},
+	{Type: "AWS::SageMaker::Domain", UpdatedInPlace: []string{"SubnetIds"}},
+	{
+		Type: "AWS::Scheduler::Schedule",
+		Name: NameRule{Property: "Name", MaxLen: 64},
+		Removals: []Removal{{
+			Source: replaces("UpdateSchedule", "scheduler/latest/APIReference"),
+			Resets: values{"GroupName": "default", "ScheduleExpressionTimezone": "UTC", "State": "ENABLED"},
+		}},
+	},
+	{Type: "AWS::SecretsManager::ResourcePolicy", Slots: []Slot{{On: "SecretId"}}},
+	{Type: "AWS::SecretsManager::RotationSchedule", Slots: []Slot{{On: "SecretId"}}},
+	{
+		Type:         "AWS::SecretsManager::Secret",
+		Name:         NameRule{Property: "Name", MaxLen: 512},
+		IDAttributes: []string{"Id"},
+		Stateful:     true,
+		Safeguards:   []Safeguard{part("ReplicaRegions.*.Region", "replica in")},
+		ComparedWith: []Source{followed("secretsmanager-secret")},
+	},
+	{Type: "AWS::SecretsManager::SecretTargetAttachment", Slots: []Slot{{On: "SecretId"}}},
+	{Type: "AWS::ServiceDiscovery::HttpNamespace", IDAttributes: []string{"Id"}, ARN: ARN{"Arn", "servicediscovery", "namespace/{id}"}},
+	{
+		Type:         "AWS::ServiceDiscovery::PrivateDnsNamespace",
+		IDAttributes: []string{"Id"},
+		ARN:          ARN{"Arn", "servicediscovery", "namespace/{id}"},
+	},
+	{
+		Type:         "AWS::ServiceDiscovery::PublicDnsNamespace",
+		IDAttributes: []string{"Id"},
+		ARN:          ARN{"Arn", "servicediscovery", "namespace/{id}"},
+	},
+	{Type: "AWS::ServiceDiscovery::Service", IDAttributes: []string{"Id"}, ARN: ARN{"Arn", "servicediscovery", "service/{id}"}},
+	{Type: "AWS::SMSVOICE::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
+	{
+		Type: "AWS::SSM::Parameter",
+		Name: NameRule{
+			// https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
+			Property: "Name", MaxLen: 1011, Reserved: []string{"^aws", "^ssm"},
+		},
+		Stateful: true,
+		Removals: []Removal{
+			{Source: handler("ssm"), Kept: "DataType Tier"},
+			{Source: removal, Resets: values{"Policies": "[{}]"}},
+		},
+	},
+	{Type: "AWS::SSO::InstanceAccessControlAttributeConfiguration", Slots: []Slot{{On: "InstanceArn"}}},
+	{
+		Type:         "AWS::StepFunctions::StateMachine",
+		Name:         NameRule{Property: "StateMachineName", MaxLen: 80},
+		IDAttributes: []string{"Arn"},
+		Removals: []Removal{
+			{Source: handler("stepfunctions"), Kept: "LoggingConfiguration TracingConfiguration"},
+			{Source: followed("stepfunctions"), Resets: values{"EncryptionConfiguration": values{"Type": "AWS_OWNED_KEY"}}},
+		},
+	},
+	{Type: "AWS::Transfer::Server", UpdatedInPlace: []string{"IdentityProviderType"}},
+	{Type: "AWS::VpcLattice::AuthPolicy", Slots: []Slot{{On: "ResourceIdentifier"}}},
+	{Type: "AWS::VpcLattice::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
+	{Type: "AWS::WAFv2::LoggingConfiguration", Slots: []Slot{{On: "ResourceArn"}}},
+	{Type: "AWS::WAFv2::WebACL", ComparedWith: []Source{handler("wafv2"), recordings}},
+	{Type: "AWS::WAFv2::WebACLAssociation", ComparedWith: []Source{recordings}, Slots: []Slot{{On: "ResourceArn"}}},
+	{Type: "AWS::XRay::ResourcePolicy", Slots: []Slot{{On: "PolicyName"}}},
+}

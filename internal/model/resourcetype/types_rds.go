@@ -1,0 +1,80 @@
+package resourcetype
+
+var rdsTypes = []Facts{
+	{
+		Type:            "AWS::RDS::DBCluster",
+		Name:            NameRule{Property: "DBClusterIdentifier", MaxLen: 52, Lower: true, Letter: true},
+		SharesID:        true,
+		ARN:             ARN{"DBClusterArn", "rds", "cluster:{id}"},
+		Stateful:        true,
+		SnapshotNameLen: 63,
+		Safeguards:      databaseSafeguards(retention("BacktrackWindow", "0")),
+		// Translator.modifyDbClusterRequest and modifyDbInstanceRequest send nothing for the settings that are kept.
+		Removals: []Removal{{
+			Source: handler("rds"),
+			Kept: `AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection EnableIAMDatabaseAuthentication
+			MonitoringInterval NetworkType PerformanceInsightsEnabled PreferredBackupWindow PreferredMaintenanceWindow`,
+			Resets: values{
+				"BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false, "ManageMasterUserPassword": false,
+				"ServerlessV2ScalingConfiguration.SecondsUntilAutoPause": 300,
+			},
+		}, {Source: removal, Resets: values{"DBClusterParameterGroupName": Described("the default parameter group")}}},
+		NotReadBack:   databaseNotReadBack,
+		ComparedWith:  []Source{handler("rds"), recordings},
+		UnusableEarly: true,
+		Quota:         40,
+		SetIndirectly: []string{"GlobalClusterIdentifier"},
+	},
+	{
+		Type:         "AWS::RDS::DBClusterParameterGroup",
+		Name:         NameRule{Property: "DBClusterParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
+		NotReadBack:  []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
+		ComparedWith: []Source{handler("rds"), recordings},
+	},
+	{
+		Type:            "AWS::RDS::DBInstance",
+		Name:            NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
+		SharesID:        true,
+		ARN:             ARN{"DBInstanceArn", "rds", "db:{id}"},
+		Stateful:        true,
+		SnapshotNameLen: 255,
+		Safeguards:      databaseSafeguards(),
+		UpdatedInPlace:  []string{"Port", "StorageType"},
+		Removals: []Removal{{
+			Source: handler("rds"),
+			Kept: `AutoMinorVersionUpgrade BackupRetentionPeriod CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection
+			EnableIAMDatabaseAuthentication EnablePerformanceInsights MonitoringInterval MultiAZ NetworkType PreferredBackupWindow
+			PreferredMaintenanceWindow PromotionTier PubliclyAccessible`,
+			Resets: values{
+				"DBParameterGroupName": Described("the default parameter group"), "ManageMasterUserPassword": false,
+				"MaxAllocatedStorage": Described("the allocated storage"),
+			},
+		}},
+		NotReadBack:   databaseNotReadBack,
+		ComparedWith:  []Source{handler("rds"), recordings},
+		UnusableEarly: true,
+		Quota:         40,
+	},
+	{
+		Type:         "AWS::RDS::DBParameterGroup",
+		Name:         NameRule{Property: "DBParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
+		NotReadBack:  []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
+		ComparedWith: []Source{handler("rds")},
+	},
+	{
+		Type:         "AWS::RDS::DBSubnetGroup",
+		Name:         NameRule{Property: "DBSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
+		ComparedWith: []Source{recordings},
+		Quota:        50,
+	},
+}
+
+func databaseSafeguards(more ...Safeguard) []Safeguard {
+	return append(more,
+		retention("BackupRetentionPeriod", "1"), retention("PerformanceInsightsRetentionPeriod", "7"), protection("DeletionProtection", "false", "true"))
+}
+
+var databaseNotReadBack = []Unverified{{
+	Whole, "RDS may leave a change pending until a reboot or the maintenance window; " +
+		"the provider checks the version, and an instance's class and storage, by itself",
+}}

@@ -1,0 +1,37 @@
+package resourcetype
+
+var s3Types = []Facts{
+	{
+		Type: "AWS::S3::Bucket",
+		Name: NameRule{
+			// https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html
+			Property: "BucketName", MaxLen: 63, Lower: true, Unless: "BucketNamePrefix",
+			Reserved: []string{"^sthree-", "^amzn-s3-demo-", "-s3alias$"},
+		},
+		SharesID:   true,
+		Stateful:   true,
+		Safeguards: []Safeguard{protection("VersioningConfiguration.Status", "Suspended", "Enabled")},
+		Removals: []Removal{
+			{Source: compared("s3-bucket"), Kept: "PublicAccessBlockConfiguration", Resets: values{
+				"BucketEncryption": Described("SSE-S3"), "OwnershipControls": Described("none, which enables ACLs"),
+				"VersioningConfiguration": values{"Status": "Suspended"},
+			}},
+			{Source: followed("s3-bucket"), Resets: values{"AccelerateConfiguration": values{"AccelerationStatus": "Suspended"}}},
+			{Source: removal, Resets: values{"AccessControl": "Private", "ObjectLockConfiguration": values{"ObjectLockEnabled": "Enabled"}}},
+		},
+		InitiallyUnset: []string{
+			"AccelerateConfiguration", "CorsConfiguration", "InventoryConfigurations", "LifecycleConfiguration", "LoggingConfiguration",
+			"NotificationConfiguration", "ObjectLockConfiguration", "ReplicationConfiguration", "VersioningConfiguration", "WebsiteConfiguration",
+		},
+		AllSettersListed: true,
+	},
+	{
+		Type:   "AWS::S3::BucketPolicy",
+		IDFrom: []string{"Bucket"},
+		ComparedWith: []Source{
+			{Peer, "a report about CloudFormation", "https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/1068", true},
+		},
+		Slots: []Slot{{On: "Bucket", Global: true}},
+	},
+	{Type: "AWS::S3::MultiRegionAccessPointPolicy", Slots: []Slot{{On: "MrapName", Global: true}}},
+}

@@ -1,0 +1,36 @@
+package resourcetype
+
+var snsTypes = []Facts{
+	{
+		Type:        "AWS::SNS::Subscription",
+		ARNIsOfPart: true,
+		Removals: []Removal{
+			{Source: handler("sns"), Resets: values{"RawMessageDelivery": false}},
+			{Source: removal, Resets: values{"FilterPolicyScope": "MessageAttributes"}},
+		},
+		ComparedWith: []Source{handler("sns")},
+		Slots:        []Slot{{On: "TopicArn Protocol Endpoint", Global: true}},
+		AttachesTo:   []string{"TopicArn"},
+	},
+	{
+		Type:         "AWS::SNS::Topic",
+		Name:         NameRule{Property: "TopicName", MaxLen: 256, FifoProperty: "FifoTopic"},
+		IDAttributes: []string{"TopicArn"},
+		ARN:          ARN{"TopicArn", "sns", "{id}"},
+		Safeguards:   []Safeguard{retention("ArchivePolicy.MessageRetentionPeriod", "0")},
+		Removals: []Removal{
+			{Source: handler("sns"), Resets: values{"ContentBasedDeduplication": false, "SignatureVersion": "1", "TracingConfig": "PassThrough"}},
+			{Source: unknown, Kept: "FifoThroughputScope MaximumMessageSize"},
+		},
+		NotReadBack:      []Unverified{{"Subscription", "SNS may list an endpoint in another form, or not before it is confirmed"}},
+		ComparedWith:     []Source{handler("sns"), compared("sns-topic")},
+		AllSettersListed: true,
+	},
+	{Type: "AWS::SNS::TopicInlinePolicy", Slots: []Slot{{Kind: topicPolicy, On: "TopicArn", Global: true}}},
+	{
+		Type:              "AWS::SNS::TopicPolicy",
+		IDFrom:            []string{"Topics"},
+		Slots:             []Slot{{Kind: topicPolicy, On: "Topics", Global: true}},
+		RecreatedOnExport: true,
+	},
+}
