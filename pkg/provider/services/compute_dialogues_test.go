@@ -47,10 +47,10 @@ func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
 func TestANameThatNothingIsSeenToHaveIsAskedForOnceMore(t *testing.T) {
 	req := provider.Request{Type: "AWS::ElasticLoadBalancingV2::LoadBalancer", Properties: directtest.Object(`{"Name": "b"}`)}
 	const active = "<LoadBalancers><member><LoadBalancerArn>b</LoadBalancerArn><State><Code>active</Code></State></member></LoadBalancers>"
-	none, taken := exchange{"DescribeLoadBalancers", "", xmlRefusal("LoadBalancerNotFound")}, exchange{"Create", "", xmlRefusal("DuplicateLoadBalancerName in its words")}
-	before := slices.Concat([]exchange{none, taken}, slices.Repeat([]exchange{none}, 11))
+	none, taken := exchange{"DescribeLoadBalancers", "", xmlRefusal("LoadBalancerNotFound")}, exchange{"Create*", "", xmlRefusal("DuplicateLoadBalancerName in its words")}
+	before := slices.Concat([]exchange{none, taken}, times(11, none))
 	converse(t, req, "in its words", slices.Concat(before, []exchange{taken})...)
-	converse(t, req, "", slices.Concat(before, []exchange{{"Create", "", active}}, slices.Repeat([]exchange{{"Describe", "", active}}, 4))...)
+	converse(t, req, "", slices.Concat(before, []exchange{{"Create*", "", active}}, slices.Repeat([]exchange{{"Describe*", "", active}}, 4))...)
 }
 
 // distribution-config-defaults-materialized
@@ -68,14 +68,14 @@ func TestADistributionWithoutAWordOnIPv6(t *testing.T) {
 func TestHowAGroupOfInstancesGoes(t *testing.T) {
 	const typeName = "AWS::AutoScaling::AutoScalingGroup"
 	group := func(content string) exchange {
-		return exchange{"Describe", "", "<AutoScalingGroups><member><MaxSize>1</MaxSize>" + content + "</member></AutoScalingGroups>"}
+		return exchange{"Describe*", "", "<AutoScalingGroups><member><MaxSize>1</MaxSize>" + content + "</member></AutoScalingGroups>"}
 	}
-	req, none := provider.Request{Type: typeName, PhysicalID: "g"}, exchange{"Describe", "", ""}
+	req, none := provider.Request{Type: typeName, PhysicalID: "g"}, exchange{"Describe*", "", ""}
 	// delete-nonexistent-group-fails
-	converse(t, req, "", group(""), exchange{"Delete", "ForceDelete=true", xmlRefusal("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")}, none)
+	converse(t, req, "", group(""), exchange{"Delete*", "ForceDelete=true", xmlRefusal("ValidationError AutoScalingGroup name not found - AutoScalingGroup 'g' not found")}, none)
 	// deep-autoscaling-2-asg-enforce-terminate-hook-abandon-retain-rejects-force-delete, and its neighbours
 	const retains = "<InstanceLifecyclePolicy><RetentionTriggers><TerminateHookAbandon>retain</TerminateHookAbandon></RetentionTriggers></InstanceLifecyclePolicy>"
-	plain := exchange{"Delete", "ForceDelete=false", ""}
+	plain := exchange{"Delete*", "ForceDelete=false", ""}
 	converse(t, req, "", group(retains), plain, none)
 	converse(t, req, "", group(retains+"<Instances><member><LifecycleState>Terminating:Retained</LifecycleState></member></Instances>"), plain, none)
 	converse(t, req, "", group("<DeletionProtection>prevent-force-deletion</DeletionProtection>"), plain, none)
@@ -103,13 +103,13 @@ func TestAShiftThatHasFailedUnseenFailsTheDeploy(t *testing.T) {
 
 func TestACacheThatIsCalledAvailableAndIsBusy(t *testing.T) {
 	const typeName = "AWS::ElastiCache::ReplicationGroup"
-	available := exchange{"Describe", "", "<ReplicationGroups><ReplicationGroup><Status>available</Status></ReplicationGroup></ReplicationGroups>"}
+	available := exchange{"Describe*", "", "<ReplicationGroups><ReplicationGroup><Status>available</Status></ReplicationGroup></ReplicationGroups>"}
 	// delete-replication-group-snapshotting-state-blocked, for a quarter of an hour
-	refused := exchange{"Delete", "", xmlRefusal("InvalidReplicationGroupState Cache cluster g-001 is not in a valid state to be deleted.")}
+	refused := exchange{"Delete*", "", xmlRefusal("InvalidReplicationGroupState Cache cluster g-001 is not in a valid state to be deleted.")}
 	converse(t, provider.Request{Type: typeName, PhysicalID: "g"}, "",
-		append(slices.Repeat([]exchange{available, refused}, 90), available, exchange{"Delete", "", ""}, exchange{"Describe", "", ""})...)
+		append(times(90, available, refused), available, exchange{"Delete*", "", ""}, exchange{"Describe*", "", ""})...)
 	converse(t, updating(typeName, "g", `{"CacheNodeType": "a"}`, `{"CacheNodeType": "b"}`), "",
-		available, exchange{"Modify", "", ""}, available, available, exchange{"ListTags", "", xmlRefusal("ReplicationGroupNotFoundFault")})
+		available, exchange{"Modify*", "", ""}, available, available, exchange{"ListTags*", "", xmlRefusal("ReplicationGroupNotFoundFault")})
 }
 
 func TestUpgradesOfADatabase(t *testing.T) {
@@ -142,37 +142,55 @@ func TestUpgradesOfADatabase(t *testing.T) {
 }
 
 func TestWhatFileSystemsServicesAndScalableTargetsAnswer(t *testing.T) {
-	mark := (&direct.Call[int]{Request: provider.Request{Token: "t", LogicalID: "R"}}).Mark()
-	system := func(state string) string {
-		return "\n" + `DescribeFileSystems => {"FileSystems":[{"FileSystemId":"f","CreationToken":"` + mark + `","LifeCycleState":"` + state +
-			`","ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.0}]}`
+	mark := (&direct.Call[int]{Request: provider.Request{Token: "token", LogicalID: "Resource"}}).Mark()
+	system := func(state string) exchange {
+		return exchange{"DescribeFileSystems", "", `{"FileSystems":[{"FileSystemId":"f","CreationToken":"` + mark + `","LifeCycleState":"` + state +
+			`","ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.0}]}`}
 	}
-	const target = `DescribeScalableTargets => {"ScalableTargets":[{"ScalableTargetARN":"a"}]}
-		ListTagsForResource => {"Tags":{"k":"v"}}
-		`
-	holdAll(t,
-		// create-access-point-token-reuse-conflict
-		dialogue{name: "the template's token is another access point's", typeName: "EFS::AccessPoint", properties: `{"FileSystemId":"f","ClientToken":"web"}`,
-			fails: provider.KindAlreadyExists, calls: `CreateAccessPoint => AccessPointAlreadyExists
-			DescribeAccessPoints FileSystemId=f => {"AccessPoints":[{"AccessPointId":"old","ClientToken":"web"}]}`},
-		// create-file-system-token-reuse-conflict
-		dialogue{name: "a token that is used again finds its file system", typeName: "EFS::FileSystem", properties: `{"Encrypted":true}`,
-			calls: "CreateFileSystem => FileSystemAlreadyExists" + strings.Repeat(system("available"), 3)},
-		dialogue{name: "but not one that is being deleted", typeName: "EFS::FileSystem", properties: `{"Encrypted":true}`, repeat: true,
-			calls: system("deleting") + "\nDescribeFileSystems\n" + `CreateFileSystem => {"FileSystemId":"f"}` + strings.Repeat(system("available"), 2)},
-		// update-file-system-throughput-mode-transition
-		dialogue{name: "throughput has fractions", typeName: "EFS::FileSystem", id: "f", previous: `{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1}`,
-			properties: `{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.5}`,
-			calls:      system("available") + "\nUpdateFileSystem 1.5" + system("updating") + strings.Repeat(system("available"), 2)},
-		// cfn-ecs-fargate-service-in-place-update-retained-replacement-then-inactive
-		dialogue{name: "a service that is deleted again is followed while it drains", typeName: "ECS::Service", id: "a/c/s",
-			calls: `DeleteService "force":true => ServiceNotActiveException Service was not ACTIVE.
-			DescribeServices => {"services":[{"status":"DRAINING"}]}
-			DescribeServices => {"services":[{"status":"INACTIVE"}]}`},
-		// register-upsert-carrying-tags-rejected-and-bounds-kept
-		dialogue{name: "a target with tags whose first create arrives late", typeName: "ApplicationAutoScaling::ScalableTarget", repeat: true,
-			properties: `{"ResourceId":"r","ScalableDimension":"d","ServiceNamespace":"ecs","Tags":[{"Key":"k","Value":"v"}]}`, calls: `DescribeScalableTargets
-			RegisterScalableTarget => ValidationException The scalable target that you tried to tag already exists.
-			` + target + target},
-	)
+	target := exchange{"DescribeScalableTargets", "", `{"ScalableTargets":[{"ScalableTargetARN":"a"}]}`}
+	tags := exchange{"ListTagsForResource", "", `{"Tags":{"k":"v"}}`}
+	// create-access-point-token-reuse-conflict
+	t.Run("the template's token is another access point's", func(t *testing.T) {
+		converse(t, creating("AWS::EFS::AccessPoint", `{"FileSystemId":"f","ClientToken":"web"}`), provider.KindAlreadyExists,
+			exchange{"CreateAccessPoint", "", jsonRefusal("AccessPointAlreadyExists")},
+			exchange{"DescribeAccessPoints", "url:FileSystemId=f", `{"AccessPoints":[{"AccessPointId":"old","ClientToken":"web"}]}`})
+	})
+	// create-file-system-token-reuse-conflict
+	t.Run("a token that is used again finds its file system", func(t *testing.T) {
+		converse(t, creating("AWS::EFS::FileSystem", `{"Encrypted":true}`), "",
+			exchange{"CreateFileSystem", "", jsonRefusal("FileSystemAlreadyExists")}, system("available"), system("available"),
+			system("available"))
+	})
+	t.Run("but not one that is being deleted", func(t *testing.T) {
+		req := creating("AWS::EFS::FileSystem", `{"Encrypted":true}`)
+		req.Repeat = true
+		converse(t, req, "",
+			system("deleting"), exchange{"DescribeFileSystems", "", "{}"}, exchange{"CreateFileSystem", "", `{"FileSystemId":"f"}`},
+			system("available"), system("available"))
+	})
+	// update-file-system-throughput-mode-transition
+	t.Run("throughput has fractions", func(t *testing.T) {
+		req := updating("AWS::EFS::FileSystem", "f", `{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1}`,
+			`{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.5}`)
+		converse(t, req, "",
+			system("available"), exchange{"UpdateFileSystem", "1.5", "{}"}, system("updating"), system("available"),
+			system("available"))
+	})
+	// cfn-ecs-fargate-service-in-place-update-retained-replacement-then-inactive
+	t.Run("a service that is deleted again is followed while it drains", func(t *testing.T) {
+		converse(t, deleting("AWS::ECS::Service", "a/c/s", ""), "",
+			exchange{"DeleteService", `"force":true`, jsonRefusal("ServiceNotActiveException Service was not ACTIVE.")},
+			exchange{"DescribeServices", "", `{"services":[{"status":"DRAINING"}]}`},
+			exchange{"DescribeServices", "", `{"services":[{"status":"INACTIVE"}]}`})
+	})
+	// register-upsert-carrying-tags-rejected-and-bounds-kept
+	t.Run("a target with tags whose first create arrives late", func(t *testing.T) {
+		req := creating("AWS::ApplicationAutoScaling::ScalableTarget",
+			`{"ResourceId":"r","ScalableDimension":"d","ServiceNamespace":"ecs","Tags":[{"Key":"k","Value":"v"}]}`)
+		req.Repeat = true
+		converse(t, req, "",
+			exchange{"DescribeScalableTargets", "", "{}"},
+			exchange{"RegisterScalableTarget", "", jsonRefusal("ValidationException The scalable target that you tried to tag already exists.")},
+			target, tags, target, tags)
+	})
 }

@@ -1,7 +1,6 @@
 package services
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -15,12 +14,6 @@ import (
 
 // The tests of machines, databases and what leads to them name the checks of aws/aws-emulator-evaluation-suite in which AWS was seen to
 // answer so.
-
-// xmlRefusal is "Code message" as both EC2 and the other services that speak XML are understood to say it.
-func xmlRefusal(text string) string {
-	code, message, _ := strings.Cut(text, " ")
-	return fmt.Sprintf("<R><Errors>%s</Errors>%[1]s</R>", "<Error><Code>"+code+"</Code><Message>"+message+"</Message></Error>")
-}
 
 func TestWhatTheRefusalOfADeletionMeans(t *testing.T) {
 	const gone, inUse, protected = provider.Kind(""), provider.KindDependencyViolation, provider.KindProtected

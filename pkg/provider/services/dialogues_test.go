@@ -1,47 +1,16 @@
 package services
 
 import (
-	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
 )
-
-// exchange is a call that is expected, words that it has to send ("!" before one: must not), and its answer. One with an Error is a refusal.
-type exchange struct{ call, sends, answer string }
-
-func converse(t *testing.T, req provider.Request, failure string, script ...exchange) {
-	t.Helper()
-	_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, sent string) (int, string) {
-		if len(script) == 0 || !strings.HasPrefix(call, script[0].call) {
-			t.Fatalf("%s is called; left are %v", call, script)
-		}
-		next := script[0]
-		script = script[1:]
-		for _, word := range strings.Fields(next.sends) {
-			if text, absent := strings.CutPrefix(word, "!"); strings.Contains(sent, text) == absent {
-				t.Errorf("%s sends %s, want %s", call, sent, word)
-			}
-		}
-		if strings.Contains(next.answer, "<Error>") {
-			return http.StatusBadRequest, next.answer
-		}
-		return reply(call, next.answer)
-	}}.Follow(t)
-	if len(script) > 0 || !strings.Contains(fmt.Sprint(err), cmp.Or(failure, "<nil>")) {
-		t.Errorf("it ends with %v, want %q; left are %v", err, failure, script)
-	}
-}
-
-func updating(typeName, id, from, to string) provider.Request {
-	return provider.Request{Type: typeName, PhysicalID: id, Previous: directtest.Object(from), Properties: directtest.Object(to)}
-}
 
 func TestCodeDeployMovesAnAlias(t *testing.T) {
 	req := updating("AWS::Lambda::Alias", "arn:aws:lambda:eu-west-1:111122223333:function:f:live", `{"FunctionVersion": "1"}`, `{"FunctionVersion": "2"}`)
@@ -53,7 +22,7 @@ func TestCodeDeployMovesAnAlias(t *testing.T) {
 	none, alias, put := exchange{"ListDeployments", "app group", "{}"}, exchange{"GET", "", `{"FunctionVersion": "1"}`}, exchange{"PUT", `"2"`, "{}"}
 	create := exchange{"CreateDeployment", `CurrentVersion\":\"1 TargetVersion\":\"2 Name\":\"f\" Alias\":\"live BeforeAllowTraffic\":\"check !AfterAllow`, `{"deploymentId": "d-1"}`}
 	moved := exchange{"GET", "", `{"FunctionVersion": "2"}`}
-	hour := slices.Repeat([]exchange{status("InProgress")}, 360)
+	hour := times(360, status("InProgress"))
 	converse(t, req, "", slices.Concat([]exchange{none, alias, create}, hour, []exchange{status("Succeeded"), put, moved})...)
 	converse(t, req, "d-1 has stopped: an alarm is on", none, alias, create, status("Stopped"))
 	// Its answer is cut off: the deployment is found, not made again.
@@ -77,23 +46,23 @@ func TestOnlyDetachedInterfacesOfFunctionsAreDeletedOutOfTheWay(t *testing.T) {
 }
 
 func TestDataGoOnlyAfterTheirFinalSnapshot(t *testing.T) {
-	deleting := func(name string) provider.Request {
+	withSnapshot := func(name string) provider.Request {
 		return provider.Request{Type: "AWS::" + name, PhysicalID: "x", FinalSnapshot: "last"}
 	}
 	snapshot := func(s string) exchange {
 		return exchange{"DescribeSnapshots", "last", "<R><snapshotSet><item><status>" + s + "</status></item></snapshotSet></R>"}
 	}
-	none := exchange{"Describe", "", ""}
-	converse(t, deleting("EC2::Volume"), "", none, exchange{"CreateSnapshot", "last", "<R><snapshotId>s</snapshotId></R>"}, none, snapshot("pending"), snapshot("completed"), exchange{"DeleteVolume", "", ""})
-	converse(t, deleting("EC2::Volume"), "was not deleted", snapshot("error"))
+	none := exchange{"Describe*", "", ""}
+	converse(t, withSnapshot("EC2::Volume"), "", none, exchange{"CreateSnapshot", "last", "<R><snapshotId>s</snapshotId></R>"}, none, snapshot("pending"), snapshot("completed"), exchange{"DeleteVolume", "", ""})
+	converse(t, withSnapshot("EC2::Volume"), "was not deleted", snapshot("error"))
 	for name, status := range map[string]string{
 		"RDS::DBInstance": "DBInstanceStatus", "RDS::DBCluster": "Status", "ElastiCache::CacheCluster": "CacheClusterStatus", "ElastiCache::ReplicationGroup": "Status",
 	} {
 		_, kind, _ := strings.Cut(name, "::")
 		is := func(s string) exchange {
-			return exchange{"Describe", "", fmt.Sprintf("<%[1]ss><%[1]s><%[2]s>%[3]s</%[2]s></%[1]s></%[1]ss>", kind, status, s)}
+			return exchange{"Describe*", "", fmt.Sprintf("<%[1]ss><%[1]s><%[2]s>%[3]s</%[2]s></%[1]s></%[1]ss>", kind, status, s)}
 		}
-		converse(t, deleting(name), "", is("modifying"), is("available"), exchange{"Delete" + kind, "SnapshotIdentifier=last !SkipFinalSnapshot=true", ""}, is("deleting"), none)
+		converse(t, withSnapshot(name), "", is("modifying"), is("available"), exchange{"Delete" + kind, "SnapshotIdentifier=last !SkipFinalSnapshot=true", ""}, is("deleting"), none)
 	}
 }
 
@@ -104,7 +73,7 @@ func TestACertificateIsValidatedInItsZoneEvenWhereNobodyWaits(t *testing.T) {
 	converse(t, provider.Request{Type: "AWS::CertificateManager::Certificate", Wait: provider.WaitNone, Properties: directtest.Object(
 		`{"DomainName": "a.example", "ValidationMethod": "DNS", "DomainValidationOptions": [{"DomainName": "a.example", "HostedZoneId": "Z1"}]}`)}, "",
 		exchange{"RequestCertificate", "IdempotencyToken !Z1", `{"CertificateArn": "c"}`}, pending(""), pending(`, "ResourceRecord": {"Name": "_n.a.example.", "Value": "_v"}`),
-		exchange{"POST /2013-04-01/hostedzone/Z1/rrset", "UPSERT CNAME _n.a.example. _v", "<R></R>"}, pending(""), exchange{"ListTags", "", "{}"})
+		exchange{"POST /2013-04-01/hostedzone/Z1/rrset", "UPSERT CNAME _n.a.example. _v", "<R></R>"}, pending(""), exchange{"ListTags*", "", "{}"})
 }
 
 func TestAServiceKeepsItsScaledCountAndItsCircuitBreaker(t *testing.T) {
@@ -144,4 +113,175 @@ func TestWhatNoFacetChangesIsLeftToCloudControlWithoutACall(t *testing.T) {
 	converse(t, updating("AWS::ElastiCache::ReplicationGroup", "g", `{"NumNodeGroups": 2}`, `{"NumNodeGroups": 3}`), provider.CodeHandOver)
 	converse(t, updating("AWS::ElastiCache::ReplicationGroup", "g", `{"SecurityGroupIds": ["sg-1"]}`, `{}`), provider.CodeHandOver)
 	converse(t, updating("AWS::RDS::DBInstance", "d", `{"VPCSecurityGroups": ["sg-1"]}`, `{}`), provider.CodeHandOver)
+}
+
+func TestHowFarEachModeWaits(t *testing.T) {
+	const (
+		firehose, named = "AWS::KinesisFirehose::DeliveryStream", `{"DeliveryStreamName":"s"}`
+		login           = `{"UserPoolId":"p","Domain":"d"}`
+		cached          = `{"RestApiId":"a","StageName":"s","DeploymentId":"d","CacheClusterEnabled":true}`
+	)
+	stream := func(state string) exchange {
+		return exchange{"DescribeDeliveryStream", "", `{"DeliveryStreamDescription":{"DeliveryStreamStatus":"` + state + `"}}`}
+	}
+	domain := func(state string) exchange {
+		return exchange{"DescribeUserPoolDomain", "", `{"DomainDescription":{"Status":"` + state + `"}}`}
+	}
+	stage := func(state string) exchange {
+		return exchange{"GetStage", "", `{"cacheClusterStatus":"` + state + `"}`}
+	}
+	shards := func(state string) exchange {
+		return exchange{"DescribeStreamSummary", "", `{"StreamDescriptionSummary":{"StreamStatus":"` + state + `"}}`}
+	}
+	t.Run("no-wait leaves a delivery stream", func(t *testing.T) {
+		req := creating(firehose, named)
+		req.Wait = provider.WaitNone
+		converse(t, req, "",
+			exchange{"CreateDeliveryStream", "", "{}"}, stream("CREATING"), stream("CREATING"),
+			exchange{"ListTagsForDeliveryStream", "", "{}"})
+	})
+	t.Run("the default sees it fail", func(t *testing.T) {
+		converse(t, creating(firehose, named), provider.KindFailed,
+			exchange{"CreateDeliveryStream", "", "{}"}, stream("CREATING"), stream("CREATING"), stream("CREATING_FAILED"))
+	})
+	t.Run("no-wait leaves a domain", func(t *testing.T) {
+		req := creating("AWS::Cognito::UserPoolDomain", login)
+		req.Wait = provider.WaitNone
+		converse(t, req, "",
+			exchange{"DescribeUserPoolDomain", "", "{}"}, exchange{"CreateUserPoolDomain", "", "{}"}, domain("CREATING"),
+			domain("CREATING"))
+	})
+	t.Run("the default waits for it", func(t *testing.T) {
+		converse(t, creating("AWS::Cognito::UserPoolDomain", login), "",
+			exchange{"DescribeUserPoolDomain", "", "{}"}, exchange{"CreateUserPoolDomain", "", "{}"}, domain("CREATING"),
+			domain("CREATING"), domain("ACTIVE"), domain("ACTIVE"))
+	})
+	t.Run("the default leaves a cache", func(t *testing.T) {
+		converse(t, creating("AWS::ApiGateway::Stage", cached), "",
+			exchange{"CreateStage", "", "{}"}, stage("CREATE_IN_PROGRESS"), stage("CREATE_IN_PROGRESS"))
+	})
+	t.Run("full-wait waits for it", func(t *testing.T) {
+		req := creating("AWS::ApiGateway::Stage", cached)
+		req.Wait = provider.WaitFull
+		converse(t, req, "",
+			exchange{"CreateStage", "", "{}"}, stage("CREATE_IN_PROGRESS"), stage("CREATE_IN_PROGRESS"), stage("AVAILABLE"),
+			stage("AVAILABLE"))
+	})
+	t.Run("every mode waits for a stream", func(t *testing.T) {
+		req := creating("AWS::Kinesis::Stream", `{"Name":"s"}`)
+		req.Wait = provider.WaitNone
+		converse(t, req, "",
+			exchange{"CreateStream", "", "{}"}, shards("CREATING"), shards("ACTIVE"), shards("ACTIVE"),
+			exchange{"ListTagsForStream", "", "{}"})
+	})
+	t.Run("and for a schema", func(t *testing.T) {
+		req := creating("AWS::AppSync::GraphQLSchema", `{"ApiId":"a","Definition":"x"}`)
+		req.Wait = provider.WaitNone
+		converse(t, req, provider.KindFailed,
+			exchange{"StartSchemaCreation", "", "{}"}, exchange{"GetSchemaCreationStatus", "", `{"status":"PROCESSING"}`},
+			exchange{"GetSchemaCreationStatus", "", `{"status":"FAILED"}`})
+	})
+}
+
+// The refusals are those that aws/aws-emulator-evaluation-suite has seen (behavioral/apigateway).
+func TestWhatAPIGatewayIsSentAndAnswers(t *testing.T) {
+	t.Run("an authorizer in use", func(t *testing.T) {
+		converse(t, deleting("AWS::ApiGateway::Authorizer", "x", `{"RestApiId":"a"}`), provider.KindDependencyViolation,
+			exchange{"DeleteAuthorizer", "", jsonRefusal("ConflictException Cannot delete authorizer 'x', is referenced in method: GET//orders")})
+	})
+	t.Run("a key that another has put into the plan", func(t *testing.T) {
+		req := creating("AWS::ApiGateway::UsagePlanKey", `{"KeyId":"k","KeyType":"API_KEY","UsagePlanId":"p"}`)
+		converse(t, req, provider.KindAlreadyExists,
+			exchange{"GetUsagePlanKey", "", jsonRefusal("NotFoundException")},
+			exchange{"CreateUsagePlanKey", "", jsonRefusal("ConflictException API Key is already subscribed to Usage Plan")},
+			exchange{"GetUsagePlanKey", "url:/usageplans/p/keys/k", `{"id":"k"}`})
+	})
+	t.Run("a concurrent change is no taken name", func(t *testing.T) {
+		req := creating("AWS::ApiGateway::Method", `{"RestApiId":"a","ResourceId":"r","HttpMethod":"GET"}`)
+		converse(t, req, "",
+			exchange{"GetMethod", "", jsonRefusal("NotFoundException")},
+			exchange{"PutMethod", "", jsonRefusal("ConflictException Unable to complete operation due to concurrent modification.")},
+			exchange{"PutMethod", `{"authorizationType":"NONE"}`, "{}"}, exchange{"GetMethod", "", `{"httpMethod":"GET"}`})
+	})
+	t.Run("a method that is there", func(t *testing.T) {
+		req := creating("AWS::ApiGateway::Method", `{"RestApiId":"a","ResourceId":"r","HttpMethod":"GET"}`)
+		converse(t, req, provider.KindAlreadyExists,
+			exchange{"GetMethod", "", jsonRefusal("NotFoundException")},
+			exchange{"PutMethod", "", jsonRefusal("ConflictException Method already exists for this resource")},
+			exchange{"GetMethod", "", `{"httpMethod":"GET"}`})
+	})
+	t.Run("another stack's role stays", func(t *testing.T) {
+		converse(t, deleting("AWS::ApiGateway::Account", "x", `{"CloudWatchRoleArn":"ours"}`), "",
+			exchange{"GetAccount", "", `{"cloudwatchRoleArn":"theirs"}`})
+	})
+	t.Run("what others have added stays, and what has gone is not removed", func(t *testing.T) {
+		req := updating("AWS::ApiGateway::RestApi", "a", `{"BinaryMediaTypes":["a~1b","c/d"],"Tags":{"x":"1"}}`,
+			`{"BinaryMediaTypes":["*/*"],"Tags":{"y":"2"}}`)
+		converse(t, req, "",
+			exchange{"GetRestApi", "", `{"binaryMediaTypes":["a/b","e/f"]}`},
+			exchange{"UpdateRestApi", `[{"op":"add","path":"/binaryMediaTypes/*~1*","value":"*/*"},{"op":"remove","path":"/binaryMediaTypes/a~1b"}]`, "{}"},
+			exchange{"UntagResource", "url:%3A%3A%2Frestapis%2Fa?tagKeys=x", "{}"}, exchange{"TagResource", `{"tags":{"y":"2"}}`, "{}"},
+			exchange{"GetRestApi", "", `{"id":"a"}`})
+	})
+	t.Run("members of a list come before others go", func(t *testing.T) {
+		req := updating("AWS::ApiGateway::Authorizer", "x", `{"RestApiId":"a","ProviderARNs":["one"]}`,
+			`{"RestApiId":"a","ProviderARNs":["two"]}`)
+		converse(t, req, "",
+			exchange{"GetAuthorizer", "", `{"providerARNs":["one"]}`},
+			exchange{"UpdateAuthorizer", `[{"op":"add","path":"/providerARNs","value":"two"},{"op":"remove","path":"/providerARNs","value":"one"}]`, "{}"},
+			exchange{"GetAuthorizer", "", `{"id":"x"}`})
+	})
+}
+
+func TestWhatNoEmulatorShows(t *testing.T) {
+	const source = `"Source":{"Type":"GITHUB"}`
+	t.Run("an equal database of somebody else is found before the create", func(t *testing.T) {
+		converse(t, creating("AWS::Glue::Database", `{"DatabaseInput":{"Name":"d"}}`), provider.KindAlreadyExists,
+			exchange{"GetDatabase", "", `{"Database":{"Name":"d"}}`})
+	})
+	t.Run("an old client with the name is not taken for ours", func(t *testing.T) {
+		req := creating("AWS::Cognito::UserPoolClient", `{"UserPoolId":"p","ClientName":"web"}`)
+		req.Repeat = true
+		converseEvery(t, time.Minute, req, "",
+			exchange{"ListUserPoolClients", "", `{"UserPoolClients":[{"ClientId":"old","ClientName":"web"}]}`},
+			exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"CreationDate":1.5e9}}`},
+			exchange{"ListUserPoolClients", "", `{"UserPoolClients":[{"ClientId":"old","ClientName":"web"}]}`},
+			exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"CreationDate":1.5e9}}`},
+			exchange{"CreateUserPoolClient", "", `{"UserPoolClient":{"ClientId":"new"}}`},
+			exchange{"DescribeUserPoolClient", `"new"`, `{"UserPoolClient":{"ClientId":"new"}}`})
+	})
+	t.Run("an attribute of users is not changed, and the pool not replaced for it", func(t *testing.T) {
+		req := updating("AWS::Cognito::UserPool", "p", `{"Schema":[{"Name":"a","Mutable":true}]}`,
+			`{"Schema":[{"Name":"a","Mutable":false}]}`)
+		converse(t, req, provider.KindInvalid,
+			exchange{"DescribeUserPool", "", `{"UserPool":{"SchemaAttributes":[{"Name":"custom:a","Mutable":true}]}}`})
+	})
+	t.Run("a webhook is changed", func(t *testing.T) {
+		req := updating("AWS::CodeBuild::Project", "p",
+			`{"Visibility":"PUBLIC_READ","Triggers":{"Webhook":true,"BuildType":"BUILD_BATCH"},`+source+`}`,
+			`{"Triggers":{"Webhook":true},`+source+`}`)
+		converse(t, req, "",
+			exchange{"CreateWebhook", "", jsonRefusal("ResourceAlreadyExistsException")},
+			exchange{"UpdateWebhook", `{"buildType":"BUILD","filterGroups":[],"projectName":"p"}`, "{}"},
+			exchange{"UpdateProjectVisibility", `project/p","projectVisibility":"PRIVATE"`, "{}"},
+			exchange{"BatchGetProjects", "", `{"projects":[{"name":"p"}]}`})
+	})
+	t.Run("images stay unless the template says otherwise", func(t *testing.T) {
+		converse(t, deleting("AWS::ECR::Repository", "r", ""), provider.KindFailed,
+			exchange{"DeleteRepository", `"force":false`, jsonRefusal("RepositoryNotEmptyException")})
+	})
+	t.Run("and go when it does", func(t *testing.T) {
+		converse(t, deleting("AWS::ECR::Repository", "r", `{"EmptyOnDelete":"true"}`), "",
+			exchange{"DeleteRepository", `"force":true`, "{}"})
+	})
+	t.Run("a protected table keeps its replicas", func(t *testing.T) {
+		req := deleting("AWS::DynamoDB::GlobalTable", "t", `{"Replicas":[{"Region":"eu-west-1"},{"Region":"us-east-1"}]}`)
+		converse(t, req, provider.KindProtected,
+			exchange{"DescribeTable", "", `{"Table":{"DeletionProtectionEnabled":true,"Replicas":[{"RegionName":"us-east-1"}]}}`},
+			exchange{"DeleteTable", "", jsonRefusal("ValidationException Resource cannot be deleted as it is currently protected against deletion.")})
+	})
+	t.Run("a flow log is refused inside a good answer", func(t *testing.T) {
+		converse(t, creating("AWS::EC2::FlowLog", `{"ResourceId":"v","ResourceType":"VPC"}`), provider.KindFailed,
+			exchange{"CreateFlowLogs", "", "<R><unsuccessful><item><error><code>400</code><message>no</message></error></item></unsuccessful></R>"})
+	})
 }

@@ -28,7 +28,7 @@ func withIndexes(indexes ...string) string {
 
 func TestAnUpdateLeavesWhatTheTemplateHasNotChangedInAnIndex(t *testing.T) {
 	declared, added := globalIndex("one", "ALL", capacity("5", "5")), globalIndex("two", "ALL", capacity("5", "5"))
-	scaled, tags := tableWith(globalIndex("one", "ALL", capacity("800", "700"))), exchange{"ListTags", "", "{}"}
+	scaled, tags := tableWith(globalIndex("one", "ALL", capacity("800", "700"))), exchange{"ListTags*", "", "{}"}
 	adding := updating(tableType, "t", withIndexes(declared), withIndexes(declared, added))
 	converse(t, adding, "", scaled, exchange{"UpdateTable", `Create two !"one"`, "{}"}, scaled, scaled, scaled, tags)
 
@@ -46,7 +46,7 @@ func TestAnIndexThatTheTemplateNeverHadIsNotRebuilt(t *testing.T) {
 func TestABackfillMayTakeHours(t *testing.T) {
 	filling, done := tableWith(globalIndex("one", "ALL", `, "IndexStatus": "CREATING", "Backfilling": true`)), tableWith(globalIndex("one", "ALL", ""))
 	converse(t, updating(tableType, "t", `{}`, withIndexes(globalIndex("one", "ALL", ""))), "", slices.Concat(
-		[]exchange{tableWith(), {"UpdateTable", "Create", "{}"}}, slices.Repeat([]exchange{filling}, 720), []exchange{done, done, done, {"ListTags", "", "{}"}})...)
+		[]exchange{tableWith(), {"UpdateTable", "Create", "{}"}}, times(720, filling), []exchange{done, done, done, {"ListTags*", "", "{}"}})...)
 }
 
 func TestAnotherTTLAttributeIsRejectedBeforeTheTTLIsDisabled(t *testing.T) {
@@ -61,12 +61,12 @@ func TestAnotherTTLAttributeIsRejectedBeforeTheTTLIsDisabled(t *testing.T) {
 func TestAKinesisDestinationIsFollowedUntilItIsActive(t *testing.T) {
 	to := func(arn string) string { return `{"KinesisStreamSpecification": {"StreamArn": "` + arn + `"}}` }
 	is := func(arn, status string) exchange {
-		return exchange{"DescribeKinesis", "", `{"KinesisDataStreamDestinations": [{"StreamArn": "` + arn + `", "DestinationStatus": "` + status + `"}]}`}
+		return exchange{"DescribeKinesis*", "", `{"KinesisDataStreamDestinations": [{"StreamArn": "` + arn + `", "DestinationStatus": "` + status + `"}]}`}
 	}
-	enable := exchange{"EnableKinesis", "new", "{}"}
+	enable := exchange{"EnableKinesis*", "new", "{}"}
 	converse(t, updating(tableType, "t", to("old"), to("new")), "",
-		is("old", "ACTIVE"), exchange{"DisableKinesis", "old", "{}"}, is("old", "DISABLING"), is("old", "DISABLED"), enable, is("new", "ENABLING"), is("new", "ACTIVE"),
-		tableWith(), tableWith(), exchange{"ListTags", "", "{}"}, is("new", "ACTIVE"))
+		is("old", "ACTIVE"), exchange{"DisableKinesis*", "old", "{}"}, is("old", "DISABLING"), is("old", "DISABLED"), enable, is("new", "ENABLING"), is("new", "ACTIVE"),
+		tableWith(), tableWith(), exchange{"ListTags*", "", "{}"}, is("new", "ACTIVE"))
 	converse(t, updating(tableType, "t", `{}`, to("new")), "ENABLE_FAILED", slices.Concat(
-		[]exchange{is("new", "ENABLE_FAILED"), enable}, slices.Repeat([]exchange{is("new", "ENABLING")}, 5), []exchange{is("new", "ENABLE_FAILED")})...)
+		[]exchange{is("new", "ENABLE_FAILED"), enable}, times(5, is("new", "ENABLING")), []exchange{is("new", "ENABLE_FAILED")})...)
 }

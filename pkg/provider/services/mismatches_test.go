@@ -110,23 +110,33 @@ func TestAReplicationGroupIsReadWithTheSettingsOfItsMembers(t *testing.T) {
 }
 
 func TestJSONServicesAreSentWhatTheyAccept(t *testing.T) {
-	const table = `DescribeTable => {"Table":{"TableStatus":"ACTIVE"}}` + "\n"
 	replica := func(key string) string {
 		return `{"Replicas":[{"Region":"eu-west-1"},{"Region":"us-east-1","SSESpecification":{"KMSMasterKeyId":"` + key + `"}}]}`
 	}
-	holdAll(t,
-		dialogue{name: "a queue that gets a key is not sent SQS's own encryption", typeName: "SQS::Queue", id: "q", fails: provider.KindInvalid,
-			previous: `{"SqsManagedSseEnabled":true}`, properties: `{"KmsMasterKeyId":"k"}`,
-			calls: `SetQueueAttributes {"Attributes":{"KmsMasterKeyId":"k"}, => ValidationError`},
-		dialogue{name: "a rollback leaves a parameter advanced", typeName: "SSM::Parameter", id: "p", undoing: true, fails: provider.KindInvalid,
-			previous: `{"Tier":"Advanced","Value":"2"}`, properties: `{"Tier":"Standard","Value":"1"}`,
-			calls: "GetParameter\n" + `PutParameter "Tier":"Advanced" => ValidationError`},
-		dialogue{name: "a quota of DynamoDB is not throttling", typeName: "DynamoDB::Table", id: "t", fails: provider.KindFailed,
-			previous: `{}`, properties: `{"ProvisionedThroughput":{"ReadCapacityUnits":50000,"WriteCapacityUnits":1}}`,
-			calls: table + "UpdateTable => LimitExceededException The requested ReadCapacityUnits, 50000, is above the per table maximum"},
-		dialogue{name: "another key for a replica is left to Cloud Control", typeName: "DynamoDB::GlobalTable", id: "t", fails: provider.KindImmutable,
-			previous: replica("a"), properties: replica("b")},
-		dialogue{name: "a rule keeps the targets of others", typeName: "Events::Rule", id: "r", previous: `{}`, fails: provider.KindDependencyViolation,
-			calls: "DeleteRule => ValidationException\n" + `ListTargetsByRule => {"Targets":[{"Id":"theirs"}]}`},
-	)
+	t.Run("a queue that gets a key is not sent SQS's own encryption", func(t *testing.T) {
+		req := updating("AWS::SQS::Queue", "q", `{"SqsManagedSseEnabled":true}`, `{"KmsMasterKeyId":"k"}`)
+		converse(t, req, provider.KindInvalid,
+			exchange{"SetQueueAttributes", `{"Attributes":{"KmsMasterKeyId":"k"},`, jsonRefusal("ValidationError")})
+	})
+	t.Run("a rollback leaves a parameter advanced", func(t *testing.T) {
+		req := updating("AWS::SSM::Parameter", "p", `{"Tier":"Advanced","Value":"2"}`, `{"Tier":"Standard","Value":"1"}`)
+		req.Undoing = true
+		converse(t, req, provider.KindInvalid,
+			exchange{"GetParameter", "", "{}"}, exchange{"PutParameter", `"Tier":"Advanced"`, jsonRefusal("ValidationError")})
+	})
+	t.Run("a quota of DynamoDB is not throttling", func(t *testing.T) {
+		req := updating("AWS::DynamoDB::Table", "t", `{}`,
+			`{"ProvisionedThroughput":{"ReadCapacityUnits":50000,"WriteCapacityUnits":1}}`)
+		converse(t, req, provider.KindFailed,
+			exchange{"DescribeTable", "", `{"Table":{"TableStatus":"ACTIVE"}}`},
+			exchange{"UpdateTable", "", jsonRefusal("LimitExceededException The requested ReadCapacityUnits, 50000, is above the per table maximum")})
+	})
+	t.Run("another key for a replica is left to Cloud Control", func(t *testing.T) {
+		converse(t, updating("AWS::DynamoDB::GlobalTable", "t", replica("a"), replica("b")), provider.KindImmutable)
+	})
+	t.Run("a rule keeps the targets of others", func(t *testing.T) {
+		converse(t, deleting("AWS::Events::Rule", "r", `{}`), provider.KindDependencyViolation,
+			exchange{"DeleteRule", "", jsonRefusal("ValidationException")},
+			exchange{"ListTargetsByRule", "", `{"Targets":[{"Id":"theirs"}]}`})
+	})
 }

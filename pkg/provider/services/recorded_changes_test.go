@@ -1,110 +1,175 @@
 package services
 
 import (
-	"strings"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// The comments name the checks of aws/aws-emulator-evaluation-suite. A minute passes at every wait.
+// The comments name the checks of aws/aws-emulator-evaluation-suite.
 
 func TestWhatIsRefusedOrNotShownForAWhileIsWaitedFor(t *testing.T) {
 	const (
-		certificate = "CertificateManager::Certificate"
-		held        = "DeleteCertificate => ResourceInUseException\nDescribeCertificate => " + `{"Certificate":{"InUseBy":["arn:aws:elasticloadbalancing:eu-west-1:999999999999:b"]}}` + "\n"
-		alone       = `DescribeTable => {"Table":{"TableStatus":"ACTIVE"}}` + "\n"
-		leftover    = alone + "UpdateTable us-east-1 => ValidationException Failed to create a the new replica of table\n"
+		certificate = "AWS::CertificateManager::Certificate"
 		one, two    = `{"Replicas":[{"Region":"eu-west-1"}]}`, `{"Replicas":[{"Region":"eu-west-1"},{"Region":"us-east-1"}]}`
 	)
-	shards := func(state, count string) string {
-		return `DescribeStreamSummary => {"StreamDescriptionSummary":{"StreamStatus":"` + state + `","OpenShardCount":` + count + "}}\n"
+	inUse := exchange{"DeleteCertificate", "", jsonRefusal("ResourceInUseException")}
+	usedBy := func(account string) exchange {
+		return exchange{"DescribeCertificate", "", `{"Certificate":{"InUseBy":["arn:aws:elasticloadbalancing:eu-west-1:` + account + `:b"]}}`}
 	}
-	holdAll(t,
-		// delete-stage-with-base-path-mapping-conflict
-		dialogue{name: "a deleted domain name holds its certificate", typeName: certificate, id: "c", calls: strings.Repeat(held, 10) + "DeleteCertificate"},
-		dialogue{name: "one that stays is not waited for without end", typeName: certificate, id: "c", fails: provider.KindDependencyViolation,
-			calls: strings.Repeat(held, 13) + "DeleteCertificate => ResourceInUseException"},
-		dialogue{name: "nor the account's own balancer at all", typeName: certificate, id: "c", fails: provider.KindDependencyViolation,
-			calls: strings.Replace(held, "999999999999", "123456789012", 1)},
-		dialogue{name: "nor the record of a certificate that is issued without", typeName: certificate,
-			properties: `{"DomainName":"d","ValidationMethod":"DNS","DomainValidationOptions":[{"DomainName":"d","HostedZoneId":"Z"}]}`,
-			calls:      `RequestCertificate => {"CertificateArn":"c"}` + strings.Repeat("\n"+`DescribeCertificate => {"Certificate":{"Status":"ISSUED"}}`, 2) + "\nListTagsForCertificate"},
-		// webacl-association-lifecycle-associate-disassociate-reassociate
-		dialogue{name: "a new ACL", typeName: "WAFv2::WebACLAssociation", properties: `{"ResourceArn":"r","WebACLArn":"w"}`,
-			calls: strings.Repeat("AssociateWebACL => WAFUnavailableEntityException\n", 5) + `AssociateWebACL
-			GetWebACLForResource => {}
-			GetWebACLForResource => {"WebACL":{"ARN":"w"}}`},
-		// global-table-lifecycle-create-describe-update
-		dialogue{name: "a replica is asked for until it is taken, and followed to its end", typeName: "DynamoDB::GlobalTable", id: "t", previous: one, properties: two,
-			fails: provider.KindTimeout, calls: alone + alone + "UpdateTable => AccessDeniedException The security token included in the request is invalid.\n" + leftover + alone + `UpdateTable us-east-1
-			DescribeTable => {"Table":{"Replicas":[{"RegionName":"us-east-1","ReplicaStatus":"CREATION_FAILED"}]}}`},
-		// global-table-replica-already-exists-rejected
-		dialogue{name: "a table that stays in its way", typeName: "DynamoDB::GlobalTable", id: "t", previous: one, properties: two,
-			fails: provider.KindInvalid, calls: alone + strings.Repeat(leftover, 4)},
-		// deep-kinesis-resharding-update-shard-count-below-half-rejected
-		dialogue{name: "a stream is halved at most, and at first described as before", typeName: "Kinesis::Stream", id: "s", previous: `{"ShardCount":4}`, properties: `{"ShardCount":1}`,
-			calls: shards("ACTIVE", "4") + "UpdateShardCount \"TargetShardCount\":2\n" + shards("ACTIVE", "4") + shards("UPDATING", "4") + strings.Repeat(shards("ACTIVE", "2"), 2) +
-				"UpdateShardCount \"TargetShardCount\":1\n" + shards("ACTIVE", "2") + shards("UPDATING", "2") + strings.Repeat(shards("ACTIVE", "1"), 2) + "ListTagsForStream"},
-		// add-custom-attributes-duplicate-name-rejected
-		dialogue{name: "an attribute that a late call has added", typeName: "Cognito::UserPool", id: "p", previous: `{}`, properties: `{"Schema":[{"Name":"a"}]}`,
-			calls: `DescribeUserPool => {"UserPool":{"Id":"p"}}
-			AddCustomAttributes => InvalidParameterException AttributeName: a, DataType: STRING, Error: Attribute name is not unique` +
-				strings.Repeat("\n"+`DescribeUserPool => {"UserPool":{"SchemaAttributes":[{"Name":"custom:a"}]}}`, 2)},
-	)
+	issued := exchange{"DescribeCertificate", "", `{"Certificate":{"Status":"ISSUED"}}`}
+	alone := exchange{"DescribeTable", "", `{"Table":{"TableStatus":"ACTIVE"}}`}
+	leftover := exchange{"UpdateTable", "us-east-1", jsonRefusal("ValidationException Failed to create a the new replica of table")}
+	extended := exchange{"DescribeUserPool", "", `{"UserPool":{"SchemaAttributes":[{"Name":"custom:a"}]}}`}
+	shards := func(state, count string) exchange {
+		return exchange{"DescribeStreamSummary", "", `{"StreamDescriptionSummary":{"StreamStatus":"` + state + `","OpenShardCount":` + count + `}}`}
+	}
+	// delete-stage-with-base-path-mapping-conflict
+	t.Run("a deleted domain name holds its certificate", func(t *testing.T) {
+		converseEvery(t, time.Minute, deleting(certificate, "c", ""), "", slices.Concat(
+			times(10, inUse, usedBy("999999999999")),
+			[]exchange{{"DeleteCertificate", "", "{}"}},
+		)...)
+	})
+	t.Run("one that stays is not waited for without end", func(t *testing.T) {
+		converseEvery(t, time.Minute, deleting(certificate, "c", ""), provider.KindDependencyViolation, slices.Concat(
+			times(13, inUse, usedBy("999999999999")),
+			[]exchange{inUse},
+		)...)
+	})
+	t.Run("nor the account's own balancer at all", func(t *testing.T) {
+		converseEvery(t, time.Minute, deleting(certificate, "c", ""), provider.KindDependencyViolation, inUse, usedBy("123456789012"))
+	})
+	t.Run("nor the record of a certificate that is issued without", func(t *testing.T) {
+		req := creating(certificate,
+			`{"DomainName":"d","ValidationMethod":"DNS","DomainValidationOptions":[{"DomainName":"d","HostedZoneId":"Z"}]}`)
+		converseEvery(t, time.Minute, req, "",
+			exchange{"RequestCertificate", "", `{"CertificateArn":"c"}`}, issued, issued, exchange{"ListTagsForCertificate", "", "{}"})
+	})
+	// webacl-association-lifecycle-associate-disassociate-reassociate
+	t.Run("a new ACL", func(t *testing.T) {
+		converseEvery(t, time.Minute, creating("AWS::WAFv2::WebACLAssociation", `{"ResourceArn":"r","WebACLArn":"w"}`), "", slices.Concat(
+			times(5, exchange{"AssociateWebACL", "", jsonRefusal("WAFUnavailableEntityException")}),
+			[]exchange{{"AssociateWebACL", "", "{}"}, {"GetWebACLForResource", "", "{}"},
+				{"GetWebACLForResource", "", `{"WebACL":{"ARN":"w"}}`}},
+		)...)
+	})
+	// global-table-lifecycle-create-describe-update
+	t.Run("a replica is asked for until it is taken, and followed to its end", func(t *testing.T) {
+		converseEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindTimeout,
+			alone, alone,
+			exchange{"UpdateTable", "", jsonRefusal("AccessDeniedException The security token included in the request is invalid.")},
+			alone, leftover, alone, exchange{"UpdateTable", "us-east-1", "{}"},
+			exchange{"DescribeTable", "", `{"Table":{"Replicas":[{"RegionName":"us-east-1","ReplicaStatus":"CREATION_FAILED"}]}}`})
+	})
+	// global-table-replica-already-exists-rejected
+	t.Run("a table that stays in its way", func(t *testing.T) {
+		converseEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindInvalid, slices.Concat(
+			[]exchange{alone},
+			times(4, alone, leftover),
+		)...)
+	})
+	// deep-kinesis-resharding-update-shard-count-below-half-rejected
+	t.Run("a stream is halved at most, and at first described as before", func(t *testing.T) {
+		converseEvery(t, time.Minute, updating("AWS::Kinesis::Stream", "s", `{"ShardCount":4}`, `{"ShardCount":1}`), "",
+			shards("ACTIVE", "4"), exchange{"UpdateShardCount", `"TargetShardCount":2`, "{}"}, shards("ACTIVE", "4"),
+			shards("UPDATING", "4"), shards("ACTIVE", "2"), shards("ACTIVE", "2"),
+			exchange{"UpdateShardCount", `"TargetShardCount":1`, "{}"}, shards("ACTIVE", "2"), shards("UPDATING", "2"),
+			shards("ACTIVE", "1"), shards("ACTIVE", "1"), exchange{"ListTagsForStream", "", "{}"})
+	})
+	// add-custom-attributes-duplicate-name-rejected
+	t.Run("an attribute that a late call has added", func(t *testing.T) {
+		converseEvery(t, time.Minute, updating("AWS::Cognito::UserPool", "p", `{}`, `{"Schema":[{"Name":"a"}]}`), "",
+			exchange{"DescribeUserPool", "", `{"UserPool":{"Id":"p"}}`},
+			exchange{"AddCustomAttributes", "", jsonRefusal("InvalidParameterException AttributeName: a, DataType: STRING, Error: Attribute name is not unique")},
+			extended, extended)
+	})
 }
 
 func TestUpdatesAreSentAsTheServicesWereSeenToTakeThem(t *testing.T) {
 	plan := func(method string) string {
 		return `{"ApiStages":[{"ApiId":"a","Stage":"s","Throttle":{"` + method + `":{"RateLimit":5}}}]}`
 	}
-	const (
-		delivery = `DescribeDeliveryStream => {"DeliveryStreamDescription":{"DeliveryStreamStatus":"ACTIVE","VersionId":"7","Destinations":[{"DestinationId":"d"}]}}` + "\n"
-		people   = `DescribeIdentityPool => {"IdentityPoolName":"n","DeveloperProviderName":"one","IdentityPoolTags":{"a":"1"}}` + "\n"
-		orders   = `GetTable => {"Table":{"Name":"orders","DatabaseName":"shop","PartitionKeys":[{"Name":"day"}]}}` + "\n"
-	)
-	holdAll(t,
-		// usage-plan-key-throttle-override-window
-		dialogue{name: "the throttle of a method", typeName: "ApiGateway::UsagePlan", id: "p", previous: plan("/old/GET"), properties: plan("/new/GET"),
-			calls: "GetUsagePlan => " + plan("/old/GET") + `
-			UpdateUsagePlan [{"op":"add","path":"/apiStages/a:s/throttle/new/GET/rateLimit","value":"5"},{"op":"remove","path":"/apiStages/a:s/throttle/old/GET"}]
-			GetUsagePlan => {"id":"p"}`},
-		// update-stage-patch-variables, canary-deployment-promote-flow
-		dialogue{name: "a new variable and a new canary are replaced, not added", typeName: "ApiGateway::Stage", id: "s",
-			previous: `{"RestApiId":"a"}`, properties: `{"RestApiId":"a","Variables":{"v":"1"},"CanarySetting":{"PercentTraffic":5}}`,
-			calls: `GetStage => {"stageName":"s"}
-			UpdateStage [{"op":"replace","path":"/variables/v","value":"1"},{"op":"replace","path":"/canarySettings/percentTraffic","value":"5"}]
-			GetStage => {"stageName":"s"}`},
-		// cfn-appsync-graphql-api-in-place-update-serves-query-then-not-found
-		dialogue{name: "the defaults of an API may be stated", typeName: "AppSync::GraphQLApi", id: "a", previous: `{"ApiType":"GRAPHQL"}`, properties: `{"Visibility":"GLOBAL"}`,
-			calls: `GetGraphqlApi => {"graphqlApi":{"apiId":"a"}}` + "\nListTagsForResource"},
-		dialogue{name: "but not left", typeName: "AppSync::GraphQLApi", id: "a", previous: `{}`, properties: `{"Visibility":"PRIVATE"}`, fails: provider.KindImmutable},
-		// update-identity-pool-developer-provider-name-immutable-rejected
-		dialogue{name: "a change that the service would drop is refused", typeName: "Cognito::IdentityPool", id: "p", fails: provider.KindInvalid, calls: people,
-			previous: `{"DeveloperProviderName":"one"}`, properties: `{"DeveloperProviderName":"two","AllowUnauthenticatedIdentities":true}`},
-		// update-identity-pool-full-replacement-clears-fields
-		dialogue{name: "its rollback is not, and repeats name and tags", typeName: "Cognito::IdentityPool", id: "p",
-			previous: `{"DeveloperProviderName":"two"}`, properties: `{"DeveloperProviderName":"one","AllowUnauthenticatedIdentities":true}`,
-			calls: people + `UpdateIdentityPool "IdentityPoolName":"n","IdentityPoolTags":{"a":"1"}` + "\n" + people},
-		// update-user-pool-client-reflects-changes
-		dialogue{name: "a client is sent whole", typeName: "Cognito::UserPoolClient", id: "p|c", previous: `{"ExplicitAuthFlows":["F"]}`, properties: `{"ExplicitAuthFlows":["F"],"IdTokenValidity":2}`,
-			calls: `UpdateUserPoolClient "ExplicitAuthFlows":["F"]
-			DescribeUserPoolClient => {"UserPoolClient":{"ClientId":"c"}}`},
-		// processing-configuration-parameter-normalization-and-update-replaces-block
-		dialogue{name: "a rollback resets what was added, because a destination is merged", undoing: true, typeName: "KinesisFirehose::DeliveryStream", id: "s",
-			previous: `{"ExtendedS3DestinationConfiguration":{"ProcessingConfiguration":{"Enabled":true}}}`, properties: `{"ExtendedS3DestinationConfiguration":{}}`,
-			calls: delivery + `UpdateDestination {"ProcessingConfiguration":{"Enabled":false}}` + "\n" + delivery + delivery + "ListTagsForDeliveryStream"},
-		// lifecycle-policy-round-trip
-		dialogue{name: "a policy that has gone already", typeName: "ECR::Repository", id: "r", previous: `{"LifecyclePolicy":{"LifecyclePolicyText":"t"}}`, properties: `{}`,
-			calls: `DeleteLifecyclePolicy => LifecyclePolicyNotFoundException
-			DescribeRepositories => {"repositories":[{"repositoryName":"r"}]}
-			ListTagsForResource
-			GetLifecyclePolicy => LifecyclePolicyNotFoundException`},
-		// cfn-route53-recordset-hostedzone-id-and-name-both-rejected
-		dialogue{name: "a record in two zones", typeName: "Route53::RecordSet", properties: `{"HostedZoneId":"Z","HostedZoneName":"z.","Name":"n","Type":"A"}`, fails: provider.KindInvalid},
-		// database-rename-rejected-leaves-no-database-under-new-name
-		dialogue{name: "a database keeps its name", typeName: "Glue::Database", id: "a", previous: `{}`, properties: `{"DatabaseInput":{"Name":"b"}}`, fails: provider.KindImmutable},
-		dialogue{name: "a table is known again in lower case", typeName: "Glue::Table", repeat: true, calls: orders + orders,
-			properties: `{"DatabaseName":"Shop","TableInput":{"Name":"Orders","PartitionKeys":[{"Name":"Day"}]}}`},
-	)
+	delivery := exchange{"DescribeDeliveryStream", "", `{"DeliveryStreamDescription":{"DeliveryStreamStatus":"ACTIVE","VersionId":"7","Destinations":[{"DestinationId":"d"}]}}`}
+	people := exchange{"DescribeIdentityPool", "", `{"IdentityPoolName":"n","DeveloperProviderName":"one","IdentityPoolTags":{"a":"1"}}`}
+	orders := exchange{"GetTable", "", `{"Table":{"Name":"orders","DatabaseName":"shop","PartitionKeys":[{"Name":"day"}]}}`}
+	// usage-plan-key-throttle-override-window
+	t.Run("the throttle of a method", func(t *testing.T) {
+		converse(t, updating("AWS::ApiGateway::UsagePlan", "p", plan("/old/GET"), plan("/new/GET")), "",
+			exchange{"GetUsagePlan", "", plan("/old/GET")},
+			exchange{"UpdateUsagePlan", `[{"op":"add","path":"/apiStages/a:s/throttle/new/GET/rateLimit","value":"5"},{"op":"remove","path":"/apiStages/a:s/throttle/old/GET"}]`, "{}"},
+			exchange{"GetUsagePlan", "", `{"id":"p"}`})
+	})
+	// update-stage-patch-variables, canary-deployment-promote-flow
+	t.Run("a new variable and a new canary are replaced, not added", func(t *testing.T) {
+		req := updating("AWS::ApiGateway::Stage", "s", `{"RestApiId":"a"}`,
+			`{"RestApiId":"a","Variables":{"v":"1"},"CanarySetting":{"PercentTraffic":5}}`)
+		converse(t, req, "",
+			exchange{"GetStage", "", `{"stageName":"s"}`},
+			exchange{"UpdateStage", `[{"op":"replace","path":"/variables/v","value":"1"},{"op":"replace","path":"/canarySettings/percentTraffic","value":"5"}]`, "{}"},
+			exchange{"GetStage", "", `{"stageName":"s"}`})
+	})
+	// cfn-appsync-graphql-api-in-place-update-serves-query-then-not-found
+	t.Run("the defaults of an API may be stated", func(t *testing.T) {
+		req := updating("AWS::AppSync::GraphQLApi", "a", `{"ApiType":"GRAPHQL"}`, `{"Visibility":"GLOBAL"}`)
+		converse(t, req, "", exchange{"GetGraphqlApi", "", `{"graphqlApi":{"apiId":"a"}}`}, exchange{"ListTagsForResource", "", "{}"})
+	})
+	t.Run("but not left", func(t *testing.T) {
+		converse(t, updating("AWS::AppSync::GraphQLApi", "a", `{}`, `{"Visibility":"PRIVATE"}`), provider.KindImmutable)
+	})
+	// update-identity-pool-developer-provider-name-immutable-rejected
+	t.Run("a change that the service would drop is refused", func(t *testing.T) {
+		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"one"}`,
+			`{"DeveloperProviderName":"two","AllowUnauthenticatedIdentities":true}`)
+		converse(t, req, provider.KindInvalid, people)
+	})
+	// update-identity-pool-full-replacement-clears-fields
+	t.Run("its rollback is not, and repeats name and tags", func(t *testing.T) {
+		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"two"}`,
+			`{"DeveloperProviderName":"one","AllowUnauthenticatedIdentities":true}`)
+		converse(t, req, "", people, exchange{"UpdateIdentityPool", `"IdentityPoolName":"n","IdentityPoolTags":{"a":"1"}`, "{}"}, people)
+	})
+	// update-user-pool-client-reflects-changes
+	t.Run("a client is sent whole", func(t *testing.T) {
+		req := updating("AWS::Cognito::UserPoolClient", "p|c", `{"ExplicitAuthFlows":["F"]}`,
+			`{"ExplicitAuthFlows":["F"],"IdTokenValidity":2}`)
+		converse(t, req, "",
+			exchange{"UpdateUserPoolClient", `"ExplicitAuthFlows":["F"]`, "{}"},
+			exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"ClientId":"c"}}`})
+	})
+	// processing-configuration-parameter-normalization-and-update-replaces-block
+	t.Run("a rollback resets what was added, because a destination is merged", func(t *testing.T) {
+		req := updating("AWS::KinesisFirehose::DeliveryStream", "s",
+			`{"ExtendedS3DestinationConfiguration":{"ProcessingConfiguration":{"Enabled":true}}}`,
+			`{"ExtendedS3DestinationConfiguration":{}}`)
+		req.Undoing = true
+		converse(t, req, "",
+			delivery, exchange{"UpdateDestination", `{"ProcessingConfiguration":{"Enabled":false}}`, "{}"}, delivery, delivery,
+			exchange{"ListTagsForDeliveryStream", "", "{}"})
+	})
+	// lifecycle-policy-round-trip
+	t.Run("a policy that has gone already", func(t *testing.T) {
+		req := updating("AWS::ECR::Repository", "r", `{"LifecyclePolicy":{"LifecyclePolicyText":"t"}}`, `{}`)
+		converse(t, req, "",
+			exchange{"DeleteLifecyclePolicy", "", jsonRefusal("LifecyclePolicyNotFoundException")},
+			exchange{"DescribeRepositories", "", `{"repositories":[{"repositoryName":"r"}]}`},
+			exchange{"ListTagsForResource", "", "{}"},
+			exchange{"GetLifecyclePolicy", "", jsonRefusal("LifecyclePolicyNotFoundException")})
+	})
+	// cfn-route53-recordset-hostedzone-id-and-name-both-rejected
+	t.Run("a record in two zones", func(t *testing.T) {
+		req := creating("AWS::Route53::RecordSet", `{"HostedZoneId":"Z","HostedZoneName":"z.","Name":"n","Type":"A"}`)
+		converse(t, req, provider.KindInvalid)
+	})
+	// database-rename-rejected-leaves-no-database-under-new-name
+	t.Run("a database keeps its name", func(t *testing.T) {
+		converse(t, updating("AWS::Glue::Database", "a", `{}`, `{"DatabaseInput":{"Name":"b"}}`), provider.KindImmutable)
+	})
+	t.Run("a table is known again in lower case", func(t *testing.T) {
+		req := creating("AWS::Glue::Table", `{"DatabaseName":"Shop","TableInput":{"Name":"Orders","PartitionKeys":[{"Name":"Day"}]}}`)
+		req.Repeat = true
+		converse(t, req, "", orders, orders)
+	})
 }

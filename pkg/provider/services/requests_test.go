@@ -35,22 +35,19 @@ func TestEachAttemptAtANATGatewayHasItsOwnToken(t *testing.T) {
 
 // Each request is rejected, which spares the dialogue the read.
 func TestAnUpdateSendsWhatTheServiceNeeds(t *testing.T) {
-	const rejected = " => ValidationException no"
-	holdAll(t,
-		dialogue{
-			name: "an empty environment clears the variables", typeName: "Lambda::Function", id: "f", fails: provider.KindInvalid,
-			previous: `{"Environment":{"Variables":{"A":"b"}}}`, properties: `{"Environment":{}}`,
-			calls: `UpdateFunctionConfiguration "Environment":{"Variables":{}}` + rejected,
-		},
-		dialogue{
-			name: "a user pool gets only one validity of temporary passwords", typeName: "Cognito::UserPool", id: "p", fails: provider.KindInvalid,
-			previous: `{}`,
-			properties: `{"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true,"UnusedAccountValidityDays":7},
-				"Policies":{"PasswordPolicy":{"TemporaryPasswordValidityDays":7}}}`,
-			calls: `DescribeUserPool => {"UserPool":{"Id":"p"}}
-			UpdateUserPool "AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true}` + rejected,
-		},
-	)
+	t.Run("an empty environment clears the variables", func(t *testing.T) {
+		req := updating("AWS::Lambda::Function", "f", `{"Environment":{"Variables":{"A":"b"}}}`, `{"Environment":{}}`)
+		converse(t, req, provider.KindInvalid,
+			exchange{"UpdateFunctionConfiguration", `"Environment":{"Variables":{}}`, jsonRefusal("ValidationException no")})
+	})
+	t.Run("a user pool gets only one validity of temporary passwords", func(t *testing.T) {
+		req := updating("AWS::Cognito::UserPool", "p", `{}`,
+			`{"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true,"UnusedAccountValidityDays":7},
+				"Policies":{"PasswordPolicy":{"TemporaryPasswordValidityDays":7}}}`)
+		converse(t, req, provider.KindInvalid,
+			exchange{"DescribeUserPool", "", `{"UserPool":{"Id":"p"}}`},
+			exchange{"UpdateUserPool", `"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true}`, jsonRefusal("ValidationException no")})
+	})
 	converse(t, updating("AWS::ElasticLoadBalancingV2::TargetGroup", "g",
 		`{"TargetGroupAttributes": [{"Key": "stickiness.enabled", "Value": "true"}, {"Key": "stickiness.app_cookie.cookie_name", "Value": "c"}]}`, `{}`),
 		"ValidationError", exchange{"ModifyTargetGroupAttributes", "stickiness.enabled !cookie_name", xmlRefusal("ValidationError")})

@@ -113,30 +113,31 @@ func TestDocumentDBRequests(t *testing.T) {
 }
 
 func TestAChangeThatFailsAfterItWasAcceptedFailsTheUpdate(t *testing.T) {
-	const application = `DescribeApplication => {"ApplicationDetail":{"ApplicationStatus":"RUNNING","ApplicationVersionId":4,` +
-		`"CloudWatchLoggingOptionDescriptions":[{"CloudWatchLoggingOptionId":"2.1","LogStreamARN":"old"}]}}`
-	holdAll(t,
-		dialogue{
-			name: "of a file system", typeName: "FSx::FileSystem", id: "fs", previous: `{"StorageCapacity":1200}`, properties: `{"StorageCapacity":2400}`, fails: provider.KindTimeout,
-			calls: `DescribeFileSystems => {"FileSystems":[{"Lifecycle":"AVAILABLE","StorageCapacity":1200}]}
-			UpdateFileSystem "StorageCapacity":2400 => {}
-			DescribeFileSystems => {"FileSystems":[{"Lifecycle":"AVAILABLE","AdministrativeActions":[{"AdministrativeActionType":"FILE_SYSTEM_UPDATE","Status":"FAILED"}]}]}`,
-		},
-		dialogue{
-			name: "of a domain, which is not sent its unchanged password", typeName: "Elasticsearch::Domain", id: "d", fails: provider.KindTimeout,
-			previous:   `{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":true,"MasterUserOptions":{"MasterUserPassword":"p"}}}`,
-			properties: `{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":false,"MasterUserOptions":{"MasterUserPassword":"p"}}}`,
-			calls: `DescribeElasticsearchDomain => {"DomainStatus":{"Endpoint":"e"}}
-			UpdateElasticsearchDomainConfig {"AdvancedSecurityOptions":{"AnonymousAuthEnabled":false}} => {"DomainConfig":{"ChangeProgressDetails":{"ChangeId":"c"}}}
-			DescribeElasticsearchDomain => {"DomainStatus":{"Endpoint":"e","ChangeProgressDetails":{"ChangeId":"c","ConfigChangeStatus":"Validating"}}}
-			DescribeElasticsearchDomain => {"DomainStatus":{"Endpoint":"e","ChangeProgressDetails":{"ChangeId":"c","ConfigChangeStatus":"ValidationFailed"}}}`,
-		},
-		dialogue{
-			name: "of a logging option", typeName: "KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", id: "app|2.1", fails: provider.KindTimeout,
-			previous: `{"CloudWatchLoggingOption":{"LogStreamARN":"old"}}`, properties: `{"CloudWatchLoggingOption":{"LogStreamARN":"new"}}`,
-			calls: application + "\n" + `UpdateApplication "CurrentApplicationVersionId":4 => {}` + "\n" + application,
-		},
-	)
+	application := exchange{"DescribeApplication", "", `{"ApplicationDetail":{"ApplicationStatus":"RUNNING","ApplicationVersionId":4,` +
+		`"CloudWatchLoggingOptionDescriptions":[{"CloudWatchLoggingOptionId":"2.1","LogStreamARN":"old"}]}}`}
+	t.Run("of a file system", func(t *testing.T) {
+		req := updating("AWS::FSx::FileSystem", "fs", `{"StorageCapacity":1200}`, `{"StorageCapacity":2400}`)
+		converse(t, req, provider.KindTimeout,
+			exchange{"DescribeFileSystems", "", `{"FileSystems":[{"Lifecycle":"AVAILABLE","StorageCapacity":1200}]}`},
+			exchange{"UpdateFileSystem", `"StorageCapacity":2400`, "{}"},
+			exchange{"DescribeFileSystems", "", `{"FileSystems":[{"Lifecycle":"AVAILABLE","AdministrativeActions":[{"AdministrativeActionType":"FILE_SYSTEM_UPDATE","Status":"FAILED"}]}]}`})
+	})
+	t.Run("of a domain, which is not sent its unchanged password", func(t *testing.T) {
+		req := updating("AWS::Elasticsearch::Domain", "d",
+			`{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":true,"MasterUserOptions":{"MasterUserPassword":"p"}}}`,
+			`{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":false,"MasterUserOptions":{"MasterUserPassword":"p"}}}`)
+		converse(t, req, provider.KindTimeout,
+			exchange{"DescribeElasticsearchDomain", "", `{"DomainStatus":{"Endpoint":"e"}}`},
+			exchange{"UpdateElasticsearchDomainConfig", `{"AdvancedSecurityOptions":{"AnonymousAuthEnabled":false}}`, `{"DomainConfig":{"ChangeProgressDetails":{"ChangeId":"c"}}}`},
+			exchange{"DescribeElasticsearchDomain", "", `{"DomainStatus":{"Endpoint":"e","ChangeProgressDetails":{"ChangeId":"c","ConfigChangeStatus":"Validating"}}}`},
+			exchange{"DescribeElasticsearchDomain", "", `{"DomainStatus":{"Endpoint":"e","ChangeProgressDetails":{"ChangeId":"c","ConfigChangeStatus":"ValidationFailed"}}}`})
+	})
+	t.Run("of a logging option", func(t *testing.T) {
+		req := updating("AWS::KinesisAnalyticsV2::ApplicationCloudWatchLoggingOption", "app|2.1",
+			`{"CloudWatchLoggingOption":{"LogStreamARN":"old"}}`, `{"CloudWatchLoggingOption":{"LogStreamARN":"new"}}`)
+		converse(t, req, provider.KindTimeout,
+			application, exchange{"UpdateApplication", `"CurrentApplicationVersionId":4`, "{}"}, application)
+	})
 }
 
 func TestAFieldOfLustreThatCannotBeUpdatedIsRejectedBeforeAnyRequest(t *testing.T) {

@@ -15,7 +15,7 @@ func TestARollbackLeavesWhatCannotGoBack(t *testing.T) {
 	req = updating("AWS::RDS::DBInstance", "d", `{"AllocatedStorage": 40, "EngineVersion": "16.9", "MultiAZ": true}`,
 		`{"AllocatedStorage": 20, "EngineVersion": "16.8", "MultiAZ": false}`)
 	req.Undoing = true
-	upgraded := exchange{"Describe", "", `<DBInstances><DBInstance><DBInstanceStatus>available</DBInstanceStatus>
+	upgraded := exchange{"Describe*", "", `<DBInstances><DBInstance><DBInstanceStatus>available</DBInstanceStatus>
 		<AllocatedStorage>40</AllocatedStorage><EngineVersion>16.9</EngineVersion></DBInstance></DBInstances>`}
-	converse(t, req, "", slices.Concat([]exchange{upgraded, {"Modify", "AllocatedStorage=40 MultiAZ=false !EngineVersion", ""}}, slices.Repeat([]exchange{upgraded}, 7))...)
+	converse(t, req, "", slices.Concat([]exchange{upgraded, {"Modify*", "AllocatedStorage=40 MultiAZ=false !EngineVersion", ""}}, times(7, upgraded))...)
 }

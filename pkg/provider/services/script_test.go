@@ -1,0 +1,139 @@
+package services
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
+)
+
+// A dialogue tests one operation of a provider against a script: the requests that the provider must send, in order, each with its
+// response. Dialogues cover the states of AWS that no emulator shows. This file has the script language.
+
+// exchange is one expected request and its response.
+type exchange struct {
+	// call is the name of the API operation, an HTTP method, or a method and a path. With a final "*" it is a prefix of the operation.
+	call string
+	// sends lists, separated by spaces, the texts that the request's body must contain. The body must not contain a text that
+	// starts with "!". A text that starts with "url:" must be in the URL instead.
+	sends string
+	// answer is the body of the response, as reply takes it. Use xmlRefusal or jsonRefusal for an error.
+	answer string
+}
+
+func (e exchange) matches(operation string, r *http.Request) bool {
+	if prefix, ok := strings.CutSuffix(e.call, "*"); ok {
+		return strings.HasPrefix(operation, prefix)
+	}
+	return e.call == operation || e.call == r.Method || e.call == r.Method+" "+r.URL.Path
+}
+
+func (e exchange) checkSent(t *testing.T, url, body string) {
+	t.Helper()
+	for _, word := range strings.Fields(e.sends) {
+		text, absent := strings.CutPrefix(word, "!")
+		where := body
+		if rest, ok := strings.CutPrefix(text, "url:"); ok {
+			text, where = rest, url
+		}
+		if strings.Contains(where, text) == absent {
+			t.Errorf("%s sends %s, want %s", e.call, where, word)
+		}
+	}
+}
+
+// failure is how a dialogue must end: with an error of a kind, or with an error that contains a text. The empty text means success.
+type failure interface{ string | provider.Kind }
+
+// converse runs an operation to its end, and checks that it sends exactly the requests of the script. The operation is a create if
+// the request has no physical ID, a delete if it has no properties, and otherwise an update. Each wait takes as long as the
+// provider asks for, on a fake clock.
+func converse[F failure](t *testing.T, req provider.Request, want F, script ...exchange) {
+	t.Helper()
+	converseEvery(t, 0, req, want, script...)
+}
+
+// converseEvery is converse with waits of a fixed length, so that a script can measure a time limit by its number of polls.
+func converseEvery[F failure](t *testing.T, interval time.Duration, req provider.Request, want F, script ...exchange) {
+	t.Helper()
+	req.Account, req.Region, req.LogicalID, req.Token, req.Attempt = "123456789012", "eu-west-1", "Resource", "token", 1
+	clk := clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
+	p := directtest.Provider(t, setOf(req.Type), req.Type, clk, func(r *http.Request, sent string) (int, string) {
+		operation := awsmiddleware.GetOperationName(r.Context())
+		if len(script) == 0 || !script[0].matches(operation, r) {
+			t.Fatalf("%s is called: %s %s %s\nthe rest of the script is %v", operation, r.Method, r.URL, sent, script)
+		}
+		next := script[0]
+		script = script[1:]
+		next.checkSent(t, r.URL.String(), sent)
+		if strings.Contains(next.answer, "<Error>") || strings.Contains(next.answer, `"__type"`) {
+			return http.StatusBadRequest, next.answer
+		}
+		return reply(operation, next.answer)
+	})
+
+	begin := p.Update
+	if req.PhysicalID == "" {
+		begin = p.Create
+	} else if req.Properties == nil {
+		begin = p.Delete
+	}
+	progress, err := begin(t.Context(), req)
+	for err == nil && !progress.Done {
+		clk.Advance(cmp.Or(interval, progress.RetryAfter))
+		progress, err = p.Poll(t.Context(), req, *progress.Handle)
+	}
+
+	if len(script) > 0 || !endsAsWanted(err, want) {
+		t.Errorf("it ends with %v, want %q; the rest of the script is %v", err, want, script)
+	}
+}
+
+func endsAsWanted[F failure](err error, want F) bool {
+	if err == nil || want == "" {
+		return err == nil && want == ""
+	}
+	if kind, ok := any(want).(provider.Kind); ok {
+		return direct.Errors{}.IsKind(err, kind)
+	}
+	return strings.Contains(err.Error(), string(want))
+}
+
+func creating(typeName, properties string) provider.Request {
+	return provider.Request{Type: typeName, Properties: directtest.Object(properties)}
+}
+
+func updating(typeName, id, from, to string) provider.Request {
+	return provider.Request{Type: typeName, PhysicalID: id, Previous: directtest.Object(from), Properties: directtest.Object(to)}
+}
+
+// deleting takes the resource's last properties, which may be the empty string.
+func deleting(typeName, id, previous string) provider.Request {
+	req := provider.Request{Type: typeName, PhysicalID: id}
+	req.Previous, _ = direct.Parsed(previous).(map[string]any)
+	return req
+}
+
+func times(n int, exchanges ...exchange) []exchange { return slices.Repeat(exchanges, n) }
+
+// xmlRefusal turns "Code message" into an error response that both EC2 and the other XML services understand.
+func xmlRefusal(text string) string {
+	code, message, _ := strings.Cut(text, " ")
+	return fmt.Sprintf("<R><Errors>%s</Errors>%[1]s</R>", "<Error><Code>"+code+"</Code><Message>"+message+"</Message></Error>")
+}
+
+// jsonRefusal turns "Code message" into an error response of a JSON service.
+func jsonRefusal(text string) string {
+	code, message, _ := strings.Cut(text, " ")
+	return direct.Text(map[string]any{"__type": code, "message": message})
+}
