@@ -26,7 +26,7 @@ func main() {
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return errors.New("usage: oracle pairs|report")
+		return errors.New("usage: difforacle pairs|report")
 	}
 	flags := flag.NewFlagSet(args[0], flag.ContinueOnError)
 	switch args[0] {
@@ -47,7 +47,7 @@ func run(args []string) error {
 			return err
 		}
 		if flags.NArg() != 3 {
-			return errors.New("usage: oracle report PAIRS CFNDIFF REGISTRY")
+			return errors.New("usage: difforacle report PAIRS CFNDIFF REGISTRY")
 		}
 		return compare(os.Stdout, *docs, *least, flags.Args())
 	}
