@@ -199,7 +199,7 @@ func TestEveryRetentionAndProtectionIsKnownToThePlan(t *testing.T) {
 	for _, c := range services.Coverage() {
 		for _, name := range c.Handled {
 			if named.MatchString(name) && !slices.ContainsFunc(lowered, func(v [2]any) bool { return planned(c.Type, name, v[0], v[1]).Destructive() }) {
-				t.Errorf("a lower %s of %s is not destructive: add it to the safeguards of package diff", name, c.Type)
+				t.Errorf("a lower %s of %s is not destructive: add it to the Safeguards in package resourcetype", name, c.Type)
 			}
 		}
 	}

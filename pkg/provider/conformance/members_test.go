@@ -62,7 +62,7 @@ func TestEveryMemberOfAPropertyIsSentOrRouted(t *testing.T) {
 				sent := slices.ContainsFunc(surroundings(cases, typ.Name, path[0]), func(base any) bool { return l.sends(t, p, typ, base, path) })
 				switch {
 				case sent && routed:
-					t.Errorf("%s is sent, and need not go to Cloud Control: take it out of provider/members.go", name)
+					t.Errorf("%s is sent, and need not go to Cloud Control: take it out of Unsent in package resourcetype", name)
 				case sent:
 					counts["sent"]++
 				case routed:
@@ -70,7 +70,7 @@ func TestEveryMemberOfAPropertyIsSentOrRouted(t *testing.T) {
 				case slices.ContainsFunc(excused, func(e string) bool { return strings.HasPrefix(name+".", e+".") }):
 					counts["unheard"]++
 				default:
-					t.Errorf("%s is not sent: send it, or name it in provider/members.go (%v)", name, l.refusals)
+					t.Errorf("%s is not sent: send it, or name it in Unsent in package resourcetype (%v)", name, l.refusals)
 				}
 			}
 		}

@@ -39,7 +39,7 @@ func makes(typeName, operation, action string) bool {
 	if operation != "update" && removing.MatchString(action) != (operation == "delete") {
 		return false
 	}
-	for _, actions := range direct[typeName] {
+	for _, actions := range direct()[typeName] {
 		if slices.ContainsFunc(strings.Fields(actions), func(own string) bool { return strings.EqualFold(strings.TrimPrefix(own, "~"), action) }) {
 			return true
 		}

@@ -22,8 +22,34 @@ type Need struct {
 	Elsewhere bool
 }
 
-// seldom is the key of what only a lost answer or a leftover needs.
-const seldom = "-"
+// directFile joins the files actions.txt of the providers' packages, so that this package need not import the providers. A test regenerates
+// it, and another one compares it with the calls in the providers' source. pkg/provider/direct/README.md describes the format.
+//
+//go:embed direct.txt
+var directFile string
+
+// direct returns the actions of the SDK providers, with spaces between them, by type and key. A key is "" for the actions that every resource
+// needs, the path of a property, or one of the constants below. "~" precedes an action that is not on the resource's own ARN.
+var direct = sync.OnceValue(func() map[string]map[string]string {
+	all := map[string]map[string]string{}
+	var current map[string]string
+	for line := range strings.Lines(directFile) {
+		switch key, actions, _ := strings.Cut(strings.TrimSpace(line), ": "); {
+		case key == "" || key[0] == '#':
+		case line[0] != ' ':
+			current = map[string]string{}
+			all[key] = current
+		case key == "always":
+			current[""] += " " + actions
+		default:
+			current[key] += " " + actions
+		}
+	}
+	return all
+})
+
+// seldom is the key of the actions that only a lost response, a leftover, an UpdatePolicy or a final snapshot needs.
+const seldom = "+rarely"
 
 // driftOnly is the key of the actions that only drift detection needs. A deploy does not require them.
 const driftOnly = "+drift"
@@ -38,7 +64,7 @@ const (
 
 // On returns what the direct provider of a type needs on an occasion, beside what Direct says.
 func On(occasion, typeName string) []Need {
-	return added(nil, typeName, direct[typeName][occasion])
+	return added(nil, typeName, direct()[typeName][occasion])
 }
 
 // added are needs with those of a list of actions that they lack.
@@ -55,7 +81,7 @@ func added(needs []Need, typeName, actions string) []Need {
 // Direct returns what the direct provider of a type needs to create, read, change and delete a resource that has these properties. ok
 // is false for a type without a direct provider.
 func Direct(typeName string, properties map[string]any) (needs []Need, ok bool) {
-	by, ok := direct[typeName]
+	by, ok := direct()[typeName]
 	for _, property := range slices.Sorted(maps.Keys(by)) {
 		if property == seldom || property != "" && !has(properties, property) {
 			continue
@@ -76,7 +102,7 @@ func has(properties map[string]any, path string) bool {
 }
 
 // DirectTypes are the types that Direct knows, sorted.
-func DirectTypes() []string { return slices.Sorted(maps.Keys(direct)) }
+func DirectTypes() []string { return slices.Sorted(maps.Keys(direct())) }
 
 //go:embed handlers.bin
 var handlersFile []byte

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -100,6 +101,34 @@ func operationsIn(source, prefix string) (names []string) {
 	return names
 }
 
+// TestTheActionsAreThoseThatTheProvidersDeclare generates direct.txt.
+func TestTheActionsAreThoseThatTheProvidersDeclare(t *testing.T) {
+	joined := "# Generated from actions.txt in the providers' packages by SLIPWAY_TEST_UPDATE=1 go test ./pkg/schema/permissions. DO NOT EDIT.\n"
+	declared := map[string]bool{}
+	for _, dir := range slices.Sorted(maps.Keys(services)) {
+		data, err := os.ReadFile("../../provider/" + dir + "/actions.txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(string(data)) {
+			line = strings.TrimRight(line, " \n")
+			switch {
+			case line == "" || strings.HasPrefix(strings.TrimSpace(line), "#"):
+				continue
+			case line[0] != ' ' && declared[line]:
+				t.Errorf("%s/actions.txt declares %s a second time", dir, line)
+			case !actionsLine.MatchString(line):
+				t.Errorf("%s/actions.txt has a line that is neither a type nor a list of actions: %q", dir, line)
+			}
+			declared[line] = true
+			joined += line + "\n"
+		}
+	}
+	golden.Check(t, "direct.txt", joined)
+}
+
+var actionsLine = regexp.MustCompile(`^(AWS::\w+::\w+|  [+\w/]+:( ~?[a-z0-9-]+:\w+)+)$`)
+
 // TestWhatDirectProvidersCallIsWhatTheyNeed reads the calls from the providers' source, and holds them against the table, service by
 // service.
 func TestWhatDirectProvidersCallIsWhatTheyNeed(t *testing.T) {
@@ -129,7 +158,7 @@ func TestWhatDirectProvidersCallIsWhatTheyNeed(t *testing.T) {
 				calls[action] = true
 			}
 			for _, m := range typed.FindAllStringSubmatch(string(source), -1) {
-				for _, actions := range direct[m[1]] {
+				for _, actions := range direct()[m[1]] {
 					for _, action := range strings.Fields(actions) {
 						listed[strings.TrimPrefix(action, "~")] = true
 					}
@@ -149,11 +178,11 @@ func TestWhatDirectProvidersCallIsWhatTheyNeed(t *testing.T) {
 		}
 	}
 	for _, name := range coverage.Load().Types() {
-		if direct[name] == nil || !slices.Contains(types, name) {
+		if direct()[name] == nil || !slices.Contains(types, name) {
 			t.Errorf("%s is not in the table", name)
 		}
 	}
-	for name, by := range direct {
+	for name, by := range direct() {
 		known, ok := schema.Lookup(name)
 		if !ok {
 			t.Errorf("there is no type %s", name)
