@@ -116,7 +116,7 @@ func removedAt(old, desired any, path string) map[string]any {
 	return found
 }
 
-// entryKeys are the members that identify an entry, in all the lists that package evidence has paths into.
+// entryKeys are the members that identify an entry, in all the lists that a resourcetype.Removal has paths into.
 var entryKeys = []string{"ApiId", "HttpMethod", "Key", "ResourcePath", "Stage"}
 
 // sameEntry returns the entry of a list that is about the same thing as another entry, or nil.

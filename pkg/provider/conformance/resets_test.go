@@ -32,7 +32,7 @@ func unsourced(typeName string, results map[string]any) (problems []string) {
 		switch value := results[name]; {
 		case empty(value), resourcetype.Of(typeName).Kept(name), described:
 		case stated == nil:
-			problems = append(problems, fmt.Sprintf("%s resets %s to %s without a source: name one in package evidence, or keep the value", typeName, name, text(value)))
+			problems = append(problems, fmt.Sprintf("%s resets %s to %s without a source: name one in Removals of package resourcetype, or keep the value", typeName, name, text(value)))
 		case !direct.Covers("", "", value, stated):
 			problems = append(problems, fmt.Sprintf("%s resets %s to %s, and the plan says %s", typeName, name, text(value), text(stated)))
 		}

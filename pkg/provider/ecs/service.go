@@ -108,7 +108,7 @@ func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 }
 
 // deploymentConfiguration returns the configuration to send. ECS keeps every field that it is not sent, and so does CloudFormation
-// (see package evidence). Only removed hooks are cleared, and in a rollback the fields that the failed update has added.
+// (see resourcetype.Facts). Only removed hooks are cleared, and in a rollback the fields that the failed update has added.
 func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	off := mapped.Doc{
 		"Alarms": mapped.Doc{"AlarmNames": []any{}, "Enable": false, "Rollback": false}, "DeploymentCircuitBreaker": mapped.Doc{"Enable": false, "Rollback": false},
