@@ -26,7 +26,7 @@ type decorated struct {
 func TestADecoratorDoesNotTurnOffADependencyThatIsAField(t *testing.T) {
 	inner := capable{name: "inner"}
 	outer := decorated{inner, inner}
-	e := &Engine{Facts: outer, Lookups: Lookups{Attributes: inner}, CustomCleaner: inner}
+	e := &Engine{Executions: struct{ Executions }{}, Facts: outer, Lookups: Lookups{Attributes: inner}, CustomCleaner: inner}
 	if got := e.planner().Facts.Lookups; got != (Lookups{Attributes: inner}) {
 		t.Errorf("the planner has the lookups %+v", got)
 	}
