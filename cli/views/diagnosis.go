@@ -7,6 +7,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // causesShown is how many causes are shown without --verbose: the first must stay on the screen.
@@ -48,10 +49,10 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	}
 	part("construct", c.ConstructPath)
 	part("source", c.Source)
-	part("where", words(" ", words("/", c.Stack, c.LogicalID), c.Type, c.Property))
+	part("where", texts.JoinNonEmpty(" ", texts.JoinNonEmpty("/", c.Stack, c.LogicalID), c.Type, c.Property))
 	part("account", c.Account)
 	if c.Said != nil {
-		part("error", words(": ", c.Said.Code, c.Said.Message))
+		part("error", texts.JoinNonEmpty(": ", c.Said.Code, c.Said.Message))
 		part("request", c.Said.RequestID)
 	}
 	if c.Attempts > 1 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -54,7 +55,7 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 
 // inApp says where in the app something comes from: "Shop/Jobs/Resource, lib/shop.ts:12".
 func inApp(o construct.Origin) string {
-	return Clean(words(", ", o.ConstructPath, o.SourceIn(os.DirFS("."))))
+	return Clean(texts.JoinNonEmpty(", ", o.ConstructPath, o.SourceIn(os.DirFS("."))))
 }
 
 // Notice prints one line of information on Err.

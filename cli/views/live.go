@@ -9,6 +9,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -135,7 +136,7 @@ func (l *Live) block(width, height int) []string {
 	if l.p.rollingBack() {
 		head += ", " + l.palette.yellow("rolling back")
 	}
-	head = words(", ", head, Elapsed(l.now.Sub(l.p.started)), l.p.timeLeft(l.now)) + "  " + Clean(l.title)
+	head = texts.JoinNonEmpty(", ", head, Elapsed(l.now.Sub(l.p.started)), l.p.timeLeft(l.now)) + "  " + Clean(l.title)
 	lines := []string{l.palette.bold(head)}
 
 	room := rows - 1

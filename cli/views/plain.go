@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -99,7 +100,7 @@ func (v *Plain) heartbeat(now time.Time) {
 		names = append(names, fmt.Sprintf("%s %s (%s)", f.verb, f.name, Elapsed(now.Sub(f.since))))
 	}
 	text := fmt.Sprintf("%s  %s: still working, %d/%d done", now.UTC().Format(time.TimeOnly), Clean(v.title), ended, total)
-	text = words(", ", text, v.p.timeLeft(now))
+	text = texts.JoinNonEmpty(", ", text, v.p.timeLeft(now))
 	if len(names) > 0 {
 		text += "; " + strings.Join(names, ", ")
 	}

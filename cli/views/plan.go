@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -212,7 +213,7 @@ func (p planPrinter) heading(c diff.Change) []string {
 	default:
 		name, other = label, c.LogicalID
 	}
-	return []string{"  " + mark + " " + pad(word, 7), p.bold(Clean(name)), p.dim(Clean(words("  ", c.Type, other))) + notes}
+	return []string{"  " + mark + " " + pad(word, 7), p.bold(Clean(name)), p.dim(Clean(texts.JoinNonEmpty("  ", c.Type, other))) + notes}
 }
 
 // change prints what stands below a change's heading.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -256,7 +257,7 @@ func (p *progress) label(e runlog.Event) string {
 		return p.name(e)
 	}
 	first, _, _ := strings.Cut(e.ConstructPath, "/")
-	return Clean(words("/", p.names.Account(addrs.OfEvent(e)), first, e.Label(e.LogicalID)))
+	return Clean(texts.JoinNonEmpty("/", p.names.Account(addrs.OfEvent(e)), first, e.Label(e.LogicalID)))
 }
 
 func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
@@ -265,7 +266,7 @@ func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 		l.path = p.label(e)
 	}
 	if p.verbose {
-		l.detail = words(", ", l.detail, Clean(e.PhysicalID))
+		l.detail = texts.JoinNonEmpty(", ", l.detail, Clean(e.PhysicalID))
 	}
 	if e.DurationMs > 0 {
 		l.took = Elapsed(time.Duration(e.DurationMs) * time.Millisecond)

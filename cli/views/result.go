@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -147,7 +148,7 @@ func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 		if e.Stack != "" && e.Type == runlog.OpFail {
 			name = Clean(stacks.Label(addrs.OfEvent(e))) + "/" + name
 		}
-		s.Err.say("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+words("  ", name, Clean(e.ResourceType)), 2)
+		s.Err.say("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+texts.JoinNonEmpty("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
 			s.Err.say(indent(strings.TrimSpace(CleanLines(errorLines(e.Error))), "    "), 0)
 		}

@@ -2,11 +2,11 @@ package views
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
@@ -81,11 +81,11 @@ func rolloutEvent(id string, e story.Event) string {
 	case story.RunStarted:
 		return e.Run
 	case story.PolicyDecided:
-		return words(": ", words(" ", lastWord(e.Trigger), e.Data.Stage), e.Result+" by "+e.By, e.Message)
+		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" ", lastWord(e.Trigger), e.Data.Stage), e.Result+" by "+e.By, e.Message)
 	case story.ApprovalDecided:
-		return words(": ", words(" by ", e.Result, e.By), e.Message)
+		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" by ", e.Result, e.By), e.Message)
 	}
-	return words(": ", place(e.Data), e.Message, cmp.Or(e.Data.Error, e.Data.Reason))
+	return texts.JoinNonEmpty(": ", place(e.Data), e.Message, cmp.Or(e.Data.Error, e.Data.Reason))
 }
 
 // place names a stage, a step or a service.
@@ -93,15 +93,10 @@ func place(d rollout.Data) string {
 	if d.Environment == d.Stage {
 		d.Environment = ""
 	}
-	return words(" / ", d.Stage, words(" in ", lastWord(d.StepType), d.Environment), d.Service)
+	return texts.JoinNonEmpty(" / ", d.Stage, texts.JoinNonEmpty(" in ", lastWord(d.StepType), d.Environment), d.Service)
 }
 
 func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
-
-// words joins the texts that are not empty.
-func words(between string, texts ...string) string {
-	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), between)
-}
 
 // RolloutResult says where a rollout stands, and why it has failed.
 func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {

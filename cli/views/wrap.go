@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/charmbracelet/x/ansi"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // wrapWord is a word with the blanks before it. A command in backticks is one word, and so is a time.
@@ -108,7 +110,7 @@ func columnRow(cells []string, starts []int, width int) string {
 		}
 		crowded := line != "" && ansi.StringWidth(line)+columnGap > starts[i]
 		if width > 0 && starts[i]+ansi.StringWidth(cell) > width {
-			return above + columnTail(line, words("  ", slices.Clone(cells[i:])...), starts[i], width, crowded)
+			return above + columnTail(line, texts.JoinNonEmpty("  ", slices.Clone(cells[i:])...), starts[i], width, crowded)
 		}
 		if crowded {
 			above, line = above+line+"\n", ""

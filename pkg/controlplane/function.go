@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
@@ -82,7 +82,7 @@ func (f *Function) Invoke(ctx context.Context, payload []byte) (out []byte, err 
 			failure.Type, failure.Message, failure.ShouldExit = errorPanic, "the function panicked: its log says where", true
 			out, err = nil, failure
 		} else if err != nil {
-			failure.Type, failure.Message = nameOf(err), clip(err.Error())
+			failure.Type, failure.Message = nameOf(err), texts.Clip(err.Error(), maxMessage)
 			out, err = nil, failure
 		}
 		took := slog.Int64("durationMs", time.Since(began).Milliseconds())
@@ -125,7 +125,7 @@ func (f *Function) logger(ctx context.Context, payload []byte) *slog.Logger {
 	}
 	for _, a := range []struct{ name, value string }{{"runId", asked.RunID}, {"rollout", asked.Rollout}, {"action", asked.Action}, {"op", asked.Op}} {
 		if a.value != "" {
-			with = append(with, a.name, clip(a.value))
+			with = append(with, a.name, texts.Clip(a.value, maxMessage))
 		}
 	}
 	if asked.Wave != 0 {
@@ -155,7 +155,7 @@ func aboutOf(payload []byte) about {
 }
 
 func (a about) texts() map[string]string {
-	return map[string]string{"runId": clip(a.RunID), "op": clip(a.Op)}
+	return map[string]string{"runId": texts.Clip(a.RunID, maxMessage), "op": texts.Clip(a.Op, maxMessage)}
 }
 
 // nameOf is the name under which the state machine sees a failure.
@@ -165,11 +165,4 @@ func nameOf(err error) string {
 		return failed.Name
 	}
 	return run.ErrorUnavailable
-}
-
-func clip(s string) string {
-	if len(s) <= maxMessage {
-		return s
-	}
-	return strings.ToValidUTF8(s[:maxMessage], "") + "…"
 }

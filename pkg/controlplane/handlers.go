@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
@@ -47,7 +48,7 @@ func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte)
 	}
 	for _, runID := range endedRuns(payload, out) {
 		if _, err := p.log.Expire(ctx, runID, p.clock.Now().Add(p.env.JournalRetention)); err != nil && p.Engine.Logger != nil {
-			p.Engine.Logger.LogAttrs(ctx, slog.LevelWarn, "the journal will not expire", slog.String("runId", runID), slog.String("error", clip(err.Error())))
+			p.Engine.Logger.LogAttrs(ctx, slog.LevelWarn, "the journal will not expire", slog.String("runId", runID), slog.String("error", texts.Clip(err.Error(), maxMessage)))
 		}
 	}
 	return out, nil

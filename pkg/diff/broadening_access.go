@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -201,7 +203,7 @@ func (a *access) rule(direction string, v any) {
 	for _, name := range []string{"CidrIp", "CidrIpv6", "SourceSecurityGroupId", "SourceSecurityGroupName", "DestinationSecurityGroupId", "SourcePrefixListId", "DestinationPrefixListId"} {
 		peer = cmp.Or(peer, readable(rule[name]))
 	}
-	a.grant(Broadening{Allows: strings.TrimSpace(direction + " " + protocol + " " + ports), To: peer}, direction, omitting(rule, "Description", "GroupId", "GroupName"))
+	a.grant(Broadening{Allows: strings.TrimSpace(direction + " " + protocol + " " + ports), To: peer}, direction, collections.Omit(rule, "Description", "GroupId", "GroupName"))
 }
 
 // entryOf makes an entry that is equal to another if the compared values are.
@@ -228,7 +230,7 @@ func comparisonKey(v any) string {
 		}
 		return "{" + strings.Join(parts, ",") + "}"
 	}
-	s, _ := text(v)
+	s, _ := scalar.Format(v)
 	return `"` + strings.ReplaceAll(s, `"`, `""`) + `"`
 }
 
@@ -252,14 +254,6 @@ func itemsOf(v any) []any {
 	return []any{v}
 }
 
-func omitting(properties map[string]any, names ...string) map[string]any {
-	out := maps.Clone(properties)
-	for _, name := range names {
-		delete(out, name)
-	}
-	return out
-}
-
 // readable writes a value for people: a list by its items, and an unknown value as "(known after deploy: …)".
 func readable(v any) string {
 	var parts []string
@@ -275,6 +269,6 @@ func readable(v any) string {
 		}
 		return strings.Join(parts, "; ")
 	}
-	s, _ := text(Redact(v, false))
+	s, _ := scalar.Format(Redact(v, false))
 	return s
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 // grantTypes are the resource types that grant access without a policy document. The whole resource is one grant.
@@ -38,15 +40,15 @@ var grantTypes = map[string]struct {
 // ofType adds the entries that a type has outside policy documents.
 func (a *access) ofType(typ string, p map[string]any) {
 	if kind, ok := grantTypes[typ]; ok {
-		p := omitting(p, "Tags")
-		a.grant(Broadening{Allows: kind.allows, To: readable(p[kind.principal]), On: readable(omitting(p, kind.principal))}, typ, p)
+		p := collections.Omit(p, "Tags")
+		a.grant(Broadening{Allows: kind.allows, To: readable(p[kind.principal]), On: readable(collections.Omit(p, kind.principal))}, typ, p)
 	}
 	if boundary := p["PermissionsBoundary"]; boundary != nil {
 		a.boundaries = append(a.boundaries, entryOf(Broadening{Allows: "no longer limited by permissions boundary " + readable(boundary)}, boundary))
 	}
 	switch typ {
 	case "AWS::Lambda::Permission":
-		others := omitting(p, "Action", "Principal", "FunctionName", "SourceArn", "SourceAccount", "EventSourceToken") // the token is a credential
+		others := collections.Omit(p, "Action", "Principal", "FunctionName", "SourceArn", "SourceAccount", "EventSourceToken") // the token is a credential
 		a.grant(Broadening{
 			Allows: readable(p["Action"]), To: readable(p["Principal"]), On: readable(p["FunctionName"]),
 			If: strings.Join(strings.Fields(readable(p["SourceArn"])+" "+readable(p["SourceAccount"])+" "+readable(others)), " "),

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -28,27 +29,13 @@ type comparer struct {
 // side alone is a difference, at every level.
 func (c *comparer) properties(old, desired map[string]any, ignored func(key string) bool) []leaf {
 	c.leaves = nil
-	for _, key := range unionKeys(old, desired) {
+	for _, key := range collections.UnionKeys(old, desired) {
 		if ignored != nil && ignored(key) {
 			continue
 		}
 		c.member([]string{key}, old, desired, key)
 	}
 	return c.leaves
-}
-
-func unionKeys(a, b map[string]any) []string {
-	keys := make([]string, 0, len(a))
-	for k := range a {
-		keys = append(keys, k)
-	}
-	for k := range b {
-		if _, both := a[k]; !both {
-			keys = append(keys, k)
-		}
-	}
-	slices.Sort(keys)
-	return keys
 }
 
 func (c *comparer) member(path []string, old, desired map[string]any, key string) {
@@ -72,7 +59,7 @@ func (c *comparer) value(path []string, old, desired any) {
 	switch was := old.(type) {
 	case map[string]any:
 		if is, ok := desired.(map[string]any); ok {
-			for _, key := range unionKeys(was, is) {
+			for _, key := range collections.UnionKeys(was, is) {
 				c.member(join(path, key), was, is, key)
 			}
 			return

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -27,7 +28,7 @@ func generated(source []byte) map[string]string {
 		}
 		switch {
 		case len(p.AllowedValues) > 0:
-			value, _ = text(p.AllowedValues[0])
+			value, _ = scalar.Format(p.AllowedValues[0])
 		case strings.Contains(p.Type, "Number"):
 			value = "1"
 		case strings.Contains(p.Type, "AWS::EC2::"):

@@ -3,6 +3,7 @@ package diff
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -25,10 +26,10 @@ func (d *differ) tableUpdate(c *Change, old, desired map[string]any) {
 // ttlAttribute returns the attribute of an enabled TTL, or "" if the TTL is disabled or not known yet.
 func ttlAttribute(properties map[string]any) string {
 	spec, _ := properties["TimeToLiveSpecification"].(map[string]any)
-	if enabled, _ := text(spec["Enabled"]); enabled != "true" {
+	if enabled, _ := scalar.Format(spec["Enabled"]); enabled != "true" {
 		return ""
 	}
-	name, _ := text(spec["AttributeName"])
+	name, _ := scalar.Format(spec["AttributeName"])
 	return name
 }
 
@@ -52,7 +53,7 @@ func indexLayouts(properties map[string]any) map[string][]string {
 	indexes, _ := properties["GlobalSecondaryIndexes"].([]any)
 	for _, item := range indexes {
 		index, _ := item.(map[string]any)
-		name, known := text(index["IndexName"])
+		name, known := scalar.Format(index["IndexName"])
 		if !known {
 			continue
 		}
@@ -75,7 +76,7 @@ func indexLayouts(properties map[string]any) map[string][]string {
 func texts(values ...any) []string {
 	out := make([]string, len(values))
 	for i, v := range values {
-		out[i], _ = text(v)
+		out[i], _ = scalar.Format(v)
 	}
 	return out
 }

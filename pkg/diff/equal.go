@@ -2,12 +2,12 @@ package diff
 
 import (
 	"encoding/json"
-	"fmt"
 	"math/big"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -87,8 +87,8 @@ func (c *comparer) equal(path []string, a, b any) bool {
 		restA, restB := c.unmatched(path, a, b)
 		return len(restA) == 0 && len(restB) == 0
 	}
-	ta, okA := text(a)
-	tb, okB := text(b)
+	ta, okA := scalar.Format(a)
+	tb, okB := scalar.Format(b)
 	return okA && okB && c.sameScalar(path, a, b, ta, tb)
 }
 
@@ -143,23 +143,6 @@ func sameNumber(a, b string) bool {
 	x, errX := strconv.ParseFloat(a, 64)
 	y, errY := strconv.ParseFloat(b, 64)
 	return errX == nil && errY == nil && x == y
-}
-
-// text is a scalar as CloudFormation would write it.
-func text(v any) (string, bool) {
-	switch v := v.(type) {
-	case string:
-		return v, true
-	case json.Number:
-		return v.String(), true
-	case bool:
-		return strconv.FormatBool(v), true
-	case float64:
-		return strconv.FormatFloat(v, 'f', -1, 64), true
-	case int, int64:
-		return fmt.Sprint(v), true
-	}
-	return "", false
 }
 
 // property is what the schema says of the value at a path; free when the value lies inside free JSON.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -117,7 +118,7 @@ func below(pattern, path []string) (rest []string, ok bool) {
 // valuesAt returns the scalars at a path of a value, and "" for each place that has none.
 func valuesAt(v any, path []string) []string {
 	if len(path) == 0 {
-		s, _ := text(v)
+		s, _ := scalar.Format(v)
 		return []string{s}
 	}
 	if object, ok := v.(map[string]any); ok {

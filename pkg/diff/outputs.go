@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -33,6 +35,8 @@ type OutputSet struct {
 
 // Outputs evaluates the outputs: what changes, the values as stored, and the names of those that are not
 // known or can't be resolved. EvaluateOutputs says more.
+//
+// Deprecated: Use [EvaluateOutputs].
 func Outputs(in Input) (changes []OutputChange, values map[string]any, unresolved []string) {
 	set := EvaluateOutputs(in)
 	return set.Changes, set.Values, slices.Sorted(slices.Values(slices.Concat(set.Unknown, set.Failed)))
@@ -158,7 +162,7 @@ func (o *outputs) export(out *template.Output) {
 		}
 		return
 	}
-	name, ok := text(v)
+	name, ok := scalar.Format(v)
 	switch {
 	case slices.Contains(o.set.Failed, out.Name):
 		o.kept[name] = true
@@ -227,12 +231,12 @@ func noEchoValues(t *template.Template, parameters map[string]any) []string {
 		switch v := parameters[name].(type) {
 		case []any:
 			for _, item := range v {
-				if s, ok := text(item); ok && s != "" {
+				if s, ok := scalar.Format(item); ok && s != "" {
 					out = append(out, s)
 				}
 			}
 		default:
-			if s, ok := text(v); ok && s != "" {
+			if s, ok := scalar.Format(v); ok && s != "" {
 				out = append(out, s)
 			}
 		}
@@ -248,7 +252,7 @@ func (o *outputs) compare() {
 	}
 	c := &comparer{}
 	withheld := o.withhold()
-	keys := unionKeys(old, o.set.Values)
+	keys := collections.UnionKeys(old, o.set.Values)
 	for _, name := range o.unknown {
 		if i, found := slices.BinarySearch(keys, name); !found {
 			keys = slices.Insert(keys, i, name)
@@ -365,7 +369,7 @@ func keepAll(name, why string) diag.Diagnostic {
 
 // OutputText is an output's value as AWS gives it: text. The record keeps the value as it was evaluated, as cdkd's does.
 func OutputText(v any) any {
-	if s, ok := text(v); ok {
+	if s, ok := scalar.Format(v); ok {
 		return s
 	}
 	return v

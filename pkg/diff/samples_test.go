@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -193,7 +194,7 @@ func sampleTemplate(t *testing.T, step string, rec *state.Record) (source []byte
 	given, _ := above.Resources[rec.ParentLogicalID].Properties["Parameters"].(map[string]any)
 	parameters = map[string]string{}
 	for name, v := range given {
-		parameters[name], _ = text(v)
+		parameters[name], _ = scalar.Format(v)
 	}
 	return source, parameters
 }

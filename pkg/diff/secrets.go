@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -134,7 +135,7 @@ func (c *comparer) matchesMask(recorded, desired any) bool {
 		_, unknown := desired.(intrinsic.Unknown)
 		return !unknown
 	}
-	s, ok := text(desired)
+	s, ok := scalar.Format(desired)
 	if !ok {
 		return false
 	}

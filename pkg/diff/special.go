@@ -3,6 +3,7 @@ package diff
 import (
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -32,7 +33,7 @@ func special(t *schema.Type, path []string, old, desired map[string]any) (verdic
 	case "AWS::S3::Bucket/ObjectLockEnabled":
 		// It can be turned on for a bucket that exists, and never off
 		// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
-		if on, ok := text(desired["ObjectLockEnabled"]); ok && strings.EqualFold(on, "true") {
+		if on, ok := scalar.Format(desired["ObjectLockEnabled"]); ok && strings.EqualFold(on, "true") {
 			return schema.ReplaceNever, true
 		}
 		return "", false
@@ -40,7 +41,7 @@ func special(t *schema.Type, path []string, old, desired map[string]any) (verdic
 		"AWS::RDS::DBInstance/SourceDBInstanceAutomatedBackupsArn", "AWS::RDS::DBInstance/SourceDbiResourceId":
 		// Another source to restore from means another database, and CloudFormation's handler replaces the instance (ImmutabilityHelper
 		// in https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-rds).
-		if source, known := text(desired[path[0]]); known && source != "" {
+		if source, known := scalar.Format(desired[path[0]]); known && source != "" {
 			return schema.ReplaceAlways, true
 		}
 		return "", false
@@ -58,7 +59,7 @@ func special(t *schema.Type, path []string, old, desired map[string]any) (verdic
 }
 
 func onlyVPC(domain any) bool {
-	name, stated := text(domain)
+	name, stated := scalar.Format(domain)
 	return domain == nil || stated && name == "vpc"
 }
 

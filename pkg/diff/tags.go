@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -68,7 +69,7 @@ func mergedTags(t *schema.Type, own any, tags map[string]string) (merged any, ch
 		given := map[string]bool{}
 		for _, item := range list {
 			if m, ok := item.(map[string]any); ok {
-				if key, ok := text(m[keyName]); ok {
+				if key, ok := scalar.Format(m[keyName]); ok {
 					given[key] = true
 				}
 			}

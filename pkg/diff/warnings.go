@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -50,7 +51,7 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 
 // removedSettings lists the removed settings that keep their values in AWS or are reset.
 func removedSettings(typeName string, route provider.Route, old, desired map[string]any) []provider.RemovedSetting {
-	if protocol, _ := text(desired["Protocol"]); typeName == "AWS::ElasticLoadBalancingV2::Listener" && protocol != "HTTPS" && protocol != "TLS" {
+	if protocol, _ := scalar.Format(desired["Protocol"]); typeName == "AWS::ElasticLoadBalancingV2::Listener" && protocol != "HTTPS" && protocol != "TLS" {
 		return nil // A listener loses its TLS settings with the protocol.
 	}
 	return provider.RemovedSettings(typeName, route, old, desired)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
@@ -51,7 +52,7 @@ func (g Grants) Reaches(call Call) (Reach, []string, error) {
 	if err != nil || within == Denied {
 		return within, nil, err
 	}
-	return min(reach, within), unique(slices.Concat(keys, more)), nil
+	return min(reach, within), collections.SortUnique(slices.Concat(keys, more)), nil
 }
 
 func reaches(call Call, documents []Document) (Reach, []string, error) {
@@ -81,9 +82,9 @@ func reaches(call Call, documents []Document) (Reach, []string, error) {
 	case reach == Allowed && len(denying) == 0:
 		return Allowed, nil, nil
 	case reach == Allowed:
-		return Depends, unique(denying), nil
+		return Depends, collections.SortUnique(denying), nil
 	}
-	return Depends, unique(slices.Concat(allowing, denying)), nil
+	return Depends, collections.SortUnique(slices.Concat(allowing, denying)), nil
 }
 
 // touches is Applies for a call that is known in part: Denied where the statement does not apply, Allowed where it does. keys are
@@ -154,11 +155,6 @@ func knows(context map[string][]string, key string) bool {
 		}
 	}
 	return false
-}
-
-func unique(keys []string) []string {
-	slices.Sort(keys)
-	return slices.Compact(keys)
 }
 
 // coversEverything reports whether a pattern matches all resources of its service. The objects of one bucket have an ARN of the same form.

@@ -19,6 +19,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // ErrNoImage is in the chain of the error where an archive holds no image, or more than one.
@@ -164,9 +166,4 @@ func checkNames(ctx context.Context, file string) error {
 	}
 }
 
-func clip(s string) string {
-	if len(s) > 200 {
-		return strings.ToValidUTF8(s[:200], "") + "…"
-	}
-	return s
-}
+func clip(s string) string { return texts.Clip(s, 200) }

@@ -5,6 +5,8 @@ import (
 	"math/big"
 	"net/netip"
 	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 )
 
 // cidr evaluates Fn::Cidr [ipBlock, count, cidrBits]: count networks with cidrBits host bits, from the start of
@@ -33,7 +35,7 @@ func (e *evaluation) cidr(arg any, path string) any {
 		}
 		return slices.Repeat([]any{unknown}, int(n))
 	}
-	s, isText := text(block)
+	s, isText := scalar.Format(block)
 	prefix, err := netip.ParsePrefix(s)
 	if !isText || err != nil {
 		return e.fail(item(path, 0), "the IP block is not in CIDR notation", "found "+kindOf(block))

@@ -282,25 +282,6 @@ func unknown(refs []string) Unknown {
 	return Unknown{Refs: out}
 }
 
-// text is the string that CloudFormation works with in place of a scalar.
-func text(v any) (string, bool) {
-	switch v := v.(type) {
-	case string:
-		return v, true
-	case bool:
-		return strconv.FormatBool(v), true
-	case json.Number:
-		return v.String(), true
-	case int:
-		return strconv.Itoa(v), true
-	case int64:
-		return strconv.FormatInt(v, 10), true
-	case float64:
-		return strconv.FormatFloat(v, 'f', -1, 64), true
-	}
-	return "", false
-}
-
 // kindOf names the kind of a value for messages, which never quote it.
 func kindOf(v any) string {
 	switch v := v.(type) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -22,7 +23,7 @@ func (e *evaluation) findInMap(arg any, path string) any {
 		v := e.value(list[i], item(path, i))
 		if _, stop := blocked(v); stop {
 			operands = append(operands, v)
-		} else if names[i], ok = text(v); !ok {
+		} else if names[i], ok = scalar.Format(v); !ok {
 			operands = append(operands, e.fail(item(path, i), "the key of a mapping is not a string", "found "+kindOf(v)))
 		}
 	}
@@ -117,7 +118,7 @@ func (e *evaluation) importValue(arg any, path string) any {
 		e.needs.unresolvable(v, path)
 		return b
 	}
-	name, ok := text(v)
+	name, ok := scalar.Format(v)
 	if !ok || name == "" {
 		return e.fail(path, "Fn::ImportValue takes the name of an export", "found "+kindOf(v))
 	}
@@ -213,7 +214,7 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 
 // whole reads a whole number that may be written as a string.
 func whole(v any) (int64, bool) {
-	s, ok := text(v)
+	s, ok := scalar.Format(v)
 	if !ok {
 		return 0, false
 	}

@@ -1,6 +1,10 @@
 package intrinsic
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
+)
 
 // ifElse evaluates Fn::If: only the chosen branch is looked at. In Rules its first argument is an expression,
 // elsewhere the name of a condition
@@ -48,7 +52,7 @@ func (e *evaluation) boolean(v any, path string) any {
 	if b, stop := blocked(v); stop {
 		return b
 	}
-	switch s, _ := text(v); s {
+	switch s, _ := scalar.Format(v); s {
 	case "true":
 		return true
 	case "false":
@@ -72,8 +76,8 @@ func (e *evaluation) equals(arg any, path string) any {
 }
 
 func sameValue(a, b any) bool {
-	if s, ok := text(a); ok {
-		t, ok := text(b)
+	if s, ok := scalar.Format(a); ok {
+		t, ok := scalar.Format(b)
 		return ok && s == t
 	}
 	switch a := a.(type) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -160,7 +161,7 @@ func (x *expansion) collection(v any, path string, b bindings) ([]string, error)
 	}
 	items := make([]string, len(list))
 	for i, e := range list {
-		s, ok := text(e)
+		s, ok := scalar.Format(e)
 		switch {
 		case !ok:
 			return nil, x.stop(item(path, i), "an item of the loop's collection is not a string", "found "+kindOf(e), "")

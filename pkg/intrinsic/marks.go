@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -119,7 +120,7 @@ func (m *marking) mark(expression any) Mark {
 			m.origins.resolved(map[string]any{"Ref": id}, &mark.Waits)
 		}
 	}
-	mark.Path, mark.Waits = slices.Clone(m.at), distinct(mark.Waits)
+	mark.Path, mark.Waits = slices.Clone(m.at), collections.SortUnique(mark.Waits)
 	m.marks = append(m.marks, mark)
 	return mark
 }

@@ -1,9 +1,9 @@
 package intrinsic
 
 import (
-	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -34,13 +34,8 @@ func NameOf(ref template.Reference) string {
 func (o Origins) Of(expression any) Mark {
 	m := Mark{Secrets: o.secrets(expression)}
 	m.Origin = o.origin(expression, &m.Waits)
-	m.Waits = distinct(m.Waits)
+	m.Waits = collections.SortUnique(m.Waits)
 	return m
-}
-
-func distinct(names []string) []string {
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 // References visits the references of a value, in the chosen branches of Fn::If only.
@@ -58,7 +53,7 @@ func (o Origins) secrets(v any) (names []string) {
 			names = append(names, NameOf(ref))
 		}
 	})
-	return distinct(names)
+	return collections.SortUnique(names)
 }
 
 // Branch is what an Fn::If comes to; any other value is returned as it is.

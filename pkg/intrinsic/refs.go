@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -230,7 +231,7 @@ func (e *evaluation) sub(arg any, path string) any {
 			operands = append(operands, v)
 			continue
 		}
-		s, ok := text(v)
+		s, ok := scalar.Format(v)
 		if !ok {
 			operands = append(operands, e.fail(path, "the value of ${"+part.Name+"} is not text", "found "+kindOf(v)))
 			continue

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -39,7 +40,7 @@ func RuleAttributes(t *template.Template, params map[string]any) []RuleAttribute
 		case []any:
 			a.IDs = make([]string, len(v))
 			for i, id := range v {
-				a.IDs[i], _ = text(id)
+				a.IDs[i], _ = scalar.Format(id)
 			}
 		}
 		out = append(out, a)

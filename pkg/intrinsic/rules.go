@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -91,12 +92,12 @@ func (e *evaluation) texts(v any, path string) ([]string, any) {
 	for i, x := range list {
 		if inner, isList := x.([]any); isList { // a list parameter among the values of Fn::RefAll
 			for _, y := range inner {
-				s, _ := text(y)
+				s, _ := scalar.Format(y)
 				out = append(out, s)
 			}
 			continue
 		}
-		s, ok := text(x)
+		s, ok := scalar.Format(x)
 		if !ok {
 			return nil, e.fail(item(path, i), "an item is not a string", "found "+kindOf(x))
 		}
@@ -119,7 +120,7 @@ func (e *evaluation) textsAndText(arg any, path, purpose string) (values []strin
 	if b, blocks := blocked(v); blocks {
 		return nil, "", b
 	}
-	if s, ok = text(v); !ok {
+	if s, ok = scalar.Format(v); !ok {
 		return nil, "", e.fail(item(path, 1), "the value to "+purpose+" is not a string", "found "+kindOf(v))
 	}
 	return values, s, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -35,7 +36,7 @@ func (e *evaluation) join(arg any, path string) any {
 	if b, stop := blocked(delimiter, values); stop {
 		return atLeast(length, b)
 	}
-	sep, ok := text(delimiter)
+	sep, ok := scalar.Format(delimiter)
 	if !ok {
 		return e.fail(item(path, 0), "the delimiter is not a string", "found "+kindOf(delimiter))
 	}
@@ -44,7 +45,7 @@ func (e *evaluation) join(arg any, path string) any {
 	}
 	texts := make([]string, len(items))
 	for i, v := range items {
-		if texts[i], ok = text(v); !ok {
+		if texts[i], ok = scalar.Format(v); !ok {
 			return e.fail(item(item(path, 1), i), "an item to join is not a string", "found "+kindOf(v))
 		}
 	}
@@ -69,7 +70,7 @@ func (e *evaluation) split(arg any, path string) any {
 	if !ok || sep == "" {
 		return e.fail(item(path, 0), "the delimiter is not a string of at least one character", "found "+kindOf(delimiter))
 	}
-	s, ok := text(source)
+	s, ok := scalar.Format(source)
 	if !ok {
 		return e.fail(item(path, 1), "Fn::Split splits a string", "found "+kindOf(source))
 	}
@@ -100,7 +101,7 @@ func (e *evaluation) selectItem(arg any, path string) any {
 		both, _ := blocked(index, values)
 		return both
 	}
-	s, ok := text(index)
+	s, ok := scalar.Format(index)
 	n, err := strconv.Atoi(s)
 	if !ok || err != nil {
 		return e.fail(item(path, 0), "the index is not a whole number", "found "+kindOf(index))
@@ -130,7 +131,7 @@ func (e *evaluation) base64(arg any, path string) any {
 	if b, stop := blocked(v); stop {
 		return atLeast(length, b)
 	}
-	s, ok := text(v)
+	s, ok := scalar.Format(v)
 	if !ok {
 		return e.fail(path, "Fn::Base64 encodes a string", "found "+kindOf(v))
 	}

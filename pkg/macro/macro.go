@@ -9,6 +9,7 @@
 package macro
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -68,14 +69,7 @@ func instead(name string) string {
 	case len(name) > len(serverless) && name[:len(serverless)] == serverless:
 		return "Translate the template first (the SAM translator writes a plain one), use the CDK's own constructs for functions and APIs, or deploy to an AWS account."
 	}
-	return fmt.Sprintf("Deploy to an AWS account where the macro is registered, or write out what %s produces.", orIt(name))
+	return fmt.Sprintf("Deploy to an AWS account where the macro is registered, or write out what %s produces.", cmp.Or(name, "it"))
 }
 
 const serverless = "AWS::Serverless-"
-
-func orIt(name string) string {
-	if name == "" {
-		return "it"
-	}
-	return name
-}

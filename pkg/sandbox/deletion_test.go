@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -221,7 +222,7 @@ func TestAServiceDeletesWhatItsResourceOwns(t *testing.T) {
 				t.Fatalf("the deletion failed with %s", code)
 			}
 			for _, th := range c.things {
-				stays := contains(strings.Fields(c.stay), th.name)
+				stays := slices.Contains(strings.Fields(c.stay), th.name)
 				if b.lives(th.typeName, ids[th.name]) != stays {
 					t.Errorf("%s: stays = %v, want %v", th.name, !stays, stays)
 				}

@@ -63,7 +63,7 @@ func (m *maker) numbered(path string) bool {
 func (m *maker) counted() string {
 	key := []string{m.caller.Account, m.caller.Region, m.t.Name}
 	for _, name := range slices.Sorted(maps.Keys(m.model)) {
-		if text, ok := m.model[name].(string); ok && !contains(m.filled, name) && owner.MatchString(name) {
+		if text, ok := m.model[name].(string); ok && !slices.Contains(m.filled, name) && owner.MatchString(name) {
 			key = append(key, text)
 		}
 	}
@@ -117,7 +117,7 @@ func (m *maker) invent(path string, p *schema.Property, depth int) any {
 		}
 		for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
 			// What only AWS sets is all that it would answer with.
-			if m.t.IsReadOnly(strings.Split(path, "/")) || contains(def.Required, name) {
+			if m.t.IsReadOnly(strings.Split(path, "/")) || slices.Contains(def.Required, name) {
 				object[name] = m.invent(path+"/"+name, def.Properties[name], depth+1)
 			}
 		}
@@ -139,7 +139,7 @@ func (m *maker) invent(path string, p *schema.Property, depth int) any {
 func (m *maker) text(path string, p *schema.Property) string {
 	if len(p.Enum) > 0 {
 		for _, settled := range []string{"ACTIVE", "Active", "AVAILABLE", "Available", "ENABLED", "READY", "COMPLETED", "CREATED"} {
-			if contains(p.Enum, settled) {
+			if slices.Contains(p.Enum, settled) {
 				return settled
 			}
 		}
@@ -288,13 +288,4 @@ func (m *maker) distinct() string {
 		}
 	}
 	return m.random(lowerDigits, 16)
-}
-
-func contains(list []string, s string) bool {
-	for _, e := range list {
-		if e == s {
-			return true
-		}
-	}
-	return false
 }

@@ -64,7 +64,7 @@ func (o *operation) create() error {
 			return err
 		}
 		if taken != "" {
-			if attempt < attemptsForUniqueNames && contains(row.filled, taken) {
+			if attempt < attemptsForUniqueNames && slices.Contains(row.filled, taken) {
 				continue
 			}
 			return o.recordFailure("", fail(failureAlreadyExists, "%s: another resource has this %s", o.typeName, taken))
@@ -89,7 +89,7 @@ func notFound(t *schema.Type, ref reference) failure {
 // generated reports whether any part of the identifier was the sandbox's choice.
 func (o *operation) generated(row *resourceRow) bool {
 	for _, p := range o.t.PrimaryIdentifier {
-		if contains(row.filled, p) {
+		if slices.Contains(row.filled, p) {
 			return true
 		}
 	}
@@ -267,7 +267,7 @@ func (r *resourceRow) reindex(tx *tx, t *schema.Type, rel relations) error {
 func (o *operation) createOnly() []string {
 	out := append([]string{}, o.t.CreateOnly...)
 	for _, path := range slices.Sorted(maps.Keys(o.t.Replacements)) {
-		if o.t.Replacements[path] == schema.ReplaceAlways && !contains(out, path) {
+		if o.t.Replacements[path] == schema.ReplaceAlways && !slices.Contains(out, path) {
 			out = append(out, path)
 		}
 	}

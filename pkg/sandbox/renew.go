@@ -25,7 +25,7 @@ func renew(t *schema.Type, before, desired map[string]any, filled []string) []st
 	for _, name := range slices.Sorted(maps.Keys(t.ChangedBy)) {
 		path := strings.ReplaceAll(name, ".", "/")
 		value, there := get(desired, path)
-		if _, object := value.(map[string]any); object || !there || !contains(filled, path) || !slices.ContainsFunc(t.ChangedBy[name], changed) {
+		if _, object := value.(map[string]any); object || !there || !slices.Contains(filled, path) || !slices.ContainsFunc(t.ChangedBy[name], changed) {
 			continue
 		}
 		if next, counts := successor(value); counts {

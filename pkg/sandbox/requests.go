@@ -3,6 +3,7 @@ package sandbox
 import (
 	"database/sql"
 	"errors"
+	"slices"
 	"time"
 )
 
@@ -154,7 +155,7 @@ func (s *Sandbox) requests(caller Caller, f requestFilter, offset, limit int) (e
 			return err
 		}
 		e := r.event(now, false, s.speed)
-		if len(f.operations) > 0 && !contains(f.operations, e.Operation) || len(f.statuses) > 0 && !contains(f.statuses, e.OperationStatus) {
+		if len(f.operations) > 0 && !slices.Contains(f.operations, e.Operation) || len(f.statuses) > 0 && !slices.Contains(f.statuses, e.OperationStatus) {
 			return nil
 		}
 		seen++

@@ -218,7 +218,7 @@ func claimsOf(r *resourceRow, s *shape) []claimed {
 func identities(r *resourceRow) []string {
 	var out []string
 	add := func(s string) {
-		if unmistakable(s) && !contains(out, s) {
+		if unmistakable(s) && !slices.Contains(out, s) {
 			out = append(out, s)
 		}
 	}
@@ -299,7 +299,7 @@ func namesOf(t *schema.Type, r *resourceRow) []string {
 	}
 	kind := word(r.typeName)
 	for _, p := range []string{t.RefProperty, kind + "Name", kind + "Id", kind + "Identifier", "Id", "Name"} {
-		if v := getString(r.model, p); p != "" && v != "" && !contains(out, v) && (len(t.PrimaryIdentifier) < 2 || t.IsReadOnly([]string{p})) {
+		if v := getString(r.model, p); p != "" && v != "" && !slices.Contains(out, v) && (len(t.PrimaryIdentifier) < 2 || t.IsReadOnly([]string{p})) {
 			out = append(out, v)
 		}
 	}

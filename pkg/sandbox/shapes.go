@@ -319,7 +319,7 @@ func (m *maker) function(fn, argument string) string {
 		}
 		return strings.ReplaceAll(v, ".", "-")
 	case "record": // its id in Route 53's own API, by the property that tells the sets of a name apart
-		if m.value(argument, false) != "" && !contains(m.filled, argument) {
+		if m.value(argument, false) != "" && !slices.Contains(m.filled, argument) {
 			return m.expand("{Name}|{HostedZoneId}|{Type}|{" + argument + "}")
 		}
 		return m.expand("{HostedZoneId}|{Name}|{Type}")

@@ -28,7 +28,7 @@ func TestTheShapeTableNamesWhatTheSchemaHas(t *testing.T) {
 			continue
 		}
 		known := func(path string) bool {
-			if path == "" || contains(typ.PrimaryIdentifier, path) || contains(typ.ReadOnly, path) || typ.RefProperty == path {
+			if path == "" || slices.Contains(typ.PrimaryIdentifier, path) || slices.Contains(typ.ReadOnly, path) || typ.RefProperty == path {
 				return true
 			}
 			return typ.At(strings.Split(path, "/")) != nil

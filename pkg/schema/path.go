@@ -3,6 +3,8 @@ package schema
 import (
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // Replacement is the verdict on a change of the property at path, whose elements are property names, map keys,
@@ -86,7 +88,7 @@ func (t *Type) below(p *Property, path []string) *Property {
 	}
 	switch p.Kind {
 	case KindList:
-		if path[0] == "*" || isIndex(path[0]) {
+		if path[0] == "*" || texts.IsDigits(path[0]) {
 			return t.below(p.Elem, path[1:])
 		}
 	case KindMap:
@@ -149,10 +151,6 @@ func (t *Type) AttributeFollows(name string) []string {
 		}
 		name = name[:end]
 	}
-}
-
-func isIndex(element string) bool {
-	return element != "" && strings.Trim(element, "0123456789") == ""
 }
 
 // IsAttribute tells whether Fn::GetAtt can read name: "Arn", "Endpoint.Address".

@@ -10,9 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/tailscale/hujson"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // saveContext adds values to cdk.context.json as it is now: somebody may have changed it while the app ran. It is replaced by
@@ -81,7 +82,7 @@ func writeInto(file *hujson.Value, members map[string]any) ([]byte, error) {
 		if err := enc.Encode(members[name]); err != nil {
 			return nil, err
 		}
-		path, err := json.Marshal("/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name))
+		path, err := json.Marshal("/" + texts.EscapePointer(name))
 		if err != nil {
 			return nil, err
 		}

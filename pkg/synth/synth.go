@@ -110,7 +110,7 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 		}
 		missing := keys(asm.Missing)
 		// The app asks for just what it was answered last time: another run would not help.
-		if before != nil && sameKeys(before, missing) {
+		if before != nil && maps.Equal(before, missing) {
 			return nil, noProgress(missing, failures)
 		}
 		before = missing
@@ -346,18 +346,6 @@ func keys(missing []assembly.MissingContext) map[string]bool {
 		out[m.Key] = true
 	}
 	return out
-}
-
-func sameKeys(a, b map[string]bool) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for k := range a {
-		if !b[k] {
-			return false
-		}
-	}
-	return true
 }
 
 // environ is an environment as os.Environ returns it.

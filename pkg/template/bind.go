@@ -9,7 +9,9 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -53,7 +55,7 @@ func (t *Template) BindParameters(supplied map[string]string, facts map[string]a
 				ds = append(ds, p.problem("the parameter has no value", "it was not supplied and has no Default", "Supply it: --parameters "+name+"=…"))
 				continue
 			}
-			text, _ = scalarText(p.Default)
+			text, _ = scalar.Text(p.Default)
 		}
 		if ssm && !used[name] && bootstrapVersion().MatchString(text) {
 			continue
@@ -78,7 +80,7 @@ func SSMParameters(t *Template, supplied map[string]string) []string {
 		}
 		text, ok := supplied[name]
 		if !ok {
-			text, ok = scalarText(p.Default)
+			text, ok = scalar.Text(p.Default)
 		}
 		if ok && text != "" && (used[name] || !bootstrapVersion().MatchString(text)) {
 			set[text] = true
@@ -164,16 +166,16 @@ func ssmValue(fact any, list bool) (v any, problem string) {
 		if !list {
 			return f, ""
 		}
-		return anyList(splitList(f)), ""
+		return collections.AnyList(splitList(f)), ""
 	case []string:
 		if list {
-			return anyList(f), ""
+			return collections.AnyList(f), ""
 		}
 		return strings.Join(f, ","), ""
 	case []any:
 		texts := make([]string, len(f))
 		for i, e := range f {
-			s, ok := scalarText(e)
+			s, ok := scalar.Text(e)
 			if !ok {
 				return nil, "an item of its list is " + kindOf(e)
 			}
@@ -182,14 +184,6 @@ func ssmValue(fact any, list bool) (v any, problem string) {
 		return ssmValue(texts, list)
 	}
 	return nil, "it is " + kindOf(fact)
-}
-
-func anyList(texts []string) []any {
-	out := make([]any, len(texts))
-	for i, s := range texts {
-		out[i] = s
-	}
-	return out
 }
 
 func splitList(text string) []string {
@@ -212,7 +206,7 @@ func (p *Parameter) check(text, typ string) (diag.Diagnostic, bool) {
 		found := false
 		var allowed []string
 		for _, a := range p.AllowedValues {
-			s, _ := scalarText(a)
+			s, _ := scalar.Text(a)
 			allowed = append(allowed, s)
 			found = found || s == text
 		}

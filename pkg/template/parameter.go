@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 )
 
 // parameterMembers are the members of a parameter declaration
@@ -77,7 +78,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 				p.fail(path, "unknown parameter type", didYouMean(param.Type, []string{"String", typeNumber, typeNumbers, "CommaDelimitedList"}))
 			}
 		case "Default":
-			if _, ok := scalarText(v); !ok {
+			if _, ok := scalar.Text(v); !ok {
 				p.fail(path, "a Default is a string, a number or a boolean", "found "+kindOf(v))
 			}
 			param.Default = v
@@ -87,7 +88,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 				p.fail(path, "AllowedValues is a list of values", "found "+kindOf(v))
 			}
 			for i, e := range list {
-				if _, ok := scalarText(e); !ok {
+				if _, ok := scalar.Text(e); !ok {
 					p.fail(item(path, i), "an allowed value is a string, a number or a boolean", "found "+kindOf(e))
 				}
 			}
@@ -98,9 +99,9 @@ func (p *parser) parameter(name string, v any) *Parameter {
 				p.fail(path, "the pattern is not a regular expression", err.Error())
 			}
 		case "ConstraintDescription":
-			param.ConstraintDescription, _ = scalarText(v)
+			param.ConstraintDescription, _ = scalar.Text(v)
 		case "Description":
-			param.Description, _ = scalarText(v)
+			param.Description, _ = scalar.Text(v)
 		case "MinLength":
 			param.MinLength = p.wholeNumber(v, path)
 		case "MaxLength":
@@ -110,7 +111,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 		case "MaxValue":
 			param.MaxValue = p.number(v, path)
 		case "NoEcho":
-			text, _ := scalarText(v)
+			text, _ := scalar.Text(v)
 			if text = strings.ToLower(text); text != "true" && text != "false" {
 				p.fail(path, "NoEcho is true or false", "found "+kindOf(v))
 			}

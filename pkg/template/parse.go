@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -469,7 +470,7 @@ func (p *parser) str(v any, path string) string {
 
 // wholeNumber reads an integer that may be written as a string, as the CDK and people do.
 func (p *parser) wholeNumber(v any, path string) *int {
-	text, ok := scalarText(v)
+	text, ok := scalar.Text(v)
 	if n, err := strconv.Atoi(text); ok && err == nil {
 		return &n
 	}
@@ -478,25 +479,12 @@ func (p *parser) wholeNumber(v any, path string) *int {
 }
 
 func (p *parser) number(v any, path string) *float64 {
-	text, ok := scalarText(v)
+	text, ok := scalar.Text(v)
 	if f, err := strconv.ParseFloat(text, 64); ok && err == nil {
 		return &f
 	}
 	p.fail(path, "the value is not a number", "found "+kindOf(v))
 	return nil
-}
-
-// scalarText is the text that CloudFormation works with in place of a scalar: true, 8080, or the string.
-func scalarText(v any) (string, bool) {
-	switch v := v.(type) {
-	case string:
-		return v, true
-	case bool:
-		return strconv.FormatBool(v), true
-	case json.Number:
-		return v.String(), true
-	}
-	return "", false
 }
 
 // isNumber reports whether the text is a decimal number, whole or not, and whether it is one in JSON's notation.

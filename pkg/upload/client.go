@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
@@ -135,7 +136,7 @@ func (c *Client) present(ctx context.Context, key string) (there, expires bool, 
 	case err == nil:
 		expires = c.expires(out.Expiration)
 		return !expires, expires, nil
-	case statusOf(err) == http.StatusNotFound, statusOf(err) == http.StatusForbidden:
+	case awscall.Status(err) == http.StatusNotFound, awscall.Status(err) == http.StatusForbidden:
 		// S3 says 403 of an absent object to whoever may not list the bucket, as callers may not
 		// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html). Who may do nothing learns it from the put.
 		return false, false, nil
@@ -181,7 +182,7 @@ func unless(again bool) *string {
 }
 
 // standsAlready: the object is there, from an earlier try whose answer was lost or from another process.
-func standsAlready(err error) bool { return statusOf(err) == http.StatusPreconditionFailed }
+func standsAlready(err error) bool { return awscall.Status(err) == http.StatusPreconditionFailed }
 
 func (c *Client) partSize() int64 {
 	if c.PartSize > 0 {

@@ -17,6 +17,8 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
 // note is what is remembered of an upload that is not complete. It goes on only with the very same bytes: another
@@ -85,7 +87,7 @@ func (c *Client) listParts(ctx context.Context, n note) (map[int32]types.Complet
 	in := &sdk.ListPartsInput{Bucket: &c.Bucket, Key: &n.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &c.Owner}
 	for {
 		out, err := c.API.ListParts(ctx, in)
-		if statusOf(err) == http.StatusNotFound {
+		if awscall.Status(err) == http.StatusNotFound {
 			return nil, errGone
 		}
 		if err != nil {
@@ -131,7 +133,7 @@ func (c *Client) sendParts(ctx context.Context, n note, file io.ReaderAt, size i
 				Bucket: &c.Bucket, Key: &n.Key, UploadId: &n.UploadID, PartNumber: aws.Int32(number), ExpectedBucketOwner: &c.Owner,
 				Body: io.NewSectionReader(file, at, length), ContentLength: aws.Int64(length), ChecksumAlgorithm: types.ChecksumAlgorithmCrc32,
 			})
-			if statusOf(err) == http.StatusNotFound {
+			if awscall.Status(err) == http.StatusNotFound {
 				return errGone
 			}
 			if err != nil {
@@ -164,7 +166,7 @@ func (c *Client) complete(ctx context.Context, n note, have map[int32]types.Comp
 	switch {
 	case err == nil, standsAlready(err):
 		return nil
-	case statusOf(err) == http.StatusNotFound:
+	case awscall.Status(err) == http.StatusNotFound:
 		return errGone
 	}
 	return fmt.Errorf("completing the upload of %s to bucket %s: %w", n.Key, c.Bucket, err)

@@ -12,7 +12,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
-	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
 // ObjectAPI is the part of the S3 client that reading an upload takes.
@@ -73,7 +74,7 @@ func OpenObject(ctx context.Context, api ObjectAPI, bucket, owner string, ref Re
 	}
 	out, err := api.HeadObject(ctx, in)
 	switch {
-	case statusOf(err) == http.StatusNotFound, statusOf(err) == http.StatusMethodNotAllowed: // 405: a delete marker
+	case awscall.Status(err) == http.StatusNotFound, awscall.Status(err) == http.StatusMethodNotAllowed: // 405: a delete marker
 		return nil, fmt.Errorf("looking for %q in the uploads: %w", ref.Key, ErrNoUpload)
 	case err != nil:
 		return nil, fmt.Errorf("looking for %q in the uploads: %w", ref.Key, err)
@@ -167,12 +168,4 @@ func (o *Object) fetch(first, last int64) (body []byte, err error) {
 	}
 	// Not io.ErrUnexpectedEOF, which would be said of the archive.
 	return nil, fmt.Errorf("the response has %d bytes of %d: %v", len(body), last-first+1, err) //nolint:errorlint // see above
-}
-
-func statusOf(err error) int {
-	var response *smithyhttp.ResponseError
-	if errors.As(err, &response) {
-		return response.HTTPStatusCode()
-	}
-	return 0
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -31,11 +32,12 @@ func (r *Report) Annotations(w io.Writer, checkout fs.FS) {
 		if written[d.Severity]++; written[d.Severity] > annotationsShown {
 			continue
 		}
-		properties := "title=" + property(join(": ", r.Command, d.Where()))
+		properties := "title=" + property(texts.JoinNonEmpty(": ", r.Command, d.Where()))
 		if file, line := sourceIn(d.Origin, checkout); file != "" {
 			properties += ",file=" + property(file) + ",line=" + property(line)
 		}
-		fmt.Fprintf(w, "::%s %s::%s\n", d.Severity, properties, commandData.Replace(views.CleanLines(join("\n", d.Summary, d.Detail, d.Next))))
+		message := views.CleanLines(texts.JoinNonEmpty("\n", d.Summary, d.Detail, d.Next))
+		fmt.Fprintf(w, "::%s %s::%s\n", d.Severity, properties, commandData.Replace(message))
 	}
 }
 

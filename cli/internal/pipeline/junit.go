@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -73,7 +74,8 @@ func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
 	for _, d := range r.Problems {
 		if d.Severity == diag.Error {
 			file, _ := sourceIn(d.Origin, checkout)
-			own.add(testCase{Name: views.Clean(join(": ", d.Where(), d.Summary)), File: file, Error: because(views.CleanLines(join("\n", d.Error(), d.Next)))})
+			name, text := texts.JoinNonEmpty(": ", d.Where(), d.Summary), texts.JoinNonEmpty("\n", d.Error(), d.Next)
+			own.add(testCase{Name: views.Clean(name), File: file, Error: because(views.CleanLines(text))})
 		}
 	}
 	if len(doc.Suites)+own.Tests == 0 {
@@ -90,7 +92,7 @@ func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
 }
 
 func (r run) suite(checkout fs.FS) testSuite {
-	suite := testSuite{Name: views.Clean(cmp.Or(join(" in ", r.label, r.Stack.Region), "deployment")), Time: seconds(views.Duration(r.Header))}
+	suite := testSuite{Name: views.Clean(cmp.Or(texts.JoinNonEmpty(" in ", r.label, r.Stack.Region), "deployment")), Time: seconds(views.Duration(r.Header))}
 	for _, s := range r.steps {
 		c := testCase{Name: s.name(), Time: seconds(s.Time.Sub(s.began))}
 		c.File, _ = sourceIn(s.Origin, checkout)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -160,14 +161,14 @@ func (r *Report) runs() []run {
 	return list
 }
 
-func (r run) name() string { return views.Clean(join(" ", string(r.Command), r.label)) }
+func (r run) name() string { return views.Clean(texts.JoinNonEmpty(" ", string(r.Command), r.label)) }
 
 func (r run) began() time.Time { return cmp.Or(r.StartedAt, r.CreatedAt) }
 
 // ending is how the run has ended, and why.
 func (r run) ending() string {
 	f := cmp.Or(r.Failure, &runlog.Failure{})
-	return views.Clean(join(": ", runlog.Ending(r.Result, f), f.Summary, f.Detail))
+	return views.Clean(texts.JoinNonEmpty(": ", runlog.Ending(r.Result, f), f.Summary, f.Detail))
 }
 
 // findings are all problems: failed operations, the first one first, then other errors, then warnings.
@@ -187,11 +188,6 @@ func (r *Report) findings() (list diag.Diagnostics) {
 	list = append(list, r.Problems...)
 	slices.SortStableFunc(list, func(a, b diag.Diagnostic) int { return cmp.Compare(a.Severity, b.Severity) })
 	return list
-}
-
-// join joins the texts that are not empty.
-func join(between string, texts ...string) string {
-	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), between)
 }
 
 // sourceIn is the file of a checkout and the line that a resource comes from, or nothing.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -135,14 +136,12 @@ func row(cells ...string) string {
 }
 
 // code shows texts as they are, one below the other. It has no line end, since an empty line would end the HTML block.
-func code(texts ...string) string {
-	for i, text := range texts {
-		if text = views.Clean(text); len(text) > cellBytes {
-			text = strings.ToValidUTF8(text[:cellBytes], "") + "…"
-		}
-		if texts[i] = ""; text != "" {
-			texts[i] = "<code>" + html.EscapeString(text) + "</code>"
+func code(cells ...string) string {
+	for i, text := range cells {
+		text = texts.Clip(views.Clean(text), cellBytes)
+		if cells[i] = ""; text != "" {
+			cells[i] = "<code>" + html.EscapeString(text) + "</code>"
 		}
 	}
-	return join("<br>", texts...)
+	return texts.JoinNonEmpty("<br>", cells...)
 }

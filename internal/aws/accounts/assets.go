@@ -13,7 +13,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
-	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
@@ -87,7 +86,7 @@ func (b *AssetStorage) CheckTarget(ctx context.Context, t asset.Target) error {
 		return nil
 	case errors.As(err, &role):
 		return role
-	case isDenied(err) || statusOf(err) == http.StatusForbidden && t.Bucket != "": // the response to a HEAD request has no error code
+	case isDenied(err) || awscall.Status(err) == http.StatusForbidden && t.Bucket != "": // the response to a HEAD request has no error code
 		return &asset.CheckDeniedError{Target: t, Action: action, Err: err}
 	}
 	return err
@@ -111,15 +110,6 @@ func (b *AssetStorage) missing(ctx context.Context, t asset.Target) error {
 	return &asset.MissingTargetError{Target: t, Next: assetstore.HowToCreate(t, redirected)}
 }
 
-// statusOf returns the HTTP status of a failed request, or 0 if there was no response.
-func statusOf(err error) int {
-	var response *smithyhttp.ResponseError
-	if errors.As(err, &response) {
-		return response.HTTPStatusCode()
-	}
-	return 0
-}
-
 // Exists implements asset.Bucket.
 func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, error) {
 	owner := b.owner(ctx)
@@ -128,7 +118,7 @@ func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, er
 		return false, err
 	}
 	_, err = client.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &bucket, Key: &key, ExpectedBucketOwner: &owner})
-	if statusOf(err) == http.StatusNotFound {
+	if awscall.Status(err) == http.StatusNotFound {
 		return false, nil // the bucket itself was there a moment ago
 	}
 	if err != nil {
@@ -177,7 +167,7 @@ var regionInName = lazy.Regexp(`^cdk-[a-z0-9]+-assets-[0-9]{12}-([a-z0-9-]+)$`)
 // findBucket asks S3 for the region of a bucket, and keeps a client for that region.
 func (b *AssetStorage) findBucket(ctx context.Context, t asset.Target) (*sdk.Client, error) {
 	region, err := s3.BucketRegion(ctx, s3.NewClient(b.aws.Config(t.Account, b.aws.Base.Region), ""), t.Bucket, t.Account)
-	if statusOf(err) == http.StatusNotFound {
+	if awscall.Status(err) == http.StatusNotFound {
 		return nil, b.missing(ctx, t)
 	}
 	if err != nil {

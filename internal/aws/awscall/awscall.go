@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
 // Code is AWS's code of a failure, "" when it has none, or AWS has not answered.
@@ -15,6 +16,14 @@ func Code(err error) string {
 		return api.ErrorCode()
 	}
 	return ""
+}
+
+// Status returns the HTTP status of a failed call, or 0 if there was no response.
+func Status(err error) int {
+	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok {
+		return response.HTTPStatusCode()
+	}
+	return 0
 }
 
 // Pages is a paginator of the SDK.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -42,7 +43,7 @@ func AfterCreate(r *state.Resource, unread []string) {
 // on a queue turns SqsManagedSseEnabled off. The two most frequent updates can't: those of tags and of a function's code.
 func MayHaveSideEffects(before *state.Resource, desired map[string]any) bool {
 	t := Subject{Resource: before}.shape()
-	return len(before.UnsettledProperties) > 0 || secret.HasReference(desired) || slices.ContainsFunc(keys(before.Properties, desired), func(name string) bool {
+	return len(before.UnsettledProperties) > 0 || secret.HasReference(desired) || slices.ContainsFunc(collections.UnionKeys(before.Properties, desired), func(name string) bool {
 		harmless := t.isTags([]string{name}) || name == "Code" && before.ResourceType == "AWS::Lambda::Function"
 		return !harmless && (text(before.Properties[name]) != text(desired[name]) || strings.Contains(text(desired[name]), secret.Mask))
 	})
@@ -51,7 +52,7 @@ func MayHaveSideEffects(before *state.Resource, desired map[string]any) bool {
 // Changed lists the properties in which a live model differs from the baseline. The result is never nil.
 func Changed(r *state.Resource, live map[string]any) []string {
 	t, changed := Subject{Resource: r}.shape(), []string{}
-	for _, name := range keys(r.ObservedProperties, live) {
+	for _, name := range collections.UnionKeys(r.ObservedProperties, live) {
 		if !t.same(name, r.ObservedProperties[name], live[name]) {
 			changed = append(changed, name)
 		}
@@ -81,7 +82,7 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 			stillUnread = append(stillUnread, name)
 		}
 	}
-	for _, name := range keys(before.ObservedProperties, live) {
+	for _, name := range collections.UnionKeys(before.ObservedProperties, live) {
 		was, now := before.ObservedProperties[name], live[name]
 		inSync := t.same(name, was, now) || drifted != nil && !slices.Contains(drifted, name)
 		neverRecorded := t.plain([]string{name}, was) == nil && u.sentBefore[name] == nil && !(sameReader && u.knownUnset(name))
@@ -126,7 +127,7 @@ func (u update) mergeTags(name string, was, now any) any {
 		return now
 	}
 	merged := map[string]any{}
-	for _, key := range keys(old, live) {
+	for _, key := range collections.UnionKeys(old, live) {
 		written := text(sentBefore[key]) != text(sent[key])
 		// Cloud Control replaces the whole list, which removes tags that were accepted earlier.
 		overwritten := live[key] == nil && sent[key] == nil && text(sentBefore) != text(sent)
@@ -141,7 +142,7 @@ func (u update) mergeTags(name string, was, now any) any {
 		return merged
 	}
 	list := []any{}
-	for _, key := range keys(merged) {
+	for _, key := range slices.Sorted(maps.Keys(merged)) {
 		tag, ok := merged[key].(map[string]any)
 		if !ok {
 			tag = map[string]any{"Key": key, "Value": merged[key]}
@@ -196,13 +197,3 @@ func (u update) mergeItems(name string, was, now any) any {
 
 // redacted reports whether a value has a placeholder for a secret.
 func redacted(v any) bool { return strings.Contains(text(v), secret.Mask) || secret.HasReference(v) }
-
-// keys returns the keys of all the objects, sorted.
-func keys(objects ...map[string]any) []string {
-	var all []string
-	for _, object := range objects {
-		all = slices.AppendSeq(all, maps.Keys(object))
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
-}

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -73,7 +74,7 @@ func (s Subject) shape() shape {
 // Compare returns the differences from the baseline, sorted by path, and the properties that could not be compared.
 func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 	_, unrecorded := s.Baseline()
-	names := slices.Concat(keys(live, s.ObservedProperties, s.Properties), unrecorded, slices.Collect(maps.Keys(s.Unread)))
+	names := slices.Concat(collections.UnionKeys(live, s.ObservedProperties), unrecorded, collections.UnionKeys(s.Properties, s.Unread))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		differing, gap := s.compare(name, live)
@@ -178,7 +179,9 @@ func (s Subject) hidden(name string) string {
 // and a bucket's versioning or acceleration can only be suspended once it was enabled.
 func off(v any) bool {
 	if object, ok := v.(map[string]any); ok {
-		return len(object) > 0 && !slices.ContainsFunc(keys(object), func(name string) bool { return object[name] != "Suspended" && !off(object[name]) })
+		return len(object) > 0 && !slices.ContainsFunc(slices.Sorted(maps.Keys(object)), func(name string) bool {
+			return object[name] != "Suspended" && !off(object[name])
+		})
 	}
 	return v == nil || v == false || v == "false"
 }

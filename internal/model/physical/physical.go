@@ -5,13 +5,12 @@ package physical
 
 import (
 	"cmp"
-	"encoding/json"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -213,19 +212,14 @@ func (d Described) identifier(own string) string {
 
 // Text is a scalar, or a list of them with commas; "" for all else.
 func Text(v any) string {
-	switch v := v.(type) {
-	case string:
-		return v
-	case json.Number:
-		return v.String()
-	case bool:
-		return strconv.FormatBool(v)
-	case []any:
-		parts := make([]string, len(v))
-		for i, item := range v {
-			parts[i] = Text(item)
-		}
-		return strings.Join(parts, ",")
+	list, ok := v.([]any)
+	if !ok {
+		text, _ := scalar.Text(v)
+		return text
 	}
-	return ""
+	parts := make([]string, len(list))
+	for i, item := range list {
+		parts[i] = Text(item)
+	}
+	return strings.Join(parts, ",")
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -386,7 +387,7 @@ func (m *merger) object(inSpec bool, spec map[string]*specProperty, r *regSchema
 		}
 		def.Open = !r.AdditionalProperties.closed || len(r.PatternProperties) > 0
 	}
-	for _, name := range union(spec, members) {
+	for _, name := range collections.UnionKeys(spec, members) {
 		s, member := spec[name], members[name]
 		def.Properties[name] = m.property(s, member, name)
 		inRegistry := r != nil && slices.Contains(required, name)

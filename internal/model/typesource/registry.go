@@ -10,6 +10,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // registry is what we read of cfn-lint: the CloudFormation registry's resource type schemas of one region.
@@ -241,7 +243,7 @@ func (t *regType) path(pointer string) string {
 			}
 			if element := t.element(at); element != nil {
 				out, at = append(out, "*"), element
-				if segment == "*" || segment == "items" || segment == "patternProperties" || isIndex(segment) {
+				if segment == "*" || segment == "items" || segment == "patternProperties" || texts.IsDigits(segment) {
 					continue
 				}
 				at, _ = t.resolve(at)
@@ -293,10 +295,6 @@ func branches(s *regSchema) []*regSchema {
 	all = append(all, s.AllOf...)
 	all = append(all, s.OneOf...)
 	return append(all, s.AnyOf...)
-}
-
-func isIndex(segment string) bool {
-	return segment != "" && strings.Trim(segment, "0123456789") == ""
 }
 
 // provisionable reports what DescribeType calls ProvisioningType: FULLY_MUTABLE or IMMUTABLE rather than

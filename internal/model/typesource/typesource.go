@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -35,7 +35,7 @@ func Read(specFile, lintFile, region string) (*Sources, error) {
 }
 
 // Names lists the types that either source has, sorted.
-func (s *Sources) Names() []string { return union(s.spec.resources, s.registry.types) }
+func (s *Sources) Names() []string { return collections.UnionKeys(s.spec.resources, s.registry.types) }
 
 // Type joins what both say of one of them.
 func (s *Sources) Type(name string) *schema.Type {
@@ -62,18 +62,4 @@ func Parse(name string, document []byte) (*schema.Type, error) {
 		return nil, errors.New("its definitions refer to each other without end")
 	}
 	return t, nil
-}
-
-func union[A, B any](a map[string]A, b map[string]B) []string {
-	var names []string
-	for name := range a {
-		names = append(names, name)
-	}
-	for name := range b {
-		if _, both := a[name]; !both {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
 }

@@ -3,6 +3,7 @@ package scalar
 
 import (
 	"encoding/json"
+	"fmt"
 	"strconv"
 )
 
@@ -17,4 +18,15 @@ func Text(v any) (string, bool) {
 		return strconv.FormatBool(v), true
 	}
 	return "", false
+}
+
+// Format is like Text, but also accepts the numbers that Go code computes: int, int64 and float64.
+func Format(v any) (string, bool) {
+	switch v := v.(type) {
+	case int, int64:
+		return fmt.Sprint(v), true
+	case float64:
+		return strconv.FormatFloat(v, 'f', -1, 64), true
+	}
+	return Text(v)
 }

@@ -3,9 +3,9 @@ package calls
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
@@ -54,7 +54,7 @@ func (q request) dynamo(operation string, in map[string]any) ([]iampolicy.Call, 
 				key, _ := k.(map[string]any)
 				c.Context[leadingKeys] = append(c.Context[leadingKeys], stringOf(key["pk"]))
 			}
-			c.Context[leadingKeys] = unique(c.Context[leadingKeys])
+			c.Context[leadingKeys] = collections.SortUnique(c.Context[leadingKeys])
 			out = append(out, c)
 		}
 		return out, nil
@@ -92,9 +92,4 @@ func stringOf(v any) string {
 	m, _ := v.(map[string]any)
 	s, _ := m["S"].(string)
 	return s
-}
-
-func unique(v []string) []string {
-	slices.Sort(v)
-	return slices.Compact(v)
 }

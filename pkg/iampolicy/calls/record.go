@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
@@ -142,7 +143,7 @@ func General(c iampolicy.Call) iampolicy.Call {
 			for _, v := range values {
 				context[k] = append(context[k], general(v))
 			}
-			context[k] = unique(context[k])
+			context[k] = collections.SortUnique(context[k])
 		}
 		c.Context = context
 	}

@@ -10,6 +10,7 @@ import (
 	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
 	"github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2/types"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
@@ -108,6 +109,6 @@ func listenerAnswer(l types.Listener, lb types.LoadBalancer) any {
 	return map[string]any{
 		"listenerArn":      aws.ToString(l.ListenerArn),
 		"listenerPort":     json.Number(strconv.Itoa(int(aws.ToInt32(l.Port)))),
-		"securityGroupIds": list(lb.SecurityGroups),
+		"securityGroupIds": collections.AnyList(lb.SecurityGroups),
 	}
 }

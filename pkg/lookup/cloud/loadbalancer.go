@@ -10,6 +10,7 @@ import (
 	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
 	"github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2/types"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
@@ -61,7 +62,7 @@ func loadBalancer(ctx context.Context, in *place, q lookup.Query) (any, error) {
 		"loadBalancerCanonicalHostedZoneId": aws.ToString(lb.CanonicalHostedZoneId),
 		"loadBalancerDnsName":               aws.ToString(lb.DNSName),
 		"vpcId":                             aws.ToString(lb.VpcId),
-		"securityGroupIds":                  list(lb.SecurityGroups),
+		"securityGroupIds":                  collections.AnyList(lb.SecurityGroups),
 		"ipAddressType":                     string(cmp.Or(lb.IpAddressType, types.IpAddressTypeIpv4)),
 	}, nil
 }

@@ -51,15 +51,6 @@ func asked(of map[string][]string) string {
 	return strings.Join(parts, ", ")
 }
 
-// list is texts as JSON.
-func list(texts []string) []any {
-	out := make([]any, len(texts))
-	for i, t := range texts {
-		out[i] = t
-	}
-	return out
-}
-
 // tag is the value of a tag of an EC2 resource, "" without the tag.
 func tag(of []ec2types.Tag, key string) string {
 	for _, t := range of {

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
@@ -156,9 +157,9 @@ func symmetric(out map[string]any, groups []*group, vpc string) error {
 			return &AsymmetricError{VPC: vpc, Zones: [2][]string{zones, own}}
 		}
 	}
-	out["availabilityZones"] = list(zones)
+	out["availabilityZones"] = collections.AnyList(zones)
 	for _, name := range slices.Sorted(maps.Keys(lists)) {
-		out[name] = list(lists[name])
+		out[name] = collections.AnyList(lists[name])
 	}
 	return nil
 }

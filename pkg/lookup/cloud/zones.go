@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
@@ -30,7 +31,7 @@ func zones(ctx context.Context, in *place, _ lookup.Query) (any, error) {
 		return nil, &NotFoundError{What: "availability zone that is available"}
 	}
 	slices.Sort(names)
-	return list(names), nil
+	return collections.AnyList(names), nil
 }
 
 type endpointServiceQuery struct {
@@ -55,7 +56,7 @@ func endpointServiceZones(ctx context.Context, in *place, q lookup.Query) (any, 
 	// Every page is of the one service that was asked for.
 	for _, s := range out.ServiceDetails {
 		if aws.ToString(s.ServiceName) == ask.ServiceName {
-			return list(s.AvailabilityZones), nil
+			return collections.AnyList(s.AvailabilityZones), nil
 		}
 	}
 	return nil, none

@@ -10,9 +10,8 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/aws/smithy-go"
-	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -46,8 +45,8 @@ func (s *Store) repeat(ctx context.Context, again func(error) bool, f func() err
 // inFlight reports S3's refusal of a conditional request because of another one in flight: nothing has been
 // decided, and the request may be repeated as it is.
 func inFlight(err error) bool {
-	return status(err) == http.StatusConflict &&
-		(code(err) == "ConditionalRequestConflict" || code(err) == "OperationAborted")
+	return awscall.Status(err) == http.StatusConflict &&
+		(awscall.Code(err) == "ConditionalRequestConflict" || awscall.Code(err) == "OperationAborted")
 }
 
 // bodyError is a body that could not be read to its end.
@@ -63,32 +62,16 @@ func brokenBody(err error) bool {
 
 // translate gives an answer of S3 the error of the contract, keeping the cause.
 func translate(err error) error {
-	switch status(err) {
+	switch awscall.Status(err) {
 	case http.StatusPreconditionFailed:
 		return fmt.Errorf("%w: %w", objectstore.ErrPrecondition, err)
 	case http.StatusNotFound:
 		// "NotFound" is what the SDK calls an answer without a body: that of a HEAD.
-		if c := code(err); c == "NoSuchKey" || c == "NotFound" {
+		if c := awscall.Code(err); c == "NoSuchKey" || c == "NotFound" {
 			return fmt.Errorf("%w: %w", objectstore.ErrNotFound, err)
 		}
 	}
 	return err
-}
-
-func status(err error) int {
-	var response *smithyhttp.ResponseError
-	if errors.As(err, &response) {
-		return response.HTTPStatusCode()
-	}
-	return 0
-}
-
-func code(err error) string {
-	var api smithy.APIError
-	if errors.As(err, &api) {
-		return api.ErrorCode()
-	}
-	return ""
 }
 
 // decodeKey undoes the encoding that a listing says it has.

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -76,7 +77,7 @@ func (s *Store) GetVersion(ctx context.Context, key, id string) ([]byte, error) 
 		}
 		return nil
 	})
-	if code(err) == "NoSuchVersion" {
+	if awscall.Code(err) == "NoSuchVersion" {
 		err = objectstore.ErrNotFound
 	}
 	if err != nil {
@@ -86,7 +87,7 @@ func (s *Store) GetVersion(ctx context.Context, key, id string) ([]byte, error) 
 }
 
 func denied(action string, err error) error {
-	if code(err) == "AccessDenied" {
+	if awscall.Code(err) == "AccessDenied" {
 		return &objectstore.DeniedError{Action: action, Err: err}
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
@@ -67,7 +68,7 @@ func (fs *fields) limits(group string, object any, words string) {
 
 func (fs *fields) entries(how manner, group, path string, object doc) {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
-		*fs = append(*fs, field{manner: how, path: group + path + "/" + escaped(key), value: direct.Text(object[key]), group: group})
+		*fs = append(*fs, field{manner: how, path: group + path + "/" + texts.EscapePointer(key), value: direct.Text(object[key]), group: group})
 	}
 }
 
@@ -84,11 +85,6 @@ func (fs fields) index() map[string]*field {
 		out[f.place()], out[f.group] = &f, &f
 	}
 	return out
-}
-
-// escaped is a key as part of a path (RFC 6901).
-func escaped(key string) string {
-	return strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
 }
 
 // patch returns the operations that apply the template's changes to the live resource. Only what the template gave before is taken away, the last first,

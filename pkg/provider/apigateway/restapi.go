@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
@@ -76,7 +77,7 @@ func apiFields(p doc) (fs fields) {
 		"EndpointConfiguration/IpAddressType:endpointConfiguration/ipAddressType=kept")
 	fs.members("/endpointConfiguration/vpcEndpointIds", jsonapi.At(p, "EndpointConfiguration/VpcEndpointIds"))
 	for _, name := range mediaTypes(p) {
-		fs = append(fs, field{manner: entry, path: "/binaryMediaTypes/" + escaped(name), value: name})
+		fs = append(fs, field{manner: entry, path: "/binaryMediaTypes/" + texts.EscapePointer(name), value: name})
 	}
 	return fs
 }

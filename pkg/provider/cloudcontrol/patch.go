@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -211,14 +212,9 @@ func pointer(path []string) string {
 	var b strings.Builder
 	for _, k := range path {
 		b.WriteByte('/')
-		b.WriteString(escape(k))
+		b.WriteString(texts.EscapePointer(k))
 	}
 	return b.String()
-}
-
-// escape writes a member name as a JSON Pointer token (RFC 6901 §3).
-func escape(s string) string {
-	return strings.ReplaceAll(strings.ReplaceAll(s, "~", "~0"), "/", "~1")
 }
 
 func encode(v any) (string, error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -180,7 +181,7 @@ func (l *life) checkRemove() error {
 		if full[name] == nil {
 			return fmt.Errorf("%s can't be removed: the case gives it no value", name)
 		}
-		less := without(full, name)
+		less := collections.Omit(full, name)
 		if r, err = l.update(r, less); err != nil {
 			return fmt.Errorf("removing %s: %w", name, err)
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -259,7 +260,7 @@ func (l *life) prepare() error {
 		if n.Type == "AWS::S3::Bucket" && properties["Tags"] != nil {
 			// moto's CreateBucket drops the tags, and a bucket is emptied only while it has the auto-delete tag.
 			req := l.request(n.Type, n.ID, properties)
-			req.PhysicalID, req.Previous = r.id, without(properties, "Tags")
+			req.PhysicalID, req.Previous = r.id, collections.Omit(properties, "Tags")
 			if _, err := l.settle(l.open()[n.Type].Update, req); err != nil {
 				return fmt.Errorf("tagging the bucket that it needs: %w", err)
 			}
@@ -356,11 +357,5 @@ func text(v any) string {
 func with(properties map[string]any, name string, value any) map[string]any {
 	out := maps.Clone(properties)
 	out[name] = value
-	return out
-}
-
-func without(properties map[string]any, name string) map[string]any {
-	out := maps.Clone(properties)
-	delete(out, name)
 	return out
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -86,7 +87,7 @@ func checkReplicas(c *call) error {
 		return direct.Invalid("Replicas has none in the stack's region")
 	}
 	for _, r := range objects(c.Properties["Replicas"]) {
-		rest := without(without(r, regional...), "Region", "GlobalSecondaryIndexes", "ReplicaStreamSpecification", "SSESpecification", reads)
+		rest := collections.Omit(collections.Omit(r, regional...), "Region", "GlobalSecondaryIndexes", "ReplicaStreamSpecification", "SSESpecification", reads)
 		if len(rest) == 0 {
 			continue
 		}
@@ -133,7 +134,7 @@ func asTable(global map[string]any, region string) map[string]any {
 	if replica == nil {
 		return nil
 	}
-	t := without(global, "Replicas", writes)
+	t := collections.Omit(global, "Replicas", writes)
 	for _, name := range regional {
 		t[name] = replica[name]
 	}
@@ -143,7 +144,7 @@ func asTable(global map[string]any, region string) map[string]any {
 	return direct.Rewrite(t, "GlobalSecondaryIndexes/*", func(v any) any {
 		index := direct.Filled(v, itemWith(replica["GlobalSecondaryIndexes"], "IndexName", object(v)["IndexName"]))
 		index["OnDemandThroughput"] = merged(index[writes], index[reads])
-		return without(index, reads, writes)
+		return collections.Omit(index, reads, writes)
 	})
 }
 
@@ -181,5 +182,5 @@ func readGlobal(ctx context.Context, c *call) (direct.Live, error) {
 		}
 	}
 	whole.Properties["Replicas"] = replicas
-	return direct.Live{Properties: direct.From(c.Type, without(whole.Properties, reads), nil), Attributes: without(whole.Attributes, "TableName")}, nil
+	return direct.Live{Properties: direct.From(c.Type, collections.Omit(whole.Properties, reads), nil), Attributes: collections.Omit(whole.Attributes, "TableName")}, nil
 }

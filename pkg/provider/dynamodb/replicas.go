@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -128,7 +129,7 @@ func putReplica(ctx context.Context, c *call, region string) error {
 		if slices.Equal(f.Properties, atOnce) {
 			shared = direct.Without(atOnce, []string{"DeletionProtectionEnabled", "TableClass"})
 		}
-		t.Properties, t.Previous = without(t.Properties, shared...), without(t.Previous, shared...)
+		t.Properties, t.Previous = collections.Omit(t.Properties, shared...), collections.Omit(t.Previous, shared...)
 		if err := putChanged(ctx, t, f); errors.Is(err, direct.ErrAgain) {
 			return direct.ErrWait
 		} else if err != nil {

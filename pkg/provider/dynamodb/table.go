@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -65,14 +66,14 @@ func createTable(ctx context.Context, c *call) (string, error) {
 	properties := maps.Clone(c.Properties)
 	var indexes []any
 	for _, index := range objects(c.Properties["GlobalSecondaryIndexes"]) {
-		indexes = append(indexes, without(index, "ContributorInsightsSpecification"))
+		indexes = append(indexes, collections.Omit(index, "ContributorInsightsSpecification"))
 	}
 	properties["GlobalSecondaryIndexes"] = nil
 	if len(indexes) > 0 {
 		properties["GlobalSecondaryIndexes"] = indexes
 	}
 	if stream := object(c.Properties["StreamSpecification"]); stream != nil {
-		stream = without(stream, "ResourcePolicy", "Tags")
+		stream = collections.Omit(stream, "ResourcePolicy", "Tags")
 		stream["StreamEnabled"] = true
 		properties["StreamSpecification"] = stream
 	}
@@ -164,14 +165,6 @@ func objects(v any) []map[string]any {
 		if m := object(e); m != nil {
 			out = append(out, m)
 		}
-	}
-	return out
-}
-
-func without(m map[string]any, names ...string) map[string]any {
-	out := maps.Clone(m)
-	for _, name := range names {
-		delete(out, name)
 	}
 	return out
 }

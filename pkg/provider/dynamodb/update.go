@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -56,7 +57,7 @@ func indexes(v any) ([]index, error) {
 	var out []index
 	for _, given := range objects(v) {
 		var i index
-		if err := direct.Into(without(given, "ContributorInsightsSpecification"), &i.GlobalSecondaryIndex, nil); err != nil {
+		if err := direct.Into(collections.Omit(given, "ContributorInsightsSpecification"), &i.GlobalSecondaryIndex, nil); err != nil {
 			return nil, err
 		}
 		out = append(out, i)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -46,7 +47,7 @@ type Difference struct {
 // logical ids first.
 func Compare(stage string, ours, theirs Stack) (values int, out []Difference) {
 	a, b := ours.plain(), theirs.plain()
-	for _, id := range union(a.Resources, b.Resources) {
+	for _, id := range collections.UnionKeys(a.Resources, b.Resources) {
 		x, y := a.Resources[id], b.Resources[id]
 		typeName := cmp.Or(x.Type, y.Type)
 		differ := func(what string, ours, theirs any) {
@@ -57,26 +58,20 @@ func Compare(stage string, ours, theirs Stack) (values int, out []Difference) {
 			out = append(out, Difference{Stage: stage, LogicalID: id, Type: typeName, What: what, Ours: text(ours), Theirs: text(theirs)})
 		}
 		differ("Ref", x.Ref, y.Ref)
-		for _, name := range union(x.Properties, y.Properties) {
+		for _, name := range collections.UnionKeys(x.Properties, y.Properties) {
 			differ("property "+name, x.Properties[name], y.Properties[name])
 		}
-		for _, name := range union(x.Attributes, y.Attributes) {
+		for _, name := range collections.UnionKeys(x.Attributes, y.Attributes) {
 			differ("attribute "+name, x.Attributes[name], y.Attributes[name])
 		}
 	}
-	for _, name := range union(a.Outputs, b.Outputs) {
+	for _, name := range collections.UnionKeys(a.Outputs, b.Outputs) {
 		values++
 		if a.Outputs[name] != b.Outputs[name] {
 			out = append(out, Difference{Stage: stage, What: "output " + name, Ours: a.Outputs[name], Theirs: b.Outputs[name]})
 		}
 	}
 	return values, out
-}
-
-func union[V any](a, b map[string]V) []string {
-	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 func text(v any) string {

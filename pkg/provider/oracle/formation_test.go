@@ -4,6 +4,7 @@ package oracle
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -196,7 +197,7 @@ func ordered(r recorded) []string {
 		}
 		out = append(out, id)
 	}
-	for _, id := range union(r.resources, nil) {
+	for _, id := range slices.Sorted(maps.Keys(r.resources)) {
 		visit(id)
 	}
 	return out

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/measured"
 )
 
@@ -101,9 +102,5 @@ func counted(values, differing int) string {
 
 // short is a value as a table can show it.
 func short(s string) string {
-	s = strings.ReplaceAll(s, "|", "\\|")
-	if r := []rune(s); len(r) > 90 {
-		s = string(r[:89]) + "…"
-	}
-	return "`" + s + "`"
+	return "`" + texts.Fit(strings.ReplaceAll(s, "|", "\\|"), 90) + "`"
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -27,20 +28,12 @@ const (
 	MaxToken = 4096
 )
 
-// Cut shortens a text to so many characters.
-func Cut(s string, most int) string {
-	if runes := []rune(s); len(runes) > most {
-		return string(runes[:most-1]) + "…"
-	}
-	return s
-}
-
 // Fit cuts the data of an event to what a receiver takes.
 func Fit(d rollout.Data) rollout.Data {
 	for _, name := range []*string{&d.Stage, &d.StepType, &d.Environment, &d.Service} {
-		*name = Cut(*name, MaxName)
+		*name = texts.Fit(*name, MaxName)
 	}
-	d.Reason, d.Error = Cut(d.Reason, MaxText), Cut(d.Error, MaxText)
+	d.Reason, d.Error = texts.Fit(d.Reason, MaxText), texts.Fit(d.Error, MaxText)
 	return d
 }
 

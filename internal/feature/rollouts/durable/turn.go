@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -178,7 +179,7 @@ func (t *turn) tell(events ...story.Event) {
 }
 
 func fitted(e story.Event) story.Event {
-	e.Data, e.Message, e.By = callback.Fit(e.Data), callback.Cut(e.Message, callback.MaxText), callback.Cut(e.By, callback.MaxText)
+	e.Data, e.Message, e.By = callback.Fit(e.Data), texts.Fit(e.Message, callback.MaxText), texts.Fit(e.By, callback.MaxText)
 	return e
 }
 

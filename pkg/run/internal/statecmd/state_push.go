@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -205,9 +206,7 @@ func changedMembers(was, now json.Marshaler) []string {
 		body, _ := record.MarshalJSON() // it was decoded from JSON
 		_ = format.Unmarshal(body, &members[i])
 	}
-	all := slices.Concat(slices.Sorted(maps.Keys(members[0])), slices.Sorted(maps.Keys(members[1])))
-	slices.Sort(all)
-	return slices.DeleteFunc(slices.Compact(all), func(name string) bool {
+	return slices.DeleteFunc(collections.UnionKeys(members[0], members[1]), func(name string) bool {
 		return name == "lastModified" || reflect.DeepEqual(members[0][name], members[1][name])
 	})
 }

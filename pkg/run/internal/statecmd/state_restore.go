@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -117,7 +118,7 @@ func (r *restoration) checkNested(ctx context.Context) error {
 	st := r.stack
 	isNested := func(res *state.Resource) bool { return res != nil && IsNested(res) }
 	var unchanged []string
-	for _, id := range keysOfBoth(st.Ledger.Record.Resources, r.Record.Resources) {
+	for _, id := range collections.UnionKeys(st.Ledger.Record.Resources, r.Record.Resources) {
 		restored := isNested(r.Record.Resources[id])
 		if !restored && !isNested(st.Ledger.Record.Resources[id]) {
 			continue
@@ -234,13 +235,9 @@ func tracked(rec *state.Record) []*state.Resource {
 
 // differing returns the sorted keys whose values differ, or that only one of the maps has.
 func differing(a, b map[string]string) []string {
-	return slices.DeleteFunc(keysOfBoth(a, b), func(key string) bool {
+	return slices.DeleteFunc(collections.UnionKeys(a, b), func(key string) bool {
 		x, inA := a[key]
 		y, inB := b[key]
 		return inA == inB && x == y
 	})
-}
-
-func keysOfBoth[V any](a, b map[string]V) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Sorted(maps.Keys(a)), slices.Sorted(maps.Keys(b))))))
 }

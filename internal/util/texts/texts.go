@@ -1,0 +1,37 @@
+// Package texts has the functions on strings that several packages need and the standard library lacks.
+package texts
+
+import (
+	"slices"
+	"strings"
+)
+
+// Clip cuts a string that is longer than limit bytes, and appends an ellipsis, which does not count towards the limit.
+// It never splits a character.
+func Clip(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit], "") + "…"
+}
+
+// Fit cuts a string to limit characters, of which the last is an ellipsis if anything was removed.
+func Fit(s string, limit int) string {
+	if runes := []rune(s); len(runes) > limit {
+		return string(runes[:limit-1]) + "…"
+	}
+	return s
+}
+
+// JoinNonEmpty joins the parts that are not empty. It overwrites a slice that is passed as parts.
+func JoinNonEmpty(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
+}
+
+// EscapePointer escapes a key for use as a segment of a JSON Pointer (RFC 6901).
+func EscapePointer(key string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
+}
+
+// IsDigits reports whether s consists of one or more ASCII digits, as the index of a list does.
+func IsDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
