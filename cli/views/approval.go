@@ -48,6 +48,8 @@ func (r Risks) lossWarning() string {
 }
 
 // Broadened counts the new permissions in some plans.
+//
+// Deprecated: Use the field Broadened of the result of [RisksOf].
 func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
 
 // Security prints only the IAM and security group changes of plans, and the stacks that may have some and were not compared.

@@ -1,12 +1,14 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -63,16 +65,9 @@ func (s *Streams) StackNames(list []StackEntry) {
 func (s *Streams) StackTable(list []StackEntry) {
 	var rows [][]string
 	for _, e := range list {
-		rows = append(rows, []string{e.DisplayName, e.Name, orAny(e.Account), orAny(e.Region), strings.Join(e.DependsOn, ", ")})
+		rows = append(rows, []string{e.DisplayName, e.Name, cmp.Or(e.Account, "(any)"), cmp.Or(e.Region, "(any)"), strings.Join(e.DependsOn, ", ")})
 	}
 	s.table([]string{"stack", "name", "account", "region", "depends on"}, rows)
-}
-
-func orAny(s string) string {
-	if s == "" {
-		return "(any)"
-	}
-	return s
 }
 
 // StateEntry is one stack record in the output of state list.
@@ -115,7 +110,7 @@ type RecordResource struct{ LogicalID, Type, PhysicalID, ProvisionedBy string }
 // Record prints a stack record without its property values; --json shows those.
 func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[string]any) {
 	p := s.Out.palette()
-	_, _ = fmt.Fprintf(s.Out, "%s (%s), last modified %s\n", p.bold("Stack "+Clean(e.Stack)), Clean(words(", ", e.Account, e.Region)), moment(e.LastModified))
+	_, _ = fmt.Fprintf(s.Out, "%s (%s), last modified %s\n", p.bold("Stack "+Clean(e.Stack)), Clean(texts.JoinNonEmpty(", ", e.Account, e.Region)), moment(e.LastModified))
 	if e.StatePrefix != "" {
 		_, _ = fmt.Fprintf(s.Out, "State prefix: %s\n", Clean(e.StatePrefix))
 	}
@@ -166,6 +161,8 @@ type EventEntry struct {
 }
 
 // EventTable prints the story of one run.
+//
+// Deprecated: Use [Streams.EventTree].
 func (s *Streams) EventTable(list []runlog.Event) { s.EventTree("", list) }
 
 // EventTree prints the events of a stack's run and of those of the stacks nested in it, one a line.
@@ -224,7 +221,7 @@ func (s *Streams) RunHeading(h runlog.Header) {
 	}
 	stack := Clean(h.Stack.Name)
 	if h.Stack.Region != "" {
-		stack += " (" + Clean(words(", ", h.Stack.Account, h.Stack.Region)) + ")"
+		stack += " (" + Clean(texts.JoinNonEmpty(", ", h.Stack.Account, h.Stack.Region)) + ")"
 	}
 	s.Out.say(fmt.Sprintf("%s  %s of %s, %s: %s", p.bold("Run "+Clean(h.RunID)), h.Command, stack, moment(h.CreatedAt), result), 2)
 }

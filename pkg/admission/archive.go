@@ -124,6 +124,8 @@ func (d *Desk) keepIndex(ctx context.Context, runID string, a *archive) error {
 }
 
 // Source returns where the sources of a request's assets are. Nothing is read before the first one is asked for.
+//
+// Deprecated: Use [Publisher.PublishUpload], which reads the sources and publishes them.
 func (d *Desk) Source(req run.Request) asset.Source { return d.source(req) }
 
 func (d *Desk) source(req run.Request) *source {

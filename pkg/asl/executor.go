@@ -328,6 +328,8 @@ func checkStop(errorName, cause string) error {
 
 // StopDead stops the running executions whose holder is gone, as Stop does, and returns them: work that their
 // caller has to settle. alive says whether a holder still lives; this executor's own holder is not asked about.
+//
+// Deprecated: List the running executions in the executor's Store, and call [Executor.Stop] for each whose holder is gone.
 func (e *Executor) StopDead(ctx context.Context, alive func(holder string) bool, errorName, cause string) ([]Execution, error) {
 	running, err := e.Store.List(ctx, Query{Status: StatusRunning})
 	if err != nil {

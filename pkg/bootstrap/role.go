@@ -46,6 +46,8 @@ func CheckPolicies(policies []string) error {
 }
 
 // RoleStack is the stack of an ExecutionRole without a permissions boundary and without the protection of the control plane.
+//
+// Deprecated: Use [ExecutionRole.Stack].
 func RoleStack(stack, plane, region string, policies []string) (*assembly.Stack, error) {
 	return ExecutionRole{Installation: Installation{Plane: plane, Region: region}, Policies: policies}.Stack(stack)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -154,7 +155,7 @@ func fixedName(key []string, properties map[string]any) string {
 	var name strings.Builder
 	for _, property := range key {
 		value := properties[property]
-		part, known := text(value)
+		part, known := scalar.Format(value)
 		if value != nil && !known {
 			return ""
 		}
@@ -264,6 +265,8 @@ func Stateful(r *state.Resource) bool {
 
 // Coexist reports whether two recorded resources of one logical id can stand side by side: their type allows it
 // and they don't claim the same fixed name.
+//
+// Deprecated: Use [CoexistAmong].
 func Coexist(a, b *state.Resource) bool { return CoexistAmong(nil, a, b) }
 
 // CoexistAmong is Coexist in an account with types of its own.

@@ -207,6 +207,8 @@ func (p *Plane) Ready(ctx context.Context) (diag.Diagnostics, error) {
 }
 
 // Bucket is the state bucket.
+//
+// Deprecated: Use [statebucket.Resolve] to find the state bucket.
 func (p *Plane) Bucket(ctx context.Context) (statebucket.Found, error) { return p.bucket.Found(ctx) }
 
 // FollowEvery is how often a run should be looked at by who follows it.

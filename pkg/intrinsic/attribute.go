@@ -162,6 +162,8 @@ func fillTemplate(p Pseudo, pattern string, value func(field string) string) (fi
 // CheckAttributes reports every Fn::GetAtt and ${Resource.Attribute} of an attribute that the resource's type
 // does not have, as CloudFormation does when it validates a template. lookup is schema.Lookup; types that it does
 // not know, or knows no attributes of, are left out.
+//
+// Deprecated: Use Check in package diff, which also reports unknown attributes.
 func CheckAttributes(t *template.Template, lookup func(string) (*schema.Type, bool)) diag.Diagnostics {
 	var ds diag.Diagnostics
 	check := func(id string, ref template.Reference) {

@@ -23,6 +23,8 @@ type folderClock struct {
 func (c folderClock) Now() time.Time { return c.time.Now() }
 
 // Time is the clock of what is recorded in the folder. It waits in real time.
+//
+// Deprecated: Read the times from the headers and events of runs.
 func (p *Plane) Time() clock.Clock { return p.time }
 
 // tellTime begins with the time that the folder has come to.

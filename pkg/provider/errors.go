@@ -103,13 +103,19 @@ func IsConflict(err error) bool { return KindOf(err) == KindConflict }
 
 // IsPropagation reports whether the service can't use a role, policy or key yet. One that was made or changed a
 // moment ago will do in a while; of any other this is a refusal.
+//
+// Deprecated: Compare the result of [KindOf] with [KindPropagation].
 func IsPropagation(err error) bool { return KindOf(err) == KindPropagation }
 
 // IsRecentlyDeleted reports whether the name can't be taken yet because its last owner was deleted a moment ago.
+//
+// Deprecated: Compare the result of [KindOf] with [KindRecentlyDeleted].
 func IsRecentlyDeleted(err error) bool { return KindOf(err) == KindRecentlyDeleted }
 
 // IsProtected reports whether the resource's own protection keeps it from being deleted: until somebody turns that off, no
 // repetition helps.
+//
+// Deprecated: Compare the result of [KindOf] with [KindProtected].
 func IsProtected(err error) bool { return KindOf(err) == KindProtected }
 
 // IsUnsupported reports whether this route cannot do the step for this type.

@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// Refine makes the kind of a failure more precise where a service has no code of its own for what it says: a role
-// that can't be assumed yet is an InvalidRequest to one handler and a GeneralServiceException to another. A phrase
-// counts only under the kinds that services report it with, and each is a sentence of the service, longer than the
-// name of any resource that the message may quote.
+// Refine returns the kind that [Refined] would give a failure.
+//
+// Deprecated: Use [Refined], which also adds the wait and the advice.
 func Refine(kind Kind, code, message string) Kind {
 	if r := refinementOf(kind, code, message); r != nil {
 		return r.to
@@ -17,7 +16,12 @@ func Refine(kind Kind, code, message string) Kind {
 	return kind
 }
 
-// Refined refines a failure in place and fills in the wait that the service documents, or what somebody has to do first.
+// Refined makes the kind of a failure more precise, in place, where the service has no error code for the cause. For example, a role
+// that can't be assumed yet is an InvalidRequest to one handler and a GeneralServiceException to another. Refined also fills in the wait
+// that the service documents, or what the user has to do first.
+//
+// A phrase counts only under the kinds that services report it with. Each phrase is a sentence of the service, longer than the name of
+// any resource that the message may quote.
 func Refined(e *Error) *Error {
 	if r := refinementOf(e.Kind, e.Code, e.Message); r != nil {
 		e.Kind = r.to

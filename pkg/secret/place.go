@@ -10,7 +10,7 @@ import (
 
 // Scope is what Walk needs to know to find the places that derive from secrets: parameters, and attributes.
 //
-// Where values are resolved anyway, intrinsic.Resolver.ResolveMarked says the same of them.
+// Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
 type Scope struct {
 	// Secret tells which are, by NameOf.
 	Secret func(name string) bool
@@ -43,6 +43,8 @@ type Place struct {
 
 // Walk finds the places in an unresolved value. visit returns what is to stand there instead, the expression
 // itself for no change; Walk returns the value with the replacements. The input is not changed.
+//
+// Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
 func (s Scope) Walk(v any, visit func(Place, any) any) any { return s.walk(v, nil, visit) }
 
 func (s Scope) walk(v any, at Path, visit func(Place, any) any) any {

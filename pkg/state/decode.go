@@ -28,6 +28,8 @@ func Decode(data []byte) (*Record, error) {
 }
 
 // Check returns what Decode would refuse the record for, or nil.
+//
+// Deprecated: Use the error of [Decode].
 func Check(data []byte) error {
 	_, err := Decode(data)
 	return err

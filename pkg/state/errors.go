@@ -24,6 +24,8 @@ var (
 func IsNotFound(err error) bool { return errors.Is(err, ErrNotFound) }
 
 // IsModified reports whether err says that somebody else has written in between.
+//
+// Deprecated: Use errors.Is with [ErrModified].
 func IsModified(err error) bool { return errors.Is(err, ErrModified) }
 
 // VersionError is a file in a format version that this Slipway does not know. It is never read as far as it

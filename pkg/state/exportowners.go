@@ -10,6 +10,8 @@ import (
 
 // ExportOwners names the stacks that export these names, in the region of self and its account. It goes by the index of
 // indexRegion, and believes the records: a name that the index does not have is free.
+//
+// Deprecated: Use [Store.ExportOwnersIn].
 func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []string, self Ref, account string) (map[string]Ref, error) {
 	self.Region = Region(self.Region)
 	x, _, err := s.LoadExports(ctx, indexRegion)
@@ -37,8 +39,8 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 	return owners, nil
 }
 
-// ExportOwnersIn is ExportOwners among the stacks of a scope, with the index of the region of self. An index holds one entry for a name,
-// so the state is searched where an entry is out of scope.
+// ExportOwnersIn returns the other stacks in the scope that export these names. It uses the index of the region of self: a name that is
+// not in the index is free. An index holds one entry for a name, so the state is searched where an entry is out of scope.
 func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string, self Ref) (map[string]Ref, error) {
 	x, err := s.storedExports(ctx, self.Region)
 	if err != nil {

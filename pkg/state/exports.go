@@ -183,15 +183,16 @@ func (s *Store) changeExports(ctx context.Context, region string, known Ref, cha
 	return fmt.Errorf("updating the exports index of %s: %w", Region(region), refused)
 }
 
-// LookupExport finds the stack that has an output of this name, for Fn::ImportValue, not counting self. The
-// index of indexRegion is only a hint: its answer is checked against the producer's record, and where it
-// has none the records of every region are searched, those of indexRegion first, and the index is
-// corrected. ErrNotFound: no record has it.
+// LookupExport finds an export among all stacks.
+//
+// Deprecated: Use [Store.LookupExportIn]. The zero Scope gives the same result.
 func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self Ref) (Export, error) {
 	return s.LookupExportIn(ctx, Scope{}, indexRegion, name, self)
 }
 
-// LookupExportIn is LookupExport among the stacks of a scope.
+// LookupExportIn finds the stack in the scope that has an output of this name, for Fn::ImportValue. It ignores self. The index of
+// indexRegion is only a hint: its entry is checked against the producer's state. Without a valid entry, the state of every region is
+// searched, indexRegion first, and the index is corrected. The error is ErrNotFound if no stack has the output.
 func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, name string, self Ref) (Export, error) {
 	self.Region = Region(self.Region)
 	if e, ok := s.indexedExport(ctx, scope, indexRegion, name, self); ok {

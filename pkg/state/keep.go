@@ -20,6 +20,8 @@ const (
 // ctx, with stop, and, its cause then being ErrLockLost, as soon as the lock is lost or cannot be renewed
 // any more well before its time is over: the work stops before the lock can go stale. stop waits until the
 // renewals have ended; it does not release the lock.
+//
+// Deprecated: Call [Lock.Renew] before each step of the work.
 func (l *Lock) Keep(ctx context.Context) (kept context.Context, stop func()) {
 	kept, cancel := context.WithCancelCause(ctx)
 	done := make(chan struct{})

@@ -66,7 +66,7 @@ func (l *Lock) ETag() string {
 
 // Acquire takes the lock of a stack, or returns a *LockedError that says who holds it. An expired lock is
 // not taken: cdkd up to 0.284 never renews its own, and the file does not tell which release has written it, so expired
-// does not mean dead. If the holder is a run of Slipway (RunOfOwner), the caller can settle it and use TakeOver, or Attach
+// does not mean dead. If the holder is a run of Slipway (RunOfOwner), the caller can recover that run, or use Attach
 // if it is the caller's own run.
 func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation string) (*Lock, error) {
 	now := s.now()
@@ -118,6 +118,8 @@ func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock,
 // TakeOver replaces a lock that was read with one of the caller's, provided that it is still the same. The
 // caller must know that its run is dead or that it is the one who settles it. A lock that Slipway has not
 // written is refused with a *LockedError, expired or not: it takes a force-unlock.
+//
+// Deprecated: Recover the run that holds the lock, which releases it, and then use [Store.Acquire].
 func (s *Store) TakeOver(ctx context.Context, from StandingLock, owner, operation string) (*Lock, error) {
 	if _, ours := RunOfOwner(from.Owner); from.Unreadable || !ours {
 		return nil, s.locked(from)

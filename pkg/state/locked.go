@@ -11,7 +11,7 @@ type LockedError struct {
 	Holder LockInfo
 	Stack  string
 	Region string
-	// Standing is the lock as it was read, for TakeOver.
+	// Standing is the lock as it was read.
 	Standing StandingLock
 	// Now is when it was read; the message counts from it.
 	Now time.Time

@@ -131,6 +131,8 @@ func (c *Sidecar) For(digest string) *Generation {
 }
 
 // Bound reports whether the sidecar knows the record with this digest.
+//
+// Deprecated: Compare the result of [Sidecar.For] with nil.
 func (c *Sidecar) Bound(digest string) bool { return c.For(digest) != nil }
 
 // Pending returns the old halves that are not what the record rec still holds. rec may be nil.

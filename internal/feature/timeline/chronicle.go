@@ -82,9 +82,6 @@ func New(runID string) *Chronicle {
 	return c
 }
 
-// Run finds a run; nil where there is none.
-func (c *Chronicle) Run(id string) *Run { return c.byID[id] }
-
 // Stacks returns the stacks of the runs whose headers have been read, and the skipped ones whose accounts are known.
 func (c *Chronicle) Stacks() *addrs.Set {
 	stacks := &addrs.Set{}

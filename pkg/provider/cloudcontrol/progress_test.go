@@ -269,7 +269,7 @@ func TestADeletionThatProtectionForbidsSaysSo(t *testing.T) {
 		s := &scripted{event: failedEvent(types.OperationDelete, code, "db")}
 		s.event.StatusMessage = ptr("Cannot delete protected DB Instance, please disable deletion protection and try again. (Service: Rds, Status Code: 400, Request ID: x)")
 		_, err := with(s).Delete(t.Context(), provider.Request{Type: "AWS::RDS::DBInstance", PhysicalID: "db"})
-		if !provider.IsProtected(err) || provider.Retryable(err) || !strings.Contains(err.Error(), "turn the protection off in the template") {
+		if provider.KindOf(err) != provider.KindProtected || provider.Retryable(err) || !strings.Contains(err.Error(), "turn the protection off in the template") {
 			t.Errorf("%s: %v", code, err)
 		}
 	}
@@ -283,7 +283,7 @@ func TestASecretsNameThatIsBeingFreedIsTriedAgain(t *testing.T) {
 		_, err := with(&scripted{event: e}).Create(t.Context(), provider.Request{
 			Type: "AWS::SecretsManager::Secret", LogicalID: "Partner", Token: "token-1", Properties: map[string]any{"Name": "partner", "Type": "partner"},
 		})
-		if !provider.IsRecentlyDeleted(err) || !provider.Retryable(err) || !strings.Contains(err.Error(), "restore it, or delete it without recovery") {
+		if provider.KindOf(err) != provider.KindRecentlyDeleted || !provider.Retryable(err) || !strings.Contains(err.Error(), "restore it, or delete it without recovery") {
 			t.Errorf("%s: %v", code, err)
 		}
 	}

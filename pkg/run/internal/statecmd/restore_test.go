@@ -145,7 +145,7 @@ func (w *versionedWorld) current() (*state.Record, *state.Sidecar, state.Generat
 	sidecar, _, err := w.engine.States.LoadSidecar(w.Context(), "App", region)
 	w.must(err)
 	digest, err := state.Digest(rec)
-	if w.must(err); !sidecar.Bound(digest) {
+	if w.must(err); sidecar.For(digest) == nil {
 		w.Fatal("the sidecar does not describe the state")
 	}
 	return rec, sidecar, *sidecar.For(digest)
