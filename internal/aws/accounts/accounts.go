@@ -25,20 +25,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Accounts makes the clients that work on a stack's account and region, and keeps them: their connections are shared
-// by the invocations of a function. Whose credentials a call has is decided when it is made, by run.Acting in its
-// context: the role that the stack was given, or the process's own in its own account. A stack of another account
-// without a role is refused. It is safe for concurrent use.
+// Accounts creates the AWS clients for a stack's account and region. It caches the Cloud Control clients and the role sessions, so the
+// invocations of a Lambda function share them. It is safe for concurrent use.
+//
+// The credentials are chosen for each request, from the run.Acting in its context. A stack that has a role uses that role. A stack
+// without one uses the process's credentials in the process's account. In another account it needs an entry in Profiles or Roles, and
+// otherwise its requests fail with a RoleError.
 type Accounts struct {
 	Base aws.Config
-	Own  string // the account whose credentials Base has
-	// Direct: they are the caller's own, so a refusal speaks of --role-arn and not of a control plane's policy.
+	Own  string // the account of Base's credentials
+	// Direct is true if Base has the user's own credentials. Errors then suggest --role-arn instead of a control plane's policy.
 	Direct bool
 	// Profiles are the credentials of other accounts, by account. Roles are the ARNs of roles in other accounts. Both are used for a stack
 	// that was given no role, and only --direct has them.
 	Profiles map[string]*Profile
 	Roles    map[string]string
-	// Clock waits for roles that were made a moment ago; clock.Real without it.
+	// Clock times the retries for roles that were just created. The default is clock.Real.
 	Clock clock.Clock
 
 	mu      sync.Mutex
@@ -52,21 +54,21 @@ var _ run.Roles = (*Accounts)(nil)
 
 type place struct{ account, region string }
 
-// Config is the configuration for clients of one account and region.
+// Config returns the configuration for clients of one account and region.
 func (a *Accounts) Config(account, region string) aws.Config {
 	cfg := a.Base.Copy()
 	cfg.Region = region
-	// It is asked for every call, and keeps nothing itself: one client serves many roles.
+	// The SDK calls the provider for every request. It must not cache, because one client serves many roles.
 	cfg.Credentials = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
-		return a.credentials(a.abroad(ctx), account)
+		return a.credentials(a.withDestinationRole(ctx), account)
 	})
 	return cfg
 }
 
-// abroad is the context of calls that publish to another account than the stack's: they are made under the role that the
-// destination names. A control plane must not do that: whoever uploads would choose among the roles that trust it. There such a
-// destination is refused, for want of a role in its account.
-func (a *Accounts) abroad(ctx context.Context) context.Context {
+// withDestinationRole returns the context for requests that publish an asset to an account other than the stack's. They use the role that
+// the asset's destination names. This applies only to --direct: on a control plane, anyone who can upload an assembly could choose among
+// the roles that trust the control plane. There the context is unchanged, so the request fails for lack of a role in that account.
+func (a *Accounts) withDestinationRole(ctx context.Context) context.Context {
 	to := asset.ForeignOf(ctx)
 	if to.Account == "" || !a.Direct {
 		return ctx
@@ -76,18 +78,18 @@ func (a *Accounts) abroad(ctx context.Context) context.Context {
 	return run.WithActing(ctx, acting)
 }
 
-// Facts reads from AWS what a plan needs to know.
+// Facts returns the reader of the AWS values that a plan needs, such as availability zones and SSM parameters.
 func (a *Accounts) Facts() run.Facts { return facts{aws: a} }
 
-// Secrets resolves dynamic references.
+// Secrets returns the source that resolves dynamic references.
 func (a *Accounts) Secrets() secret.Source {
 	return &secret.AWS{SSM: a.ssmAPI, SecretsManager: a.secretsManager}
 }
 
-// AssetBuckets stores assets in the buckets of the stacks' accounts.
+// AssetBuckets returns the storage for file assets in the buckets of the stacks' accounts.
 func (a *Accounts) AssetBuckets() asset.Bucket { return NewAssetStorage(a, false) }
 
-// cloudControl is the Client of cloudcontrol.Provider.
+// cloudControl returns the cached client for cloudcontrol.Provider.
 func (a *Accounts) cloudControl(account, region string) cloudcontrol.API {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -103,7 +105,7 @@ func (a *Accounts) cloudControl(account, region string) cloudcontrol.API {
 	return client
 }
 
-// functions and topics are how custom.Provider reaches handlers.
+// functions and topics return the clients with which custom.Provider invokes handlers.
 func (a *Accounts) functions(account, region string) custom.Functions {
 	return lambda.NewFromConfig(a.Config(account, region))
 }
@@ -120,7 +122,7 @@ func (a *Accounts) ssm(account, region string) *ssm.Client {
 	return ssm.NewFromConfig(a.Config(account, region))
 }
 
-// ssmAPI and secretsManager are the clients of secret.AWS.
+// ssmAPI and secretsManager return the clients for secret.AWS.
 func (a *Accounts) ssmAPI(_ context.Context, in secret.Where) (secret.SSMAPI, error) {
 	return a.ssm(in.Account, in.Region), nil
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// maxAsset is the most that one PutObject takes, in bytes
+// maxAsset is the largest object that one PutObject accepts, in bytes
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/upload-objects.html).
 const maxAsset = 5 << 30
 
@@ -51,7 +51,7 @@ func NewAssetStorage(a *Accounts, ownStorage bool) *AssetStorage {
 
 type ownedBucket struct{ bucket, owner string }
 
-// owner is the account whose buckets are meant.
+// owner returns the account that must own the buckets that the context's stack publishes to.
 func (b *AssetStorage) owner(ctx context.Context) string {
 	return cmp.Or(asset.ForeignOf(ctx).Account, run.ActingOf(ctx).Stack.Account, b.aws.Own)
 }
@@ -119,7 +119,7 @@ func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, er
 	}
 	_, err = client.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &bucket, Key: &key, ExpectedBucketOwner: &owner})
 	if awscall.Status(err) == http.StatusNotFound {
-		return false, nil // the bucket itself was there a moment ago
+		return false, nil // b.client has already found the bucket, so it is the object that is missing
 	}
 	if err != nil {
 		return false, fmt.Errorf("looking for an object in bucket %s: %w", bucket, err)
@@ -127,7 +127,7 @@ func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, er
 	return true, nil
 }
 
-// Put implements asset.Bucket. The key holds the content's hash: a second put of the same writes the same.
+// Put implements asset.Bucket. It is idempotent, because the key contains the hash of the content.
 func (b *AssetStorage) Put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64) error {
 	if size > maxAsset {
 		return fmt.Errorf("an asset of %d bytes is larger than the %d that one upload takes", size, int64(maxAsset))
@@ -146,7 +146,7 @@ func (b *AssetStorage) Put(ctx context.Context, bucket, key string, body io.Read
 	return nil
 }
 
-// client returns the client for a bucket's region. That the bucket exists and whose it is has then been seen.
+// client returns the client for a bucket's region. The first call for a bucket also verifies that it exists and has the expected owner.
 func (b *AssetStorage) client(ctx context.Context, at ownedBucket) (*sdk.Client, error) {
 	b.mu.Lock()
 	client, ok := b.clients[at]
@@ -164,7 +164,7 @@ func (b *AssetStorage) client(ctx context.Context, at ownedBucket) (*sdk.Client,
 // regionInName finds the region in the name that the CDK gives an asset bucket.
 var regionInName = lazy.Regexp(`^cdk-[a-z0-9]+-assets-[0-9]{12}-([a-z0-9-]+)$`)
 
-// findBucket asks S3 for the region of a bucket, and keeps a client for that region.
+// findBucket asks S3 for the region of a bucket, and caches a client for that region.
 func (b *AssetStorage) findBucket(ctx context.Context, t asset.Target) (*sdk.Client, error) {
 	region, err := s3.BucketRegion(ctx, s3.NewClient(b.aws.Config(t.Account, b.aws.Base.Region), ""), t.Bucket, t.Account)
 	if awscall.Status(err) == http.StatusNotFound {

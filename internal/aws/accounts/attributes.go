@@ -72,7 +72,7 @@ func attribute(ctx context.Context, client *ec2.Client, typeName, id, name strin
 	return "", fmt.Errorf("a %s has no such attribute", typeName)
 }
 
-// only reads the one thing that was asked for.
+// only returns read's result for the single item in found. It is an error if there are none or several.
 func only[T any](found []T, read func(T) string) (string, error) {
 	if len(found) != 1 {
 		return "", fmt.Errorf("found %d resources instead of one", len(found))

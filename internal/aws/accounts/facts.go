@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// facts reads from AWS what a plan needs to know.
+// facts reads the AWS values that a plan needs.
 type facts struct{ aws *Accounts }
 
 var _ run.Facts = facts{}
@@ -43,9 +43,9 @@ func (f facts) Zones(ctx context.Context, account, region string) ([]string, err
 	return zones, nil
 }
 
-// SSMParameter implements run.Facts. A SecureString is refused, as CloudFormation refuses it for a template's
-// parameter (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-supplied-parameter-types.html):
-// its value would stand in the plan.
+// SSMParameter implements run.Facts. It rejects a SecureString, because the value would appear in the plan. CloudFormation also rejects
+// it for a template parameter
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-supplied-parameter-types.html).
 func (f facts) SSMParameter(ctx context.Context, account, region, name string) (string, error) {
 	out, err := f.aws.ssm(account, region).GetParameter(ctx, &ssm.GetParameterInput{Name: &name})
 	if err != nil {
@@ -60,7 +60,8 @@ func (f facts) SSMParameter(ctx context.Context, account, region, name string) (
 	return aws.ToString(out.Parameter.Value), nil
 }
 
-// TypeSchema tells the plan of a type that is registered or activated in the account. Its client is made here: few stacks have one.
+// TypeSchema returns the schema of a type that is registered or activated in the account, or nil if there is none. The client is created
+// on demand, because few stacks use such a type.
 func (f facts) TypeSchema(ctx context.Context, account, region, typeName string) ([]byte, error) {
 	out, err := cloudformation.NewFromConfig(f.aws.Config(account, region)).DescribeType(ctx, &cloudformation.DescribeTypeInput{
 		Type: "RESOURCE", TypeName: &typeName,

@@ -19,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// registries are the ECR registries of the stacks' accounts. A registry gives everybody it knows a password for twelve
-// hours, which is kept for who got it.
+// registries logs in to the ECR registries of the stacks' accounts. A password is valid for twelve hours, and is cached by role, account
+// and region.
 type registries struct {
 	aws *Accounts
 
@@ -39,7 +39,7 @@ type registryLogin struct {
 	until time.Time
 }
 
-// Registry keeps images in the registries of the stacks' accounts.
+// Registry returns the storage for image assets in the ECR registries of the stacks' accounts.
 func (a *Accounts) Registry() image.Remote {
 	r := &registries{aws: a, kept: map[registryUser]registryLogin{}}
 	return image.Remote{Find: r.find, Slots: make(chan struct{}, asset.Uploads)}
@@ -55,11 +55,11 @@ func (r *registries) find(ctx context.Context, at image.Place) (name.Repository,
 }
 
 func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, error) {
-	who := registryUser{run.ActingOf(r.aws.abroad(ctx)).Role, at.Account, at.Region}
+	key := registryUser{run.ActingOf(r.aws.withDestinationRole(ctx)).Role, at.Account, at.Region}
 	r.mu.Lock()
-	have, ok := r.kept[who]
+	have, ok := r.kept[key]
 	r.mu.Unlock()
-	if ok && time.Until(have.until) > early {
+	if ok && time.Until(have.until) > expiryWindow {
 		return have, nil
 	}
 	out, err := ecr.NewFromConfig(r.aws.Config(at.Account, at.Region)).GetAuthorizationToken(ctx, &ecr.GetAuthorizationTokenInput{})
@@ -73,7 +73,7 @@ func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, 
 	plain, err := base64.StdEncoding.DecodeString(aws.ToString(given.AuthorizationToken))
 	user, password, both := strings.Cut(string(plain), ":")
 	if err != nil || !both {
-		return have, errors.New("getting an ECR authorization token: the token can't be read") // the error could quote it
+		return have, errors.New("getting an ECR authorization token: the token can't be read") // err could quote the token
 	}
 	_, host, _ := strings.Cut(aws.ToString(given.ProxyEndpoint), "://")
 	have = registryLogin{host: strings.TrimSuffix(host, "/"), auth: authn.AuthConfig{Username: user, Password: password}, until: aws.ToTime(given.ExpiresAt)}
@@ -82,6 +82,6 @@ func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, 
 	if len(r.kept) >= maxSessions {
 		clear(r.kept)
 	}
-	r.kept[who] = have
+	r.kept[key] = have
 	return have, nil
 }

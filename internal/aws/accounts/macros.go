@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Macros has CloudFormation run the macros of templates, in the account and region of the stack that the context acts
-// for, under its role. denied is what to do where a stack without a role is denied it; "" is to allow the actions.
+// Macros returns a run.Macros that has CloudFormation expand a template's macros, in the account and region of the context's stack and
+// under its role. denied is the advice to show when a stack without a role is denied access. If it is "", the advice is to allow the
+// actions.
 func (a *Accounts) Macros(templates macro.Templates, clk clock.Clock, denied string) run.Macros {
 	return macros{aws: a, templates: templates, clock: clk, denied: denied}
 }
@@ -23,7 +24,7 @@ type macros struct {
 	denied    string
 }
 
-// expander is that of the context's stack. Its client is made here, and not with the plane: few stacks have macros.
+// expander returns the expander for the context's stack. The client is created on demand, because few stacks have macros.
 func (m macros) expander(ctx context.Context) *macro.Expander {
 	acting := run.ActingOf(ctx)
 	e := &macro.Expander{

@@ -26,7 +26,7 @@ type Profile struct {
 // code AccessDenied, so that the engine knows that the call was not made.
 type ProfileError struct {
 	Profile string
-	// Account is the stack's account. Actual is the profile's, or "" if Err says why that is not known.
+	// Account is the stack's account. Actual is the profile's account, or "" if Err prevented finding it.
 	Account, Actual string
 	Err             error
 }
@@ -41,7 +41,7 @@ func (e *ProfileError) Error() string {
 	return fmt.Sprintf("profile %s has credentials of account %s", e.Profile, e.Actual)
 }
 
-// Next says what to do about it.
+// Next returns advice on how to fix the error.
 func (e *ProfileError) Next() string {
 	return "`aws sts get-caller-identity --profile " + e.Profile + "` must show account " + e.Account + ". Log in, or correct the profile in cdk.json."
 }
@@ -70,7 +70,7 @@ func (p *Profile) retrieve(ctx context.Context, account string) (aws.Credentials
 	return provider.Retrieve(ctx)
 }
 
-// identify loads the profile and asks STS for its account. Only a success is remembered.
+// identify loads the profile and asks STS for its account. Only a success is cached.
 func (p *Profile) identify(ctx context.Context) (aws.CredentialsProvider, string, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

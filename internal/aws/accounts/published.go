@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// Published are the assets in a storage of the process's own account: a bucket and a repository.
+// Published returns the bucket and the repository of an asset storage in the process's own account, for listing and deleting assets.
 func (a *Accounts) Published(region string, in assetstore.Storage) []unused.Storage {
 	return []unused.Storage{
 		publishedFiles{client: s3.NewClient(a.Config(a.Own, region), region), bucket: in.Bucket, owner: a.Own},

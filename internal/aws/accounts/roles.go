@@ -20,29 +20,29 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The session tags under which a role is assumed. A role's policies can refer to them, as
-// ${aws:PrincipalTag/slipway:stack}, and the trail of its account shows them.
+// These session tags are set when a role is assumed. The role's policies can refer to them, as in ${aws:PrincipalTag/slipway:stack}, and
+// they appear in CloudTrail.
 const (
-	StackTag = "slipway:stack" // the stack's name; for a nested stack that of the outermost one, because STS does not allow "~"
-	RunTag   = "slipway:run"   // the run's id, which is the session's name as well
+	StackTag = "slipway:stack" // the stack's name; for a nested stack the outermost stack's, because STS does not allow "~"
+	RunTag   = "slipway:run"   // the run's ID, which is also the session name
 )
 
-// RoleError is a role that cannot be used. It stands in place of the answer of whichever service was to be called, as
-// a refusal: it is a smithy.APIError with the code AccessDenied, so that nobody takes the call for one that was made.
+// RoleError reports that a role can't be used. It is returned in place of the response of the service that was to be called. It is a
+// smithy.APIError with the code AccessDenied, so that the engine knows that the request had no effect.
 type RoleError struct {
-	// Role is the ARN of the role, "" where the stack's account is not the control plane's own and no role was chosen.
+	// Role is the ARN of the role. It is "" if the stack is in another account and was given no role.
 	Role    string
-	Account string // the stack's
-	Own     string // the control plane's
-	// ExternalID says that the role was assumed with an external ID.
+	Account string // the stack's account
+	Own     string // the account of the control plane, or with --direct of the user
+	// ExternalID is true if the request to assume the role had an external ID.
 	ExternalID bool
-	// SourceIdentity says that the role was assumed with a source identity.
+	// SourceIdentity is true if the request to assume the role had a source identity.
 	SourceIdentity bool
-	// Foreign: the role is of another account than the stack.
+	// Foreign is true if the role is not in the stack's account.
 	Foreign bool
-	// Direct: it was to be used by the caller's own process.
+	// Direct is true if the user's own process, and not a control plane, tried to use the role.
 	Direct bool
-	Err    error // what STS said, if it was asked
+	Err    error // the error from STS, if it was called
 }
 
 var _ smithy.APIError = (*RoleError)(nil)
@@ -60,7 +60,7 @@ func (e *RoleError) Error() string {
 	return fmt.Sprintf("role %s in account %s can't be assumed: access is denied", e.Role, e.Account)
 }
 
-// Next is what to do about it.
+// Next returns advice on how to fix the error.
 func (e *RoleError) Next() string {
 	switch {
 	case e.Direct && (e.Role == "" || e.Foreign):
@@ -88,32 +88,31 @@ func (e *RoleError) Unwrap() error { return e.Err }
 // ErrorCode implements smithy.APIError.
 func (e *RoleError) ErrorCode() string { return "AccessDenied" }
 
-// ErrorMessage implements smithy.APIError. STS's own message names the caller's session and nothing that helps more.
+// ErrorMessage implements smithy.APIError. It leaves out the message from STS, which adds only the name of the caller's session.
 func (e *RoleError) ErrorMessage() string { return e.Error() + ". " + e.Next() }
 
 // ErrorFault implements smithy.APIError.
 func (e *RoleError) ErrorFault() smithy.ErrorFault { return smithy.FaultClient }
 
-// patience are the pauses before STS is asked again for a role that it has denied: IAM takes some seconds to tell
-// of a new role, or of a changed policy, everywhere
+// retryDelays returns the delays between attempts to assume a role that STS has denied. IAM is eventually consistent, so a new role or a
+// changed policy takes some seconds to take effect everywhere
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).
-func patience() []time.Duration {
+func retryDelays() []time.Duration {
 	return []time.Duration{time.Second, 2 * time.Second, 4 * time.Second, 8 * time.Second}
 }
 
 const (
-	// denialStands is for how long a denial is taken for STS's word: the many calls of a run do not each wait.
-	denialStands = time.Minute
-	// maxSessions is how many sessions are kept; one is of a role and of a run of a stack.
+	// denialTTL is how long a denial is cached, so that the many requests of a run do not each wait for the retries.
+	denialTTL = time.Minute
+	// maxSessions is how many sessions are cached. There is one for each combination of role, stack and run.
 	maxSessions = 64
-	// early is how long before its end a session is renewed: a call that begins under it has time to end.
-	early = 5 * time.Minute
+	// expiryWindow is how long before it expires a session is renewed, so that a request that starts with it has time to finish.
+	expiryWindow = 5 * time.Minute
 )
 
-// sessions are the credentials of roles. Each is of a role in a run of a stack, because its tags name them; it is
-// shared by all calls of the run, and assumed again before it ends. An hour is the longest that a role which is
-// assumed by another role gives, and the default
-// (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
+// sessions caches the credentials of assumed roles. A session belongs to one role, stack and run, because its tags name the stack and the
+// run. All requests of the run share it, and it is renewed before it expires. It lasts an hour, which is the default and the maximum for
+// role chaining (https://docs.aws.amazon.com/IAM/latest/UserGuide/id_roles.html#iam-term-role-chaining).
 type sessions struct {
 	client stscreds.AssumeRoleAPIClient
 	clock  clock.Clock
@@ -121,7 +120,7 @@ type sessions struct {
 
 	mu   sync.Mutex
 	kept map[run.Acting]*session
-	// order are the keys of kept, the oldest first.
+	// order has the keys of kept, oldest first.
 	order []run.Acting
 }
 
@@ -133,7 +132,7 @@ type session struct {
 	until  time.Time
 }
 
-// retrieve returns the credentials of the role that a is to act under.
+// retrieve returns the credentials of a's role.
 func (s *sessions) retrieve(ctx context.Context, a run.Acting) (aws.Credentials, error) {
 	c, err := s.session(a).retrieve(ctx, s.clock)
 	if isDenied(err) {
@@ -171,14 +170,14 @@ func (s *sessions) session(a run.Acting) *session {
 	})
 	// For its own providers the SDK's cache remembers a denial, and keeps using expired credentials when a refresh fails.
 	// A new role must be tried again and a revoked one must stop working, so the provider is passed as a plain function.
-	made := &session{cache: aws.NewCredentialsCache(aws.CredentialsProviderFunc(assume.Retrieve), func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = early })}
+	made := &session{cache: aws.NewCredentialsCache(aws.CredentialsProviderFunc(assume.Retrieve), func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = expiryWindow })}
 	s.kept[a] = made
 	s.order = append(s.order, a)
 	return made
 }
 
-// retrieve asks the cache, which asks STS once for all that wait. A denial is asked about again for some seconds, by
-// one caller; the others learn what came of it.
+// retrieve gets credentials from the cache, which sends one request to STS for all concurrent callers. After a denial, one caller retries
+// for some seconds. If the role is still denied, the other callers get the same error without retrying.
 func (s *session) retrieve(ctx context.Context, clk clock.Clock) (aws.Credentials, error) {
 	c, err := s.cache.Retrieve(ctx)
 	if !isDenied(err) {
@@ -189,7 +188,7 @@ func (s *session) retrieve(ctx context.Context, clk clock.Clock) (aws.Credential
 	if s.denied != nil && clk.Now().Before(s.until) {
 		return c, s.denied
 	}
-	for _, pause := range patience() {
+	for _, pause := range retryDelays() {
 		if err := clk.Sleep(ctx, pause); err != nil {
 			return c, err
 		}
@@ -198,23 +197,24 @@ func (s *session) retrieve(ctx context.Context, clk clock.Clock) (aws.Credential
 			return c, err
 		}
 	}
-	s.denied, s.until = err, clk.Now().Add(denialStands)
+	s.denied, s.until = err, clk.Now().Add(denialTTL)
 	return c, err
 }
 
-// isDenied reports whether STS has refused to give the role's credentials. It does not tell a role that does not exist
-// from one that must not be assumed.
+// isDenied reports whether an error is AccessDenied. STS returns it both for a role that does not exist and for one that the caller may
+// not assume.
 func isDenied(err error) bool {
 	var api smithy.APIError
 	return errors.As(err, &api) && (api.ErrorCode() == "AccessDenied" || api.ErrorCode() == "AccessDeniedException")
 }
 
-// rolesOf makes the sessions of a configuration: its own credentials assume the roles, in its own region.
-func rolesOf(cfg aws.Config, clk clock.Clock) *sessions {
+// newSessions returns sessions that assume roles with the credentials of cfg, through STS in the region of cfg.
+func newSessions(cfg aws.Config, clk clock.Clock) *sessions {
 	return &sessions{client: sts.NewFromConfig(cfg), clock: clk}
 }
 
-// Check implements run.Roles: it has the role of the context's stack assumed.
+// Check implements run.Roles. It tries to get credentials for the context's stack, and returns a diagnostic if its role or profile can't
+// be used.
 func (a *Accounts) Check(ctx context.Context, account string) (*diag.Diagnostic, error) {
 	_, err := a.credentials(ctx, account)
 	var unusable interface {
@@ -227,8 +227,8 @@ func (a *Accounts) Check(ctx context.Context, account string) (*diag.Diagnostic,
 	return &diag.Diagnostic{Severity: diag.Error, Summary: "no credentials for account " + account, Detail: unusable.Error(), Next: unusable.Next()}, nil
 }
 
-// credentials are those to work with in an account: of the role that the context's stack was given, or the process's
-// own in its own account, or the profile or role that the process has for another account.
+// credentials returns the credentials for an account. They come from the role of the context's stack if it has one. Otherwise they are
+// the process's own in its own account, and those of the configured profile or role in another account.
 func (a *Accounts) credentials(ctx context.Context, account string) (aws.Credentials, error) {
 	acting := run.ActingOf(ctx)
 	if acting.Role.ARN == "" && account != a.Own {
@@ -255,7 +255,7 @@ func (a *Accounts) credentials(ctx context.Context, account string) (aws.Credent
 		if clk == nil {
 			clk = clock.Real{}
 		}
-		a.roles = rolesOf(a.Base, clk)
+		a.roles = newSessions(a.Base, clk)
 		a.roles.direct = a.Direct
 	})
 	return a.roles.retrieve(ctx, acting)

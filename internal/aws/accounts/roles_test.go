@@ -183,7 +183,7 @@ func TestARoleThatIsDeniedIsARefusalWithANextStep(t *testing.T) {
 		t.Error("Cloud Control was called")
 	}
 	asked := len(s.asked)
-	if asked != 1+len(patience()) {
+	if asked != 1+len(retryDelays()) {
 		t.Errorf("STS was asked %d times", asked)
 	}
 	// The next calls do not wait: they ask once, and take STS's word.

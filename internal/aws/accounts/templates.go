@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Templates reads the templates of nested stacks from S3, under the role of the stack that the context acts for.
+// Templates returns a source that reads the templates of nested stacks from S3, under the role of the context's stack.
 func (a *Accounts) Templates() run.TemplateSource { return templates{aws: a} }
 
 type templates struct{ aws *Accounts }
@@ -51,7 +51,7 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 	switch query := u.Query(); {
 	case bucket == "" || key == "":
 		return nil, unreadable("it names no bucket or no key", "Correct the URL.")
-	case query.Has("X-Amz-Signature") || query.Has("Signature"): // as the Serverless Application Repository writes it
+	case query.Has("X-Amz-Signature") || query.Has("Signature"): // the Serverless Application Repository uses presigned URLs
 		body, err = getPresigned(ctx, cfg, u)
 	case acting.Role.ARN == "" && !t.aws.Direct:
 		// The function's own role can read the state of every stack.
@@ -63,7 +63,7 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 	if response, ok := errors.AsType[interface {
 		error
 		HTTPStatusCode() int
-	}](err); ok && lasting(response.HTTPStatusCode()) {
+	}](err); ok && isPermanent(response.HTTPStatusCode()) {
 		return nil, unreadable(fmt.Sprintf("S3 returned %s for s3://%s/%s", cmp.Or(awscall.Code(err), http.StatusText(response.HTTPStatusCode())), bucket, key),
 			"Check the URL, and allow s3:GetObject on the object for the role that deploys the stack.")
 	}
@@ -85,11 +85,12 @@ func optional(text string) *string {
 	return &text
 }
 
-func lasting(status int) bool {
+func isPermanent(status int) bool {
 	return status >= http.StatusMultipleChoices && status < http.StatusInternalServerError && status != http.StatusTooManyRequests
 }
 
-// getObject reads an object. It follows the bucket into another region, which a URL need not name.
+// getObject reads an object. If S3 reports that the bucket is in another region, it retries there, because a URL need not name the
+// region.
 func getObject(ctx context.Context, cfg aws.Config, region string, in *sdk.GetObjectInput) (io.ReadCloser, error) {
 	out, err := s3.NewClient(cfg, region).GetObject(ctx, in)
 	if moved, ok := errors.AsType[*awshttp.ResponseError](err); ok && moved.Response != nil {

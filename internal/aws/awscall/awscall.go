@@ -1,4 +1,4 @@
-// Package awscall has what callers of AWS's SDK have in common.
+// Package awscall has helpers for callers of the AWS SDK: it classifies errors and reads paginated responses.
 package awscall
 
 import (
@@ -9,7 +9,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// Code is AWS's code of a failure, "" when it has none, or AWS has not answered.
+// Code returns the AWS error code of a failed call, or "" if there is no code or there was no response.
 func Code(err error) string {
 	var api smithy.APIError
 	if errors.As(err, &api) {

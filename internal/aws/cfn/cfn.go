@@ -1,6 +1,8 @@
-// Package cfn works on stacks of CloudFormation, for those who take one over or hand one back: it reads them, changes them by change
-// sets that may not remove or replace anything, and retires them with all their resources left standing. Nothing here waits: every
-// function looks at what stands, takes one step, and may be called again by another process.
+// Package cfn operates on CloudFormation stacks, to migrate a stack from or to CloudFormation. It reads stacks, changes them with change
+// sets that may not remove or replace any resource, and deletes them while retaining their resources.
+//
+// Nothing in this package waits. Each method of Driver reads the current state, takes one step and returns. The caller repeats the call
+// until it is done, possibly from another process.
 package cfn
 
 import (
@@ -8,28 +10,28 @@ import (
 	"strings"
 )
 
-// NestedType is the resource type of nested stacks, and MetadataType that of the CDK's statistics, which stand for nothing in AWS.
+// NestedType is the resource type of nested stacks. MetadataType is the type of the CDK's usage data, which creates nothing in AWS.
 const (
 	NestedType   = "AWS::CloudFormation::Stack"
 	MetadataType = "AWS::CDK::Metadata"
 )
 
-// Service is CloudFormation in one account and region. What it refuses is a diag.Diagnostics; any other error may pass.
+// Service is CloudFormation in one account and region. A permanent error is a diag.Diagnostics. Any other error may be transient.
 type Service interface {
-	// Stack describes a stack by its name or ID; nil when there is none, or it is deleted.
+	// Stack describes a stack by its name or ID. It returns nil if the stack does not exist or is deleted.
 	Stack(ctx context.Context, name string) (*Stack, error)
-	// Template is the stack's template after its macros, as JSON.
+	// Template returns the stack's template as JSON, with its macros expanded.
 	Template(ctx context.Context, stack string) ([]byte, error)
-	// Resources are the physical IDs of those that stand, by logical ID.
+	// Resources returns the physical IDs of the stack's existing resources, by logical ID.
 	Resources(ctx context.Context, stack string) (map[string]string, error)
-	// Importers names the stacks that import an export.
+	// Importers returns the names of the stacks that import an export.
 	Importers(ctx context.Context, export string) ([]string, error)
-	// Owner names the stack that has a resource, "" for none.
+	// Owner returns the name of the stack that manages a resource, or "" if none does.
 	Owner(ctx context.Context, typeName, physicalID string) (string, error)
-	// Failure tells why the stack's last operation has failed.
+	// Failure returns why the stack's last operation failed.
 	Failure(ctx context.Context, stack string) (logicalID, reason string, err error)
 
-	// Propose makes a change set, unless there is one of its name, and returns its ID.
+	// Propose creates a change set, unless one with that name exists, and returns its ID.
 	Propose(ctx context.Context, name string, c Change) (string, error)
 	Proposal(ctx context.Context, id string) (Proposal, error)
 	Execute(ctx context.Context, id string) error
@@ -39,57 +41,58 @@ type Service interface {
 	Publish(ctx context.Context, bucket, key string, body []byte) error
 }
 
-// Connector is what a plane has that can reach CloudFormation.
+// Connector is implemented by the modes that can reach CloudFormation.
 type Connector interface {
-	// CloudFormation is that of the stack which the context acts for. keep stores a template that is too large for a call.
+	// CloudFormation returns the service for the account and region of the context's stack. keep stores a template that is too large to
+	// send inline.
 	CloudFormation(ctx context.Context, keep func(ctx context.Context, body []byte) (key string, err error)) Service
 }
 
 // Stack is a stack as CloudFormation describes it.
 type Stack struct {
 	ID, Name, Status string
-	// Parent is the ID of the stack around a nested one.
+	// Parent is the ID of a nested stack's parent.
 	Parent    string
 	Protected bool
-	// Parameters are the values that were given, and Resolved what those came to that name SSM parameters.
+	// Parameters are the values that were passed. Resolved has the resolved values of those that name an SSM parameter.
 	Parameters, Resolved map[string]string
 	Tags                 map[string]string
 	Topics, Exports      []string
 }
 
-// Busy reports whether an operation is under way.
+// Busy reports whether an operation is in progress.
 func (s *Stack) Busy() bool {
 	return s != nil && strings.HasSuffix(s.Status, "_IN_PROGRESS") && s.Status != "REVIEW_IN_PROGRESS"
 }
 
-// Steady reports whether the stack is as its template says, and can be changed.
+// Steady reports whether the stack's last operation is complete and the stack can be updated.
 func (s *Stack) Steady() bool {
 	return s != nil && strings.HasSuffix(s.Status, "_COMPLETE") && s.Status != "ROLLBACK_COMPLETE"
 }
 
-// Empty reports whether the stack has never come to have a resource.
+// Empty reports whether the stack has no resources because it was never created successfully.
 func (s *Stack) Empty() bool {
 	return s.Status == "REVIEW_IN_PROGRESS" || s.Status == "ROLLBACK_COMPLETE"
 }
 
-// Change is what a stack is to become.
+// Change describes a change set to create.
 type Change struct {
 	Stack    string
 	Template []byte
-	// Imports make it an import; New the creation of the stack. With neither it is an update.
+	// The change set is an import if Imports is set, a creation if New is set, and otherwise an update.
 	Imports []Import
 	New     bool
-	// Parameters are values in clear, and Kept the parameters whose values stay.
+	// Parameters are new values in plain text. Kept names the parameters that keep their previous values.
 	Parameters map[string]string
 	Kept       []string
-	// Tags and Topics stay as they are where there are none.
+	// The stack keeps its current Tags and Topics if these are empty.
 	Tags   map[string]string
 	Topics []string
-	// PoliciesOnly: no property may change.
+	// PoliciesOnly makes it an error for the change set to change any resource property.
 	PoliciesOnly bool
 }
 
-// Import is a resource that a stack is to adopt.
+// Import is an existing resource to import into a stack.
 type Import struct {
 	LogicalID, Type string
 	Identifier      map[string]string
@@ -97,7 +100,7 @@ type Import struct {
 
 // Proposal is a change set.
 type Proposal struct {
-	// Status and Execution are its Status and ExecutionStatus; both are empty where it is gone.
+	// Status and Execution are the change set's Status and ExecutionStatus. Both are empty if it no longer exists.
 	Status, Execution, Reason string
 	// Lost are the resources that it removes or replaces, and Edited those whose properties the template changes.
 	Lost, Edited []string

@@ -8,16 +8,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Driver carries changes out.
+// Driver applies changes to stacks, one step for each call.
 type Driver struct {
 	Service
-	// Attempt begins the names of its change sets. Another attempt tries anew what has failed in this one.
+	// Attempt is the prefix of the change sets' names. A driver with another Attempt retries a change that failed in this one.
 	Attempt string
-	// Begun are the IDs of the attempt's change sets, by name. The caller keeps them between calls.
+	// Begun records the steps that the attempt has started, such as the IDs of its change sets by name. The caller stores it between
+	// calls.
 	Begun map[string]string
 }
 
-// Apply takes a change one step further. step tells it from the attempt's others.
+// Apply advances a change by one step: it creates, checks or executes the change set, or reads the result. step distinguishes the change
+// from the attempt's other changes.
 func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, err error) {
 	name := d.Attempt + "-" + step
 	if d.Begun[name] == "" {
@@ -34,15 +36,15 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Status == "CREATE_PENDING", p.Status == "CREATE_IN_PROGRESS", p.Execution == "EXECUTE_IN_PROGRESS":
 		return false, nil
 	case p.Execution == "AVAILABLE" && len(p.Lost) > 0:
-		return false, refusal(p.Lost[0], "CloudFormation would remove or replace resources of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
+		return false, permanentError(p.Lost[0], "CloudFormation would remove or replace resources of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
 	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
-		// GetTemplate gives "?" for what is not ASCII.
-		return false, refusal(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
+		// GetTemplate returns "?" in place of characters that are not ASCII.
+		return false, permanentError(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
 			"the template that CloudFormation returns differs from the deployed one; set DeletionPolicy Retain on every resource with cdk deploy")
 	case p.Execution == "AVAILABLE":
 		return false, d.Execute(ctx, d.Begun[name])
 	case p.Status == "FAILED", p.Execution == "UNAVAILABLE", p.Execution == "OBSOLETE":
-		return false, refusal("", "CloudFormation rejected the change to its stack "+Name(c.Stack), cmp.Or(p.Reason, p.Execution))
+		return false, permanentError("", "CloudFormation rejected the change to its stack "+Name(c.Stack), cmp.Or(p.Reason, p.Execution))
 	}
 	s, err := d.Stack(ctx, c.Stack)
 	if err != nil || s.Busy() {
@@ -59,14 +61,14 @@ func (d Driver) failed(ctx context.Context, stack, verb string) error {
 	if err != nil {
 		reason = err.Error()
 	}
-	return refusal(id, "CloudFormation has failed to "+verb+" its stack "+Name(stack), reason)
+	return permanentError(id, "CloudFormation has failed to "+verb+" its stack "+Name(stack), reason)
 }
 
-func refusal(logicalID, summary, detail string) error {
+func permanentError(logicalID, summary, detail string) error {
 	return diag.Diagnostics{{Severity: diag.Error, LogicalID: logicalID, Summary: summary, Detail: detail}}
 }
 
-// Name is the name of a stack, given that or its ID.
+// Name returns the name of a stack, given its name or its ID.
 func Name(stack string) string {
 	if parts := strings.Split(stack, "/"); len(parts) == 3 {
 		return parts[1]

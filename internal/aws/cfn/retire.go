@@ -9,10 +9,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Retain takes a stack one step towards a template that retains every resource, nested stacks among them. It is done when
-// CloudFormation itself shows such a template, or has no such stack.
+// Retain takes one step towards giving every resource of a stack, including its nested stacks, the DeletionPolicy Retain. It is done when
+// CloudFormation returns such a template, or when the stack does not exist.
 //
-// An update of a stack gives those nested in it their old templates back: parents come first.
+// Call it for parents first, because updating a stack restores the old templates of its nested stacks.
 func (d Driver) Retain(ctx context.Context, step, stack string) (done bool, err error) {
 	s, err := d.Stack(ctx, stack)
 	if err != nil || s == nil || s.Busy() {
@@ -22,13 +22,13 @@ func (d Driver) Retain(ctx context.Context, step, stack string) (done bool, err 
 	if err != nil {
 		return false, err
 	}
-	c, needed, err := retaining(s, body)
+	c, needed, err := retainAll(s, body)
 	if err != nil || !needed {
 		return err == nil, err
 	}
 	applied := d.Attempt + "-" + step + "-applied"
 	if d.Begun[applied] != "" {
-		return false, refusal("", "CloudFormation does not retain the resources of its stack "+s.Name, "its template is not the one that it was given")
+		return false, permanentError("", "CloudFormation does not retain the resources of its stack "+s.Name, "its template is not the one that it was given")
 	}
 	if done, err = d.Apply(ctx, step, c); done {
 		d.Begun[applied] = s.ID
@@ -36,8 +36,8 @@ func (d Driver) Retain(ctx context.Context, step, stack string) (done bool, err 
 	return false, err
 }
 
-// retaining is the change that makes a stack retain all, and does nothing else to it.
-func retaining(s *Stack, body []byte) (c Change, needed bool, err error) {
+// retainAll returns the change that sets every DeletionPolicy to Retain and leaves the resources as they are.
+func retainAll(s *Stack, body []byte) (c Change, needed bool, err error) {
 	t, err := template.Parse(body)
 	if err != nil {
 		return c, false, err
@@ -53,7 +53,7 @@ func retaining(s *Stack, body []byte) (c Change, needed bool, err error) {
 	for _, name := range slices.Sorted(maps.Keys(declared)) {
 		p := t.Parameters[name]
 		if value, resolved := s.Resolved[name]; resolved && !p.NoEcho {
-			// An update reads the SSM parameter anew, which may name another image by now.
+			// An update would read the SSM parameter again, and it may name another AMI by now. The current value is pinned instead.
 			clear(declared[name])
 			declared[name]["Type"], c.Parameters[name] = "String", value
 			if p.IsList() {
@@ -62,7 +62,7 @@ func retaining(s *Stack, body []byte) (c Change, needed bool, err error) {
 			continue
 		}
 		if c.Kept = append(c.Kept, name); p.NoEcho {
-			delete(declared[name], "Default") // a large template is stored on its way
+			delete(declared[name], "Default") // a large template is stored before it is sent, and the default is a secret
 		}
 	}
 	text, err := template.EncodeValue(doc)
@@ -70,7 +70,7 @@ func retaining(s *Stack, body []byte) (c Change, needed bool, err error) {
 	return c, needed, err
 }
 
-// Section are the entries of a section of a template, by name. To change one is to change the template.
+// Section returns the entries of a template section by name. They are not copies, so changing one changes the template.
 func Section(doc map[string]any, name string) map[string]map[string]any {
 	entries := map[string]map[string]any{}
 	section, _ := doc[name].(map[string]any)
@@ -82,7 +82,7 @@ func Section(doc map[string]any, name string) map[string]map[string]any {
 	return entries
 }
 
-// Remove takes a stack one step towards its deletion. The caller has seen to it that it retains what must stay.
+// Remove takes one step towards deleting a stack. The caller must already have made the stack retain the resources that are to stay.
 func (d Driver) Remove(ctx context.Context, stack string) (done bool, err error) {
 	s, err := d.Stack(ctx, stack)
 	if err != nil || s == nil || s.Busy() {

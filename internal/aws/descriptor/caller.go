@@ -5,23 +5,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-// CallerScope is what the policy of callers is about. Its ARNs may hold what a template puts in later.
+// CallerScope names the resources that the callers' IAM policy covers. Its values may contain variables that a template substitutes
+// later.
 type CallerScope struct {
 	// Plane is the name of the control plane.
 	Plane                      string
 	Partition, Region, Account string
 	StateMachine               string // ARN
-	RolloutStateMachine        string // ARN; "" for none
+	RolloutStateMachine        string // ARN, or "" if there is none
 	Table                      string // name
 	UploadsBucket              string // name
-	VaultKey                   string // ARN; "" for none
-	// UploadsKey is the ARN of the KMS key of the uploads bucket, "" for S3's own.
+	VaultKey                   string // ARN, or "" if there is none
+	// UploadsKey is the ARN of the uploads bucket's KMS key, or "" if S3 manages the key.
 	UploadsKey string
-	// TableKey is the ARN of the KMS key of the table, "" for DynamoDB's own.
+	// TableKey is the ARN of the table's KMS key, or "" if DynamoDB manages the key.
 	TableKey string
 }
 
-// Scope is the scope of the policy of this control plane's callers; plane is its name.
+// Scope returns the CallerScope of this control plane, whose name is plane.
 func (d Descriptor) Scope(plane string) CallerScope {
 	return CallerScope{
 		Plane: plane, Partition: d.Partition(), Region: d.Region, Account: d.Account, StateMachine: d.StateMachine,
@@ -30,26 +31,27 @@ func (d Descriptor) Scope(plane string) CallerScope {
 }
 
 const (
-	// UploadsPrefix is where callers put assemblies: each below its own id.
+	// UploadsPrefix is where callers upload assemblies, each below their own user ID.
 	UploadsPrefix = "uploads/"
-	// InboxPrefix is where an assembly starts its own deployment when it is put there: below the name of the inbox.
+	// InboxPrefix is where an uploaded assembly starts a deployment. The name of the inbox follows the prefix.
 	InboxPrefix = "inbox/"
-	// callerID is what IAM knows a caller by, and puts in place of this in a policy: "AIDA…" for a user,
-	// "AROA…:session" for a role
+	// callerID is the policy variable for the caller's unique ID: "AIDA…" for a user and "AROA…:session" for a role
 	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_variables.html#principaltable).
 	callerID = "${aws:userid}"
 )
 
-// The statements that there are only with keys of the team's own.
+// These are the IDs of the statements that the policy has only with customer managed KMS keys.
 const (
 	UploadsKeyStatement = "UploadsKey"
 	TableKeyStatement   = "TableKey"
 )
 
-// CallerPolicy is the IAM policy of those who deploy through a control plane, and no more than they need: find the
-// control plane, put assemblies below their own prefix, start runs and read what is told of them. Nobody may list the
-// bucket, so S3 says 403 of what is absent. It gives no permission for what is
-// deployed: that is the execution roles'. Who may deploy which stack is the server's policy, not this one's.
+// CallerPolicy returns the least-privilege IAM policy for callers of a control plane. They can find the control plane, upload assemblies
+// below their own prefix, start runs, and read the runs' headers and events. They can't list the bucket, so S3 returns 403 for a missing
+// object.
+//
+// The policy grants nothing on the deployed resources, because the execution roles have those permissions. The admission policy decides
+// who may deploy which stack.
 func CallerPolicy(s CallerScope) iampolicy.Document {
 	arn := func(service, resource string) string {
 		return "arn:" + s.Partition + ":" + service + ":" + s.Region + ":" + s.Account + ":" + resource
@@ -62,7 +64,7 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		iampolicy.Allow("Upload", []string{"s3:PutObject", "s3:GetObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"},
 			bucket+"/"+UploadsPrefix+callerID+"/*"),
 		iampolicy.Allow("StartRuns", []string{"states:StartExecution"}, s.StateMachine),
-		// Headers and events. The operation journal has partitions of other names: it holds properties.
+		// This covers headers and events. The operation journal contains resource properties, so it has other partition keys.
 		iampolicy.Allow("FollowRuns", []string{"dynamodb:GetItem", "dynamodb:BatchGetItem", "dynamodb:Query"}, table).
 			If("ForAllValues:StringLike", "dynamodb:LeadingKeys", readable...),
 		iampolicy.Allow("ListRuns", []string{"dynamodb:Query"}, table+"/index/"+dynamo.RunsIndex, table+"/index/"+dynamo.OpenIndex).
@@ -72,7 +74,7 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		statements = append(statements, iampolicy.Allow("SendToRollouts", []string{"states:StartExecution"}, s.RolloutStateMachine))
 	}
 	if s.VaultKey != "" {
-		// The values of NoEcho parameters are sealed before they are uploaded; only the control plane opens them.
+		// Callers encrypt the values of NoEcho parameters before the upload. Only the control plane can decrypt them.
 		statements = append(statements, iampolicy.Allow("SealParameters", []string{"kms:GenerateDataKey"}, s.VaultKey).
 			If("StringLike", "kms:EncryptionContext:slipway:context", UploadsPrefix+callerID+"/*"))
 	}

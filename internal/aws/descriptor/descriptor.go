@@ -23,37 +23,36 @@ import (
 const (
 	// Version is the version of descriptors that this release writes, and the newest that it reads.
 	Version = 1
-	// DefaultName is the name of a control plane that was given none: what the names of its parts begin with.
+	// DefaultName is the default name of a control plane. The names of its resources begin with it.
 	DefaultName = "slipway"
 	// OwnStorage and CDKStorage are the values of Descriptor.AssetStorage.
 	OwnStorage = "slipway"
 	CDKStorage = "cdk"
 )
 
-// Descriptor tells a command where the parts of a control plane are. The control plane's own stack keeps it in an
-// SSM parameter (Parameter); it holds no secret. Members may be added within a version: unknown ones are
-// ignored.
+// Descriptor lists the resources of a control plane, so that a command can find them. The control plane's stack stores it in an SSM
+// parameter (see Parameter). It contains no secrets. Fields may be added without a new version, because readers ignore unknown ones.
 type Descriptor struct {
 	Version int `json:"version"`
 	// Release is the release of Slipway whose template the control plane was deployed from.
 	Release string `json:"release"`
-	// StateMachine is the ARN of the state machine that carries runs.
+	// StateMachine is the ARN of the state machine that executes runs.
 	StateMachine string `json:"stateMachineArn"`
-	// RolloutStateMachine is the ARN of the one that carries rollouts, "" where there is none.
+	// RolloutStateMachine is the ARN of the state machine that executes rollouts, or "" if there is none.
 	RolloutStateMachine string `json:"rolloutStateMachineArn,omitempty"`
 	// Table is the name of the run log's table.
 	Table string `json:"table"`
-	// UploadsBucket is the name of the bucket that assemblies are uploaded to (uploads/) and dropped into (inbox/).
+	// UploadsBucket is the name of the bucket that receives assemblies, below uploads/ and inbox/.
 	UploadsBucket string `json:"uploadsBucket"`
 	Region        string `json:"region"`
 	Account       string `json:"account"`
-	// StateBucket is the name of the bucket that holds the records of stacks, which callers cannot read.
+	// StateBucket is the name of the bucket that holds the state of stacks. Callers can't read it.
 	StateBucket string `json:"stateBucket"`
-	// StateBucketRegion is its region; "" is Region.
+	// StateBucketRegion is the region of the state bucket. "" means Region.
 	StateBucketRegion string `json:"stateBucketRegion,omitempty"`
 	// VaultKey is the ARN of the KMS key that the secrets of runs are encrypted with.
 	VaultKey string `json:"vaultKey"`
-	// Janitor is the ARN of the function that settles dead runs.
+	// Janitor is the ARN of the function that recovers interrupted runs.
 	Janitor string `json:"janitor"`
 	// AssetStorage says where the control plane publishes assets: "slipway" or "cdk". "" means "cdk".
 	AssetStorage string `json:"assetStorage,omitempty"`
@@ -76,13 +75,13 @@ func (d Descriptor) Limit() int {
 	return max(cmp.Or(d.ConcurrencyLimit, d.AccountConcurrency/2), 2)
 }
 
-// planeName is what the template allows for its NamePrefix.
+// planeName matches the values that the control plane's template allows for NamePrefix.
 var planeName = lazy.Regexp(`^[a-z][a-z0-9-]{0,30}$`)
 
-// Parameter is the name of the SSM parameter that holds the descriptor of the control plane with a name.
+// Parameter returns the name of the SSM parameter that holds the named control plane's descriptor.
 func Parameter(plane string) string { return "/" + plane + "/control-plane" }
 
-// ErrNoPlane is in the chain of the error where an account has no control plane of a name in a region.
+// ErrNoPlane reports that the account has no control plane of that name in the region.
 var ErrNoPlane = errors.New("there is no such control plane")
 
 // ParameterReader is the part of SSM's client that Read calls.
@@ -90,8 +89,8 @@ type ParameterReader interface {
 	GetParameter(ctx context.Context, in *ssm.GetParameterInput, opts ...func(*ssm.Options)) (*ssm.GetParameterOutput, error)
 }
 
-// Read reads the descriptor of the control plane with a name ("" is DefaultName) from the client's
-// account and region. Where there is none, the error's chain has ErrNoPlane.
+// Read reads the descriptor of the named control plane from the client's account and region. An empty name means DefaultName. If there is
+// no such control plane, the error wraps ErrNoPlane.
 func Read(ctx context.Context, client ParameterReader, plane string) (Descriptor, error) {
 	if plane == "" {
 		plane = DefaultName
@@ -117,7 +116,7 @@ func Read(ctx context.Context, client ParameterReader, plane string) (Descriptor
 	return d, nil
 }
 
-// Parse parses and checks a descriptor. A newer version is refused: what it means is not known.
+// Parse parses and validates a descriptor. It rejects a version that is newer than this release knows.
 func Parse(b []byte) (Descriptor, error) {
 	var d Descriptor
 	if err := json.Unmarshal(b, &d); err != nil {
@@ -148,12 +147,12 @@ func Parse(b []byte) (Descriptor, error) {
 	return d, nil
 }
 
-// Execution is the ARN of an execution of the run state machine.
+// Execution returns the ARN of the named execution of the run state machine.
 func (d Descriptor) Execution(name string) string {
 	return strings.Replace(d.StateMachine, ":stateMachine:", ":execution:", 1) + ":" + name
 }
 
-// Partition is the partition of the control plane's account: "aws", "aws-cn", "aws-us-gov", ….
+// Partition returns the partition of the control plane's account, such as "aws" or "aws-cn".
 func (d Descriptor) Partition() string {
 	machine, err := arn.Parse(d.StateMachine)
 	if err != nil {

@@ -2,13 +2,13 @@ package descriptor
 
 import "strings"
 
-// The stacks that `slipway bootstrap` deploys. A control plane that has another name than the default adds "-NAME".
+// These are the stacks that `slipway bootstrap` deploys. A control plane with a name other than the default adds "-NAME".
 const (
 	PlaneStack = "SlipwayControlPlane"
 	RoleStack  = "SlipwayExecutionRole"
 )
 
-// IsOwnStack reports whether a stack is that of a control plane or of its execution role.
+// IsOwnStack reports whether a stack is one that `slipway bootstrap` deploys: a control plane or its execution role.
 func IsOwnStack(stack string) bool {
 	base, _, _ := strings.Cut(stack, "-")
 	return base == PlaneStack || base == RoleStack

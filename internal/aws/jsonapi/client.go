@@ -1,8 +1,8 @@
-// Package jsonapi calls those of AWS's services that speak JSON, with documents in and out.
+// Package jsonapi calls AWS services that use a JSON protocol, with untyped documents as requests and responses.
 //
-// A generated client adds about 45 KB to every program for each operation, and providers have documents at both ends anyway. Here an
-// operation is a few lines of AWS's own model (models/, `make models`). Credentials, signatures, HTTP bindings, middleware and the types of
-// errors are the SDK's. Nothing is retried.
+// A generated SDK client adds about 45 KB to every binary for each operation, and providers work with documents anyway. Here an operation
+// costs only a few lines of AWS's API model (in models/, updated by `make models`). Credentials, signing, HTTP bindings, middleware and
+// error types come from the SDK. The client does not retry.
 package jsonapi
 
 import (
@@ -42,7 +42,7 @@ type Client struct {
 	signer *v4.Signer
 }
 
-// New returns the client of a service, named as its file in models/ is.
+// New returns a client for a service. The service's name is that of its file in models/.
 func New(cfg aws.Config, service string) *Client {
 	if cfg.HTTPClient == nil {
 		cfg.HTTPClient = awshttp.NewBuildableClient()
@@ -50,13 +50,14 @@ func New(cfg aws.Config, service string) *Client {
 	return &Client{cfg: cfg, model: modelOf(service), signer: v4.NewSigner()}
 }
 
-// Takes reports whether the input of an operation has a member.
+// Takes reports whether an operation accepts an input field.
 func (c *Client) Takes(operation, member string) bool {
 	return c.model.Shapes[c.model.Operations[operation].Input].named(member) != ""
 }
 
-// Call makes one call. Members are matched without regard to case, and scalars converted. A member that the operation does not have is a
-// *smithy.SerializationError, and nothing is sent. The answer is as the service has written it, with json.Number for numbers.
+// Call sends one request. It matches field names case-insensitively and converts scalars to the model's types. If the input has a field
+// that the operation does not accept, it sends nothing and returns a *smithy.SerializationError. The response is returned as the service
+// sent it, with json.Number for numbers.
 func (c *Client) Call(ctx context.Context, operation string, in Doc) (Doc, error) {
 	out, err := c.call(ctx, operation, in)
 	if err != nil {
@@ -115,13 +116,13 @@ func deserialize(ctx context.Context, in middleware.DeserializeInput, next middl
 	}
 	response := out.RawResponse.(*smithyhttp.Response)
 	defer response.Body.Close()
-	if out.Result, err = answer(response); err != nil {
+	if out.Result, err = parseResponse(response); err != nil {
 		err = &awshttp.ResponseError{ResponseError: &smithyhttp.ResponseError{Response: response, Err: err}, RequestID: response.Header.Get("X-Amzn-Requestid")}
 	}
 	return out, meta, err
 }
 
-func answer(response *smithyhttp.Response) (Doc, error) {
+func parseResponse(response *smithyhttp.Response) (Doc, error) {
 	out := Doc{}
 	raw, err := io.ReadAll(io.LimitReader(response.Body, limits.Document))
 	if err == nil && len(bytes.TrimSpace(raw)) > 0 {
@@ -140,27 +141,28 @@ func answer(response *smithyhttp.Response) (Doc, error) {
 	return nil, &smithy.GenericAPIError{Code: code[strings.IndexByte(code, '#')+1:], Message: text("message")}
 }
 
-// All returns the items at a path of all pages of an answer.
+// All calls a paginated operation and returns the items at a path of every page.
 func (c *Client) All(ctx context.Context, operation string, in Doc, path string) (all []any, err error) {
-	asked := Doc{}
-	maps.Copy(asked, in)
+	request := Doc{}
+	maps.Copy(request, in)
 	for more := true; more; {
-		page, err := c.Call(ctx, operation, asked)
+		page, err := c.Call(ctx, operation, request)
 		if err != nil {
 			return nil, err
 		}
 		items, _ := At(page, path).([]any)
 		all, more = append(all, items...), false
 		for _, name := range []string{"NextToken", "NextMarker", "position"} {
-			if token, _ := At(page, name).(string); token != "" && token != asked[name] {
-				asked[name], more = token, true
+			if token, _ := At(page, name).(string); token != "" && token != request[name] {
+				request[name], more = token, true
 			}
 		}
 	}
 	return all, nil
 }
 
-// At is the value at a path, "Table/Name" or "projects/0", without regard to case; nil when there is none. The empty path is v.
+// At returns the value at a path such as "Table/Name" or "projects/0", or nil if there is none. It matches keys case-insensitively. For
+// the empty path it returns v.
 func At(v any, path string) any {
 	if path == "" {
 		return v

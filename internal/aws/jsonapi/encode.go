@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Tags are sent as the operation takes them: as a map, or as a list of keys and values.
+// Tags are encoded in the form that the operation expects: a map, or a list of keys and values.
 type Tags map[string]string
 
 func (t Tags) as(s shape) any {
@@ -34,17 +34,19 @@ func (t Tags) as(s shape) any {
 	return byKey
 }
 
-// misfit names a place, never its value.
-func misfit(path, what string) error { return fmt.Errorf("%s %s", strings.TrimPrefix(path, "."), what) }
+// invalidField returns an error that names a field but not its value, which may be a secret.
+func invalidField(path, what string) error {
+	return fmt.Errorf("%s %s", strings.TrimPrefix(path, "."), what)
+}
 
-// encode returns a value as the shape has it on the wire.
+// encode converts a value to the wire format of the named shape.
 func (m *model) encode(name string, v any, path string) (_ any, err error) {
 	s, composite := m.Shapes[name]
 	if !composite {
 		if out, ok := scalar(name, v); ok {
 			return out, nil
 		}
-		return nil, misfit(path, "is not a valid "+name)
+		return nil, invalidField(path, "is not a valid "+name)
 	}
 	switch v := v.(type) {
 	case Tags:
@@ -73,10 +75,10 @@ func (m *model) encode(name string, v any, path string) (_ any, err error) {
 			return m.object(s, v, path, func(own string) string { return cmp.Or(s.Members[own].LocationName, own) })
 		}
 	}
-	return nil, misfit(path, "is not a valid "+s.Type)
+	return nil, invalidField(path, "is not a valid "+s.Type)
 }
 
-// object encodes a structure or a map; called gives the key of each member.
+// object encodes a structure or a map. called maps a member's name in the model to its key in the result.
 func (m *model) object(s shape, v Doc, path string, called func(own string) string) (out Doc, err error) {
 	out = make(Doc, len(v))
 	for _, name := range slices.Sorted(maps.Keys(v)) {
@@ -86,7 +88,7 @@ func (m *model) object(s shape, v Doc, path string, called func(own string) stri
 		own, of := name, s.Item
 		if s.Type == "structure" {
 			if own = s.named(name); own == "" {
-				return nil, misfit(path+"."+name, "is nothing that the call takes")
+				return nil, invalidField(path+"."+name, "is nothing that the call takes")
 			}
 			of = s.Members[own].Shape
 		}
@@ -96,13 +98,13 @@ func (m *model) object(s shape, v Doc, path string, called func(own string) stri
 	}
 	for _, own := range s.Required {
 		if out[called(own)] == nil {
-			return nil, misfit(path+"."+own, "is missing")
+			return nil, invalidField(path+"."+own, "is missing")
 		}
 	}
 	return out, nil
 }
 
-// scalar converts as CloudFormation does, to which numbers and truth values are texts.
+// scalar converts a value to a scalar type. As in CloudFormation, strings, numbers and booleans are interchangeable.
 func scalar(kind string, v any) (any, bool) {
 	text, isText := v.(string)
 	if !isText {
@@ -133,7 +135,7 @@ func scalar(kind string, v any) (any, bool) {
 	return v, true
 }
 
-// request writes the request of an operation.
+// request builds the HTTP request for an operation, and also returns its body.
 // https://smithy.io/2.0/aws/protocols/aws-restjson1-protocol.html, https://smithy.io/2.0/aws/protocols/aws-json-1_1-protocol.html
 func (m *model) request(endpoint *url.URL, name string, in Doc) (*smithyhttp.Request, []byte, error) {
 	op, ok := m.Operations[name]
@@ -154,9 +156,9 @@ func (m *model) request(endpoint *url.URL, name string, in Doc) (*smithyhttp.Req
 	for own, v := range members {
 		switch wire := cmp.Or(s.Members[own].LocationName, own); s.Members[own].Location {
 		case "uri":
-			// An empty one would make the path that of what holds the resource.
+			// With an empty value, the path would address the resource's parent.
 			if v == "" || bound.SetURI(wire).String(fmt.Sprint(v)) != nil {
-				return nil, nil, misfit(own, "is missing")
+				return nil, nil, invalidField(own, "is missing")
 			}
 		case "querystring":
 			addQuery(bound, wire, v)

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 )
 
-// endpoint is where the service is called, by the settings that the SDK's clients follow.
+// endpoint returns the service's URL. It follows the same settings as the SDK's clients.
 // https://docs.aws.amazon.com/sdkref/latest/guide/feature-ss-endpoints.html
 func (c *Client) endpoint(ctx context.Context) (*url.URL, error) {
 	if given := cmp.Or(c.ownEndpoint(ctx), aws.ToString(c.cfg.BaseEndpoint)); given != "" {
@@ -33,33 +33,34 @@ func (c *Client) endpoint(ctx context.Context) (*url.URL, error) {
 	return url.Parse(strings.ReplaceAll(c.model.Endpoints[variant], "{region}", c.cfg.Region))
 }
 
-// ownEndpoint is that which is configured for this service alone. The environment's for all services comes before a profile's for one.
+// ownEndpoint returns the endpoint that is configured for this service alone, or "". AWS_ENDPOINT_URL, which applies to all services,
+// takes precedence over a service's endpoint in a profile.
 func (c *Client) ownEndpoint(ctx context.Context) string {
 	_, all := os.LookupEnv("AWS_ENDPOINT_URL")
 	_, own := os.LookupEnv("AWS_ENDPOINT_URL_" + strings.ToUpper(strings.ReplaceAll(c.model.ID, " ", "_")))
-	if all && !own || setting(ctx, c.cfg, ignoring.GetIgnoreConfiguredEndpoints) {
+	if all && !own || setting(ctx, c.cfg, ignoreEndpointsSource.GetIgnoreConfiguredEndpoints) {
 		return ""
 	}
-	return setting(ctx, c.cfg, func(s locating, ctx context.Context) (string, bool, error) {
+	return setting(ctx, c.cfg, func(s serviceEndpointSource, ctx context.Context) (string, bool, error) {
 		return s.GetServiceBaseEndpoint(ctx, c.model.ID)
 	})
 }
 
-// What the sources of a configuration may be asked.
+// These interfaces are the optional methods of the sources in aws.Config.ConfigSources.
 type (
 	settings interface {
 		GetUseFIPSEndpoint(context.Context) (aws.FIPSEndpointState, bool, error)
 		GetUseDualStackEndpoint(context.Context) (aws.DualStackEndpointState, bool, error)
 	}
-	ignoring interface {
+	ignoreEndpointsSource interface {
 		GetIgnoreConfiguredEndpoints(context.Context) (bool, bool, error)
 	}
-	locating interface {
+	serviceEndpointSource interface {
 		GetServiceBaseEndpoint(context.Context, string) (string, bool, error)
 	}
 )
 
-// setting is what the first source says that has it.
+// setting returns a setting from the first configuration source that has it.
 func setting[S, V any](ctx context.Context, cfg aws.Config, get func(S, context.Context) (V, bool, error)) (none V) {
 	for _, source := range cfg.ConfigSources {
 		if s, ok := source.(S); ok {

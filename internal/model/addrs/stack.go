@@ -21,7 +21,7 @@ type Stack struct {
 	Nested string
 }
 
-// nestedTitle stands for "~" in headings.
+// nestedTitle replaces "~" in headings.
 const nestedTitle = " / nested "
 
 var (

@@ -1,5 +1,5 @@
-// Package ipblock knows what EC2 demands of the IPv4 blocks of VPCs and subnets. The plan and the simulated AWS go by the same
-// rules (https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html).
+// Package ipblock implements EC2's rules for the IPv4 CIDR blocks of VPCs and subnets. The planner and the simulated AWS share them
+// (https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html).
 package ipblock
 
 import (
@@ -8,16 +8,16 @@ import (
 	"slices"
 )
 
-// The sizes that a VPC and a subnet may have.
+// These are the prefix lengths of the largest and the smallest VPC or subnet.
 const (
 	largest  = 16
 	smallest = 28
 )
 
-// Rule is what a block has to be.
+// Rule describes a valid block, for error messages.
 const Rule = "must be an IPv4 block from /16 to /28"
 
-// Parse reads a block as EC2 does, which drops what lies behind the mask. ok is false for one that no VPC or subnet can have.
+// Parse parses a block and clears its host bits, as EC2 does. ok is false if the block is not valid for a VPC or subnet.
 func Parse(text string) (block netip.Prefix, ok bool) {
 	block, err := netip.ParsePrefix(text)
 	if err != nil || !block.Addr().Is4() || block.Bits() < largest || block.Bits() > smallest {
@@ -26,12 +26,12 @@ func Parse(text string) (block netip.Prefix, ok bool) {
 	return block.Masked(), true
 }
 
-// Within reports whether one of the VPC's blocks holds the subnet's.
+// Within reports whether one of the VPC's blocks contains the subnet's block.
 func Within(subnet netip.Prefix, vpc []netip.Prefix) bool {
 	return slices.ContainsFunc(vpc, func(b netip.Prefix) bool { return b.Bits() <= subnet.Bits() && b.Contains(subnet.Addr()) })
 }
 
-// Overlaps finds blocks that have addresses in common: the position of each that lies in another one, with the position of that.
+// Overlaps finds overlapping blocks. It maps the index of each block that lies within another to the index of the outer block.
 func Overlaps(blocks []netip.Prefix) map[int]int {
 	order := make([]int, len(blocks))
 	for i := range order {
@@ -41,7 +41,7 @@ func Overlaps(blocks []netip.Prefix) map[int]int {
 		return cmp.Or(blocks[a].Addr().Compare(blocks[b].Addr()), cmp.Compare(blocks[a].Bits(), blocks[b].Bits()))
 	})
 	found := map[int]int{}
-	around := -1 // blocks hold each other or are apart: the last one that is in no other
+	around := -1 // the latest outermost block; two CIDR blocks are either nested or disjoint
 	for _, i := range order {
 		if around >= 0 && blocks[around].Overlaps(blocks[i]) {
 			found[i] = around

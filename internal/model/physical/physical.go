@@ -1,6 +1,6 @@
-// Package physical translates between what one resource is called: by people (a name, an ARN), by CloudFormation (what Ref gives), by
-// its registry and Cloud Control (the primary identifier), and by a record (docs/state-format.md#physical-ids). It is pure: whether
-// a guess is right only a read tells.
+// Package physical translates between the identifiers of a resource: the name or ARN that a user gives, the value of Ref, the primary
+// identifier that the registry and Cloud Control use, and the physical ID in the state (docs/state-format.md#physical-ids). The package
+// does no I/O, so the caller must read the resource to confirm a guess.
 package physical
 
 import (
@@ -16,14 +16,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Described is a resource as its template has it, with the properties that are known.
+// Described is a resource as its template describes it, with the properties whose values are known.
 type Described struct {
 	Type            *schema.Type
 	Account, Region string
 	Properties      map[string]any
 }
 
-// Derived is the recorded ID of a type whose properties decide it, "" for others.
+// Derived returns the physical ID if it follows from the resource's properties, and otherwise "".
 func (d Described) Derived() string {
 	choices := resourcetype.Of(d.Type.Name).IDFrom
 	if d.Type.Name == "AWS::Route53::RecordSet" && d.Properties["SetIdentifier"] != nil {
@@ -50,7 +50,7 @@ func (d Described) Derived() string {
 	return strings.Join(parts, "|")
 }
 
-// Name is what the template calls the resource, "" where it leaves that open.
+// Name returns the name that the template gives the resource, or "" if it gives none.
 func (d Described) Name() string {
 	if rule, ok := provider.NameRuleOf(d.Type.Name); ok {
 		return Text(d.Properties[rule.Property])
@@ -58,12 +58,12 @@ func (d Described) Name() string {
 	return cmp.Or(d.Derived(), d.identifier(""))
 }
 
-// Guesses are the IDs under which the provider of a route may know what is called so, the likeliest first.
+// Guesses returns the IDs that the route's provider may use for the resource with the name or ARN called. The likeliest comes first.
 func (d Described) Guesses(called string, route provider.Route) []string {
 	guesses := []string{called}
 	switch {
 	case d.Type.Name == queue && !strings.Contains(called, "://"), d.Type.Name == "AWS::EC2::EIP" && !strings.Contains(called, "|"):
-		return nil // only a list tells
+		return nil // the ID can only be found by listing the resources
 	case called == d.Derived() && route != provider.RouteCloudControl:
 		return guesses
 	case d.ownID(called) != "" && route != provider.RouteCloudControl:
@@ -88,7 +88,7 @@ func (d Described) Guesses(called string, route provider.Route) []string {
 	return slices.Compact(slices.DeleteFunc(guesses, func(id string) bool { return id == "" }))
 }
 
-// ownID is the recorded ID for what Ref gives, of the types where no rule leads from one to the other; "" for others.
+// ownID converts the value of Ref to the physical ID, for the types where no general rule does. It returns "" for other types.
 func (d Described) ownID(ref string) string {
 	switch parts := strings.Split(ref, "|"); {
 	case d.Type.Name == "AWS::ApiGateway::Account":
@@ -106,11 +106,12 @@ func (d Described) ownID(ref string) string {
 
 func isARN(id string) bool { return strings.HasPrefix(id, "arn:") && strings.Count(id, ":") >= 5 }
 
-// Last is the name at the end of an ARN or a URL.
+// Last returns the name at the end of an ARN or a URL.
 func Last(id string) string { return id[strings.LastIndexAny(id, ":/")+1:] }
 
-// Means reports whether an identifier that a service lists is that of what is called so, where no guess could tell: an address
-// or an ARN that ends with the name, or one that has it as a part and agrees with the properties.
+// Means reports whether an identifier that a service has listed belongs to the resource with the name or ARN called. It is for IDs that
+// Guesses can't work out. It matches a URL or ARN that ends with the name, and a composite identifier that has the name as one part and
+// agrees with the properties.
 func (d Described) Means(listed, called string) bool {
 	if parts := strings.Split(listed, "|"); len(parts) > 1 && len(parts) == len(d.Type.PrimaryIdentifier) {
 		for i, path := range d.Type.PrimaryIdentifier {
@@ -124,7 +125,7 @@ func (d Described) Means(listed, called string) bool {
 		return fields[3] == d.Region && strings.HasSuffix(listed, "/"+fields[4]+"/"+fields[5])
 	}
 	if strings.HasPrefix(d.Type.Name, "AWS::ElasticLoadBalancingV2::") {
-		listed = listed[:max(strings.LastIndexByte(listed, '/'), 0)] // the name is last but one
+		listed = listed[:max(strings.LastIndexByte(listed, '/'), 0)] // the name is the second to last segment
 	}
 	if _, name, ok := strings.Cut(listed, ":secret:"); ok {
 		return name[:max(strings.LastIndexByte(name, '-'), 0)] == called
@@ -132,16 +133,17 @@ func (d Described) Means(listed, called string) bool {
 	return (d.Type.Name == queue || isARN(listed) && d.arn(called) == "") && Last(listed) == called
 }
 
-// queue is the type that is known by an address.
+// queue is the type whose identifier is a URL.
 const queue = "AWS::SQS::Queue"
 
-// Fits reports whether a resource that was found by a part of an ARN has that ARN, and is no namesake from another account or region.
+// Fits reports whether a resource that was found by a part of an ARN has that ARN. It rejects a resource with the same name in another
+// account or region.
 func Fits(called string, attributes map[string]any) bool {
 	own := Text(attributes["Arn"])
 	return !isARN(called) || !isARN(own) || strings.TrimSuffix(own, ":*") == strings.TrimSuffix(called, ":*")
 }
 
-// Proper is the ID that a deploy records of a resource which its service has shown under a name or an alias as well.
+// Proper returns the physical ID that a deploy would store, for a resource that its service has also found by a name or an alias.
 func (d Described) Proper(id string, attributes map[string]any) string {
 	if key := d.Type.PrimaryIdentifier; d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.Type.Name == "AWS::KMS::Key" {
 		return cmp.Or(Text(attributes[key[0]]), id)
@@ -159,12 +161,12 @@ func (d Described) knownByARN() bool {
 	return len(key) == 1 && strings.HasSuffix(strings.ToLower(key[0]), "arn") || d.Type.Name == "AWS::SecretsManager::Secret"
 }
 
-// arn is that of a name, "" where it takes more to tell.
+// arn returns the ARN of the resource with a name, or "" if the name is not enough to build it.
 func (d Described) arn(name string) string {
 	form := d.Type.ARN
 	switch d.Type.Name {
 	case "AWS::SecretsManager::Secret":
-		return "" // it ends with letters of the service's choice
+		return "" // the ARN ends with a random suffix
 	case "AWS::Events::Rule":
 		form = "arn:${Partition}:events:${Region}:${Account}:rule/${Name}"
 		name = name[strings.LastIndexByte(name, '|')+1:]
@@ -188,7 +190,7 @@ func (d Described) arn(name string) string {
 	return arn
 }
 
-// identifier is the primary identifier from the properties, with own for the one part that they lack.
+// identifier builds the primary identifier from the properties. own supplies one part that they lack. It returns "" if it can't.
 func (d Described) identifier(own string) string {
 	if strings.Contains(own, "|") {
 		return own
@@ -205,12 +207,12 @@ func (d Described) identifier(own string) string {
 		parts = append(parts, part)
 	}
 	if own != "" && !slices.Contains(parts, own) {
-		return "" // the properties speak of another one
+		return "" // the properties describe a different resource
 	}
 	return strings.Join(parts, "|")
 }
 
-// Text is a scalar, or a list of them with commas; "" for all else.
+// Text formats a scalar, or a list of scalars separated by commas. It returns "" for any other value.
 func Text(v any) string {
 	list, ok := v.([]any)
 	if !ok {

@@ -1,5 +1,5 @@
-// Package resourcepolicy reads the UpdatePolicy and the CreationPolicy of a resource: which of their members Slipway follows, and what
-// they say. The plan checks with it what the providers carry out.
+// Package resourcepolicy parses the UpdatePolicy and the CreationPolicy of a resource, and knows which of their fields Slipway supports.
+// The planner uses it to validate the policies, and the providers use it to apply them.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-updatepolicy.html
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-creationpolicy.html
 package resourcepolicy
@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// The members that providers follow.
+// These are the policy fields that providers support.
 const (
 	RollingUpdate  = "AutoScalingRollingUpdate"
 	AliasUpdate    = "CodeDeployLambdaAliasUpdate"
@@ -29,14 +29,15 @@ const (
 // Group is the type of Auto Scaling groups.
 const Group = "AWS::AutoScaling::AutoScalingGroup"
 
-// Launching are the properties of a group whose change its UpdatePolicy is about.
+// Launching returns the properties of an Auto Scaling group whose change triggers its UpdatePolicy.
 func Launching() []string {
 	return []string{"LaunchConfigurationName", "LaunchTemplate", "MixedInstancesPolicy", "PlacementGroup", "VPCZoneIdentifier"}
 }
 
 var followed = map[string][]string{Group: {RollingUpdate, ResourceSignal, groupCreation}, "AWS::EC2::Instance": {ResourceSignal}, "AWS::Lambda::Alias": {AliasUpdate}}
 
-// Split returns the members of a policy that the type's provider follows, nil for none, and the names of those that nobody does.
+// Split returns the fields of a policy that the type's provider applies, or nil if there are none, and the names of the unsupported
+// fields.
 func Split(typeName string, policy map[string]any) (follow map[string]any, ignored []string) {
 	for _, name := range slices.Sorted(maps.Keys(policy)) {
 		switch {
@@ -45,7 +46,7 @@ func Split(typeName string, policy map[string]any) (follow map[string]any, ignor
 				follow = map[string]any{}
 			}
 			follow[name] = policy[name]
-		case name == "AutoScalingReplacingUpdate": // the plan's: see Replaces
+		case name == "AutoScalingReplacingUpdate": // the planner handles this; see Replaces
 		case name == "AutoScalingScheduledAction": // sizes that have not changed are never sent
 		case fmt.Sprint(policy[name]) != "false":
 			ignored = append(ignored, name)
@@ -54,24 +55,24 @@ func Split(typeName string, policy map[string]any) (follow map[string]any, ignor
 	return follow, ignored
 }
 
-// Replaces reports whether a change of what a group launches makes a new group.
+// Replaces reports whether an UpdatePolicy replaces the group when one of its Launching properties changes.
 func Replaces(updatePolicy any) bool {
 	policy, _ := updatePolicy.(map[string]any)
 	replacing, _ := policy["AutoScalingReplacingUpdate"].(map[string]any)
 	return strings.EqualFold(fmt.Sprint(replacing["WillReplace"]), "true")
 }
 
-// Signals is what a CreationPolicy waits for. Where no signal receiver answers cfn-signal, an instance counts when it
-// has passed its health checks.
+// Signals is what a CreationPolicy waits for. If no signal receiver serves cfn-signal, an instance counts as successful once it has
+// passed its health checks.
 type Signals struct {
-	// Count is how many instances must; 0 where there is no policy.
+	// Count is how many instances must succeed. It is 0 if there is no policy.
 	Count int
-	// Timeout is the time for signals, and Patience the time for health checks.
+	// Timeout is how long to wait for signals. Patience is how long to wait for health checks.
 	Timeout, Patience time.Duration
 }
 
-// checksTake is added to the time that a policy gives signals: the first status checks end minutes after an instance could have signalled.
-const checksTake = 5 * time.Minute
+// healthCheckDelay is added to a policy's timeout, because the first status checks finish minutes after an instance could have signalled.
+const healthCheckDelay = 5 * time.Minute
 
 // SignalsOf reads a CreationPolicy.
 func SignalsOf(policy map[string]any) (Signals, error) {
@@ -84,10 +85,10 @@ func SignalsOf(policy map[string]any) (Signals, error) {
 	}{1, 5 * time.Minute}
 	group := struct{ MinSuccessfulInstancesPercent int }{100}
 	err := cmp.Or(read(policy, ResourceSignal, &signal), read(policy, groupCreation, &group))
-	return Signals{Count: Share(signal.Count, group.MinSuccessfulInstancesPercent), Timeout: signal.Timeout, Patience: signal.Timeout + checksTake}, err
+	return Signals{Count: Share(signal.Count, group.MinSuccessfulInstancesPercent), Timeout: signal.Timeout, Patience: signal.Timeout + healthCheckDelay}, err
 }
 
-// Share is the least number that is a percentage of all.
+// Share returns percent percent of all, rounded up.
 func Share(all, percent int) int { return (all*percent + 99) / 100 }
 
 // Rolling is an AutoScalingRollingUpdate.
@@ -99,7 +100,7 @@ type Rolling struct {
 	WaitOnResourceSignals                                    bool
 }
 
-// RollingOf reads it from an UpdatePolicy, with its defaults.
+// RollingOf reads the AutoScalingRollingUpdate of an UpdatePolicy and fills in the defaults.
 func RollingOf(policy map[string]any) (Rolling, error) {
 	r := Rolling{MaxBatchSize: 1, MinActiveInstancesPercent: 100, MinSuccessfulInstancesPercent: 100}
 	if err := read(policy, RollingUpdate, &r); err != nil {
@@ -111,7 +112,7 @@ func RollingOf(policy map[string]any) (Rolling, error) {
 	return r, nil
 }
 
-// Fits refuses a group in which no instance could be taken out.
+// Fits returns an error if the policy allows no instance to be taken out of service in a group with this MaxSize.
 func (r Rolling) Fits(maxSize int) error {
 	if maxSize > 0 && r.MinInstancesInService >= maxSize {
 		return errors.New("MinInstancesInService of " + RollingUpdate + " must be less than the group's MaxSize")
@@ -119,10 +120,10 @@ func (r Rolling) Fits(maxSize int) error {
 	return nil
 }
 
-// Patience is how long the instances of a batch have to come up.
+// Patience returns how long to wait for the instances of a batch to become healthy.
 func (r Rolling) Patience() time.Duration {
 	if r.WaitOnResourceSignals {
-		return cmp.Or(r.PauseTime, 5*time.Minute) + checksTake
+		return cmp.Or(r.PauseTime, 5*time.Minute) + healthCheckDelay
 	}
 	return time.Hour
 }
@@ -130,7 +131,7 @@ func (r Rolling) Patience() time.Duration {
 // Shift is a CodeDeployLambdaAliasUpdate.
 type Shift struct{ ApplicationName, DeploymentGroupName, BeforeAllowTrafficHook, AfterAllowTrafficHook string }
 
-// ShiftOf reads it from an UpdatePolicy.
+// ShiftOf reads the CodeDeployLambdaAliasUpdate of an UpdatePolicy.
 func ShiftOf(policy map[string]any) (s Shift, err error) {
 	if err = read(policy, AliasUpdate, &s); err == nil && policy[AliasUpdate] != nil && (s.ApplicationName == "" || s.DeploymentGroupName == "") {
 		err = errors.New(AliasUpdate + " needs ApplicationName and DeploymentGroupName")
@@ -140,7 +141,7 @@ func ShiftOf(policy map[string]any) (s Shift, err error) {
 
 var isoDuration = lazy.Regexp(`^PT(\d+H)?(\d+M)?(\d+S)?$`)
 
-// read decodes one field after the other, so that a refusal names the field and not its value.
+// read decodes the fields one at a time, so that an error can name the field without quoting its value.
 func read(policy map[string]any, member string, into any) error {
 	fields, ok := policy[member].(map[string]any)
 	if !ok && policy[member] != nil {

@@ -16,7 +16,7 @@ import (
 
 // Slot is one place that a resource occupies.
 type Slot struct {
-	// Key is equal for the same slot within one account.
+	// Key identifies the slot within one account.
 	Key string
 	// Kind is equal for slots that differ only in their Parts.
 	Kind string
@@ -26,14 +26,14 @@ type Slot struct {
 	Shared bool
 	// Pending is true if a part is a Placeholder. The Key then equals only that of a slot with the same placeholders.
 	Pending bool
-	// Secret is true if a part is redacted. The Key then says nothing.
+	// Secret is true if a part is redacted. The Key then does not identify the slot.
 	Secret bool
 
 	// list is the list property that names the target, or "".
 	list string
 }
 
-// Placeholder stands for a value that only the deploy determines. Equal placeholders must resolve to equal values.
+// Placeholder represents a value that is not known until the deploy. Equal placeholders must resolve to equal values.
 type Placeholder string
 
 // redacted is what state has in place of a NoEcho value.
@@ -65,7 +65,7 @@ func Of(region, typeName string, properties map[string]any) []Slot {
 	return slots
 }
 
-// Same reports whether two slots have one key.
+// Same reports whether two slots have the same key.
 func (s Slot) Same(other Slot) bool { return s.Key == other.Key }
 
 // MayBe reports whether a pending slot can turn out to be a known one.
@@ -124,7 +124,7 @@ func protocol(name string) string {
 	return cmp.Or(protocols[name], name)
 }
 
-// canonical returns one spelling for the values of a property that AWS takes for the same.
+// canonical normalizes a property's value, so that values that AWS treats as equal have the same spelling.
 func canonical(typeName, property, value string, properties map[string]any) string {
 	switch property {
 	case "IpProtocol":
@@ -148,7 +148,8 @@ func canonical(typeName, property, value string, properties map[string]any) stri
 	return value
 }
 
-// Inline returns the slots that a resource fills on itself: the Policies of a role, the rules of a security group.
+// Inline returns the slots that a resource fills with its own properties, such as the Policies of a role or the rules of a security
+// group.
 func Inline(region, typeName, physicalID string, properties map[string]any) []Slot {
 	var slots []Slot
 	for _, r := range resourcetype.Of(typeName).InlineSlots {

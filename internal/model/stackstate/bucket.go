@@ -45,7 +45,7 @@ func (b Bucket) Account() string { return b.shared.Account }
 // Prefix returns the prefix of the shared keys.
 func (b Bucket) Prefix() string { return b.shared.OwnPrefix() }
 
-// Through returns the same bucket with its objects wrapped.
+// Through returns the same bucket with its object store wrapped.
 func (b Bucket) Through(wrap func(objectstore.Store) objectstore.Store) Bucket {
 	store := *b.shared
 	store.Objects = wrap(store.Objects)

@@ -32,7 +32,7 @@ func (f Files) accountStores(sameRegion bool) []searched {
 	regionFits := func(ref state.Ref) bool { return !sameRegion || ref.Region == state.Region(f.Region) }
 	inRegion := func(_ context.Context, ref state.Ref) (bool, error) { return regionFits(ref), nil }
 	inAccount := func(ctx context.Context, ref state.Ref) (bool, error) {
-		other, err := f.bucket.notOf(ctx, f.Account, ref)
+		other, err := f.bucket.heldByOtherAccount(ctx, f.Account, ref)
 		return !other, err
 	}
 	if f.bucket.isOwn(f.Account) {

@@ -64,7 +64,7 @@ func (f Files) Refactoring(ctx context.Context) (bool, error) {
 
 func (f Files) ref() state.Ref { return state.Ref{Stack: f.Name, Region: state.Region(f.Region)} }
 
-// AheadOfEnd prefetches the files that the end of a run reads.
+// AheadOfEnd prefetches the files that a run reads when it finishes.
 func (f Files) AheadOfEnd(ctx context.Context) context.Context {
 	return f.store.AheadOfEnd(ctx, f.Region, f.Name, f.Region)
 }
@@ -214,7 +214,7 @@ func (f Files) AheadOfWork(ctx context.Context) context.Context {
 	return f.store.AheadOfWork(ctx, f.Name, f.Region)
 }
 
-// AheadOfMore prefetches the files that a step reads if it remembers the state.
+// AheadOfMore prefetches the files that a step reads if it has the state cached.
 func (f Files) AheadOfMore(ctx context.Context) context.Context {
 	return f.store.AheadOfMore(ctx, f.Name, f.Region)
 }

@@ -17,10 +17,10 @@ import (
 )
 
 // Locate returns the address of a stack's state. A nested stack is stored like its outermost parent. Locate reads nothing for a stack of
-// the own account, so the caller has to ask Files.Occupant whether the state at that address is really the stack's.
+// the bucket's own account, so the caller has to check with Files.Occupant that the state at that address is really the stack's.
 //
-// assumed is the account that the user has named for state without an account. Without it such state is returned, and Occupant
-// asks for it.
+// assumed is the account that the user has named for state without an account. If it is empty, Locate returns the address of such state,
+// and Occupant returns an error that asks the user for the account.
 func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string) (runlog.StateAddress, error) {
 	at := runlog.StateAddress{StackRef: ref}
 	if folder, _, _ := strings.Cut(ref.Name, "/"); folder == state.AccountsFolder || strings.Contains(ref.Account+ref.Region, "/") {
@@ -54,12 +54,12 @@ func (b Bucket) Find(ctx context.Context, ref runlog.StackRef) (Files, error) {
 	if err != nil || !b.isOwn(ref.Account) {
 		return b.Of(at), err
 	}
-	at.AccountPrefix, err = b.notOf(ctx, ref.Account, state.Ref{Stack: ref.Name, Region: ref.Region})
+	at.AccountPrefix, err = b.heldByOtherAccount(ctx, ref.Account, state.Ref{Stack: ref.Name, Region: ref.Region})
 	return b.Of(at), err
 }
 
-// notOf reports whether the shared keys of a stack hold the state of another account than the given one.
-func (b Bucket) notOf(ctx context.Context, account string, ref state.Ref) (bool, error) {
+// heldByOtherAccount reports whether the shared keys of a stack hold the state of an account other than the given one.
+func (b Bucket) heldByOtherAccount(ctx context.Context, account string, ref state.Ref) (bool, error) {
 	owner, _, err := b.sharedAccount(ctx, ref.Stack, ref.Region)
 	return cmp.Or(owner, b.Account(), account) != account, err
 }
@@ -99,8 +99,8 @@ func (f Files) unknownAccount() error {
 }
 
 // Confirm checks under the stack's lock that Locate would still return this address. exists says whether the address has state or a
-// sidecar.
-// Without the check, a run that has waited for the lock could create a second copy of a stack that was moved or deployed meanwhile.
+// sidecar. Without the check, a run that has waited for the lock could create a second copy of a stack that was moved or deployed
+// meanwhile.
 func (f Files) Confirm(ctx context.Context, exists bool) error {
 	nested := f.Name != state.OutermostStack(f.Name)
 	if f.bucket.isOwn(f.Account) || f.AccountPrefix && (exists || nested) {

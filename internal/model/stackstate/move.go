@@ -28,8 +28,9 @@ type Mover struct {
 	Log    runlog.Store
 }
 
-// MakeRoom moves the stack of account occupant that has the keys of a stack of the own account. h is the run that holds the shared lock.
-// MakeRoom returns its current header. A diag.Diagnostics error means that nothing was moved.
+// MakeRoom frees the shared keys for a stack of the bucket's own account, by moving the stack of account occupant that uses them. h is
+// the header of the run that holds the shared lock, and MakeRoom returns its current version. A diag.Diagnostics error means that nothing
+// was moved.
 func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.StackRef, occupant string) (runlog.Header, error) {
 	if stack.Account = occupant; !slices.Contains(h.Moving, stack) {
 		if err := m.checkIdle(ctx, stack); err != nil {
@@ -46,7 +47,8 @@ func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.Stack
 	return h, move{m.Bucket, stack, h.Owner}.run(ctx)
 }
 
-// checkIdle refuses to move a stack that still has a run whose lock was forced. Recovering that run writes the state without a lock.
+// checkIdle refuses to move a stack that has an open run whose lock was force-unlocked. Recovering that run writes the state without a
+// lock.
 func (m Mover) checkIdle(ctx context.Context, stack runlog.StackRef) error {
 	open, err := m.Log.ListRuns(ctx, runlog.Filter{Stack: stack, Open: true})
 	if err != nil {
@@ -129,7 +131,8 @@ func (m move) transfer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// This is asked after the files were read. A late repeat of the move must not take the files of the stack that has the key by now.
+	// The account is checked after the files were read. A late retry of the move must not take the files of a stack that uses the keys by
+	// now.
 	account, _, err := m.Bucket.sharedAccount(ctx, m.Stack.Name, m.Stack.Region)
 	if err != nil || len(files) == 0 || cmp.Or(account, m.Stack.Account) != m.Stack.Account {
 		return err
@@ -201,8 +204,8 @@ func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err
 	return files, stacks, nil
 }
 
-// copy writes the files in order. The new address has no state yet, so a file that is there is history of an earlier life of the stack,
-// or an earlier attempt's copy, and is replaced.
+// copy writes the files in order. The new address has no state yet, so any file there is history from an earlier stack of that name or an
+// earlier attempt's copy, and is replaced.
 func (m move) copy(ctx context.Context, files []movedFile) error {
 	for _, f := range files {
 		if err := m.copyFile(ctx, f); err != nil {
@@ -215,9 +218,9 @@ func (m move) copy(ctx context.Context, files []movedFile) error {
 // copyTimeout limits the time between the check of the lock and the write that relies on it.
 const copyTimeout = time.Minute
 
-// copyFile writes one file while the move still has its lock. A process that is held up may continue after another one has finished the
-// move and the stack has changed. The lock is checked after the read, so the condition keeps such a process from replacing a newer file.
-// No condition tells a deleted file from one that was never copied, so the timeout keeps it from restoring one.
+// copyFile writes one file while the move still has its lock. A stalled process may resume after another one has finished the move and
+// the stack has changed. The lock is checked after the read, so the write's condition keeps such a process from replacing a newer file.
+// No condition can distinguish a deleted file from one that was never copied, so the timeout keeps it from restoring a deleted file.
 func (m move) copyFile(ctx context.Context, f movedFile) error {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()

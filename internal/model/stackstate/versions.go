@@ -77,7 +77,7 @@ func (h *History) explain(err error) error {
 }
 
 // Load reads States[i] and finds its generation. A state that was copied back by hand has the generation of its original, so the search
-// goes on through up to further versions of the sidecar that are older than the state. A version that has just expired is Unreadable.
+// continues into sidecar versions that are older than the state. further limits how many. A version that has just expired is Unreadable.
 func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 	var snap Snapshot
 	version := h.States[i]

@@ -8,10 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// decided is what the documentation says where the sources differ about a replacement: the property's page in the
-// CloudFormation template reference, "Update requires". internal/tools/difforacle/decisions.md cites the page of each. ok is false
-// where the rule of settle stands.
-func decided(name, path string) (verdict schema.Replacement, ok bool) {
+// documentedReplacement returns the documented behaviour of a property on which the sources disagree. It comes from "Update requires" on
+// the property's page in the CloudFormation template reference, and internal/tools/difforacle/decisions.md cites each page. ok is false
+// if the general rules of chooseReplacement apply.
+func documentedReplacement(name, path string) (verdict schema.Replacement, ok bool) {
 	switch {
 	case slices.Contains(resourcetype.Of(name).ReplacedOnChange, path):
 		return schema.ReplaceAlways, true
@@ -23,17 +23,18 @@ func decided(name, path string) (verdict schema.Replacement, ok bool) {
 	return "", false
 }
 
-// settle decides between the registry and the service specification, whose verdicts for older types stem from the
-// resource specification and are not kept up to date:
+// chooseReplacement decides whether a change replaces the resource, given the verdicts of the registry and the service specification. For
+// older types, the specification's verdicts come from the resource specification and are not kept up to date. The first rule that applies
+// wins:
 //
-//   - the documentation decides, where it has been consulted (decided);
-//   - tags that the registry calls updatable (tagging.tagUpdatable) are updated;
-//   - what the registry describes, of a type with an update handler, without calling it create-only in any way, is
-//     "maybe": planned as an update, and the service has the last word. Replacing what can be updated loses data;
-//   - below a property that the registry calls conditional, its "maybe" stands;
-//   - else the stricter verdict.
-func (m *merger) settle(t *schema.Type, path string, registry, specification schema.Replacement) schema.Replacement {
-	if verdict, ok := decided(t.Name, path); ok {
+//   - The documentation decides, where it has been checked (documentedReplacement).
+//   - Tags that the registry calls updatable (tagging.tagUpdatable) are updated in place.
+//   - A property is "maybe" if the type has an update handler and the registry describes the property without calling it create-only in
+//     any way. It is planned as an update and the service decides, because an unnecessary replacement loses data.
+//   - A path below a property that the registry calls conditionally create-only stays "maybe".
+//   - Otherwise the stricter verdict wins.
+func (m *merger) chooseReplacement(t *schema.Type, path string, registry, specification schema.Replacement) schema.Replacement {
+	if verdict, ok := documentedReplacement(t.Name, path); ok {
 		return verdict
 	}
 	if specification != schema.ReplaceAlways || m.reg == nil || !m.reg.provisionable() || !m.reg.has("update") {
@@ -67,8 +68,8 @@ func (t *regType) describes(path []string) bool {
 	return true
 }
 
-// documentedInput reports whether a template may set a property although the registry calls it read-only: the
-// property's page lists it, and tools write it (SAM).
+// documentedInput reports whether a template may set a property although the registry calls it read-only. The documentation lists the
+// property as an input, and SAM sets it.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-appsync-apikey.html
 func documentedInput(name, property string) bool {
 	return name == "AWS::AppSync::ApiKey" && property == "ApiKeyId"

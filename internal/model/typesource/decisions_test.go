@@ -47,7 +47,7 @@ func TestSourcesThatContradictEachOtherAreSettled(t *testing.T) {
 		{"documented as neither", mutable, "AWS::ECS::Service", "LaunchType", maybe, always, maybe},
 	} {
 		m := &merger{reg: c.reg}
-		got := m.settle(&schema.Type{Name: c.typ, TagProperty: "Tags"}, c.path, c.said, c.spec)
+		got := m.chooseReplacement(&schema.Type{Name: c.typ, TagProperty: "Tags"}, c.path, c.said, c.spec)
 		if got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}

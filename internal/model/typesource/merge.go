@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// statistics counts where the sources differ, for the person who regenerates.
+// statistics counts the differences between the sources, for the developer who regenerates the index.
 type statistics struct {
 	droppedPatterns, specOnlyEnums, registryOnlyEnums, mixedKinds, relaxedRequired, specOnlyVerdicts, milderVerdicts int
 }
@@ -22,8 +22,8 @@ func (s *statistics) String() string {
 		s.droppedPatterns, s.specOnlyEnums, s.registryOnlyEnums, s.mixedKinds, s.relaxedRequired, s.specOnlyVerdicts, s.milderVerdicts)
 }
 
-// mergeType joins what both sources say of one type. Where they differ about what is valid the looser one
-// wins; where they differ about replacement, settle decides (see internal/tools/difforacle/decisions.md).
+// mergeType merges both sources' descriptions of one type. If they disagree about what is valid, the more permissive one wins. If they
+// disagree about replacement, chooseReplacement decides (see internal/tools/difforacle/decisions.md).
 func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics) *schema.Type {
 	s, r := spec.resources[name], reg.types[name]
 	m := &merger{
@@ -44,7 +44,7 @@ func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics)
 	if s != nil {
 		m.specFacts(t, s)
 	}
-	// "If missing, the cfnRefIdentifier is the same as the (CC-API) primaryIdentifier", say the spec's types.
+	// The specification's type declarations say: "If missing, the cfnRefIdentifier is the same as the (CC-API) primaryIdentifier".
 	if t.RefProperty == "" && len(t.RefIdentifier) == 0 {
 		switch len(t.PrimaryIdentifier) {
 		case 0:
@@ -63,8 +63,8 @@ func mergeType(name string, spec *serviceSpec, reg *registry, stats *statistics)
 	return t
 }
 
-// loosen opens a type that a transform replaces before anything is deployed (AWS::Serverless::*): the service
-// specification's copy of its schema is old, and the transform checks it anyway.
+// loosen allows unknown properties and requires none, for a type that a transform expands (AWS::Serverless::*). The service
+// specification's copy of such a schema is outdated, and the transform validates the resource anyway.
 func loosen(t *schema.Type) {
 	t.Open, t.Required = true, nil
 	for _, def := range t.Definitions {
@@ -120,8 +120,8 @@ func (m *merger) paths(pointers []string) []string {
 	return out
 }
 
-// settable is the registry's object without what only AWS sets. A property that the service specification
-// lists as settable stays, whatever the registry says, and so does one that the documentation does.
+// settable returns the registry's schema without the read-only properties. It keeps those that the service specification or the
+// documentation lists as inputs.
 func (m *merger) settable(s *specResource, t *schema.Type) *regSchema {
 	if m.reg == nil {
 		return nil
@@ -137,7 +137,8 @@ func (m *merger) settable(s *specResource, t *schema.Type) *regSchema {
 	return &copied
 }
 
-// attributes are the service specification's plus every read-only path of the registry, by dotted name.
+// attributes sets the type's attributes: those of the service specification, and every read-only path of the registry under its dotted
+// name.
 func (m *merger) attributes(t *schema.Type, s *specResource) {
 	if s != nil {
 		for _, name := range slices.Sorted(maps.Keys(s.Attributes)) {
@@ -149,7 +150,7 @@ func (m *merger) attributes(t *schema.Type, s *specResource) {
 		if strings.Contains(path, "*") || t.Attributes[name] != nil {
 			continue
 		}
-		// Types that predate the registry have an invented "Id" that stands for the physical id.
+		// Types that predate the registry have an artificial "Id" that represents the physical ID.
 		if name == "Id" && len(m.reg.Handlers) == 0 && s != nil {
 			continue
 		}
@@ -157,7 +158,7 @@ func (m *merger) attributes(t *schema.Type, s *specResource) {
 	}
 }
 
-// at is the registry's schema at a dotted name, nil when there is none.
+// at returns the registry's schema for a dotted name, or nil if there is none.
 func (m *merger) at(dotted string) *regSchema {
 	if m.reg == nil {
 		return nil
@@ -172,7 +173,7 @@ func (m *merger) at(dotted string) *regSchema {
 	return at
 }
 
-// replacements are the verdicts of the service specification, by path.
+// replacements returns the replacement verdicts of the service specification that add to the registry's, by path.
 func (m *merger) replacements(t *schema.Type, s *specResource) map[string]schema.Replacement {
 	verdicts := map[string]schema.Replacement{}
 	note := func(path string, verdict schema.Replacement) {
@@ -214,16 +215,16 @@ func (m *merger) replacements(t *schema.Type, s *specResource) map[string]schema
 		}
 	}
 	properties("", s.Properties)
-	// What the registry says already, of the path or of a parent, need not be kept.
-	silent := *t
-	silent.Replacements = nil
+	// A verdict is dropped if the registry already implies it, for the path or for a parent.
+	registryOnly := *t
+	registryOnly.Replacements = nil
 	for _, path := range slices.Sorted(maps.Keys(verdicts)) {
-		said := silent.Replacement(strings.Split(path, "/"))
-		verdict := m.settle(t, path, said, verdicts[path])
+		inRegistry := registryOnly.Replacement(strings.Split(path, "/"))
+		verdict := m.chooseReplacement(t, path, inRegistry, verdicts[path])
 		if verdict != verdicts[path] {
 			m.stats.milderVerdicts++
 		}
-		if said == verdict || said == schema.ReplaceAlways || verdict == schema.ReplaceNever {
+		if inRegistry == verdict || inRegistry == schema.ReplaceAlways || verdict == schema.ReplaceNever {
 			delete(verdicts, path)
 			continue
 		}

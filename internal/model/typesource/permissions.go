@@ -10,8 +10,8 @@ import (
 // action is an IAM action. Some schemas have wildcards, names without a service, or the service in capitals.
 var action = lazy.Regexp(`^[a-z0-9-]+:[A-Za-z0-9]+$`)
 
-// Permissions lists the actions of each type's handlers, in one line: those of a list handler left out, as nothing that Slipway does
-// with a resource lists the others.
+// Permissions returns the IAM actions of each type's handlers, separated by spaces. It leaves out the list handler, because no operation
+// on a resource lists the other resources.
 func (s *Sources) Permissions() map[string][]byte {
 	out := map[string][]byte{}
 	for name, t := range s.registry.types {

@@ -19,11 +19,11 @@ type merger struct {
 	stats *statistics
 	named map[pair]string
 	out   map[string]*schema.Definition
-	// within are the lists and maps around the value at hand, up to the next object.
+	// within has the lists and maps that enclose the current value, up to the nearest object.
 	within []*regSchema
 }
 
-// pair identifies an object: the definition in one source and the schema in the other that describe it.
+// pair identifies an object type by its definition in the service specification and its schema in the registry.
 type pair struct {
 	spec *specDefinition
 	reg  *regSchema
@@ -35,10 +35,10 @@ type alternative struct {
 	kind schema.PropertyKind
 	spec *specType
 	reg  *regSchema
-	name string // of an object, when its source names it
+	name string // the name of an object type, if its source names it
 }
 
-// property merges a property. hint names its object, if that has no name of its own.
+// property merges the sources' descriptions of a property. hint is the name to use for an object type that has none.
 func (m *merger) property(s *specProperty, r *regSchema, hint string) *schema.Property {
 	if s == nil {
 		p := m.value(nil, r, hint)
@@ -56,7 +56,7 @@ func (m *merger) property(s *specProperty, r *regSchema, hint string) *schema.Pr
 
 func (m *merger) value(s *specType, r *regSchema, hint string) *schema.Property {
 	if s == nil && slices.Contains(m.within, r) {
-		return &schema.Property{Kind: schema.KindJSON} // a list or a map of itself
+		return &schema.Property{Kind: schema.KindJSON} // a list or map that contains itself
 	}
 	defer func(around []*regSchema) { m.within = around }(m.within)
 	m.within = append(m.within, r)
@@ -69,7 +69,7 @@ func (m *merger) value(s *specType, r *regSchema, hint string) *schema.Property 
 	if len(all) == 0 {
 		return &schema.Property{Kind: schema.KindJSON}
 	}
-	// JSON takes any scalar; only structure is worth keeping beside it.
+	// JSON accepts any scalar, so only the structured alternatives add information.
 	if slices.ContainsFunc(all, func(a alternative) bool { return a.kind == schema.KindJSON }) {
 		all = slices.DeleteFunc(all, func(a alternative) bool {
 			return a.kind != schema.KindJSON && a.kind != schema.KindObject && a.kind != schema.KindList && a.kind != schema.KindMap
@@ -85,7 +85,7 @@ func (m *merger) value(s *specType, r *regSchema, hint string) *schema.Property 
 	return p
 }
 
-// match pairs shapes of the same kind; the rest stand alone, so that a value either source accepts is accepted.
+// match pairs the alternatives of the same kind. It keeps the unpaired ones, so that a value is valid if either source accepts it.
 func (m *merger) match(spec, reg []alternative) []alternative {
 	used := make([]bool, len(reg))
 	var all []alternative
@@ -119,7 +119,7 @@ func (m *merger) match(spec, reg []alternative) []alternative {
 
 func isNumber(k schema.PropertyKind) bool { return k == schema.KindInteger || k == schema.KindNumber }
 
-// same tells that a second alternative adds nothing: a plain kind that is there already.
+// same reports whether two alternatives are equivalent: the same scalar kind, or the same structure from the same sources.
 func same(a, b alternative) bool {
 	structured := a.kind == schema.KindObject || a.kind == schema.KindList || a.kind == schema.KindMap
 	return a.kind == b.kind && (!structured || a.spec == b.spec && a.reg == b.reg)
@@ -253,7 +253,7 @@ func (m *merger) shape(a alternative, both bool, hint string) *schema.Property {
 				values = a.reg.AdditionalProperties.schema
 			}
 			if len(a.reg.PatternProperties) > 1 {
-				element, values = nil, nil // several patterns of keys, each with its own values: not described
+				element, values = nil, nil // each key pattern has its own value schema, which schema.Property can't express
 			}
 		}
 		p.Elem = m.value(element, values, a.name)
@@ -263,8 +263,8 @@ func (m *merger) shape(a alternative, both bool, hint string) *schema.Property {
 	return p
 }
 
-// limits are enum, pattern, length and range. Where both sources have an enum it is the union; one that only the
-// registry has counts, one that only the service specification has does not: AWS validates against the registry.
+// limits sets the enum, pattern, length and range. If both sources have an enum, it uses their union. If both describe the value and only
+// one has an enum, it uses the registry's and drops the service specification's, because AWS validates against the registry.
 func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	var spec, reg []string
 	if a.spec != nil {
@@ -273,7 +273,7 @@ func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	if a.reg != nil {
 		reg = literals(a.reg.Enum)
 		if len(a.reg.AnyCase) > 0 {
-			spec, reg = nil, nil // any case is accepted: nothing to compare with
+			spec, reg = nil, nil // the enum is case-insensitive, so an exact comparison would be wrong
 		}
 	}
 	switch {
@@ -311,8 +311,8 @@ func (m *merger) limits(p *schema.Property, a alternative, both bool) {
 	p.Pattern = a.reg.Pattern
 }
 
-// portable tells whether a pattern means the same in the registry's engine and in RE2: it compiles, and has no
-// class intersection or POSIX class, which compile but differ.
+// portable reports whether a pattern means the same in the registry's regexp engine and in RE2. It must compile, and have no class
+// intersection or POSIX class, which compile but behave differently.
 func portable(pattern string) bool {
 	if strings.Contains(pattern, "&&") || strings.Contains(pattern, "[:") {
 		return false
@@ -332,7 +332,7 @@ func (m *merger) relate(p *schema.Property, s *specProperty, r *regSchema) {
 		p.RelationType = r.Relationship.Type
 		p.RelationProperty = strings.ReplaceAll(strings.TrimPrefix(r.Relationship.Property, "/properties/"), "/", ".")
 	case r != nil && strings.HasPrefix(r.Format, "AWS::"):
-		// cfn-lint's own formats: AWS::KMS::Key.Arn; Ids and Names are lists of such.
+		// cfn-lint has formats such as AWS::KMS::Key.Arn. The formats that end in Ids and Names describe lists.
 		kind, property, found := strings.Cut(r.Format, ".")
 		if found && property != "Ids" && property != "Names" {
 			p.RelationType, p.RelationProperty = kind, property
@@ -355,7 +355,7 @@ func (m *merger) define(a alternative) string {
 	}
 	defer func(around []*regSchema) { m.within = around }(m.within)
 	m.named[key], m.within = name, nil
-	m.out[name] = &schema.Definition{} // taken: the definition may refer to itself
+	m.out[name] = &schema.Definition{} // reserve the name, because the definition may refer to itself
 	var properties map[string]*specProperty
 	if key.spec != nil {
 		properties = key.spec.Properties
@@ -371,8 +371,8 @@ func (m *merger) define(a alternative) string {
 	return name
 }
 
-// object merges the members of an object: all that either source has, required only where all that describe
-// the object say so.
+// object merges the properties of an object. It has every property of either source. A property is required only if every source that
+// describes the object requires it.
 func (m *merger) object(inSpec bool, spec map[string]*specProperty, r *regSchema) *schema.Definition {
 	def := &schema.Definition{Properties: map[string]*schema.Property{}}
 	members := map[string]*regSchema{}
@@ -411,7 +411,7 @@ func (m *merger) members(r *regSchema, into map[string]*regSchema, depth int) {
 		return
 	}
 	for name, property := range r.Properties {
-		// A branch that only says more about a property (required, const) does not describe it.
+		// The first schema wins, because a branch may only add constraints such as required or const.
 		if into[name] == nil {
 			into[name] = property
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// registry is what we read of cfn-lint: the CloudFormation registry's resource type schemas of one region.
-// data/schemas/providers/REGION.json maps type names to content hashes, data/schemas/resources/HASH.json is the
-// schema (with handlers), after cfn-lint's own corrections.
+// registry has the CloudFormation registry's resource type schemas for one region, read from cfn-lint. In its wheel,
+// data/schemas/providers/REGION.json maps type names to content hashes. data/schemas/resources/HASH.json is the schema, including its
+// handlers and cfn-lint's corrections.
 type registry struct {
 	version string
 	date    string
@@ -46,13 +46,13 @@ type regType struct {
 		Property  string `json:"tagProperty"`
 	} `json:"tagging"`
 
-	// followed counts references; beyond limit, unless that is 0, they lead nowhere.
+	// followed counts the references that resolve has followed. Once it exceeds limit, they resolve to nil. A limit of 0 means no limit.
 	followed, limit int
 }
 
-// regHandler is what the registry says of a handler.
+// regHandler is a handler in a registry schema.
 type regHandler struct {
-	// Permissions are the IAM actions that it may need, in whatever case.
+	// Permissions are the IAM actions that the handler may need. Their capitalization varies.
 	Permissions []string `json:"permissions"`
 }
 
@@ -122,7 +122,7 @@ func (b *boolOrSchema) UnmarshalJSON(raw []byte) error {
 		b.closed = !allowed
 		return nil
 	}
-	if len(raw) > 0 && raw[0] == '[' { // a tuple: its items are not described one by one
+	if len(raw) > 0 && raw[0] == '[' { // a tuple, whose items are not validated
 		return nil
 	}
 	return json.Unmarshal(raw, &b.schema)
@@ -181,7 +181,7 @@ func readRegistry(file, region string) (*registry, error) {
 	return r, nil
 }
 
-// readable finds the list of cfn-lint's that no schema states, in the one Python file that has it.
+// readable extracts the list for registry.readable from cfn-lint's Python source, because no schema has it.
 func readable(wheel *zip.ReadCloser) (map[string]bool, error) {
 	const file = "cfnlint/schema/_getatts.py"
 	f, err := wheel.Open(file)
@@ -207,7 +207,8 @@ func readable(wheel *zip.ReadCloser) (map[string]bool, error) {
 	return types, nil
 }
 
-// resolve follows local references; nil stays nil, an unknown reference becomes nil (any JSON).
+// resolve follows local references and also returns the name of the last one. It returns nil, which means any JSON, for nil and for an
+// unknown reference.
 func (t *regType) resolve(s *regSchema) (*regSchema, string) {
 	name := ""
 	for depth := 0; s != nil && s.Ref != "" && depth < 10; depth++ {
@@ -270,7 +271,7 @@ func (t *regType) child(s *regSchema, name string) *regSchema {
 	return nil
 }
 
-// element is the schema of a list's items or a map's values.
+// element returns the schema of a list's items or a map's values.
 func (t *regType) element(s *regSchema) *regSchema {
 	if s == nil {
 		return nil
@@ -297,8 +298,8 @@ func branches(s *regSchema) []*regSchema {
 	return append(all, s.AnyOf...)
 }
 
-// provisionable reports what DescribeType calls ProvisioningType: FULLY_MUTABLE or IMMUTABLE rather than
-// NON_PROVISIONABLE, which is a type that lacks a create, a read or a delete handler.
+// provisionable reports whether the type has create, read and delete handlers. DescribeType then returns the ProvisioningType
+// FULLY_MUTABLE or IMMUTABLE instead of NON_PROVISIONABLE.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_DescribeType.html
 func (t *regType) provisionable() bool {
 	return t.has("create") && t.has("read") && t.has("delete")

@@ -11,8 +11,8 @@ import (
 	"path"
 )
 
-// serviceSpec is what we read of @aws-cdk/aws-service-spec: a dump of entity tables, where a reference is an
-// object {"$ref": id}. The types are declared in npm @aws-cdk/service-spec-types, lib/types/resource.d.ts.
+// serviceSpec has the parts of @aws-cdk/aws-service-spec that Slipway uses. That package is a dump of entity tables, in which a reference
+// is an object {"$ref": id}. Its types are declared in npm @aws-cdk/service-spec-types, lib/types/resource.d.ts.
 type serviceSpec struct {
 	version   string
 	resources map[string]*specResource
@@ -48,7 +48,7 @@ type specProperty struct {
 		Type     string `json:"cloudFormationType"`
 		Property string `json:"propertyName"`
 	} `json:"relationshipRefs"`
-	// Older types stay accepted: templates written for them still deploy.
+	// Previous are the property's earlier types. They stay valid, because templates written for them still deploy.
 	Previous []*specType `json:"previousTypes"`
 }
 

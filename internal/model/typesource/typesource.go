@@ -1,5 +1,6 @@
-// Package typesource makes a schema.Type of what AWS says of a resource type: of the two published archives that the embedded index is
-// generated from, or of the one schema that the registry of an account answers with.
+// Package typesource builds a schema.Type from AWS's descriptions of a resource type. Read merges the two published archives from which
+// the embedded index is generated: the CDK's service specification and cfn-lint's copy of the registry. Parse converts a single schema
+// from an account's registry.
 package typesource
 
 import (
@@ -37,18 +38,18 @@ func Read(specFile, lintFile, region string) (*Sources, error) {
 // Names lists the types that either source has, sorted.
 func (s *Sources) Names() []string { return collections.UnionKeys(s.spec.resources, s.registry.types) }
 
-// Type joins what both say of one of them.
+// Type merges both sources' descriptions of the named type.
 func (s *Sources) Type(name string) *schema.Type {
 	return mergeType(name, s.spec, s.registry, &s.stats)
 }
 
-// Differences tells where the sources have differed so far.
+// Differences returns a summary of how the sources differed in the types merged so far.
 func (s *Sources) Differences() string { return s.stats.String() }
 
-// maxFollowed bounds the references that are followed in a schema of somebody else's.
+// maxFollowed limits how many references are followed in a third-party schema.
 const maxFollowed = 20_000
 
-// Parse reads a resource type schema, as DescribeType gives it.
+// Parse converts a resource type schema that DescribeType has returned.
 func Parse(name string, document []byte) (*schema.Type, error) {
 	r := &regType{limit: maxFollowed}
 	if err := json.Unmarshal(document, r); err != nil {

@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 )
 
-// mostInline is the size of the largest template that a call takes
+// maxInlineTemplate is the size in bytes of the largest template that a request can carry inline
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateChangeSet.html).
-const mostInline = 51_200
+const maxInlineTemplate = 51_200
 
 // Propose implements cfn.Service.
 func (c Client) Propose(ctx context.Context, name string, change cfn.Change) (string, error) {
@@ -25,7 +25,7 @@ func (c Client) Propose(ctx context.Context, name string, change cfn.Change) (st
 		StackName: &change.Stack, ChangeSetName: &name, ChangeSetType: types.ChangeSetTypeUpdate, TemplateBody: aws.String(string(change.Template)),
 		Capabilities: types.Capability("").Values(),
 	}
-	if len(change.Template) > mostInline {
+	if len(change.Template) > maxInlineTemplate {
 		url, err := c.URL(ctx, change.Template)
 		if err != nil {
 			return "", err
@@ -96,7 +96,7 @@ func edits(d types.ResourceChangeDetail) bool {
 func (c Client) Execute(ctx context.Context, id string) error {
 	_, err := c.API.ExecuteChangeSet(ctx, &sdk.ExecuteChangeSetInput{ChangeSetName: &id})
 	if awscall.Code(err) == "InvalidChangeSetStatus" {
-		return nil // an answer was lost, or the next look tells what else
+		return nil // an earlier request succeeded and its response was lost, or the next poll reports the problem
 	}
 	return Refused("cloudformation:ExecuteChangeSet", err)
 }

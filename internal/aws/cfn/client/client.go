@@ -1,4 +1,4 @@
-// Package client is cfn.Service over AWS's SDK.
+// Package client implements cfn.Service with the AWS SDK.
 package client
 
 import (
@@ -24,13 +24,13 @@ type Client struct {
 	API     *sdk.Client
 	S3      *s3.Client
 	Account string
-	// URL tells where CloudFormation can read a template that is too large for a call.
+	// URL stores a template that is too large to send inline, and returns a URL from which CloudFormation can read it.
 	URL func(ctx context.Context, body []byte) (string, error)
 }
 
 var _ cfn.Service = Client{}
 
-// Refused makes a diagnostic of what AWS will answer again, and names the action in any error.
+// WrapError adds the action to an error. It returns diagnostics for a permanent error from AWS, and nil if err is nil.
 func Refused(action string, err error) error {
 	if err == nil {
 		return nil
@@ -49,15 +49,15 @@ func Refused(action string, err error) error {
 	return diag.Diagnostics{d}
 }
 
-// says reports whether CloudFormation, which has one code for nearly all, has refused with these words.
-func says(err error, words string) bool {
+// isValidationError reports whether err is a ValidationError that contains words. CloudFormation uses that code for nearly all errors.
+func isValidationError(err error, words string) bool {
 	return awscall.Code(err) == "ValidationError" && strings.Contains(err.Error(), words)
 }
 
 // Stack implements cfn.Service.
 func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
 	out, err := c.API.DescribeStacks(ctx, &sdk.DescribeStacksInput{StackName: &name})
-	if says(err, "does not exist") {
+	if isValidationError(err, "does not exist") {
 		return nil, nil
 	}
 	if err != nil || len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete {
@@ -120,7 +120,7 @@ func (c Client) Resources(ctx context.Context, stack string) (map[string]string,
 func (c Client) Importers(ctx context.Context, export string) ([]string, error) {
 	all, err := awscall.All(ctx, sdk.NewListImportsPaginator(c.API, &sdk.ListImportsInput{ExportName: &export}),
 		func(page *sdk.ListImportsOutput) []string { return page.Imports })
-	if says(err, "is not imported") {
+	if isValidationError(err, "is not imported") {
 		return nil, nil
 	}
 	return all, Refused("cloudformation:ListImports", err)
@@ -129,7 +129,7 @@ func (c Client) Importers(ctx context.Context, export string) ([]string, error) 
 // Owner implements cfn.Service.
 func (c Client) Owner(ctx context.Context, typeName, physicalID string) (string, error) {
 	out, err := c.API.DescribeStackResources(ctx, &sdk.DescribeStackResourcesInput{PhysicalResourceId: &physicalID})
-	if says(err, "does not exist") {
+	if isValidationError(err, "does not exist") {
 		return "", nil
 	}
 	if err != nil {
@@ -144,21 +144,21 @@ func (c Client) Owner(ctx context.Context, typeName, physicalID string) (string,
 	return "", nil
 }
 
-// Failure implements cfn.Service: the first failure since the last operation began.
+// Failure implements cfn.Service. It returns the first failure since the last operation began.
 func (c Client) Failure(ctx context.Context, stack string) (logicalID, reason string, err error) {
 	out, err := c.API.DescribeStackEvents(ctx, &sdk.DescribeStackEventsInput{StackName: &stack})
 	if err != nil {
 		return "", "", Refused("cloudformation:DescribeStackEvents", err)
 	}
 	for _, e := range out.StackEvents { // newest first
-		said, own := aws.ToString(e.ResourceStatusReason), aws.ToString(e.PhysicalResourceId) == aws.ToString(e.StackId)
+		message, own := aws.ToString(e.ResourceStatusReason), aws.ToString(e.PhysicalResourceId) == aws.ToString(e.StackId)
 		switch {
-		case own && said == "User Initiated":
+		case own && message == "User Initiated":
 			return logicalID, reason, nil
 		case own && reason == "":
-			reason = said
+			reason = message
 		case !own && strings.HasSuffix(string(e.ResourceStatus), "_FAILED"):
-			logicalID, reason = aws.ToString(e.LogicalResourceId), said
+			logicalID, reason = aws.ToString(e.LogicalResourceId), message
 		}
 	}
 	return logicalID, reason, nil

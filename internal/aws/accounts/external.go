@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
-// CloudFormationExports tells a plan of the exports that no record has.
+// CloudFormationExports returns the exports of CloudFormation's stacks. The planner uses them for imports that no state has.
 func (f facts) CloudFormationExports(ctx context.Context, account, region string) (map[string]any, error) {
 	pages := cloudformation.NewListExportsPaginator(cloudformation.NewFromConfig(f.aws.Config(account, region)), &cloudformation.ListExportsInput{})
 	list, err := awscall.All(ctx, pages, func(out *cloudformation.ListExportsOutput) []types.Export { return out.Exports })
@@ -35,9 +35,10 @@ func (f facts) CloudFormationExports(ctx context.Context, account, region string
 	return values, nil
 }
 
-// CloudFormationOutputs tells a plan of the outputs of a stack that has no record.
+// CloudFormationOutputs returns the outputs of a CloudFormation stack, or nil if it does not exist. The planner uses them for a stack
+// that has no state.
 func (f facts) CloudFormationOutputs(ctx context.Context, account, role, region, stack string) (map[string]any, error) {
-	cfg, err := f.through(ctx, account, role, region)
+	cfg, err := f.configForRole(ctx, account, role, region)
 	if err != nil {
 		return nil, err
 	}
@@ -57,13 +58,13 @@ func (f facts) CloudFormationOutputs(ctx context.Context, account, role, region,
 	return values, nil
 }
 
-// StateBucketOf gives a plan the records of the account of a role.
+// StateBucketOf returns the state bucket of a role's account, or nil if the account has none.
 func (f facts) StateBucketOf(ctx context.Context, account, role, region, prefix string) (objectstore.Store, error) {
 	of, err := arn.Parse(role)
 	if err != nil {
 		return nil, fmt.Errorf("the role %s: %w", role, err)
 	}
-	cfg, err := f.through(ctx, account, role, region)
+	cfg, err := f.configForRole(ctx, account, role, region)
 	if err != nil {
 		return nil, err
 	}
@@ -77,9 +78,9 @@ func (f facts) StateBucketOf(ctx context.Context, account, role, region, prefix 
 	return &s3.Store{Client: s3.NewClient(cfg, found.Region), Bucket: found.Name, Owner: found.Owner, Clock: clock.Real{}}, nil
 }
 
-// AssumeRole tells a plan whether its stack may use a role that the template names.
+// AssumeRole checks whether the stack may assume a role that its template names. If it may not, denied says why.
 func (f facts) AssumeRole(ctx context.Context, account, role, region string) (denied string, err error) {
-	_, err = f.through(ctx, account, role, region)
+	_, err = f.configForRole(ctx, account, role, region)
 	if why, ok := errors.AsType[notAssumed](err); ok {
 		return string(why), nil
 	}
@@ -91,9 +92,10 @@ type notAssumed string
 
 func (e notAssumed) Error() string { return string(e) }
 
-// through is the configuration of a role that a template names, which the stack's own role assumes. The functions of a control plane
-// don't do that themselves: whoever uploads would choose among the roles that trust them.
-func (f facts) through(ctx context.Context, account, role, region string) (aws.Config, error) {
+// configForRole assumes a role that a template names, using the stack's credentials, and returns a configuration for it. A control plane
+// never does this with the role of its own functions, because anyone who can upload an assembly could then choose among the roles that
+// trust them.
+func (f facts) configForRole(ctx context.Context, account, role, region string) (aws.Config, error) {
 	cfg, acting := f.aws.Config(account, region), run.ActingOf(ctx)
 	if role == "" {
 		return cfg, nil

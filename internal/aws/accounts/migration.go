@@ -17,7 +17,7 @@ import (
 
 var _ cfn.Connector = macros{}
 
-// CloudFormation implements cfn.Connector: stacks are handed over as macros are run, under the stack's role.
+// CloudFormation implements cfn.Connector. Like macros, migrations to and from CloudFormation use the stack's role.
 func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, []byte) (string, error)) cfn.Service {
 	at := run.ActingOf(ctx).Stack
 	cfg := m.aws.Config(at.Account, at.Region)
@@ -36,7 +36,7 @@ func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, [
 // Identifiers lists the resources of a type, for an import by name or tag.
 func (f facts) Identifiers(ctx context.Context, account, region, typeName string) ([]string, error) {
 	cfg := f.aws.Config(account, region)
-	if typeName == "AWS::SQS::Queue" { // the one type that needs this for a mere name: it takes no permission for Cloud Control
+	if typeName == "AWS::SQS::Queue" { // only queues must be listed to find a name; this avoids needing a Cloud Control permission
 		urls, err := awscall.All(ctx, sqs.NewListQueuesPaginator(sqs.NewFromConfig(cfg), &sqs.ListQueuesInput{MaxResults: aws.Int32(1000)}),
 			func(page *sqs.ListQueuesOutput) []string { return page.QueueUrls })
 		return urls, client.Refused("sqs:ListQueues", err)

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Identifier is the primary identifier of a recorded resource, by part: what an import into CloudFormation asks for. missing names
-// a part that the record does not tell.
+// Identifier returns the parts of the primary identifier of a resource in the state, which an import into CloudFormation needs. If the
+// state does not have a part, missing names it.
 func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, missing string) {
 	key, own := t.PrimaryIdentifier, strings.Split(r.PhysicalID, "|")
 	parts = map[string]string{}
@@ -24,13 +24,13 @@ func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, mis
 	}
 	spare := len(own) == 1
 	for i, path := range key {
-		told := func(in map[string]any) string {
+		known := func(in map[string]any) string {
 			if text := Text(in[path]); !strings.Contains(text, "***") && !strings.Contains(text, "{{resolve:") {
 				return text
 			}
 			return ""
 		}
-		part := cmp.Or(told(r.Attributes), told(r.Properties), told(r.ObservedProperties))
+		part := cmp.Or(known(r.Attributes), known(r.Properties), known(r.ObservedProperties))
 		switch {
 		case part != "":
 		case path == "AttachmentType" && r.Properties["InternetGatewayId"] != nil:
@@ -49,7 +49,8 @@ func Identifier(t *schema.Type, r *state.Resource) (parts map[string]string, mis
 	return parts, ""
 }
 
-// CloudControlID is provider.Registry.Identifier.
+// CloudControlID returns a resource's Cloud Control identifier, or "" if a part is unknown. It is the value of
+// provider.Registry.Identifier.
 func CloudControlID(req provider.Request) string {
 	t := req.Schema()
 	parts, missing := Identifier(t, &state.Resource{PhysicalID: req.PhysicalID, Properties: req.Previous, Attributes: req.Attributes})
@@ -63,8 +64,9 @@ func CloudControlID(req provider.Request) string {
 	return strings.Join(ordered, "|")
 }
 
-// Keys tell resources of an account apart, whoever has recorded them and by which route: two records that share a key are of one
-// resource. A custom resource has none, since its handler may call all the same, and neither has a slot that may have several holders.
+// Keys returns keys that identify a resource within its account, whichever tool or provider created it. Two state entries that share a
+// key are the same resource. A custom resource has no keys, because its handler may return the same ID for all resources. A resource in a
+// slot that may have several holders has none either.
 func Keys(region string, r *state.Resource) []string {
 	if provider.IsCustom(r.ResourceType) {
 		return nil
@@ -74,7 +76,7 @@ func Keys(region string, r *state.Resource) []string {
 		region = ""
 	}
 	if r.ResourceType == "AWS::ApiGateway::Account" {
-		return nil // a setting of the region, which the CDK gives to every stack with an API
+		return nil // this is a setting of the region, and the CDK adds it to every stack with an API
 	}
 	prefix := r.ResourceType + " " + state.Region(region) + " "
 	var keys []string
@@ -95,7 +97,7 @@ func Keys(region string, r *state.Resource) []string {
 	}
 	parts, missing := Identifier(t, r)
 	if missing != "" || len(parts) == 1 {
-		keys = append(keys, prefix+Text(r.Properties["ApiId"])+r.PhysicalID) // every API may have a stage of one name
+		keys = append(keys, prefix+Text(r.Properties["ApiId"])+r.PhysicalID) // different APIs may have stages with the same name
 	}
 	if missing == "" {
 		prefix += Text(r.Properties["ApiId"])
