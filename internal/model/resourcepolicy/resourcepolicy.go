@@ -67,7 +67,7 @@ func Replaces(updatePolicy any) bool {
 type Signals struct {
 	// Count is how many instances must succeed. It is 0 if there is no policy.
 	Count int
-	// Timeout is how long to wait for signals. Patience is how long to wait for health checks.
+	// Timeout is how long to wait for signals. HealthTimeout is how long to wait for health checks.
 	Timeout, Patience time.Duration
 }
 
@@ -120,7 +120,7 @@ func (r Rolling) Fits(maxSize int) error {
 	return nil
 }
 
-// Patience returns how long to wait for the instances of a batch to become healthy.
+// BatchTimeout returns how long to wait for the instances of a batch to become healthy.
 func (r Rolling) Patience() time.Duration {
 	if r.WaitOnResourceSignals {
 		return cmp.Or(r.PauseTime, 5*time.Minute) + healthCheckDelay

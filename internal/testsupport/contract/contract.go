@@ -1,5 +1,5 @@
-// Package contract runs conformance suites: what an interface promises, in sentences, each with the test that every implementation
-// has to pass.
+// Package contract runs conformance suites. A suite lists the guarantees of an interface as sentences, each with a test that every
+// implementation must pass.
 package contract
 
 import (
@@ -11,7 +11,7 @@ import (
 // Promises are the tests of a contract, by the sentence that each one checks.
 type Promises[S any] map[string]func(*testing.T, S)
 
-// Check tests each promise on an implementation of its own, which open returns.
+// Check runs each test on a new implementation, which open returns.
 func (p Promises[S]) Check(t *testing.T, open func(*testing.T) S) {
 	for _, sentence := range slices.Sorted(maps.Keys(p)) {
 		t.Run(sentence, func(t *testing.T) { p[sentence](t, open(t)) })

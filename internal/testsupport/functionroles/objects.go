@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Objects wraps a store that stands for the state bucket.
+// Objects wraps a store that represents the state bucket.
 func (g Guard) Objects(s objectstore.Store) objectstore.Store { return objects{g, s} }
 
 type objects struct {

@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// RunLog wraps a run log that stands for pkg/runlog/dynamo. The S3 objects of entries above 350 KB are not modeled.
+// RunLog wraps a run log that represents pkg/runlog/dynamo. The S3 objects of entries above 350 KB are not modeled.
 func (g Guard) RunLog(s runlog.Store) runlog.Store { return log{g, s} }
 
 const (

@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Vault returns a vault whose objects stand for those in the state bucket, and whose sealer stands for secret.KMS.
+// Vault wraps a vault. Its objects represent those in the state bucket, and its sealer represents secret.KMS.
 func (g Guard) Vault(v *secret.Vault) *secret.Vault {
 	return &secret.Vault{Objects: g.Objects(v.Objects), Sealer: sealer{g, v.Sealer}}
 }

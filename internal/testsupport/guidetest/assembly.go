@@ -18,7 +18,7 @@ import (
 const (
 	exampleApp = "examples/orders"
 	assemblies = "internal/testsupport/guidetest/testdata"
-	// dirMark stands for the app's directory in a recorded assembly.
+	// dirMark is the placeholder for the app's directory in a recorded assembly.
 	dirMark = "@APP@"
 )
 

@@ -2,8 +2,8 @@
 // The tests of cli/command run the steps that use the sandbox, and those of pkg/emulators/endtoend run the steps that need AWS.
 //
 //   - A console block belongs to the sandbox if its first command has --local or is a sandbox command, and to AWS otherwise. Every
-//     line that it shows must be in the command's output, apart from times and generated IDs. "…" stands for anything. A command
-//     must exit with 0, unless "echo $?" follows it and shows another code. A run ID that the page has shown stands for the real
+//     line that it shows must be in the command's output, apart from times and generated IDs. "…" matches anything. A command
+//     must exit with 0, unless "echo $?" follows it and shows another code. A run ID that the page has shown is replaced by the real
 //     one in later commands.
 //   - An sh block is run on AWS as one script, which must succeed.
 //   - A diff block edits app.ts.
@@ -305,7 +305,7 @@ func (r *Reader) shell(command string, env ...string) (code int) {
 	return cmd.ProcessState.ExitCode()
 }
 
-// findLine returns the line of output that a line of a page stands for.
+// findLine returns the line of output that matches a line of a page.
 func findLine(output, line string) (string, bool) {
 	stable := func(s string) string {
 		return strings.Join(strings.Fields(volatile.ReplaceAllString(s, "#")), " ")

@@ -1,5 +1,5 @@
-// Package intercept stands between a store and whoever calls it: one function sees every call, and may count it, hold it back,
-// break it, lose its answer or hand it to another store.
+// Package intercept wraps a store so that one function sees every call. A test can use that function to count or delay a call, make it
+// fail, drop its response, or send it to another store.
 package intercept
 
 import (
@@ -12,19 +12,20 @@ import (
 
 // Call is one call of a store.
 type Call struct {
-	// Name is what it does: "put op". Of is to what: a key, or "Queue SUCCEEDED #1". Run is the run whose entry that is.
+	// Name is the method, such as "put op". Of is its subject: a key, or a text such as "Queue SUCCEEDED #1". Run is the ID of the run
+	// that the entry belongs to.
 	Name, Of, Run string
 	Writes        bool
-	// Entry is what it writes: a header, an operation, or the body of an object.
+	// Entry is the value that the call writes: a header, an operation, or the body of an object.
 	Entry any
-	// Echo is what refuses a second try whose first one had its effect, nil for a call that may be repeated.
+	// RetryError is the error that a retry gets if the first attempt took effect. It is nil for an idempotent call.
 	Echo error
 }
 
-// Objects is an objectstore.Store whose calls go through a function. Each is made when do is called.
+// Objects is an objectstore.Store whose calls go through a function. The function calls do to make the call on a store.
 type Objects func(c Call, do func(objectstore.Store) error) error
 
-// RunLog is a runlog.Store whose calls go through a function. Each is made when do is called.
+// RunLog is a runlog.Store whose calls go through a function. The function calls do to make the call on a store.
 type RunLog func(c Call, do func(runlog.Store) error) error
 
 var (
@@ -32,8 +33,8 @@ var (
 	_ runlog.Store      = RunLog(nil)
 )
 
-// answer makes a call. Its caller is told of an answer or of an error, not of both.
-func answer[S, T any](through func(Call, func(S) error) error, c Call, ask func(S) (T, error)) (T, error) {
+// invoke makes a call through the intercepting function. It returns a result or an error, never both.
+func invoke[S, T any](through func(Call, func(S) error) error, c Call, ask func(S) (T, error)) (T, error) {
 	var out, none T
 	if err := through(c, func(s S) (err error) { out, err = ask(s); return err }); err != nil {
 		return none, err
@@ -43,12 +44,12 @@ func answer[S, T any](through func(Call, func(S) error) error, c Call, ask func(
 
 // Get implements objectstore.Store.
 func (f Objects) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	return answer(f, Call{Name: "get", Of: key}, func(s objectstore.Store) (objectstore.Object, error) { return s.Get(ctx, key) })
+	return invoke(f, Call{Name: "get", Of: key}, func(s objectstore.Store) (objectstore.Object, error) { return s.Get(ctx, key) })
 }
 
 // Head implements objectstore.Store.
 func (f Objects) Head(ctx context.Context, key string) (objectstore.Info, error) {
-	return answer(f, Call{Name: "head", Of: key}, func(s objectstore.Store) (objectstore.Info, error) { return s.Head(ctx, key) })
+	return invoke(f, Call{Name: "head", Of: key}, func(s objectstore.Store) (objectstore.Info, error) { return s.Head(ctx, key) })
 }
 
 // Put implements objectstore.Store.
@@ -57,7 +58,7 @@ func (f Objects) Put(ctx context.Context, key string, body []byte, cond objectst
 	if cond != (objectstore.Condition{}) {
 		c.Echo = objectstore.ErrPrecondition
 	}
-	return answer(f, c, func(s objectstore.Store) (string, error) { return s.Put(ctx, key, body, cond) })
+	return invoke(f, c, func(s objectstore.Store) (string, error) { return s.Put(ctx, key, body, cond) })
 }
 
 // Delete implements objectstore.Store.
@@ -71,29 +72,29 @@ func (f Objects) Delete(ctx context.Context, key string, cond objectstore.Condit
 
 // List implements objectstore.Store.
 func (f Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	return answer(f, Call{Name: "list", Of: prefix}, func(s objectstore.Store) ([]objectstore.Info, error) { return s.List(ctx, prefix) })
+	return invoke(f, Call{Name: "list", Of: prefix}, func(s objectstore.Store) ([]objectstore.Info, error) { return s.List(ctx, prefix) })
 }
 
 // CreateRun implements runlog.Store.
 func (f RunLog) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	c := Call{Name: "create run", Run: h.RunID, Writes: true, Entry: h, Echo: runlog.ErrExists}
-	return answer(f, c, func(s runlog.Store) (runlog.Header, error) { return s.CreateRun(ctx, h) })
+	return invoke(f, c, func(s runlog.Store) (runlog.Header, error) { return s.CreateRun(ctx, h) })
 }
 
 // Header implements runlog.Store.
 func (f RunLog) Header(ctx context.Context, runID string) (runlog.Header, error) {
-	return answer(f, Call{Name: "header", Run: runID}, func(s runlog.Store) (runlog.Header, error) { return s.Header(ctx, runID) })
+	return invoke(f, Call{Name: "header", Run: runID}, func(s runlog.Store) (runlog.Header, error) { return s.Header(ctx, runID) })
 }
 
 // UpdateHeader implements runlog.Store.
 func (f RunLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	c := Call{Name: "update header", Of: string(h.Status) + " " + string(h.Result), Run: h.RunID, Writes: true, Entry: h, Echo: runlog.ErrConflict}
-	return answer(f, c, func(s runlog.Store) (runlog.Header, error) { return s.UpdateHeader(ctx, h) })
+	return invoke(f, c, func(s runlog.Store) (runlog.Header, error) { return s.UpdateHeader(ctx, h) })
 }
 
 // ListRuns implements runlog.Store.
 func (f RunLog) ListRuns(ctx context.Context, filter runlog.Filter) ([]runlog.Header, error) {
-	return answer(f, Call{Name: "list runs"}, func(s runlog.Store) ([]runlog.Header, error) { return s.ListRuns(ctx, filter) })
+	return invoke(f, Call{Name: "list runs"}, func(s runlog.Store) ([]runlog.Header, error) { return s.ListRuns(ctx, filter) })
 }
 
 // SetHead implements runlog.Store.
@@ -103,29 +104,29 @@ func (f RunLog) SetHead(ctx context.Context, stack runlog.StackRef, runID string
 
 // Head implements runlog.Store.
 func (f RunLog) Head(ctx context.Context, stack runlog.StackRef) (string, error) {
-	return answer(f, Call{Name: "head", Of: stack.Name}, func(s runlog.Store) (string, error) { return s.Head(ctx, stack) })
+	return invoke(f, Call{Name: "head", Of: stack.Name}, func(s runlog.Store) (string, error) { return s.Head(ctx, stack) })
 }
 
 // PutOp implements runlog.Store.
 func (f RunLog) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
 	of := fmt.Sprintf("%s %s #%d", op.OpID, op.Status, op.Attempt)
 	c := Call{Name: "put op", Of: of, Run: runID, Writes: true, Entry: op, Echo: runlog.ErrConflict}
-	return answer(f, c, func(s runlog.Store) (runlog.Op, error) { return s.PutOp(ctx, runID, in, op) })
+	return invoke(f, c, func(s runlog.Store) (runlog.Op, error) { return s.PutOp(ctx, runID, in, op) })
 }
 
 // Op implements runlog.Store.
 func (f RunLog) Op(ctx context.Context, runID, opID string) (runlog.Op, error) {
-	return answer(f, Call{Name: "op", Of: opID, Run: runID}, func(s runlog.Store) (runlog.Op, error) { return s.Op(ctx, runID, opID) })
+	return invoke(f, Call{Name: "op", Of: opID, Run: runID}, func(s runlog.Store) (runlog.Op, error) { return s.Op(ctx, runID, opID) })
 }
 
 // Ops implements runlog.Store.
 func (f RunLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
-	return answer(f, Call{Name: "ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return s.Ops(ctx, runID) })
+	return invoke(f, Call{Name: "ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return s.Ops(ctx, runID) })
 }
 
 // Some reads some operations, as runlog.Some does.
 func (f RunLog) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
-	return answer(f, Call{Name: "some ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return runlog.Some(ctx, s, runID, ids) })
+	return invoke(f, Call{Name: "some ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return runlog.Some(ctx, s, runID, ids) })
 }
 
 // Append implements runlog.Store.
@@ -139,5 +140,5 @@ func (f RunLog) Append(ctx context.Context, events ...runlog.Event) error {
 
 // Events implements runlog.Store.
 func (f RunLog) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
-	return answer(f, Call{Name: "events", Run: runID}, func(s runlog.Store) ([]runlog.Event, error) { return s.Events(ctx, runID, after) })
+	return invoke(f, Call{Name: "events", Run: runID}, func(s runlog.Store) ([]runlog.Event, error) { return s.Events(ctx, runID, after) })
 }

@@ -1,5 +1,5 @@
-// Package memory keeps the contracts of the stores in memory: for tests, and for the simulation, whose histories need thousands
-// of stores. The zero value of a store is empty and ready for use.
+// Package memory implements the store interfaces in memory, for tests and for the simulation, which needs thousands of stores. The zero
+// value of a store is empty and ready to use.
 package memory
 
 import (
@@ -19,20 +19,20 @@ import (
 
 // Objects is an objectstore.Store.
 type Objects struct {
-	// Now stamps what is written; nil: time.Now.
+	// Now returns the time of a write. The default is time.Now.
 	Now     func() time.Time
 	mu      sync.Mutex
 	objects map[string]objectstore.Object
 }
 
-// Clone returns a store of its own with what stands here.
+// Clone returns an independent copy of the store.
 func (m *Objects) Clone() *Objects {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return &Objects{Now: m.Now, objects: maps.Clone(m.objects)}
 }
 
-// Bodies returns all that stands below a prefix, by key: for a test that looks at what was written.
+// Bodies returns the bodies of all objects below a prefix by key, so that a test can inspect what was written.
 func (m *Objects) Bodies(prefix string) map[string]string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -45,8 +45,8 @@ func (m *Objects) Bodies(prefix string) map[string]string {
 	return out
 }
 
-// refusal is why a call does not reach what stands under a key, nil when it does.
-func (m *Objects) refusal(ctx context.Context, key string, cond objectstore.Condition) error {
+// check returns the error for a call with this context, key and condition, or nil if the call may proceed.
+func (m *Objects) check(ctx context.Context, key string, cond objectstore.Condition) error {
 	o, found := m.objects[key]
 	switch {
 	case ctx.Err() != nil:
@@ -67,7 +67,7 @@ func (m *Objects) refusal(ctx context.Context, key string, cond objectstore.Cond
 func (m *Objects) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err := m.refusal(ctx, key, objectstore.Condition{}); err != nil {
+	if err := m.check(ctx, key, objectstore.Condition{}); err != nil {
 		return objectstore.Object{}, err
 	}
 	o, found := m.objects[key]
@@ -84,11 +84,11 @@ func (m *Objects) Head(ctx context.Context, key string) (objectstore.Info, error
 	return o.Info, err
 }
 
-// Put implements objectstore.Store. An ETag is the digest of the body, as S3's is: equal bodies have equal ones.
+// Put implements objectstore.Store. As in S3, the ETag is the digest of the body, so equal bodies have equal ETags.
 func (m *Objects) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err := m.refusal(ctx, key, cond); err != nil {
+	if err := m.check(ctx, key, cond); err != nil {
 		return "", err
 	}
 	now := time.Now
@@ -111,7 +111,7 @@ func (m *Objects) Delete(ctx context.Context, key string, cond objectstore.Condi
 	if cond.IfNoneMatch {
 		return errors.New("IfNoneMatch has no meaning for a delete")
 	}
-	if err := m.refusal(ctx, key, cond); err != nil {
+	if err := m.check(ctx, key, cond); err != nil {
 		return err
 	}
 	delete(m.objects, key)

@@ -19,14 +19,14 @@ type RunLog struct {
 	heads map[runlog.StackRef]string
 }
 
-// entries are all that is known of a run. Operations and events are encoded, as they are elsewhere.
+// entries are the stored data of one run. Operations and events are encoded, as in the other stores.
 type entries struct {
 	header      runlog.Header // its version is 0 until the run is created
 	ops, events map[string][]byte
-	versions    map[string]int64 // of the operations
+	versions    map[string]int64 // the versions of the operations, by ID
 }
 
-// of returns the entries of a run, empty ones for a run that nobody has heard of.
+// of returns the entries of a run. It creates empty ones for an unknown run.
 func (m *RunLog) of(runID string) *entries {
 	if m.runs == nil {
 		m.runs, m.heads = map[string]*entries{}, map[runlog.StackRef]string{}
@@ -37,7 +37,7 @@ func (m *RunLog) of(runID string) *entries {
 	return m.runs[runID]
 }
 
-// Clone returns a run log of its own with what stands here.
+// Clone returns an independent copy of the run log.
 func (m *RunLog) Clone() *RunLog {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -48,8 +48,8 @@ func (m *RunLog) Clone() *RunLog {
 	return out
 }
 
-// own copies a header, so that nobody who is given it can change it. Encoding it would cost the simulation dear.
-func own(h runlog.Header) runlog.Header {
+// cloneHeader copies a header, so that a caller can't change the stored one. Encoding it instead would slow the simulation down.
+func cloneHeader(h runlog.Header) runlog.Header {
 	h.Diagnostics = slices.Clone(h.Diagnostics)
 	if h.Failure != nil {
 		failure := *h.Failure
@@ -69,7 +69,7 @@ func (m *RunLog) CreateRun(_ context.Context, h runlog.Header) (runlog.Header, e
 		return runlog.Header{}, runlog.ErrExists
 	default:
 		h.Version = 1
-		e.header = own(h)
+		e.header = cloneHeader(h)
 		return h, nil
 	}
 }
@@ -82,7 +82,7 @@ func (m *RunLog) Header(_ context.Context, runID string) (runlog.Header, error) 
 	if h.Version == 0 {
 		return runlog.Header{}, runlog.ErrNotFound
 	}
-	return own(h), nil
+	return cloneHeader(h), nil
 }
 
 // UpdateHeader implements runlog.Store.
@@ -94,7 +94,7 @@ func (m *RunLog) UpdateHeader(_ context.Context, h runlog.Header) (runlog.Header
 		return runlog.Header{}, runlog.ErrNotFound
 	case h.Version:
 		h.Version++
-		e.header = own(h)
+		e.header = cloneHeader(h)
 		return h, nil
 	}
 	return runlog.Header{}, runlog.ErrConflict
@@ -110,7 +110,7 @@ func (m *RunLog) ListRuns(_ context.Context, f runlog.Filter) ([]runlog.Header, 
 		h := e.header
 		if h.Version != 0 && matches(f.Root, h.Root) && matches(f.Stack.Account, h.Stack.Account) && matches(f.Stack.Region, h.Stack.Region) &&
 			matches(f.Stack.Name, h.Stack.Name) && (!f.Open || h.Status != runlog.StatusClosed) {
-			out = append(out, own(h))
+			out = append(out, cloneHeader(h))
 		}
 	}
 	slices.SortFunc(out, func(a, b runlog.Header) int {
@@ -184,7 +184,7 @@ func (m *RunLog) Ops(_ context.Context, runID string) ([]runlog.Op, error) {
 	return out, err
 }
 
-// Some returns the operations with these ids, those that there are.
+// Some returns the operations with these IDs. It skips those that do not exist.
 func (m *RunLog) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	ops, err := m.Ops(ctx, runID)
 	return slices.DeleteFunc(ops, func(op runlog.Op) bool { return !slices.Contains(ids, op.OpID) }), err
@@ -205,8 +205,8 @@ func (m *RunLog) Append(_ context.Context, events ...runlog.Event) error {
 		}
 	}
 	for i, ev := range events {
-		if told := m.of(ev.RunID).events; told[ev.ID] == nil {
-			told[ev.ID] = bodies[i]
+		if stored := m.of(ev.RunID).events; stored[ev.ID] == nil {
+			stored[ev.ID] = bodies[i]
 		}
 	}
 	return nil

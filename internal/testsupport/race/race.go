@@ -1,4 +1,4 @@
-// Package race makes calls compete, for tests of what must hold then.
+// Package race runs calls concurrently, to test what must hold when they compete.
 package race
 
 import (
@@ -24,7 +24,7 @@ func All(n int, f func(i int) error) []error {
 	return errs
 }
 
-// Winner returns the only index without an error; every other error must be one of lost.
+// Winner returns the index of the only nil error. It fails the test unless there is exactly one, and every other error is one of lost.
 func Winner(t testing.TB, errs []error, lost ...error) int {
 	t.Helper()
 	won := -1

@@ -20,7 +20,7 @@ const (
 func Has(t testing.TB, i, n int) bool {
 	t.Helper()
 	stride := max(1, min(number(t, strideVariable), uint64(n)))
-	// The name makes the sweeps over one list of cases take different ones.
+	// The test's name is part of the offset, so that different sweeps over the same list take different cases.
 	offset := uint64(crc32.ChecksumIEEE([]byte(t.Name()))) + number(t, seedVariable)
 	return (uint64(i)+offset)%stride == 0
 }

@@ -14,7 +14,7 @@ import (
 
 func pathOf(name string) string { return inCheckout("cli/schemas/" + name + ".json") }
 
-// Keep fails a test unless the schema of this name is s. With SLIPWAY_TEST_UPDATE set it writes it instead.
+// Keep fails a test unless the committed schema with this name equals s. With SLIPWAY_TEST_UPDATE set, it rewrites the file instead.
 func Keep(t testing.TB, name, title string, s *Schema) {
 	t.Helper()
 	s.Schema, s.Title = "https://json-schema.org/draft/2020-12/schema", title
@@ -43,10 +43,10 @@ func Read(t testing.TB, path string) (s *Schema) {
 	return s
 }
 
-// Check holds a document against the schema of this name, with another library than has made that.
+// Check validates a document against the named schema. It uses a different library from the one that generated the schema.
 func Check(name string, document []byte) error { return check(name, document, func(any) {}) }
 
-// CheckPrinted is Check for what slipway itself writes: that has no member which the schema does not name.
+// CheckPrinted is Check for Slipway's own output. It also rejects any field that the schema does not list.
 func CheckPrinted(name string, document []byte) error { return check(name, document, closeObjects) }
 
 func check(name string, document []byte, prepare func(schema any)) error {
@@ -86,7 +86,7 @@ func closeObjects(schema any) {
 	}
 }
 
-// Agree fails a test unless both a schema and the program's own reader take the good documents and refuse the others.
+// Agree fails a test unless the schema and the program's own parser both accept the good documents and both reject the others.
 func Agree(t testing.TB, name string, read func([]byte) error, documents map[string]bool) {
 	t.Helper()
 	for document, good := range documents {

@@ -1,5 +1,5 @@
-// Package shapes is for tests: it makes the JSON Schemas of cli/schemas from Go types and their comments, and holds documents
-// against them. The test that keeps a schema is called TestJSONSchemas, and stands in a package that sees the type.
+// Package shapes is for tests. It generates the JSON Schemas in cli/schemas from Go types and their comments, and validates documents
+// against them. The test that keeps a schema up to date is called TestJSONSchemas, and is in a package that can see the type.
 package shapes
 
 import (
@@ -18,15 +18,16 @@ import (
 // Schema is a JSON Schema.
 type Schema = jsonschema.Schema
 
-// Options say what a type does not.
+// Options describe what can't be derived from a Go type.
 type Options struct {
-	// Written: people write it, and may leave out any member. Closed: a member that is not known is refused.
+	// Written means that users write the document, and may omit any field. Closed means that unknown fields are rejected.
 	Written, Closed bool
 	// Own are the schemas of types that encode or decode themselves.
 	Own map[reflect.Type]*Schema
 }
 
-// Of is the schema of a value's type. The constants of a string type are its examples and no enum, since more may come.
+// Of returns the schema of a value's type. The constants of a string type become examples instead of an enum, because later releases may
+// add more.
 func Of(t testing.TB, value any, o Options) *Schema {
 	t.Helper()
 	own := map[reflect.Type]*Schema{
@@ -46,15 +47,15 @@ func Of(t testing.TB, value any, o Options) *Schema {
 	return s
 }
 
-// OneOrList is a text, or a list of texts.
+// OneOrList returns the schema of a string or a list of strings.
 func OneOrList() *Schema {
 	return &Schema{Types: []string{"string", "array"}, Items: &Schema{Type: "string"}}
 }
 
-// MapOf is an object whose members are all alike.
+// MapOf returns the schema of an object whose values all have the same schema.
 func MapOf(member *Schema) *Schema { return &Schema{Type: "object", AdditionalProperties: member} }
 
-// describe adds what the source says of a type to its schema.
+// describe adds the comments and constants from a type's source code to its schema.
 func (o Options) describe(t testing.TB, s *Schema, of reflect.Type) {
 	for of.Kind() == reflect.Pointer {
 		of = of.Elem()
@@ -102,7 +103,7 @@ func (o Options) describeMembers(t testing.TB, s *Schema, of reflect.Type) {
 		o.describe(t, member, f.Type)
 		member.Description = inJSONWords(sourceOf(t, owner).comments[f.Name], names)
 		if !slices.Contains(s.Required, names[f.Name]) {
-			neverNull(member) // it is left out instead
+			neverNull(member) // an optional field is omitted instead
 		}
 	}
 }

@@ -18,19 +18,19 @@ import (
 
 const module = "github.com/slipway-cdk/slipway/"
 
-// inCheckout is a path from the root of the repository, wherever the test has gone.
+// inCheckout resolves a path relative to the root of the repository, whatever the test's working directory is.
 func inCheckout(path string) string {
 	_, here, _, _ := runtime.Caller(0)
 	return filepath.Join(filepath.Dir(here), "..", "..", "..", path)
 }
 
-// source is what reflection does not know of a type: the comments of its fields, and the values of its constants.
+// source has the parts of a type that reflection does not provide: the comments of its fields and the values of its constants.
 type source struct {
 	comments  map[string]string
 	constants []any
 }
 
-// parsed has the sources of a package's types, by its directory.
+// parsed caches the sources of each package's types, by directory.
 var parsed sync.Map
 
 func sourceOf(t testing.TB, of reflect.Type) source {
@@ -81,7 +81,7 @@ func parse(t testing.TB, dir string) map[string]source {
 
 var word = regexp.MustCompile(`\w+(?:\.\w+)*`)
 
-// commentsOf gives each field its own comment, or the one above where that speaks of it too.
+// commentsOf returns the comment of each field. A field without one gets the nearest comment above it, if that mentions the field.
 func commentsOf(s *ast.StructType) map[string]string {
 	comments, above := map[string]string{}, ""
 	for _, f := range s.Fields.List {
@@ -96,7 +96,7 @@ func commentsOf(s *ast.StructType) map[string]string {
 	return comments
 }
 
-// inJSONWords puts the names of members in place of those of fields.
+// inJSONWords replaces the Go field names in a comment with their JSON names.
 func inJSONWords(comment string, names map[string]string) string {
 	return word.ReplaceAllStringFunc(comment, func(w string) string {
 		if name := names[w]; name != "" {

@@ -8,10 +8,10 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// breaks lists what code written for the packages before would stumble over in those of now, a line for each.
+// breaks lists the changes from before to now that would break existing code, one line each.
 //
-// It is apidiff's list, less what harms nobody: apidiff takes a type for another one once it lives in another package,
-// though an alias stands in its old place; and a constant that tells a version tells a new one.
+// It returns apidiff's list without two harmless kinds of change. apidiff treats a type that has moved to another package as a different
+// type, even if an alias remains in its old place. It also reports a version constant whose value has changed.
 func breaks(before, now []*types.Package) []string {
 	current := map[string]*types.Package{}
 	for _, p := range now {
@@ -56,7 +56,7 @@ func incompatible(old, now *types.Package) []string {
 // move is a released type that lives in another package now, with an alias in its old place.
 type move struct{ from, to *types.TypeName }
 
-// releasedNames leads from what a type is called now, with its package's path, to what it was called.
+// releasedNames maps the current name of a type, with its package path, to its released name.
 type releasedNames map[string]string
 
 func movesOf(before []*types.Package, now map[string]*types.Package) ([]move, releasedNames) {
@@ -90,13 +90,13 @@ func movesOf(before []*types.Package, now map[string]*types.Package) ([]move, re
 
 func fullName(n *types.TypeName) string { return n.Pkg().Path() + "." + n.Name() }
 
-// same reports whether a message of apidiff tells of a type that is the same one as before, only called otherwise.
+// same reports whether a message of apidiff is about a type that has only been renamed or moved.
 func (names releasedNames) same(message string, old, now *types.Package) bool {
 	m := changed.FindStringSubmatch(message)
 	return m != nil && names.in(m[1], old) == names.in(m[2], now)
 }
 
-// in writes a type, as apidiff writes it in the context of p, with the released names.
+// in substitutes the released names in a type that apidiff has printed relative to package p.
 func (names releasedNames) in(text string, p *types.Package) string {
 	return typeName.ReplaceAllStringFunc(text, func(name string) string {
 		full := name
@@ -110,9 +110,9 @@ func (names releasedNames) in(text string, p *types.Package) string {
 	})
 }
 
-// breaks compares the type as it was with what it is in its new place.
+// breaks compares the released type with the type in its new package.
 func (m move) breaks(now map[string]*types.Package, names releasedNames) []string {
-	// apidiff looks for the type, and for those that it mentions, under their old names in the new place.
+	// apidiff looks up the type, and the types that it refers to, under their old names in the new package.
 	place, left := m.to.Pkg(), now[m.from.Pkg().Path()].Scope()
 	for _, name := range left.Names() {
 		if t, ok := left.Lookup(name).(*types.TypeName); ok && t.Exported() {

@@ -1,15 +1,15 @@
-// Command api compares the exported names of this module's packages with those of every release. It exits with 1
-// if code that was written for a release would no longer compile. Additions pass.
+// Command api compares the exported names of this module's packages with those of every release. It exits with 1 if code that was written
+// for a release would no longer compile. Additions pass.
 //
-//	go run ./internal/tools/api                                  compare the checkout with the releases
-//	go run ./internal/tools/api -dir CHECKOUT -write FILE        record the names of a checkout
+//	go run ./internal/tools/api                             compare the checkout with the releases
+//	go run ./internal/tools/api -dir CHECKOUT -write FILE   record the names of a checkout
 //
-// What can't be imported from outside does not count: main packages and internal ones. When it fails:
+// It ignores main packages and internal packages, which other modules can't import. When it fails:
 //
-//   - A name has moved or changed: leave it in its old place as an alias, a constant or a wrapper, with a "Deprecated:" line that
-//     names the new one.
-//   - An interface needs another method: put it into an interface of its own, and ask for that one where it is used.
-//   - A constant called "…Version" may change its value, others may not.
+//   - If a name has moved or changed, leave an alias, a constant or a wrapper in its old place, with a "Deprecated:" line that names the
+//     new one.
+//   - If an interface needs another method, declare the method in a new interface, and require that one where it is used.
+//   - A constant called "…Version" may change its value. Other constants may not.
 //
 // Each release has a file in released/, which is written from a checkout of that release and never changes.
 package main
@@ -99,7 +99,7 @@ put new methods into a new interface. See docs/compatibility.md.`, strings.Join(
 
 // load returns the packages below dir that other modules can import.
 func load(dir string) ([]*types.Package, error) {
-	// Names first: main packages bring along the CDK, which takes minutes to compile.
+	// Only the names are loaded at first, because main packages import the CDK, which takes minutes to compile.
 	all, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName}, "./...")
 	if err != nil {
 		return nil, fmt.Errorf("listing the packages of %s: %w", dir, err)
@@ -128,7 +128,7 @@ func load(dir string) ([]*types.Package, error) {
 	return list, errors.Join(failed...)
 }
 
-// encoded is a package in the file of the release.
+// encoded is one package in a release's file.
 type encoded struct {
 	Path string
 	Data []byte // in the Go toolchain's export format
@@ -168,7 +168,8 @@ func read(body []byte) ([]*types.Package, error) {
 	}
 	var list []*types.Package
 	for _, e := range all {
-		// Each brings along what it needs of others, so each has its own imports: apidiff knows their types by name.
+		// Each package's data includes the types that it needs from others, so each gets its own import map. apidiff matches them by
+		// name.
 		p, err := gcexportdata.Read(bytes.NewReader(e.Data), token.NewFileSet(), map[string]*types.Package{}, e.Path)
 		if err != nil {
 			return nil, fmt.Errorf("decoding the released names of %s: %w", e.Path, err)

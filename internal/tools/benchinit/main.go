@@ -35,8 +35,8 @@ func main() {
 	}
 }
 
-// row is what was measured of one function; times are in milliseconds. The shortest starts are compared: others that use the
-// machine only ever make a start longer.
+// row has the measurements of one function, with times in milliseconds. The ratio compares the shortest starts, because other load on the
+// machine can only make a start longer.
 type row struct {
 	Function string  `json:"function"`
 	ArchiveB int     `json:"archiveBytes"`
@@ -86,7 +86,7 @@ func measure(archives []string, rounds int, asJSON bool) error {
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// start invokes a function in a process of its own. What it answers to an empty event is of no interest.
+// start invokes a function in a new process and returns its initialization time. It ignores the response to the empty event.
 func start(b *bridge.Bridge, name string, archive []byte, round int) (time.Duration, error) {
 	code, err := b.AddCode(archive)
 	if err != nil {
@@ -94,7 +94,7 @@ func start(b *bridge.Bridge, name string, archive []byte, round int) (time.Durat
 	}
 	r, err := b.Invoke(context.Background(), bridge.Function{
 		Name: name, ARN: "arn:aws:lambda:us-east-1:000000000000:function:" + name, Handler: "bootstrap", TimeoutSeconds: 60, Code: code,
-		// Another environment is another definition, which has no process yet.
+		// Changing the environment forces a cold start.
 		Environment: map[string]string{"ROUND": strconv.Itoa(round)},
 	}, bridge.Event{Payload: []byte("{}")})
 	switch {
@@ -106,7 +106,7 @@ func start(b *bridge.Bridge, name string, archive []byte, round int) (time.Durat
 	return r.Init, nil
 }
 
-// buildHello is the archive of a function that does nothing, built as package functions/pack builds.
+// buildHello returns the archive of a function that does nothing. It uses the same build flags as functions/pack.
 func buildHello(dir string) ([]byte, error) {
 	file := filepath.Join(dir, "hello")
 	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags", "-s -w -buildid=", "-o", file,

@@ -11,10 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/examples/gen"
 )
 
-// used is what a deploy has taken: seconds of processor time, and megabytes at its peak, 0 where the system does not tell.
+// used is the cost of a deploy: seconds of processor time, and peak memory in megabytes, or 0 if the system does not report it.
 type used struct{ seconds, megabytes float64 }
 
-// grow deploys large stacks against the instant sandbox, and compares what they take: medians of some rounds.
+// grow deploys large stacks to a sandbox without latency, and compares their median costs over several rounds.
 func grow(slipway string, rounds int) error {
 	bin, err := filepath.Abs(slipway)
 	if err != nil {

@@ -4,5 +4,5 @@ package main
 
 import "os"
 
-// peak is not known here.
+// peak returns 0, because the peak memory is not available on this system.
 func peak(*os.ProcessState) float64 { return 0 }

@@ -8,14 +8,14 @@ import (
 	"syscall"
 )
 
-// peak is the most memory that a process has had, in megabytes.
+// peak returns the peak memory of a process, in megabytes.
 func peak(p *os.ProcessState) float64 {
 	usage, ok := p.SysUsage().(*syscall.Rusage)
 	if !ok {
 		return 0
 	}
 	if runtime.GOOS == "darwin" {
-		return float64(usage.Maxrss) / 1e6 // bytes there, kilobytes elsewhere
+		return float64(usage.Maxrss) / 1e6 // macOS reports bytes, and other systems kilobytes
 	}
 	return float64(usage.Maxrss) / 1e3
 }

@@ -15,13 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
-// emulator is a MiniStack of our own.
+// emulator is a MiniStack process that the benchmark has started.
 type emulator struct {
 	cmd *exec.Cmd
 	url string
 }
 
-// startEmulator starts MiniStack from the Python environment that python.sh has made, on a port of this machine.
+// startEmulator starts MiniStack on a loopback port, from the Python environment that python.sh has created.
 func startEmulator(ctx context.Context, dir, work string) (*emulator, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -39,9 +39,9 @@ func startEmulator(ctx context.Context, dir, work string) (*emulator, error) {
 	if err != nil {
 		return nil, err
 	}
-	var said bytes.Buffer
+	var output bytes.Buffer
 	e := &emulator{cmd: exec.CommandContext(ctx, python, launcher), url: "http://" + address.String()}
-	e.cmd.Dir, e.cmd.Stdout, e.cmd.Stderr = work, &said, &said
+	e.cmd.Dir, e.cmd.Stdout, e.cmd.Stderr = work, &output, &output
 	// The IoT and SFTP servers ignore BIND_HOST and would listen on all interfaces.
 	e.cmd.Env = append(os.Environ(), fmt.Sprint("GATEWAY_PORT=", address.Port), "BIND_HOST=127.0.0.1", "IOT_MTLS_ENABLED=0", "SFTP_ENABLED=0",
 		"LOG_LEVEL=WARNING", "TMPDIR="+work)
@@ -54,24 +54,24 @@ func startEmulator(ctx context.Context, dir, work string) (*emulator, error) {
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	return nil, errors.Join(fmt.Errorf("the emulator does not answer: %s", said.String()), e.stop())
+	return nil, errors.Join(fmt.Errorf("the emulator does not answer: %s", output.String()), e.stop())
 }
 
-// stop ends the emulator, which has nothing to save.
+// stop kills the emulator. It has no data to save.
 func (e *emulator) stop() error {
 	err := e.cmd.Process.Kill()
 	_ = e.cmd.Wait() // it was killed
 	return err
 }
 
-// far is the emulator as it is found from a distance: every call takes so much longer, and is counted.
-type far struct {
+// latencyProxy is a proxy in front of the emulator that delays and counts every request.
+type latencyProxy struct {
 	*faultproxy.Proxy
 	server *http.Server
 	url    string
 }
 
-func startFar(emulator string, away time.Duration) (*far, error) {
+func startLatencyProxy(emulator string, away time.Duration) (*latencyProxy, error) {
 	p, err := faultproxy.Start(emulator)
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func startFar(emulator string, away time.Duration) (*far, error) {
 	if err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
-	f := &far{Proxy: p, url: "http://" + l.Addr().String()}
+	f := &latencyProxy{Proxy: p, url: "http://" + l.Addr().String()}
 	f.server = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { //nolint:gosec // it serves this machine's bench
 		time.Sleep(away)
 		p.ServeHTTP(w, r)
@@ -89,10 +89,10 @@ func startFar(emulator string, away time.Duration) (*far, error) {
 	return f, nil
 }
 
-func (f *far) stop() error { return errors.Join(f.server.Close(), f.Close()) }
+func (f *latencyProxy) stop() error { return errors.Join(f.server.Close(), f.Close()) }
 
-// counted returns the calls since the last time: those to S3, and others.
-func (f *far) counted() (s3, others int) {
+// counted returns the number of requests to S3 and to other services since it was last called.
+func (f *latencyProxy) counted() (s3, others int) {
 	for _, c := range f.Calls() {
 		if c.Service == "s3" {
 			s3++

@@ -31,26 +31,26 @@ import (
 )
 
 //go:embed baseline.json
-var stated []byte
+var baselineJSON []byte
 
-// baseline is what cdkd took once.
+// baseline is a saved measurement of cdkd.
 type baseline struct {
 	Peer    string `json:"peer"`
 	Machine string `json:"machine"`
 	Rows    []row  `json:"rows"`
 }
 
-// row is a command from a distance.
+// row is the cost of one command at one added latency.
 type row struct {
 	AwayMS  int    `json:"awayMs"`
 	Command string `json:"command"`
 	cost
 }
 
-// commands are what is measured, in this order.
+// commands are the measured commands, in the order in which they run.
 var commands = []string{"deploy", "no change", "destroy"}
 
-// bounds are the highest ratios of wall times that pass, by distance and command.
+// bounds are the highest ratios of wall times that pass, by added latency and command.
 var bounds = map[int]map[string]float64{
 	0:   {"deploy": 1, "no change": 1, "destroy": 1},
 	100: {"deploy": 0.6, "no change": 0.3, "destroy": 0.6},
@@ -82,7 +82,7 @@ func (b bench) compare(ctx context.Context, write string) error {
 		return errors.New("there must be a round")
 	}
 	var peer baseline
-	if err := json.Unmarshal(stated, &peer); err != nil {
+	if err := json.Unmarshal(baselineJSON, &peer); err != nil {
 		return fmt.Errorf("reading the baseline: %w", err)
 	}
 	taken, err := b.measure(ctx)
@@ -111,10 +111,10 @@ func (b bench) compare(ctx context.Context, write string) error {
 			return err
 		}
 	}
-	return above(taken["slipway"], peer.Rows)
+	return checkBounds(taken["slipway"], peer.Rows)
 }
 
-// version is what cdkd calls itself.
+// version returns cdkd's name and version.
 func (b bench) version(ctx context.Context) string {
 	out, err := exec.CommandContext(ctx, "node", b.cdkd, "--version").Output()
 	if err != nil {
@@ -123,7 +123,7 @@ func (b bench) version(ctx context.Context) string {
 	return "cdkd " + strings.TrimSpace(string(out))
 }
 
-// measure returns the medians of each tool. The tools take turns, so that a busy machine is as busy for both.
+// measure returns the medians of each tool. The tools take turns, so that load on the machine affects both equally.
 func (b bench) measure(ctx context.Context) (map[string][]row, error) {
 	work, err := os.MkdirTemp("", "slipway-peer-")
 	if err != nil {
@@ -157,7 +157,7 @@ func (b bench) measure(ctx context.Context) (map[string][]row, error) {
 	defer func() { _ = e.stop() }()
 	medians := map[string][]row{}
 	for _, away := range []int{0, 100} {
-		costs, err := b.from(ctx, e, time.Duration(away)*time.Millisecond, work, tools)
+		costs, err := b.runRounds(ctx, e, time.Duration(away)*time.Millisecond, work, tools)
 		if err != nil {
 			return nil, err
 		}
@@ -170,9 +170,9 @@ func (b bench) measure(ctx context.Context) (map[string][]row, error) {
 	return medians, nil
 }
 
-// from runs all rounds from one distance.
-func (b bench) from(ctx context.Context, e *emulator, away time.Duration, work string, tools []tool) (map[string][]cost, error) {
-	at, err := startFar(e.url, away)
+// runRounds runs all rounds with one added latency.
+func (b bench) runRounds(ctx context.Context, e *emulator, away time.Duration, work string, tools []tool) (map[string][]cost, error) {
+	at, err := startLatencyProxy(e.url, away)
 	if err != nil {
 		return nil, err
 	}
@@ -198,7 +198,7 @@ func (b bench) from(ctx context.Context, e *emulator, away time.Duration, work s
 	return costs, nil
 }
 
-// median is that of every figure by itself.
+// median returns the median of each figure separately.
 func median(all []cost) cost {
 	return cost{
 		WallS: middle(all, func(c cost) float64 { return c.WallS }), CPUS: middle(all, func(c cost) float64 { return c.CPUS }),
@@ -229,8 +229,8 @@ func show(ours, theirs []row) error {
 	return w.Flush()
 }
 
-// above tells which ratios of wall times are above their bounds.
-func above(ours, theirs []row) error {
+// checkBounds returns an error for each ratio of wall times that is above its bound.
+func checkBounds(ours, theirs []row) error {
 	var all []error
 	for i, o := range ours {
 		if ratio, most := o.WallS/theirs[i].WallS, bounds[o.AwayMS][o.Command]; ratio > most {

@@ -15,7 +15,7 @@ import (
 type tool struct {
 	name    string
 	program []string
-	// setUp prepares an account; the commands deploy and destroy the stack of an assembly.
+	// These are the arguments that bootstrap an account, and that deploy and destroy the assembly's stack.
 	setUp, deploy, destroy []string
 }
 
@@ -35,7 +35,7 @@ func cdkdAt(bundle, assembly string) tool {
 	}
 }
 
-// cost is what a command has taken.
+// cost is the time, memory and requests that a command has used.
 type cost struct {
 	WallS    float64 `json:"wallS"`
 	CPUS     float64 `json:"cpuS"`
@@ -45,17 +45,17 @@ type cost struct {
 }
 
 // run runs one command of the tool against an emulator.
-func (t tool) run(ctx context.Context, at *far, home string, args []string) (cost, error) {
+func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []string) (cost, error) {
 	program := append(append([]string{}, t.program...), args...)
 	cmd := exec.CommandContext(ctx, program[0], program[1:]...)
-	var said bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env = home, &said, &said, environment(at.url, home)
+	var output bytes.Buffer
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env = home, &output, &output, environment(at.url, home)
 	at.counted()
 	began := time.Now()
 	err := cmd.Run()
 	c := cost{WallS: seconds(time.Since(began))}
 	if err != nil {
-		return c, fmt.Errorf("%s %s: %w\n%s", t.name, args[0], err, said.String())
+		return c, fmt.Errorf("%s %s: %w\n%s", t.name, args[0], err, output.String())
 	}
 	c.CPUS = seconds(cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime())
 	if used, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
@@ -67,7 +67,7 @@ func (t tool) run(ctx context.Context, at *far, home string, args []string) (cos
 
 func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
-// environment is this process's without anything that leads to an account: the emulator is all there is.
+// environment returns this process's environment without the variables that could lead to a real account, and points it at the emulator.
 func environment(endpoint, home string) []string {
 	var env []string
 	for _, v := range os.Environ() {

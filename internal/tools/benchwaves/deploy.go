@@ -19,33 +19,33 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// measured is what a deploy of one stack has taken. Times are those of AWS: at a higher speed they were as much shorter.
+// measured has the measurements of one stack's deploy. Times are scaled back to AWS's real speed.
 type measured struct {
 	resources int
 	waves     int
-	// makespan is from the start of the first resource to the end of the last; ideal is what it could have been.
+	// makespan is the time from the start of the first resource to the end of the last. ideal is the makespan of an ideal schedule.
 	makespan, ideal time.Duration
 	lost            lost
 	used            used
-	// rehearsed are the seconds that were predicted, 0 where latencies are drawn.
+	// rehearsed is the rehearsal's estimate in seconds. It is 0 if the latencies are random.
 	rehearsed float64
 }
 
-// lost is the time that passed for nothing on the way to the resource that ended last.
+// lost is the overhead on the critical path, which leads to the resource that finished last.
 type lost struct {
-	// calls: between the intent and the request that AWS has seen; unnoticed: from the end of an operation to the poll that has
-	// seen it; held: from then on to the start of what waited for it.
+	// calls is the time from recording an operation's intent until AWS receives the request. unnoticed is the time from the end of the
+	// operation until a poll sees it. held is the time from then until the dependent resource starts.
 	calls, unnoticed, held time.Duration
 }
 
-// used is what AWS has a price for.
+// used is the usage that AWS charges for.
 type used struct {
 	transitions, invocations int
-	// seconds are those of the functions, by name.
+	// seconds is the running time of each function, by name.
 	seconds map[string]float64
 }
 
-// deploy deploys the one stack of an assembly with the engine and the state machines of the product, against the sandbox.
+// deploy deploys an assembly's only stack to the sandbox, with the real engine and state machines.
 func deploy(ctx context.Context, dir string, options run.Submission, speed float64, typical bool) (m measured, err error) {
 	state, err := os.MkdirTemp("", "slipway-waves-")
 	if err != nil {
@@ -91,7 +91,7 @@ func deploy(ctx context.Context, dir string, options run.Submission, speed float
 	return m, m.schedule(ctx, p, id, g, speed)
 }
 
-// graphOf is the graph of a template without conditions.
+// graphOf returns the dependency graph of a template without conditions.
 func graphOf(s *assembly.Stack) (graph, error) {
 	t, err := template.Parse(s.Template)
 	if err != nil {
@@ -110,13 +110,13 @@ func graphOf(s *assembly.Stack) (graph, error) {
 	return g, nil
 }
 
-// done is a resource that was deployed, by the engine's clock and by the sandbox's.
+// done is a deployed resource, with the times that the engine and the sandbox have recorded.
 type done struct {
 	runlog.Op
 	sandbox.Taken
 }
 
-// schedule compares what the run of the stack has done with the ideal.
+// schedule compares the actual schedule of the stack's run with the ideal one.
 func (m *measured) schedule(ctx context.Context, p *local.Plane, root string, g graph, speed float64) error {
 	runs, err := p.Engine.Log.ListRuns(ctx, runlog.Filter{Root: root})
 	if err != nil {
@@ -139,7 +139,7 @@ func (m *measured) schedule(ctx context.Context, p *local.Plane, root string, g 
 		}
 		for _, op := range ops {
 			t, known := taken[op.Token]
-			if !known { // a custom resource, whose handler is attended
+			if !known { // a custom resource, which the sandbox does not time
 				t = sandbox.Taken{Asked: op.StartedAt, Done: op.FinishedAt}
 			}
 			resources[op.LogicalID], takes[op.LogicalID] = done{op, t}, t.Done.Sub(t.Asked)
@@ -161,7 +161,8 @@ func (m *measured) schedule(ctx context.Context, p *local.Plane, root string, g 
 	return nil
 }
 
-// lostOn follows the resource that ended last back to a first one, each time to the one that it waited for longest.
+// lostOn adds up the overhead on the critical path. It starts at the resource that finished last, and repeatedly follows the dependency
+// that finished last.
 func lostOn(g graph, resources map[string]done) lost {
 	var l lost
 	at := done{}
@@ -187,7 +188,7 @@ func lostOn(g graph, resources map[string]done) lost {
 	}
 }
 
-// usedBy counts what the histories of all executions tell.
+// usedBy counts the transitions and invocations in the histories of all executions.
 func usedBy(ctx context.Context, p *local.Plane, speed float64) (used, error) {
 	u := used{seconds: map[string]float64{}}
 	executions, err := p.Executions.List(ctx, asl.Query{})

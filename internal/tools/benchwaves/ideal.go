@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// graph has, for every resource, those that it waits for.
+// graph maps each resource to its dependencies.
 type graph map[string][]string
 
-// ideal is how long a deploy takes that starts every resource the moment it may: at most width at a time, those first on which the
-// longest work waits.
+// ideal returns the duration of a deploy that starts every resource as soon as its dependencies are done. At most width resources run at
+// once, and those with the longest remaining path start first.
 func ideal(g graph, takes map[string]time.Duration, width int) time.Duration {
 	waiting, left := map[string][]string{}, map[string]int{}
 	for id, needs := range g {
@@ -54,13 +54,13 @@ func ideal(g graph, takes map[string]time.Duration, width int) time.Duration {
 	return now
 }
 
-// entry is a resource and what it is ordered by.
+// entry is a resource with its sort key.
 type entry struct {
 	id string
 	at time.Duration
 }
 
-// queue implements heap.Interface: the earliest first.
+// queue implements heap.Interface, with the smallest key first.
 type queue []entry
 
 func (q queue) Len() int { return len(q) }

@@ -33,15 +33,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The bounds: of the makespan of a published scenario against the ideal, and of the state transitions of any.
+// These are the bounds for the ratio of a published scenario's makespan to the ideal, and for the state transitions of any scenario.
 const (
-	mostRatio            = 1.03
-	transitionsEach      = 3
-	transitionsEachHours = 300
+	maxRatio               = 1.03
+	transitionsPerResource = 3
+	transitionsPerHour     = 300
 )
 
-// apart is the time from one start to the next: what takes the machine's time is at the beginning of a deploy.
-const apart = 2 * time.Second
+// startInterval is the time between the starts of two deploys. A deploy uses the most processor time at its beginning.
+const startInterval = 2 * time.Second
 
 func main() {
 	rounds := flag.Int("rounds", 1, "how often each is deployed; medians are printed")
@@ -60,13 +60,13 @@ func main() {
 	}
 }
 
-// scenario is what is deployed, and how.
+// scenario is an assembly to deploy, with its settings.
 type scenario struct {
 	gen.Spec
 	wait provider.WaitMode
-	// bound is the highest ratio that passes, 0 for any.
+	// bound is the highest ratio that passes. 0 means no bound.
 	bound float64
-	// faster is how many times faster than the others it is played.
+	// faster is an additional speed factor for this scenario.
 	faster float64
 }
 
@@ -82,13 +82,13 @@ func scenarios(dir, only string) ([]scenario, error) {
 	}
 	var all []scenario
 	for _, spec := range published {
-		s := scenario{Spec: spec, bound: mostRatio}
+		s := scenario{Spec: spec, bound: maxRatio}
 		if spec.Name == "cloudfront-deployed" {
 			s.wait = provider.WaitFull
 		}
 		all = append(all, s)
 	}
-	// Their resources take so little that what the engine itself takes is the greater part.
+	// These have no bound, because their resources are so fast that the engine's own time dominates.
 	for _, name := range []string{"services-200", "lattice", "chain-60"} {
 		spec, err := gen.Variant(filepath.Join(dir, name), name, 1)
 		if err != nil {
@@ -96,7 +96,7 @@ func scenarios(dir, only string) ([]scenario, error) {
 		}
 		all = append(all, scenario{Spec: spec})
 	}
-	// An hour is played in a minute, to see how often a deploy looks at what takes long.
+	// This simulates an hour in a minute, to count how often a deploy polls a slow resource.
 	spec, err := gen.SlowHour(filepath.Join(dir, "slow-hour"))
 	if err != nil {
 		return nil, err
@@ -145,7 +145,7 @@ func measure(ctx context.Context, rounds int, only string, speed float64, typica
 		var group errgroup.Group
 		for i, s := range all {
 			group.Go(func() error {
-				time.Sleep(time.Duration(i) * apart)
+				time.Sleep(time.Duration(i) * startInterval)
 				m, err := deploy(ctx, s.Dir, run.Submission{Command: runlog.CommandDeploy, Caller: "bench", Options: request.Options{Wait: s.wait}}, speed*max(s.faster, 1), typical)
 				if err != nil {
 					return fmt.Errorf("%s: %w", s.Name, err)
@@ -176,16 +176,17 @@ func (m measured) row(s scenario) row {
 	}
 }
 
-// mostTransitions is the bound for a deploy: the work, and looking at what takes long.
-func (r row) mostTransitions() int {
+// maxTransitions returns the bound for a deploy's state transitions: some for each resource, and some for each hour of polling.
+func (r row) maxTransitions() int {
 	hours := int(time.Duration(r.Makespan*float64(time.Second))/time.Hour) + 1
-	return transitionsEach*r.Resources + transitionsEachHours*hours
+	return transitionsPerResource*r.Resources + transitionsPerHour*hours
 }
 
-// memory is what the functions have, in GB, as infra/functions.go says.
+// memory is the memory size of each function in GB, as in infra/functions.go.
 var memory = map[string]float64{"slipway-planner": 1769.0 / 1024, "slipway-provisioner": 0.5, "slipway-publisher": 1}
 
-// dollars is the price of transitions and functions. Requests to S3 and DynamoDB are not in it: infra/cost has them.
+// dollars returns the price of the state transitions and the functions. It leaves out requests to S3 and DynamoDB, which infra/cost
+// covers.
 func (u used) dollars() float64 {
 	table := prices.Table()
 	sum := float64(u.transitions)*table[prices.Transition].Each + float64(u.invocations)*table[prices.Invocation].Each
@@ -195,7 +196,7 @@ func (u used) dollars() float64 {
 	return sum
 }
 
-// show prints the rows, and returns what is above a bound as an error.
+// show prints the rows, and returns an error if a result is above its bound.
 func show(rows []row, asJSON bool) error {
 	if asJSON {
 		e := json.NewEncoder(os.Stdout)
@@ -221,11 +222,11 @@ func show(rows []row, asJSON bool) error {
 		}
 		if off := r.Rehearsed/r.Makespan - 1; r.Rehearsed > 0 && r.Bound > 0 {
 			fmt.Fprintf(os.Stderr, "%s: rehearsed %.2f s, took %.2f s, %+.1f %%\n", r.Scenario, r.Rehearsed, r.Makespan, 100*off)
-			if math.Abs(off) > mostOff {
-				above = append(above, fmt.Errorf("the rehearsal of %s is more than %.0f %% off", r.Scenario, 100*mostOff))
+			if math.Abs(off) > maxRehearsalError {
+				above = append(above, fmt.Errorf("the rehearsal of %s is more than %.0f %% off", r.Scenario, 100*maxRehearsalError))
 			}
 		}
-		if most := r.mostTransitions(); r.Transitions > most {
+		if most := r.maxTransitions(); r.Transitions > most {
 			above = append(above, fmt.Errorf("%s takes %d transitions, more than %d", r.Scenario, r.Transitions, most))
 		}
 	}

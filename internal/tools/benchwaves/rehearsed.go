@@ -11,10 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// mostOff is by what part of a deploy at typical latencies its rehearsal may miss it.
-const mostOff = 0.05
+// maxRehearsalError is the largest relative error that a rehearsal may have for a deploy with typical latencies.
+const maxRehearsalError = 0.05
 
-// rehearsed is how many seconds `slipway rehearse` says that a deploy takes.
+// rehearsed returns the duration in seconds that `slipway rehearse` estimates for a deploy.
 func rehearsed(ctx context.Context, p *local.Plane, asm *assembly.Assembly, sub run.Submission) (float64, error) {
 	sub.Command, sub.Of, sub.Options.Rehearse = runlog.CommandPlan, sub.Command, true
 	id, err := p.Submit(ctx, asm, asm.Stacks, sub)

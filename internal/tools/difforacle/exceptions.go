@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// exception is a place where we do not replace although an oracle does: a row of the table in decisions.md
-// that stands below the heading "Updated in place, against an oracle".
+// exception is a property that Slipway updates in place although an oracle replaces the resource. Each is a row of the table below the
+// heading "Updated in place, against an oracle" in decisions.md.
 type exception struct{ typ, path, page string }
 
 const heading = "## Updated in place, against an oracle"
 
-// exceptions reads them from that page, so that no exception is without its reason. A row is
-// "| type | path | why | page |"; a row without an AWS page is an error.
+// exceptions reads the exceptions from decisions.md, so that each has a documented reason. A row is "| type | path | why | page |". A row
+// that cites no AWS page is an error.
 func exceptions(file string) ([]exception, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -44,7 +44,7 @@ func exceptions(file string) ([]exception, error) {
 
 func code(cell string) string { return strings.Trim(cell, "` ") }
 
-// covers tells whether a path is the exception's or lies below it.
+// covers reports whether a path is the exception's path or lies below it.
 func (e exception) covers(path string) bool {
 	return path == e.path || strings.HasPrefix(path, e.path+"/")
 }

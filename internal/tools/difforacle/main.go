@@ -54,8 +54,8 @@ func run(args []string) error {
 	return fmt.Errorf("no command %q", args[0])
 }
 
-// subject is one resource and the changes that are made to it: a line of the pairs file. A change touches one
-// top-level property, so that only its new value is written.
+// subject is one line of the pairs file: a resource and the changes that are made to it. A change affects one top-level property, so only
+// that property's new value is written.
 type subject struct {
 	Source     string         `json:"source"` // corpus, generated, schema
 	Where      string         `json:"where"`  // template and logical id
@@ -68,15 +68,15 @@ type pair struct {
 	// Path is slash-separated, as the schema writes it: "*" for items of lists and values of maps.
 	Path string `json:"path"`
 	Kind string `json:"kind"` // change, add, remove, restate, reorder
-	// Property is the top-level property; New its new value, absent when it is removed.
+	// Property is the top-level property. New is its new value, and is absent if the property is removed.
 	Property string `json:"property"`
 	New      any    `json:"new,omitempty"`
 	Gone     bool   `json:"gone,omitempty"`
-	// Ours is what pkg/diff says: none, update, maybe, replace.
+	// Ours is the verdict of pkg/diff: none, update, maybe or replace.
 	Ours string `json:"ours"`
 }
 
-// after is the resource's properties with the change.
+// after returns the resource's properties with the change applied.
 func (p pair) after(before map[string]any) map[string]any {
 	out := make(map[string]any, len(before)+1)
 	for k, v := range before {

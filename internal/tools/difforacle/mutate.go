@@ -11,9 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// mutations are the changes made to a resource: every top-level property is changed, removed or added, written
-// in another notation, and, if it is a list, reordered; and so is what lies at every nested path that any source
-// calls create-only.
+// mutations returns the changes to try on a resource. Every top-level property is changed, removed or added, written in another notation,
+// and reordered if it is a list. Every nested path that any source calls create-only is changed, removed or added.
 func mutations(t *schema.Type, properties map[string]any) []pair {
 	var out []pair
 	add := func(path, kind string, next any) {
@@ -66,7 +65,7 @@ func mutations(t *schema.Type, properties map[string]any) []pair {
 	return out
 }
 
-// nested lists the paths below a property about which any source says that a change replaces, or may.
+// nested lists the nested paths whose change replaces or may replace the resource, according to any source.
 func nested(t *schema.Type) []string {
 	paths := slices.Concat(t.CreateOnly, t.ConditionalCreateOnly, slices.Collect(maps.Keys(t.Replacements)))
 	paths = slices.DeleteFunc(paths, func(path string) bool {
@@ -76,8 +75,8 @@ func nested(t *schema.Type) []string {
 	return slices.Compact(paths)
 }
 
-// edited copies a value with the member at a path edited, at the first place where that is possible. member gets
-// what is there and gives what shall be, nil for nothing.
+// edited returns a copy of value with one edit, at the first match of the path where the edit is possible. member receives the current
+// value and returns the new one, or nil to remove it.
 func edited(value any, path []string, member func(value any, there bool) (any, bool)) (any, bool) {
 	switch value := value.(type) {
 	case []any:

@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// writePairs writes the changes of every resource of the corpus (if there is one) and of the generated
-// assemblies, and then of one resource of every type there is, with all its properties set.
+// writePairs writes the changes for every resource of the corpus, if there is one, and of the generated assemblies. It then writes the
+// changes for one resource of every type, with all its properties set.
 func writePairs(w io.Writer, corpus string) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
@@ -72,8 +72,7 @@ func writePairs(w io.Writer, corpus string) error {
 	return nil
 }
 
-// fromTemplates visits every resource of every template below a directory, its properties resolved as far as
-// a first deploy would.
+// fromTemplates visits every resource of every template below a directory, with its properties resolved as in a first deploy.
 func fromTemplates(source, dir string, emit func(subject) error) error {
 	var files []string
 	err := filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {
@@ -125,7 +124,7 @@ func fromTemplates(source, dir string, emit func(subject) error) error {
 	return nil
 }
 
-// verdictOf asks pkg/diff, as a deploy does: a record with the old properties, a template with the new ones.
+// verdictOf calls pkg/diff as a deploy does, with a state that has the old properties and a template that has the new ones.
 func verdictOf(typ string, before, after map[string]any) (string, error) {
 	source, err := json.Marshal(map[string]any{"Resources": map[string]any{"R": map[string]any{"Type": typ, "Properties": after}}})
 	if err != nil {
@@ -136,7 +135,7 @@ func verdictOf(typ string, before, after map[string]any) (string, error) {
 		return "", err
 	}
 	record := &state.Record{Resources: map[string]*state.Resource{"R": {ResourceType: typ, PhysicalID: "r", Properties: before}}}
-	// What can't be replaced under its fixed name is an error beside the verdict, and no concern of ours.
+	// Diagnostics are ignored: a replacement that a custom name prevents is an error, but still has a verdict.
 	result, _ := diff.Compute(diff.Input{Record: record, Template: t})
 	if result.Desired["R"] == nil {
 		return "", fmt.Errorf("%s can't be resolved", typ)

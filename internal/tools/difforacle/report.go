@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 )
 
-// verdicts, from the mildest to the hardest. An oracle that does not know a property has none: "unknown".
+// verdicts are ordered from the mildest to the strictest. An oracle that does not know a property returns "unknown" instead.
 var verdicts = [...]string{"none", "update", "maybe", "replace"}
 
 const unknown = "unknown"
@@ -44,7 +44,7 @@ func (m matrix) print(w io.Writer, title string) {
 		}
 		fmt.Fprintln(table)
 	}
-	_ = table.Flush() // a report that can't be written fails where it is read
+	_ = table.Flush() // the reader of the report will notice a failed write
 }
 
 func percent(part, all int) float64 {
@@ -56,21 +56,21 @@ func percent(part, all int) float64 {
 
 func rank(verdict string) int { return slices.Index(verdicts[:], verdict) }
 
-// harder of two verdicts, an unknown one counting for nothing.
-func harder(a, b string) string {
+// stricter returns the stricter of two verdicts. An unknown verdict ranks lowest.
+func stricter(a, b string) string {
 	if rank(b) > rank(a) {
 		return b
 	}
 	return a
 }
 
-// place is where verdicts differ: one line of the list of disagreements.
+// place is one line in the list of disagreements.
 type place struct{ typ, path, ours, cfndiff, registry string }
 
 type report struct {
 	cfndiff, registry matrix
-	// real and everyType compare with the harder verdict of the two: resources of real templates, and the made-up one of
-	// each type.
+	// real and everyType compare with the stricter of the two oracles' verdicts. real counts the resources of real templates, and
+	// everyType the synthesized resource of each type.
 	real, everyType matrix
 	// reordered compares with the registry alone.
 	reordered  matrix
@@ -82,8 +82,8 @@ type report struct {
 	usedExcept map[exception]int
 }
 
-// compare reads the pairs and both oracles' verdicts, prints what they come to, and fails when too few agree or
-// when a replacement is missed that the documentation does not excuse.
+// compare reads the pairs and both oracles' verdicts, and prints a summary. It fails if too few verdicts agree, or if Slipway misses a
+// replacement for which decisions.md has no exception.
 func compare(w io.Writer, docs string, least float64, files []string) error {
 	allowed, err := exceptions(docs)
 	if err != nil {
@@ -136,12 +136,12 @@ func (r *report) read(files []string) error {
 func (r *report) add(s subject, p pair, cfndiff, registry string) {
 	r.kinds[p.Kind]++
 	if p.Kind == "reorder" {
-		// cloudformation-diff compares every list in its order, so only the registry has an opinion.
+		// cloudformation-diff treats every list as ordered, so only the registry is compared.
 		r.reordered[[2]string{p.Ours, registry}]++
 		return
 	}
 	at := place{typ: s.Type, path: p.Path, ours: p.Ours, cfndiff: cfndiff, registry: registry}
-	joint := harder(cfndiff, registry)
+	joint := stricter(cfndiff, registry)
 	cell := [2]string{p.Ours, joint}
 	if s.Source == "schema" {
 		r.everyType[cell]++

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// resolve gives the properties that a first deploy of a template would send, physical ids and attributes being
-// made up. A resource that can't be resolved is left out: it has no verdict.
+// resolve returns the properties that a first deploy of a template would send, with invented physical IDs and attributes. It leaves out a
+// resource that can't be resolved, because that has no verdict.
 func resolve(source []byte) (*template.Template, map[string]map[string]any, error) {
 	t, err := template.Parse(source)
 	if err != nil {

@@ -11,17 +11,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// deepest is how far down synthesized values go: definitions may hold themselves.
-const deepest = 7
+// maxDepth limits the depth of synthesized values, because definitions may be recursive.
+const maxDepth = 7
 
-// examples are tried in turn where a pattern says what text looks like.
+// examples are tried in turn for a string that must match a pattern.
 var examples = []string{
 	"value", "value-1", "Value1", "1", "arn:aws:iam::123456789012:role/example", "2024-01-01T00:00:00Z", "10.0.0.0/16", "10.0.0.1",
 	"us-east-1", "123456789012", "subnet-0123456789abcdef0", "sg-0123456789abcdef0", "a@example.com", "https://example.com/a", "s3://bucket/key",
 	"example.com", "0123456789abcdef0123456789abcdef", "01234567-89ab-cdef-0123-456789abcdef", "/example", "P1D", "1.0.0", "rate(1 day)", "d-0123456789",
 }
 
-// synthesize makes a value of a property: with all members of every object, or with the required ones only.
+// synthesize returns a value for a property. If whole is true, objects get all their fields, and otherwise only the required ones.
 func synthesize(t *schema.Type, p *schema.Property, depth int, whole bool) any {
 	switch p.Kind {
 	case schema.KindUnion:
@@ -37,7 +37,7 @@ func synthesize(t *schema.Type, p *schema.Property, depth int, whole bool) any {
 	case schema.KindObject:
 		object := map[string]any{}
 		def := t.Definitions[p.Ref]
-		if def == nil || depth > deepest {
+		if def == nil || depth > maxDepth {
 			return object
 		}
 		for _, name := range slices.Sorted(maps.Keys(def.Properties)) {
@@ -96,8 +96,8 @@ func least(n *int) int {
 	return min(*n, 3)
 }
 
-// different makes another value of the same shape, valid as far as the schema says. ok is false where there is
-// none: an enumeration of one.
+// different returns another value of the same shape that is valid as far as the schema shows. ok is false if there is none, as for an
+// enum with one value.
 func different(t *schema.Type, p *schema.Property, value any) (other any, ok bool) {
 	switch value := value.(type) {
 	case map[string]any:

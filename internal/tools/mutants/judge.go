@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
 )
 
-// verdict is what the tests make of a mutant.
+// verdict is the result of running the tests on a mutant.
 type verdict string
 
 const (
@@ -24,10 +24,10 @@ const (
 	endless   verdict = "endless"   // a test does not end
 	lived     verdict = "lived"     // all pass
 	unreached verdict = "unreached" // it changes no value in any test
-	unbuilt   verdict = "unbuilt"   // it is no program
+	unbuilt   verdict = "unbuilt"   // it does not compile
 )
 
-// trial is a package with all below it, ready to be judged.
+// trial is a package and its subpackages, instrumented and ready for testing mutants.
 type trial struct {
 	root, work string
 	sources    map[string][]byte
@@ -35,7 +35,7 @@ type trial struct {
 	tests      []test
 }
 
-// prepare plants the faults below a directory, and finds out which test meets which.
+// prepare instruments the packages below a directory, and finds out which faults each test reaches.
 func prepare(root, work string) (*trial, error) {
 	loaded, err := packages.Load(&packages.Config{Dir: root, Mode: packages.LoadSyntax}, "./...")
 	if err != nil {
@@ -72,7 +72,7 @@ func prepare(root, work string) (*trial, error) {
 	return t, nil
 }
 
-// judge tries a mutant with the tests of its own package, then with those of the root.
+// judge tests a mutant with the tests of its own package, and then with those of the root package.
 func (t *trial) judge(m *mutant) (v verdict, err error) {
 	v = unreached
 	for _, dir := range slices.Compact([]string{filepath.Dir(m.at.Filename), t.root}) {
@@ -92,7 +92,7 @@ func (t *trial) judge(m *mutant) (v verdict, err error) {
 	return v, err
 }
 
-// tryCompiled is try for a mutant that needs a program of its own.
+// tryCompiled is try for a mutant that must be compiled separately.
 func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
 	work, err := os.MkdirTemp(t.work, "")
 	if err != nil {
@@ -111,7 +111,7 @@ func (t *trial) tryCompiled(m *mutant, tests []test) (verdict, error) {
 	return "", err
 }
 
-// try runs tests until one fails, more and more of them at a time: first those that are quick, or have noticed other faults.
+// try runs tests in growing batches until one fails. It starts with the tests that are fast or have caught other faults.
 func try(s suite, tests []test, number int) (verdict, error) {
 	price := map[string]int64{}
 	for _, x := range tests {

@@ -1,16 +1,16 @@
-// Command mutants plants faults in packages, and in all below them, and counts how many the tests notice.
+// Command mutants does mutation testing: it inserts faults into packages and their subpackages, and counts how many the tests catch.
 //
 //	go run ./internal/tools/mutants [-again] [pkg/state pkg/run]
 //
-// A fault is one operator put for another, as gremlins (https://gremlins.dev) does by default. That tool compiles a program for each and
-// runs all tests on it. Here all faults are compiled into one program and switched on in turn, and a fault is tried with those tests in which it
-// changes a value, the quickest first. The tree must stay as it is meanwhile.
+// A fault replaces one operator with another, as gremlins (https://gremlins.dev) does by default. That tool compiles a binary for each
+// fault and runs all tests on it. This one compiles all faults into one binary and enables them in turn. It runs only the tests in which
+// a fault changes a value, the fastest first. The source must not change while it runs.
 //
-//	MUTANT_WORKERS  how many mutants are judged at a time (the number of processors)
-//	MUTANT_FLOOR    the least part that must be noticed, in percent (80)
-//	MUTANT_SECONDS  after how many seconds of tests a mutant counts as not noticed (all are run): quicker, and a lower bound
-//	MUTANT_DIR      where the reports go (.cache/mutants)
-//	MUTANT_ONLY     a file of positions, "file.go:line:column" or "file.go", that are judged again; others keep their last verdict
+//	MUTANT_WORKERS  how many mutants are tested at a time (the number of processors)
+//	MUTANT_FLOOR    the minimum percentage that must be caught (80)
+//	MUTANT_SECONDS  the seconds of tests after which a mutant counts as missed (3600); less is faster and gives a lower bound
+//	MUTANT_DIR      the directory for the reports (.cache/mutants)
+//	MUTANT_ONLY     a file of positions to test again, "file.go:line:column" or "file.go"; other mutants keep their last verdict
 package main
 
 import (
@@ -63,7 +63,7 @@ func main() {
 	}
 }
 
-// setting is a number of the environment.
+// setting returns the integer value of an environment variable, or a default.
 func setting(name string, otherwise int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
 		return n
@@ -71,7 +71,7 @@ func setting(name string, otherwise int) int {
 	return otherwise
 }
 
-// judgeAll gives every mutant a verdict, or leaves it the one of the last report, and writes the report as it goes.
+// judgeAll tests every mutant, or keeps its verdict from the last report. It writes the new report as it goes.
 func judgeAll(root, report string, keeps func(*mutant, verdict) bool) ([]*mutant, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -96,7 +96,7 @@ func judgeAll(root, report string, keeps func(*mutant, verdict) bool) ([]*mutant
 	}
 	var judging errgroup.Group
 	judging.SetLimit(setting("MUTANT_WORKERS", runtime.NumCPU()))
-	// Those come last that have to be compiled.
+	// The mutants that must be compiled separately come last.
 	for _, m := range slices.SortedStableFunc(slices.Values(t.mutants), func(a, b *mutant) int { return b.number - a.number }) {
 		if keeps(m, last[m.key]) {
 			m.verdict = cmp.Or(m.verdict, last[m.key])
@@ -114,9 +114,9 @@ func judgeAll(root, report string, keeps func(*mutant, verdict) bool) ([]*mutant
 	return t.mutants, errors.Join(judging.Wait(), out.Close())
 }
 
-// verdictsIn reads a report, by the keys of its mutants.
+// verdictsIn returns the verdicts in a report, by mutant key.
 func verdictsIn(report string) map[string]verdict {
-	text, _ := os.ReadFile(report) // without one all are judged
+	text, _ := os.ReadFile(report) // without a report, all mutants are tested
 	verdicts := map[string]verdict{}
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) > 1 {
@@ -126,7 +126,7 @@ func verdictsIn(report string) map[string]verdict {
 	return verdicts
 }
 
-// score prints which part was noticed of the mutants that are programs, and holds it to the floor.
+// score prints the percentage of the compilable mutants that the tests caught, and returns an error if it is below MUTANT_FLOOR.
 func score(root string, mutants []*mutant) error {
 	n := map[verdict]int{}
 	for _, m := range mutants {

@@ -13,7 +13,7 @@ import (
 
 const faultPackage = "github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
 
-// wrong are the operators that are put for one: of a comparison its negation, then its other boundary.
+// wrong maps an operator to its replacements. A comparison is first negated, and then has its boundary moved.
 var wrong = map[token.Token][]token.Token{
 	token.EQL: {token.NEQ}, token.NEQ: {token.EQL},
 	token.LSS: {token.GEQ, token.LEQ}, token.LEQ: {token.GTR, token.LSS}, token.GTR: {token.LEQ, token.GEQ}, token.GEQ: {token.LSS, token.GTR},
@@ -21,18 +21,18 @@ var wrong = map[token.Token][]token.Token{
 	token.INC: {token.DEC}, token.DEC: {token.INC},
 }
 
-// mutant is the program with one operator put for another.
+// mutant is the program with one operator replaced.
 type mutant struct {
 	at       token.Position
 	from, to token.Token
-	// key stays the same as long as the declaration does that it is in.
+	// key identifies the mutant for as long as the enclosing declaration is unchanged.
 	key string
-	// number switches it on. 0: it is in a constant, and has to be compiled.
+	// number is the fault number that enables the mutant. It is 0 for a mutant in a constant, which must be compiled separately.
 	number  int
 	verdict verdict
 }
 
-// planter finds the mutants of files, and writes the files so that each can be switched on.
+// planter finds the mutants in files, and rewrites the files so that each mutant can be enabled at run time.
 type planter struct {
 	mutants []*mutant
 
@@ -43,13 +43,13 @@ type planter struct {
 	edits  []edit
 }
 
-// edit puts a text for so many bytes.
+// edit replaces drop bytes at an offset with text.
 type edit struct {
 	at, drop int
 	text     string
 }
 
-// plant returns a file with its faults in it. Lines keep their numbers.
+// plant returns the instrumented source of a file. Line numbers do not change.
 func (p *planter) plant(files *token.FileSet, info *types.Info, file *ast.File, source []byte) []byte {
 	p.files, p.info, p.source, p.edits = files, info, source, nil
 	for _, p.decl = range file.Decls {
@@ -93,7 +93,7 @@ func (p *planter) visit(node ast.Node, around []ast.Node) {
 func (p *planter) binary(x *ast.BinaryExpr, around []ast.Node) {
 	if t, ok := p.info.TypeOf(x).Underlying().(*types.Basic); ok && t.Info()&types.IsString != 0 {
 		p.add(x.OpPos, x.Op, false)
-		p.mutants[len(p.mutants)-1].verdict = unbuilt // texts have no difference
+		p.mutants[len(p.mutants)-1].verdict = unbuilt // strings can't be subtracted
 		return
 	}
 	n, width := p.add(x.OpPos, x.Op, p.switchable(x, around)), len(x.Op.String())
@@ -113,7 +113,7 @@ func (p *planter) binary(x *ast.BinaryExpr, around []ast.Node) {
 	p.put(x.End(), 0, ")")
 }
 
-// switchable reports whether a call can stand for an expression: it need not be constant, and would have the same type.
+// switchable reports whether a call can replace an expression: the context must not require a constant, and the type must stay the same.
 func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
 	of := p.info.Types[x]
 	if of.Value == nil {
@@ -127,7 +127,7 @@ func (p *planter) switchable(x ast.Expr, around []ast.Node) bool {
 	return !constant && (of.Type == types.Typ[types.Int] || of.Type.String() == "time.Duration" && strings.Contains(p.text(x), "time."))
 }
 
-// add notes the mutants of an operator, and returns the number of the first.
+// add records the mutants of an operator, and returns the number of the first.
 func (p *planter) add(at token.Pos, op token.Token, switched bool) (first int) {
 	for _, to := range wrong[op] {
 		m := &mutant{at: p.files.Position(at), from: op, to: to}

@@ -18,18 +18,18 @@ import (
 // suite is the compiled tests of the package in a directory.
 type suite struct{ dir, program string }
 
-// test is one of them, as it has run without a fault.
+// test is one test of a suite, with the measurements of its run without a fault.
 type test struct {
 	suite
 	name string
 	cpu  time.Duration
-	// meets are the faults that change a value in it: no other can make it fail.
+	// meets has the faults that change a value in this test. No other fault can make it fail.
 	meets map[int]bool
 	kills *atomic.Int64
 }
 
-// compile builds the tests of a directory below work, with some files replaced. The tag adds whole simulated deployments to those of
-// pkg/run.
+// compile builds a directory's tests into work, with some files replaced. The build tag "mutants" adds complete simulated deployments to
+// the tests of pkg/run.
 func compile(work, dir string, files map[string][]byte) (suite, error) {
 	replace := map[string]string{}
 	for name, text := range files {
@@ -39,7 +39,7 @@ func compile(work, dir string, files map[string][]byte) (suite, error) {
 		}
 	}
 	overlay := filepath.Join(work, "overlay.json")
-	text, _ := json.Marshal(map[string]any{"Replace": replace}) // strings
+	text, _ := json.Marshal(map[string]any{"Replace": replace}) // strings can always be encoded
 	if err := os.WriteFile(overlay, text, 0o600); err != nil {
 		return suite{}, err
 	}
@@ -51,7 +51,7 @@ func compile(work, dir string, files map[string][]byte) (suite, error) {
 	return s, nil
 }
 
-// flat makes a file's name of a path.
+// flat turns a path into a file name.
 func flat(path string) string { return strings.ReplaceAll(path, string(filepath.Separator), "~") }
 
 // tests runs each test by itself, without a fault.
@@ -84,17 +84,17 @@ func (s suite) tests() ([]test, error) {
 	return all, nil
 }
 
-// run runs tests for so much time of a processor, which a busy machine has no part in; those that wait without one are given twenty
-// times as long. -short samples the tests that break every call in turn.
+// run runs tests with a limit on processor time, which load on the machine does not affect. The limit on wall time, for tests that hang
+// without using the processor, is twenty times as long. -short samples the tests that make every call fail in turn.
 func (s suite) run(most time.Duration, variable, which string) (out string, cpu time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*most)
 	defer cancel()
 	limited := fmt.Sprintf(`ulimit -t %.0f; ulimit -v 8000000; exec "$@"`, most.Seconds())
 	cmd := exec.CommandContext(ctx, "sh", "-c", limited, "sh", s.program, "-test.short", "-test.failfast", which)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = s.dir, append(os.Environ(), "GOGC=400", "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", variable), time.Second
-	said, err := cmd.CombinedOutput()
+	output, err := cmd.CombinedOutput()
 	if cmd.ProcessState != nil {
 		cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	}
-	return string(said), cpu, err
+	return string(output), cpu, err
 }

@@ -12,7 +12,7 @@ import (
 //go:embed changes.tsv
 var changesFile string
 
-// changing is an attribute that another value follows than that of its name.
+// changing is an attribute whose value changes when properties with other names are updated.
 type changing struct {
 	typ       string // "*" for every type
 	attribute string
@@ -37,8 +37,8 @@ func readChanges(text string) ([]changing, error) {
 	return out, nil
 }
 
-// changedBy tells, by attribute, the properties whose update changes it, "*" for any. What identifies a resource never
-// changes, and neither does a version that is a resource of its own.
+// changedBy maps each attribute to the properties whose update changes it. "*" means any property. A primary identifier never changes,
+// and neither does a version that is a resource of its own.
 func changedBy(all []changing, t *schema.Type) map[string][]string {
 	out := map[string][]string{}
 	for _, c := range all {

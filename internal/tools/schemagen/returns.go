@@ -11,13 +11,13 @@ import (
 //go:embed returns.tsv
 var returnsFile string
 
-// returned is what the documentation says that Ref of a type returns.
+// returned describes the value of Ref for a type, according to the documentation.
 type returned struct {
 	// ref is a path, several joined by "|", or a template of them.
 	ref string
-	// page is the source, "" where none says anything.
+	// page is the documentation page that says so, or "" if there is none.
 	page string
-	// vague: the page names a value that the resource does not hold otherwise, so that ref is the identifier.
+	// vague is true if the page names a value that the resource does not expose in any other way. ref is then the identifier.
 	vague bool
 }
 
@@ -44,7 +44,7 @@ func readReturns(text string) (map[string]returned, error) {
 	return out, nil
 }
 
-// apply writes into a type what its Ref returns.
+// apply sets the fields of a type that describe its Ref.
 func (r returned) apply(t *schema.Type) {
 	t.RefProperty, t.RefIdentifier, t.RefTemplate = "", nil, ""
 	switch {

@@ -40,7 +40,7 @@ func main() {
 	}
 }
 
-// server is what the flags say.
+// server has the values of the flags.
 type server struct {
 	listen, emulator, address string
 	serial, guard             bool

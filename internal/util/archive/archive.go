@@ -22,8 +22,8 @@ import (
 
 const magic = "SLPYARC1"
 
-// chunkSize is when a chunk is closed: large enough to compress well, small enough to open in well under a
-// millisecond.
+// chunkSize is the target size of a chunk before compression. It is large enough to compress well, and small enough to decompress in well
+// under a millisecond.
 const chunkSize = 40 << 10
 
 // ErrCorrupt is returned for bytes that Pack did not write.
@@ -38,7 +38,7 @@ func Pack(metadata string, docs map[string][]byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("starting the archive's compressor: %w", err)
 	}
-	defer func() { _ = encoder.Close() }() // it writes to nothing: EncodeAll returns what it makes
+	defer func() { _ = encoder.Close() }() // the encoder has no writer, because EncodeAll returns its output
 	names := make([]string, 0, len(docs))
 	for name := range docs {
 		if strings.ContainsAny(name, "\t\n") {
@@ -166,8 +166,7 @@ func parseLine(line string, chunks int) (string, place, error) {
 // Names lists the documents, sorted. The caller must not modify it.
 func (r *Reader) Names() []string { return r.names }
 
-// Read decompresses the chunk that holds the named document and returns the document; false when there is no
-// such name. O(log n) plus one chunk.
+// Read returns the named document, or false if there is none. It costs a binary search and the decompression of one chunk.
 func (r *Reader) Read(name string) ([]byte, bool, error) {
 	i := sort.SearchStrings(r.names, name)
 	if i == len(r.names) || r.names[i] != name {

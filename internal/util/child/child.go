@@ -1,5 +1,5 @@
-// Package child is about the processes that Slipway starts for others, an app or a builder of images: ending one with all
-// that it has started, and keeping the end of what it has printed for the message that it has failed.
+// Package child manages the processes that Slipway starts, such as a CDK app or an image builder. It stops a process together with its
+// children, and keeps the end of its output for error messages.
 package child
 
 import (
@@ -11,9 +11,9 @@ import (
 // TailBytes is how much of the output is kept, in bytes.
 const TailBytes = 4 * 1024
 
-// Output passes on what a process prints and keeps its end. Both streams may be written to it.
+// Output forwards a process's output and keeps the last TailBytes of it. Both stdout and stderr may write to it.
 type Output struct {
-	// To gets everything; nil is nobody.
+	// To receives all output. It may be nil.
 	To io.Writer
 	// Wrote, when set, is called after every write.
 	Wrote func()
@@ -23,7 +23,7 @@ type Output struct {
 	cut  bool
 }
 
-// Write implements io.Writer. A reader that has gone away does not stop the process.
+// Write implements io.Writer. It ignores errors from To, so that a closed pipe does not stop the process.
 func (o *Output) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -41,7 +41,7 @@ func (o *Output) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Tail returns the end of the output in whole lines, without control characters that a terminal would obey.
+// Tail returns the end of the output in whole lines, without terminal control characters.
 func (o *Output) Tail() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()

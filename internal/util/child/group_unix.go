@@ -7,14 +7,14 @@ import (
 	"syscall"
 )
 
-// Group puts a process that is about to be started into a group of its own, so that its children can be reached too, and
-// asks the whole group to end when the context of the command does.
+// Group makes a command start in its own process group, and sends SIGTERM to the whole group when the command's context is done. Call it
+// before the command starts.
 func Group(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 }
 
-// Kill ends what is left of a process's group.
+// Kill kills the remaining processes of a command's process group.
 func Kill(cmd *exec.Cmd) {
 	if cmd.Process != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Group makes the end of the context end the children of a process that is about to be started, too.
+// Group makes a command's children end with it when its context is done. Call it before the command starts.
 func Group(cmd *exec.Cmd) {
 	cmd.Cancel = func() error {
 		Kill(cmd)
@@ -13,7 +13,7 @@ func Group(cmd *exec.Cmd) {
 	}
 }
 
-// Kill ends what is left of a process and its children.
+// Kill kills a command's process and its children.
 func Kill(cmd *exec.Cmd) {
 	if cmd.Process != nil {
 		_ = exec.Command("taskkill", "/T", "/F", "/PID", strconv.Itoa(cmd.Process.Pid)).Run()

@@ -9,28 +9,28 @@ import (
 )
 
 const (
-	// SilentFor is for how long a build may work without a word.
+	// SilentFor is how long a build may run without printing anything.
 	SilentFor = 30 * time.Minute
-	// grace is what a command that is asked to end has for it.
+	// grace is how long a command has to exit after it was asked to stop.
 	grace = 3 * time.Second
 )
 
-// ErrSilent is the error of a command that was given up.
+// ErrSilent is the error of a command that was stopped because it printed nothing for too long.
 var ErrSilent = errors.New("it was abandoned")
 
-// Command builds something.
+// Command is a build command.
 type Command struct {
 	// Env is added to the environment of this process.
 	Line, Env []string
 	Dir       string
 	Stdin     io.Reader
-	// Stdout gets what it prints there, Output both streams; nil is nobody.
+	// Stdout receives the standard output, and Output receives both streams. Either may be nil.
 	Stdout, Output io.Writer
-	// Silence is for how long it may print nothing.
+	// Silence is how long the command may run without printing anything.
 	Silence time.Duration
 }
 
-// Run runs it until it ends, or has been silent for too long. It returns the last that it has printed.
+// Run runs the command until it exits or has been silent for too long. It returns the end of the output.
 func (c Command) Run(ctx context.Context) (last string, err error) {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

@@ -1,6 +1,8 @@
-// Package heap lets a function use the memory that is paid for anyway, and collect garbage a quarter as often. A function's main imports
-// it for that. As it needs next to nothing it is initialized before AWS's clients, whose tables would else be worth a first collection.
-// Who sets GOGC or GOMEMLIMIT decides alone.
+// Package heap tunes the garbage collector for Lambda, where the memory is paid for whether it is used or not. It makes collections a
+// quarter as frequent. A function's main package imports it for this side effect.
+//
+// The package has almost no dependencies, so it is initialized before the AWS clients, whose tables would otherwise trigger a first
+// collection. It does nothing if GOGC or GOMEMLIMIT is set.
 package heap
 
 import (
@@ -17,5 +19,5 @@ func tune() {
 		return
 	}
 	debug.SetGCPercent(400)
-	debug.SetMemoryLimit(megabytes << 20 * 3 / 4) // the rest is for the program itself, and for what it starts
+	debug.SetMemoryLimit(megabytes << 20 * 3 / 4) // the rest is for the binary itself and for child processes
 }

@@ -1,4 +1,5 @@
-// Package lazy keeps work out of the start of the functions: their patterns would take a tenth of it, and an invocation needs few.
+// Package lazy shortens the cold start of the Lambda functions. Compiling all regular expressions would take a tenth of it, and an
+// invocation needs few of them.
 package lazy
 
 import (
@@ -6,7 +7,7 @@ import (
 	"sync"
 )
 
-// Regexp is regexp.MustCompile at the first use.
+// Regexp returns a function that calls regexp.MustCompile on first use and caches the result.
 func Regexp(pattern string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
 }

@@ -1,4 +1,4 @@
-// Package version says which Slipway a program is: its version number, and the source that it was built from.
+// Package version identifies a build of Slipway: its version number, and the source that it was built from.
 package version
 
 import (

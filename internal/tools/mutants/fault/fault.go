@@ -1,4 +1,4 @@
-// Package fault is what stands for the operators in a program whose faults can be switched on: one for each process.
+// Package fault has the functions that replace operators in an instrumented test binary. Each process can enable one fault.
 package fault
 
 import (
@@ -9,7 +9,8 @@ import (
 	"sync"
 )
 
-// The environment of a test: the number of its fault, or the file in which it lists the faults that would have changed a value.
+// These environment variables control a test. Chosen has the number of the fault to enable. Listed names a file in which the test instead
+// lists the faults that would have changed a value.
 const (
 	Chosen = "SLIPWAY_FAULT"
 	Listed = "SLIPWAY_FAULTS_MET"
@@ -21,7 +22,7 @@ var (
 	met       sync.Map
 )
 
-// On reports whether fault n is the one of this process. It is asked where that makes a difference.
+// On reports whether fault n is enabled in this process. It is called only where the fault would make a difference.
 func On(n int) bool {
 	if list == "" {
 		return n == chosen
@@ -37,7 +38,7 @@ func On(n int) bool {
 	return false
 }
 
-// Compare is a op b. Fault n negates it, and n+1 moves its boundary.
+// Compare returns a op b. Fault n negates the result, and fault n+1 moves the boundary.
 func Compare[T cmp.Ordered](n int, a T, op string, b T) bool {
 	if a == b {
 		return (len(op) == 2) != (On(n) || On(n+1))
@@ -49,7 +50,7 @@ type number interface {
 	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~float32 | ~float64
 }
 
-// Compute is a op b, and with fault n a wrong b.
+// Compute returns a op b. With fault n it uses the operator wrong instead.
 func Compute[T number](n int, a T, op, wrong string, b T) T {
 	if On(n) {
 		op = wrong
