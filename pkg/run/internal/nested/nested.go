@@ -1,7 +1,12 @@
-// Package nested provisions nested stacks. To the stack around it a nested stack is one resource, which depends on others, fails, and
-// is undone as they are; its provider answers every step with a run of its own, over the nested stack's resources, with a record, a
-// lock, a journal and events of its own. The run's id follows from the step's token, so that a repeated step finds it. Who has the
-// execution started and follows it is package stackrun's.
+// Package nested is the provider for nested stacks.
+//
+// To its parent, a nested stack is one resource: it has dependencies, can fail and is rolled back like any other. The provider carries out
+// each create, update and delete as a child run over the nested stack's resources. The child run has its own state, lock, journal and
+// events. Its ID is derived from the step's idempotency token, so a retried step finds the same run. The provider only prepares the child
+// run and reads its result. Package scheduler has it started and waits for it.
+//
+// provider.go has the provider, request.go builds the request of a child run, and source.go fetches templates from S3. nested.go has the
+// names and property conversions that the planner uses too.
 package nested
 
 import (
@@ -24,35 +29,35 @@ import (
 // Type is the resource type of nested stacks.
 const Type = runstore.NestedStack
 
-// OutputPrefix begins the attribute that an output of a nested stack is to the stack around it.
+// OutputPrefix is the prefix of the attributes through which a parent reads the outputs of a nested stack.
 const OutputPrefix = "Outputs."
 
-// Failed is the code of a nested stack's failure. It is told by its run, and no other moment changes it.
-const Failed = "StackFailed"
+// codeStackFailed is the error code of a failed nested stack. The child run's result is final, so a retry does not change it.
+const codeStackFailed = "StackFailed"
 
-// Finishes reports whether an operation has what an update of a nested stack has held back done.
+// RunsHeldCleanup reports whether an operation runs the cleanup that the update of a nested stack has held back.
 func Finishes(op plan.Operation) bool {
 	return op.Type == Type && op.Speculative && op.Action == plan.ActionDelete && plan.RoleOf(op.ID) == (plan.Role{Old: true})
 }
 
-// RunOf is the run that a step of an operation of another run is, by the step's token.
+// RunOf returns the ID of the child run for the step of the parent run that has the given idempotency token.
 func RunOf(parent, salt, token string) string {
 	return runstore.ChildRunID(parent+salt, token, runlog.StackRef{})
 }
 
-// PhysicalID is what the record of the stack around it calls a nested stack (docs/state-format.md#nested-stacks).
+// PhysicalID returns the physical ID that a nested stack has in its parent's state (docs/state-format.md#nested-stacks).
 func PhysicalID(parent runlog.StackRef, logicalID string) string {
 	return fmt.Sprintf("arn:cdkd-local:%s:%s:nested-stack/%s/%s", state.Region(parent.Region), parent.Account, parent.Name, logicalID)
 }
 
-// nameOf is the name of the nested stack that has a physical id.
+// nameOf returns the name of the nested stack with the given physical ID. It returns false if the ID has another format.
 func nameOf(physicalID string) (string, bool) {
 	_, path, ours := strings.Cut(physicalID, ":nested-stack/")
-	parent, logicalID, whole := strings.Cut(path, "/")
-	return state.NestedStackName(parent, logicalID), ours && whole
+	parent, logicalID, complete := strings.Cut(path, "/")
+	return state.NestedStackName(parent, logicalID), ours && complete
 }
 
-// RefOf names the nested stack that a resource of a stack is.
+// RefOf returns the reference to the nested stack that has the given logical ID in parent.
 func RefOf(parent runlog.StackRef, logicalID string) runlog.StackRef {
 	parent.Name = state.NestedStackName(parent.Name, logicalID)
 	return parent
@@ -63,13 +68,13 @@ func StateOf(parent runlog.StateAddress, logicalID string) runlog.StateAddress {
 	return parent.Named(state.NestedStackName(parent.Name, logicalID))
 }
 
-// RunsAgain reports whether a nested stack has to run even where the properties of its resource stay.
+// MustRun reports whether a nested stack has to run even if the properties of its resource are unchanged.
 func RunsAgain(req request.Request, parent runlog.StackRef, logicalID string) bool {
 	return slices.Contains(req.Again, runstore.StackID(RefOf(parent, logicalID)))
 }
 
-// Text is the value of a parameter as the nested stack takes it: a list is joined with commas. ok is false for what no parameter
-// can be.
+// Text converts the value of a parameter to the string that the nested stack receives. It joins a list with commas. ok is false if the
+// value is neither a scalar nor a list of scalars.
 func Text(v any) (text string, ok bool) {
 	list, isList := v.([]any)
 	if !isList {
@@ -84,7 +89,8 @@ func Text(v any) (text string, ok bool) {
 	return strings.Join(parts, ","), true
 }
 
-// Tags are the tags of a nested stack, which its resources get: those of the stacks around it are among them.
+// Tags converts the Tags property of a nested stack, which includes the tags of its ancestors, to the tags that its resources get. It
+// leaves out redacted values.
 func Tags(v any) map[string]string {
 	list, _ := v.([]any)
 	tags := map[string]string{}
@@ -99,39 +105,39 @@ func Tags(v any) map[string]string {
 	return tags
 }
 
-// Topics are the NotificationARNs of a nested stack: those among its properties, else those of the stack around it. known is false where
-// one is no text yet.
-func Topics(properties map[string]any, around []string) (arns []string, known bool) {
-	stated, own := properties["NotificationARNs"]
+// Topics returns the NotificationARNs of a nested stack: those in its properties, or else those that it inherits from its parent. known is
+// false if one of them is not resolved yet.
+func Topics(properties map[string]any, inherited []string) (arns []string, known bool) {
+	value, own := properties["NotificationARNs"]
 	if !own {
-		return around, true
+		return inherited, true
 	}
-	text, known := Text(stated)
+	text, known := Text(value)
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' }), known
 }
 
-// Among adds the provider of nested stacks to those of other resources.
+// WithProvider adds the provider of nested stacks to the providers of other resources. It returns nil if others is nil.
 func Among(others workingstate.Providers, own provider.Provider) workingstate.Providers {
 	if others == nil {
 		return nil
 	}
-	return among{others, own}
+	return withNested{others, own}
 }
 
-type among struct {
+type withNested struct {
 	workingstate.Providers
 	own provider.Provider
 }
 
-// For implements live.Providers.
-func (a among) For(typeName string, recorded provider.Route, properties []string) (provider.Provider, provider.Route, error) {
+// For implements workingstate.Providers.
+func (a withNested) For(typeName string, recorded provider.Route, properties []string) (provider.Provider, provider.Route, error) {
 	if typeName == Type && recorded != provider.RouteCloudControl {
 		return a.own, provider.RouteSDK, nil
 	}
 	return a.Providers.For(typeName, recorded, properties)
 }
 
-// handle is the nested stack's run, as a step that has begun is recorded.
+// handle is stored with a step that is in progress. It identifies the child run.
 type handle struct {
 	Run string `json:"run"`
 }

@@ -20,22 +20,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Provider makes nested stacks. It only prepares their runs and reads what has become of them.
+// Provider creates, updates and deletes nested stacks. It stores the request and the header of a child run, and then polls that run. It
+// does not start the run, and it does not change the nested stack's resources itself.
+//
+// Every step is idempotent, because the child run's ID is derived from the step's token and both documents are written only once. A
+// Provider keeps nothing in memory between calls.
 type Provider struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
 	Runs    runstore.Runs
 	Clock   clock.Clock
-	Vault   *secret.Vault // nil where there is none
+	Vault   *secret.Vault // nil if no vault is configured
 	Fetcher Fetcher
-	// Settle ends a run that nobody carries on.
+	// Recover ends an interrupted run that no process is working on.
 	Settle func(ctx context.Context, runID string) error
 }
 
 var _ provider.Provider = Provider{}
 
-// pause is how soon a run is looked at again that its parent's janitor waits for.
-const pause = time.Second
+// pollInterval is the time between two polls of a child run, for example while the recovery of its parent waits for it.
+const pollInterval = time.Second
 
 // Create implements provider.Provider.
 func (p Provider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
@@ -52,19 +56,19 @@ func (p Provider) Delete(ctx context.Context, req provider.Request) (provider.Pr
 	return p.begin(ctx, req)
 }
 
-// begin prepares the run that a step is: its request, then its header. Both stand once, however often the step is repeated.
+// begin prepares the child run of a step. It writes the request and then the header, each only once however often the step is retried.
 func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	in, a := runstore.InputOf(ctx), acting.Of(ctx)
-	var around request.Request
-	if err := runstore.Get(ctx, p.Objects, runstore.RequestKey(a.RunID), &around); err != nil {
-		return provider.Progress{}, passing(err)
+	var parent request.Request
+	if err := runstore.Get(ctx, p.Objects, runstore.RequestKey(a.RunID), &parent); err != nil {
+		return provider.Progress{}, asProviderError(err)
 	}
-	child, err := p.request(ctx, around, in, req)
+	child, err := p.childRequest(ctx, parent, in, req)
 	if err != nil {
-		return provider.Progress{}, passing(err)
+		return provider.Progress{}, asProviderError(err)
 	}
 	if err := runstore.PutOnce(ctx, p.Objects, runstore.RequestKey(child.RunID), &child); err != nil {
-		return provider.Progress{}, passing(err)
+		return provider.Progress{}, asProviderError(err)
 	}
 	h := runlog.Header{
 		RunID: child.RunID, Kind: runlog.KindStack, Command: child.Command, Stack: child.Stacks[0].StackRef, AccountPrefix: child.Stacks[0].AccountPrefix,
@@ -73,49 +77,49 @@ func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Pro
 	}
 	h = p.Runs.Named(h)
 	if _, err := p.Runs.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
-		return provider.Progress{}, passing(fmt.Errorf("creating the run of nested stack %s: %w", h.Stack.Name, err))
+		return provider.Progress{}, asProviderError(fmt.Errorf("creating the run of nested stack %s: %w", h.Stack.Name, err))
 	}
-	going, err := handleOf(child.RunID)
-	return provider.Progress{PhysicalID: PhysicalID(a.Stack, req.LogicalID), Handle: going, RetryAfter: pause}, err
+	childHandle, err := handleOf(child.RunID)
+	return provider.Progress{PhysicalID: PhysicalID(a.Stack, req.LogicalID), Handle: childHandle, RetryAfter: pollInterval}, err
 }
 
-// Poll implements provider.Provider. While the run around the nested stack's lives, that one's execution is looked after by it. A
-// janitor who ends a dead run ends those that it has begun first.
-func (p Provider) Poll(ctx context.Context, req provider.Request, going provider.Handle) (provider.Progress, error) {
+// Poll implements provider.Provider. While the parent run is alive, it is responsible for the child run's execution. If the parent run is
+// being recovered, Poll recovers the child run first.
+func (p Provider) Poll(ctx context.Context, req provider.Request, childHandle provider.Handle) (provider.Progress, error) {
 	var of handle
-	if err := runstore.Unmarshal(going.Data, &of); err != nil || of.Run == "" {
+	if err := runstore.Unmarshal(childHandle.Data, &of); err != nil || of.Run == "" {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: "UnknownHandle", Message: "the handle names no run of a nested stack"}
 	}
-	waits := provider.Progress{PhysicalID: req.PhysicalID, Handle: &going, RetryAfter: pause}
+	inProgress := provider.Progress{PhysicalID: req.PhysicalID, Handle: &childHandle, RetryAfter: pollInterval}
 	h, err := p.Runs.Header(ctx, of.Run)
 	if err != nil {
-		return provider.Progress{}, passing(err)
+		return provider.Progress{}, asProviderError(err)
 	}
 	running, err := p.Runs.Running(ctx, h)
 	switch {
 	case err != nil:
-		return provider.Progress{}, passing(err)
+		return provider.Progress{}, asProviderError(err)
 	case running:
-		return waits, nil
+		return inProgress, nil
 	case h.Status != runlog.StatusClosed:
-		around, err := p.Runs.Header(ctx, acting.Of(ctx).RunID)
-		if err == nil && around.Status == runlog.StatusSettling {
+		parent, err := p.Runs.Header(ctx, acting.Of(ctx).RunID)
+		if err == nil && parent.Status == runlog.StatusSettling {
 			err = p.Settle(ctx, of.Run)
 		}
 		if err != nil {
-			return provider.Progress{}, passing(err)
+			return provider.Progress{}, asProviderError(err)
 		}
-		return waits, nil
+		return inProgress, nil
 	}
-	return p.ended(ctx, req, h)
+	return p.result(ctx, req, h)
 }
 
-// ended tells what a run has come to.
-func (p Provider) ended(ctx context.Context, req provider.Request, h runlog.Header) (provider.Progress, error) {
+// result converts the result of a closed child run into the result of the step.
+func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Header) (provider.Progress, error) {
 	in := runstore.InputOf(ctx)
 	done := provider.Progress{Done: true, PhysicalID: PhysicalID(acting.Of(ctx).Stack, req.LogicalID)}
-	whole := in.Operation.Action == plan.ActionDelete || h.Command == runlog.CommandRollback
-	if h.Result == runlog.ResultFailed || whole && h.Result == runlog.ResultPartial {
+	mustComplete := in.Operation.Action == plan.ActionDelete || h.Command == runlog.CommandRollback
+	if h.Result == runlog.ResultFailed || mustComplete && h.Result == runlog.ResultPartial {
 		return provider.Progress{}, p.failure(ctx, in, h)
 	}
 	if in.Operation.Action == plan.ActionDelete {
@@ -123,16 +127,16 @@ func (p Provider) ended(ctx context.Context, req provider.Request, h runlog.Head
 	}
 	rec, _, err := p.States.Of(h.State()).Load(ctx)
 	if state.IsNotFound(err) && h.Command == runlog.CommandRollback {
-		return done, nil // it had no record before, and its attributes are those that the stack around it has
+		return done, nil // it had no state before, so the parent keeps the attributes that it has
 	}
 	if err != nil {
-		return provider.Progress{}, passing(err)
+		return provider.Progress{}, asProviderError(err)
 	}
 	done.Attributes = Attributes(rec)
 	return done, nil
 }
 
-// Attributes are what the stack around it reads of a nested stack.
+// Attributes returns the outputs of a nested stack as the attributes that its parent reads.
 func Attributes(rec *state.Record) map[string]any {
 	attributes := make(map[string]any, len(rec.Outputs))
 	for name, value := range rec.Outputs {
@@ -141,9 +145,9 @@ func Attributes(rec *state.Record) map[string]any {
 	return attributes
 }
 
-// failure says why a nested stack has failed, and whether it has been brought back to what it was.
+// failure returns the error for a failed child run. Its code says whether the nested stack was fully rolled back.
 func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h runlog.Header) error {
-	failed := &provider.Error{Kind: provider.KindFailed, Code: Failed, Message: "the run of nested stack " + h.Stack.Name + " has failed"}
+	failed := &provider.Error{Kind: provider.KindFailed, Code: codeStackFailed, Message: "the run of nested stack " + h.Stack.Name + " has failed"}
 	if f := h.Failure; f != nil {
 		failed.Message = "nested stack " + h.Stack.Name + ": " + f.Summary
 		if f.Detail != "" {
@@ -155,7 +159,7 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 	}
 	left, err := p.unfinished(ctx, in, h.State())
 	if err != nil {
-		return passing(err)
+		return asProviderError(err)
 	}
 	if left {
 		failed.Code = runstore.CodeStackUnfinished
@@ -163,8 +167,8 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 	return failed
 }
 
-// unfinished reports whether a nested stack is another one than it was before an operation that has failed: one that was to be made or
-// removed still has a record, and one that was to be changed has something in its rollback journal that was not taken back.
+// unfinished reports whether a failed operation has left changes in a nested stack. After a create or delete, that is so if the stack still
+// has state. After an update, it is so if its rollback journal has changes that were not reverted.
 func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, ref runlog.StateAddress) (bool, error) {
 	if in.Creates() || in.Operation.Action == plan.ActionDelete {
 		_, _, err := p.States.Of(ref).Load(ctx)
@@ -180,7 +184,7 @@ func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, re
 	return err == nil && slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool { return seg.Reason != state.ReasonRollbackClean }), err
 }
 
-// Read implements provider.Provider: a nested stack is there while it has a record.
+// Read implements provider.Provider. A nested stack exists as long as it has state.
 func (p Provider) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
 	name, ours := nameOf(req.PhysicalID)
 	if !ours {
@@ -192,19 +196,19 @@ func (p Provider) Read(ctx context.Context, req provider.Request) (provider.Snap
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindNotFound, Message: "nested stack " + name + " has no state"}
 	}
 	if err != nil {
-		return provider.Snapshot{}, passing(err)
+		return provider.Snapshot{}, asProviderError(err)
 	}
 	return provider.Snapshot{PhysicalID: req.PhysicalID, Attributes: Attributes(rec)}, nil
 }
 
-// passing is the failure of a store: the same step may succeed later.
-func passing(err error) error {
+// asProviderError classifies an error. Diagnostics are permanent. Any other error comes from a store, so the step can be retried.
+func asProviderError(err error) error {
 	var known *provider.Error
 	if errors.As(err, &known) {
 		return err
 	}
-	if _, lasting := runstore.AsDiagnostics(err); lasting == nil {
-		return &provider.Error{Kind: provider.KindInvalid, Code: Failed, Err: err}
+	if _, transient := runstore.AsDiagnostics(err); transient == nil {
+		return &provider.Error{Kind: provider.KindInvalid, Code: codeStackFailed, Err: err}
 	}
 	return &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Err: err}
 }

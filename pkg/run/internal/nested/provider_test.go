@@ -15,7 +15,7 @@ import (
 )
 
 func TestOnlyWhatAStoreFailsAtIsTriedAgain(t *testing.T) {
-	if !provider.IsUndecided(passing(errors.New("no answer"))) || provider.IsUndecided(passing(diag.Errorf("refused", "for good"))) {
+	if !provider.IsUndecided(asProviderError(errors.New("no answer"))) || provider.IsUndecided(asProviderError(diag.Errorf("refused", "for good"))) {
 		t.Fail()
 	}
 }
@@ -24,7 +24,7 @@ func TestANestedStackIsThereAsLongAsItsRecord(t *testing.T) {
 	p := Provider{States: stackstate.New(&state.Store{Objects: &memory.Objects{}}, nil)}
 	around := runlog.StackRef{Account: "1", Region: "eu-west-1", Name: "App"}
 	ref, req := StateOf(runlog.StateAddress{StackRef: around}, "Kid"), provider.Request{PhysicalID: PhysicalID(around, "Kid"), Region: around.Region}
-	if done, err := p.ended(t.Context(), req, runlog.Header{Stack: ref.StackRef, Command: runlog.CommandRollback}); err != nil || !done.Done {
+	if done, err := p.result(t.Context(), req, runlog.Header{Stack: ref.StackRef, Command: runlog.CommandRollback}); err != nil || !done.Done {
 		t.Errorf("it was taken back to nothing: %+v, %v", done, err)
 	}
 	if _, err := p.States.Of(ref).Save(t.Context(), &state.Record{StackName: ref.Name, Region: ref.Region, Outputs: map[string]any{"O": "v"}}, ""); err != nil {
@@ -39,14 +39,14 @@ func TestANestedStackIsThereAsLongAsItsRecord(t *testing.T) {
 		}
 	}
 	create := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionCreate}}
-	for epoch, want := range []string{Failed, runstore.CodeStackUnfinished} {
+	for epoch, want := range []string{codeStackFailed, runstore.CodeStackUnfinished} {
 		failed, _ := errors.AsType[*provider.Error](p.failure(t.Context(), create, runlog.Header{Stack: ref.StackRef, Epoch: epoch}))
 		if failed.Code != want {
 			t.Errorf("a create whose run has failed in epoch %d has the code %s, want %s", epoch, failed.Code, want)
 		}
 	}
 	for command, fails := range map[runlog.Command]bool{runlog.CommandRollback: true, runlog.CommandDeploy: false} {
-		if _, err := p.ended(t.Context(), req, runlog.Header{Stack: ref.StackRef, Command: command, Result: runlog.ResultPartial}); (err != nil) != fails {
+		if _, err := p.result(t.Context(), req, runlog.Header{Stack: ref.StackRef, Command: command, Result: runlog.ResultPartial}); (err != nil) != fails {
 			t.Errorf("a %s that is partial: %v", command, err)
 		}
 	}

@@ -22,18 +22,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// request is what the run of a step is asked to do. around is the request of the run that the step belongs to.
-func (p Provider) request(ctx context.Context, around request.Request, in runstore.OperationInput, step provider.Request) (request.Request, error) {
-	a, parent := acting.Of(ctx), around.Stacks[0]
-	req := around
-	req.RunID, req.Root = RunOf(a.RunID, in.Salt, step.Token), around.VaultRun()
-	if around.Width > 0 {
-		req.Width = max(around.Width/max(len(parent.Nested), 1), 1) // the nested stacks may all run at once
+// childRequest builds the request of the child run for a step. parentReq is the request of the run that the step belongs to.
+func (p Provider) childRequest(ctx context.Context, parentReq request.Request, in runstore.OperationInput, step provider.Request) (request.Request, error) {
+	a, parent := acting.Of(ctx), parentReq.Stacks[0]
+	req := parentReq
+	req.RunID, req.Root = RunOf(a.RunID, in.Salt, step.Token), parentReq.VaultRun()
+	if parentReq.Width > 0 {
+		req.Width = max(parentReq.Width/max(len(parent.Nested), 1), 1) // the nested stacks may all run at once
 	}
-	req.Assets, req.After, req.PlanRun, req.ShownIn = nil, "", "", cmp.Or(around.PlanRun, around.ShownIn)
-	req.Options.RecreateVia, req.Options.Orphans = nil, nil // they name resources of the stacks that were asked for
+	req.Assets, req.After, req.PlanRun, req.ShownIn = nil, "", "", cmp.Or(parentReq.PlanRun, parentReq.ShownIn)
+	req.Options.RecreateVia, req.Options.Orphans = nil, nil // they name resources of the outermost stacks
 	if in.Operation.Await {
-		req.Options.Wait = provider.WaitFull // its services may use something that the stack around it deletes
+		req.Options.Wait = provider.WaitFull // its services may use something that the parent deletes
 	}
 	s := request.Stack{
 		StackRef: RefOf(a.Stack, step.LogicalID), AccountPrefix: parent.AccountPrefix, DisplayName: parent.DisplayName + "/" + step.LogicalID, Role: parent.Role,
@@ -42,10 +42,10 @@ func (p Provider) request(ctx context.Context, around request.Request, in runsto
 	var err error
 	switch {
 	case plan.RoleOf(in.Operation.ID) == (plan.Role{Undo: true}):
-		err = p.undo(ctx, a.RunID, parent, in.Operation, &req.Command, s.Passed)
+		err = p.setRollback(ctx, a.RunID, parent, in.Operation, &req.Command, s.Passed)
 	case Finishes(in.Operation):
 		req.Command = runlog.CommandDeploy
-		s.Passed.Of, err = p.forward(ctx, a.RunID, parent, in.Operation.LogicalID)
+		s.Passed.Of, err = p.childRunOf(ctx, a.RunID, parent, in.Operation.LogicalID)
 	case in.Operation.Action == plan.ActionDelete:
 		req.Command = runlog.CommandDestroy
 	default:
@@ -56,24 +56,25 @@ func (p Provider) request(ctx context.Context, around request.Request, in runsto
 		s.NotificationARNs, _ = Topics(in.Properties, parent.NotificationARNs)
 		source := parent.Nested[step.LogicalID]
 		if url, ok := in.Properties["TemplateURL"].(string); ok && source.TemplateKey == "" {
-			if source, err = p.Fetcher.Fetch(ctx, around, s.Name, url); err != nil {
+			if source, err = p.Fetcher.Fetch(ctx, parentReq, s.Name, url); err != nil {
 				return req, err
 			}
 		}
-		err = p.template(ctx, req.Root, &s, source, in.Properties["Parameters"], step.Properties["Parameters"])
+		err = p.setTemplate(ctx, req.Root, &s, source, in.Properties["Parameters"], step.Properties["Parameters"])
 	}
 	req.Stacks = []request.Stack{s}
 	return req, err
 }
 
-// undo says how a nested stack is brought back to what it was before an operation: the run that the operation was is taken back. What an
-// earlier deployment has done is taken back as the nested stack's rollback journal tells, and what that had created goes.
-func (p Provider) undo(ctx context.Context, runID string, parent request.Stack, back plan.Operation, command *runlog.Command, passed *request.Passed) (err error) {
+// setRollback chooses how a child run reverts an operation on a nested stack. If the operation belongs to the current deployment, its child
+// run is rolled back. Otherwise a nested stack that the earlier deployment created is destroyed, and one that it updated is rolled back
+// from its rollback journal.
+func (p Provider) setRollback(ctx context.Context, runID string, parent request.Stack, op plan.Operation, command *runlog.Command, passed *request.Passed) (err error) {
 	*command = runlog.CommandRollback
-	if passed.Of, err = p.forward(ctx, runID, parent, back.Undoes); err != nil || passed.Of != "" {
+	if passed.Of, err = p.childRunOf(ctx, runID, parent, op.Undoes); err != nil || passed.Of != "" {
 		return err
 	}
-	if back.Action == plan.ActionDelete {
+	if op.Action == plan.ActionDelete {
 		*command = runlog.CommandDestroy
 		return nil
 	}
@@ -83,11 +84,11 @@ func (p Provider) undo(ctx context.Context, runID string, parent request.Stack, 
 	if err := runstore.Get(ctx, p.Objects, runstore.PlanKey(runID), &file); err != nil {
 		return err
 	}
-	passed.Deployment = DeploymentUndoneBy(file.Replay, back.ID)
+	passed.Deployment = DeploymentUndoneBy(file.Replay, op.ID)
 	return nil
 }
 
-// DeploymentUndoneBy returns what the run IDs begin with of the deployment that an operation of a rollback reverts.
+// DeploymentUndoneBy returns the common prefix of the run IDs of the deployment that a rollback operation reverts.
 func DeploymentUndoneBy(replay plan.Replay, opID string) (prefix string) {
 	for _, entry := range replay.Entries {
 		if slices.Contains(entry.Operations, opID) {
@@ -97,14 +98,14 @@ func DeploymentUndoneBy(replay plan.Replay, opID string) (prefix string) {
 	return prefix
 }
 
-// forward is the run that an operation of the stack around was: of this run, or of the one that this run belongs to. "" is an
-// operation of neither.
-func (p Provider) forward(ctx context.Context, runID string, parent request.Stack, opID string) (string, error) {
-	belongs := []string{runID}
+// childRunOf returns the child run of an operation of the parent stack. It looks in the given run, and then in the run which that one
+// finishes or rolls back. It returns "" if neither has the operation.
+func (p Provider) childRunOf(ctx context.Context, runID string, parent request.Stack, opID string) (string, error) {
+	runIDs := []string{runID}
 	if parent.Passed != nil && parent.Passed.Of != "" {
-		belongs = append(belongs, parent.Passed.Of)
+		runIDs = append(runIDs, parent.Passed.Of)
 	}
-	for _, id := range belongs {
+	for _, id := range runIDs {
 		op, err := p.Runs.Op(ctx, id, opID)
 		switch {
 		case err == nil:
@@ -116,11 +117,11 @@ func (p Provider) forward(ctx context.Context, runID string, parent request.Stac
 	return "", nil
 }
 
-// template gives a nested stack its template, and the parameters that are passed to it: sealed as they may be stored, and in clear.
-// Whatever the stack around it holds to be secret is so here as well, whether or not the nested template says it.
-func (p Provider) template(ctx context.Context, root string, s *request.Stack, of request.Nested, sealed, clear any) error {
+// setTemplate sets the template and the parameters of a nested stack. sealed has the parameters with vault handles in place of secrets, and
+// clear has them in plaintext. A value that is secret in the parent stays secret, even if the nested template does not declare it NoEcho.
+func (p Provider) setTemplate(ctx context.Context, root string, s *request.Stack, of request.Nested, sealed, clear any) error {
 	if of.TemplateKey == "" {
-		return &provider.Error{Kind: provider.KindInvalid, Code: Failed, Message: "the template of nested stack " + s.Name + " is not in the cloud assembly"}
+		return &provider.Error{Kind: provider.KindInvalid, Code: codeStackFailed, Message: "the template of nested stack " + s.Name + " is not in the cloud assembly"}
 	}
 	s.TemplateKey, s.Defaults, s.Nested = of.TemplateKey, of.Defaults, of.Nested
 	passed, _ := sealed.(map[string]any)
@@ -137,7 +138,7 @@ func (p Provider) template(ctx context.Context, root string, s *request.Stack, o
 		}
 		text, ok := Text(value)
 		if !ok {
-			return &provider.Error{Kind: provider.KindInvalid, Code: Failed, Message: "the parameter " + name + " of nested stack " + s.Name + " is not a string"}
+			return &provider.Error{Kind: provider.KindInvalid, Code: codeStackFailed, Message: "the parameter " + name + " of nested stack " + s.Name + " is not a string"}
 		}
 		values[name] = text
 	}
@@ -158,7 +159,7 @@ func (p Provider) template(ctx context.Context, root string, s *request.Stack, o
 	return err
 }
 
-// isSealed reports whether a part of a value stands in the vault.
+// isSealed reports whether any part of a value is a vault handle.
 func isSealed(v any) bool {
 	found := false
 	secret.Leaves(v, func(leaf any) any {
@@ -169,7 +170,7 @@ func isSealed(v any) bool {
 	return found
 }
 
-// withNoEcho is a template that declares the given parameters as NoEcho.
+// withNoEcho returns a copy of a template that declares the given parameters as NoEcho.
 func withNoEcho(source []byte, parameters []string) ([]byte, error) {
 	var sections map[string]json.RawMessage
 	var declared map[string]map[string]any

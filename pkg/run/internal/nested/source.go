@@ -21,14 +21,15 @@ import (
 
 // Source reads templates from S3.
 type Source interface {
-	// Template returns the object at a URL, read for the stack that the context acts for. A diag.Diagnostics says why it never will.
+	// Template returns the object at a URL. It reads with the credentials of the context's stack. An error of type diag.Diagnostics is
+	// permanent.
 	Template(ctx context.Context, url string) ([]byte, error)
 }
 
 // Fetcher gets the templates of nested stacks that are not in the cloud assembly.
 //
-// A deployment reads each URL once, so that its policies judge the template that it deploys. It is refused if the template differs from
-// the one in the plan that was shown.
+// A deployment reads each URL once, so that its policies evaluate the same template that it deploys. The deployment is refused if the
+// template differs from the one in the plan that was shown.
 type Fetcher struct {
 	Objects objectstore.Store
 	Vault   *secret.Vault
@@ -36,22 +37,22 @@ type Fetcher struct {
 	Source Source
 }
 
-// fetched is the document that pins the template of a URL for a deployment.
-type fetched struct {
+// pinnedTemplate is the document that pins the template of a URL for a deployment.
+type pinnedTemplate struct {
 	Version  int            `json:"version"`
 	Template request.Nested `json:"template"`
 }
 
-// Fetch returns the template at the TemplateURL of a nested stack. The error is a diag.Diagnostics, or a failure that may pass.
+// Fetch returns the template at the TemplateURL of a nested stack. An error is either a diag.Diagnostics or transient.
 func (f Fetcher) Fetch(ctx context.Context, req request.Request, stack, url string) (request.Nested, error) {
 	if strings.Count(stack, "~") > limits.Nested {
-		return request.Nested{}, refusal("stacks are nested too deeply", fmt.Sprintf("%s is more than %d levels deep", stack, limits.Nested), "Check whether a template names itself.")
+		return request.Nested{}, templateURLError("stacks are nested too deeply", fmt.Sprintf("%s is more than %d levels deep", stack, limits.Nested), "Check whether a template names itself.")
 	}
 	// The stack is part of the key, because another stack's role may not be allowed to read the object.
 	outermost, _, _ := strings.Cut(stack, "~")
 	ref := acting.Of(ctx).Stack
 	digest := runstore.Digest(ref.Account, ref.Region, outermost, url)
-	var pin fetched
+	var pin pinnedTemplate
 	err := runstore.Get(ctx, f.Objects, runstore.FetchedKey(req.VaultRun(), digest), &pin)
 	if !runstore.IsAbsent(err) {
 		return pin.Template, err
@@ -61,13 +62,13 @@ func (f Fetcher) Fetch(ctx context.Context, req request.Request, stack, url stri
 		return request.Nested{}, err
 	}
 	if planRun := cmp.Or(req.PlanRun, req.ShownIn); planRun != "" {
-		var shown fetched
+		var shown pinnedTemplate
 		switch err := runstore.Get(ctx, f.Objects, runstore.FetchedKey(planRun, digest), &shown); {
 		case runstore.IsAbsent(err): // the plan did not know the URL
 		case err != nil:
 			return request.Nested{}, err
 		case shown.Template.TemplateKey != pin.Template.TemplateKey:
-			return request.Nested{}, refusal("the template of the nested stack has changed since its plan was shown", "", "Run the command again and look at the new plan.")
+			return request.Nested{}, templateURLError("the template of the nested stack has changed since its plan was shown", "", "Run the command again and look at the new plan.")
 		}
 	}
 	err = runstore.PutOnce(ctx, f.Objects, runstore.FetchedKey(req.VaultRun(), digest), &pin)
@@ -77,7 +78,7 @@ func (f Fetcher) Fetch(ctx context.Context, req request.Request, stack, url stri
 // read reads a template, and stores it as JSON without the defaults of its NoEcho parameters.
 func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.Nested, err error) {
 	if f.Source == nil {
-		return n, refusal("the template of the nested stack is not in the cloud assembly", "the simulated AWS can't read its TemplateURL",
+		return n, templateURLError("the template of the nested stack is not in the cloud assembly", "the simulated AWS can't read its TemplateURL",
 			"Add the template to the app as a file asset, or deploy to AWS.")
 	}
 	body, err := f.Source.Template(ctx, url)
@@ -92,7 +93,7 @@ func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.N
 	}
 	if err != nil {
 		// The reason is left out: it may quote an object that the caller is not allowed to read.
-		return n, refusal("the object at the TemplateURL is not a template in JSON or YAML", "", "Correct the URL or the template.")
+		return n, templateURLError("the object at the TemplateURL is not a template in JSON or YAML", "", "Correct the URL or the template.")
 	}
 	if body, n.Defaults, err = secrets.SealDefaults(ctx, f.Vault, root, body); err == nil {
 		n.TemplateKey, err = runstore.KeepTemplate(ctx, f.Objects, body, "template of nested stack "+stack)
@@ -100,6 +101,6 @@ func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.N
 	return n, err
 }
 
-func refusal(summary, detail, next string) error {
+func templateURLError(summary, detail, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Path: "Properties.TemplateURL", Summary: summary, Detail: detail, Next: next}}
 }
