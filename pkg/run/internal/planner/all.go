@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// inOrder plans every stack of a deployment, in order: what a stack will publish is pending for the ones after it.
+// inOrder plans the stacks of a deployment in order. Each stack sees the values that earlier stacks will publish as pending.
 func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
 	command := req.Command
 	if command == runlog.CommandPlan {
@@ -23,9 +23,9 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 	earlier := resolver.NoEarlierStacks()
 	var plans []*Stack
 	var diags diag.Diagnostics
-	if command != runlog.CommandRollback { // which begins with what a dead run has left, and reads after that
+	if command != runlog.CommandRollback { // a rollback must recover an interrupted run before it reads the state
 		for _, s := range req.Stacks {
-			ctx = planner.ahead(ctx, s)
+			ctx = planner.prefetch(ctx, s)
 		}
 	}
 	for i, s := range req.Stacks {
@@ -35,14 +35,14 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 			return nil, nil, err
 		}
 		if more.HasErrors() {
-			// Nothing of its account can be read.
+			// The stack's account can't be read without the role.
 			diags = append(diags, inAccount(s, more)...)
 			planner.Facts.Presume(ctx, s, earlier)
 			continue
 		}
 		p, more, err := planner.Stack(ctx, req, s, command, earlier)
 		if running := resolver.MacroStillRunning(err); running != nil {
-			return nil, nil, planner.startOthers(ctx, req, req.Stacks[i+1:], running)
+			return nil, nil, planner.startOtherMacros(ctx, req, req.Stacks[i+1:], running)
 		}
 		if err != nil {
 			return nil, nil, err
@@ -53,7 +53,7 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 		}
 		diags = append(diags, inAccount(s, more)...)
 		if undecided || more.HasErrors() {
-			// What it would have published is not known: the stacks after it must not fail for that.
+			// The stack's outputs are unknown. Later stacks that read them must not fail because of that.
 			planner.Facts.Presume(ctx, s, earlier)
 		}
 		if undecided {
@@ -68,24 +68,24 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 		if more, err = planner.planNested(ctx, req, s, p, earlier); err != nil {
 			return nil, nil, err
 		}
-		diags = append(diags, inAccount(s, append(more, moved(append([]*Stack{p}, p.Children...), req.Options)...))...)
+		diags = append(diags, inAccount(s, append(more, checkMoves(append([]*Stack{p}, p.Children...), req.Options)...))...)
 	}
 	if !diags.HasErrors() {
 		diags = append(diags, earlier.OpenClaims()...)
-		diags = append(diags, supply(plans, earlier)...)
-		diags = append(diags, proposed(plans)...)
+		diags = append(diags, traceSecrets(plans, earlier)...)
+		diags = append(diags, suggestMoves(plans)...)
 		diags = append(diags, destinations.problems(plans)...)
-		doubled, err := planner.checkCloudFormation(ctx, req, plans)
+		duplicates, err := planner.checkCloudFormation(ctx, req, plans)
 		if err != nil {
 			return nil, nil, err
 		}
-		diags = append(diags, doubled...)
-		survey := &Preflight{Providers: planner.Providers, Inventory: planner.Facts.Lookups.Inventory}
+		diags = append(diags, duplicates...)
+		checks := &preflight{Providers: planner.Providers, Inventory: planner.Facts.Lookups.Inventory}
 		for i, s := range req.Stacks {
-			diags = append(diags, inAccount(s, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], survey))...)
+			diags = append(diags, inAccount(s, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], checks))...)
 		}
 	}
-	return plans, append(diags, unmatched(req.Options.RecreateVia, plans)...), nil
+	return plans, append(diags, checkRecreateTargets(req.Options.RecreateVia, plans)...), nil
 }
 
 // inAccount adds the account to the diagnostics of a stack whose name is not unique in its deployment.
@@ -98,7 +98,7 @@ func inAccount(s request.Stack, diags diag.Diagnostics) diag.Diagnostics {
 	return diags
 }
 
-// Occupants lists, plan by plan, the account whose stack uses the planned stack's state key, or "".
+// Occupants returns for each plan the account whose stack uses the planned stack's state key, or "".
 func Occupants(plans []*Stack) (accounts []string) {
 	for _, p := range plans {
 		accounts = append(accounts, p.Occupant)
@@ -106,34 +106,34 @@ func Occupants(plans []*Stack) (accounts []string) {
 	return accounts
 }
 
-// announce tells the stacks after a planned one what it will publish.
+// announce records what a planned stack will publish, for the plans of later stacks.
 func (p *Stack) announce(s request.Stack, earlier *resolver.EarlierStacks) {
 	earlier.Add(s, p.Outputs, p.writes, p.View.Changes)
 	earlier.Promise(s.StackRef, p.hidden, p.Outputs.Exports)
 }
 
-// ahead asks at once for what the plan of a stack is made from.
-func (planner Planner) ahead(ctx context.Context, s request.Stack) context.Context {
+// prefetch starts reading the template and the state of a stack in the background.
+func (planner Planner) prefetch(ctx context.Context, s request.Stack) context.Context {
 	if s.TemplateKey != "" {
 		ctx = ahead.Read(ctx, planner.Objects, s.TemplateKey)
 	}
 	return planner.States.Of(s.State()).AheadOfPlan(ctx)
 }
 
-// startOthers starts the macros of the stacks that are yet to be planned, so that all run at the same time. What is
-// wrong with a stack its own turn tells.
-func (planner Planner) startOthers(ctx context.Context, req request.Request, stacks []request.Stack, running *resolver.MacroRunning) *resolver.MacroRunning {
+// startOtherMacros starts the macros of the stacks that are not planned yet, so that all macros run concurrently. It ignores errors, which
+// are reported when the stack is planned.
+func (planner Planner) startOtherMacros(ctx context.Context, req request.Request, stacks []request.Stack, running *resolver.MacroRunning) *resolver.MacroRunning {
 	all := &resolver.MacroRunning{Stacks: slices.Clone(running.Stacks), Wait: running.Wait}
 	for _, s := range stacks {
 		ctx := s.Acting(ctx, req.RunID)
 		if problem, err := planner.checkRole(ctx, s); err != nil || problem.HasErrors() {
 			continue
 		}
-		l, _, _, err := planner.loadOwn(ctx, req, &s, false)
+		ws, _, _, err := planner.loadOwn(ctx, req, &s, false)
 		if err != nil {
 			continue
 		}
-		_, err = planner.Macros.Source(ctx, req, s, l.Generation)
+		_, err = planner.Macros.Source(ctx, req, s, ws.Generation)
 		if other := resolver.MacroStillRunning(err); other != nil {
 			all.Stacks, all.Wait = append(all.Stacks, other.Stacks...), min(all.Wait, other.Wait)
 		}
@@ -141,7 +141,7 @@ func (planner Planner) startOthers(ctx context.Context, req request.Request, sta
 	return all
 }
 
-// checkRole checks the role of a stack; ctx acts for it.
+// checkRole checks the execution role of a stack. ctx must come from s.Acting.
 func (planner Planner) checkRole(ctx context.Context, s request.Stack) (diag.Diagnostics, error) {
 	if planner.Roles == nil {
 		return nil, nil
@@ -153,7 +153,7 @@ func (planner Planner) checkRole(ctx context.Context, s request.Stack) (diag.Dia
 	return diag.Diagnostics{*problem}.InStack(s.Name), nil
 }
 
-// notCompared is the plan of a stack whose template can't be read before another one is deployed.
+// notCompared returns a placeholder plan for a stack whose template can't be evaluated until another stack is deployed.
 func notCompared(s request.Stack, p *Stack) (*Stack, diag.Diagnostics) {
 	return &Stack{
 			View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: p.View.Command, Undecided: p.undecided},

@@ -36,21 +36,21 @@ func (c *comparison) assets() map[string][]string {
 	return lists
 }
 
-// BeginAssets tells a ledger which assets the run deploys.
-func (f File) BeginAssets(l *workingstate.State) {
-	l.Assets.Template = f.Assets
+// BeginAssets records in the working state which assets the run deploys.
+func (f File) BeginAssets(ws *workingstate.State) {
+	ws.Assets.Template = f.Assets
 	// The journal of a nested stack can span several successful runs of it, and only the assets of the last two are listed.
-	name := l.Record.StackName
-	l.Assets.RollsBack = f.Replay != nil && (f.Of != "" || state.OutermostStack(name) == name)
+	name := ws.Record.StackName
+	ws.Assets.RollsBack = f.Replay != nil && (f.Of != "" || state.OutermostStack(name) == name)
 }
 
-// EndAssets lets a ledger drop the assets of earlier deploys if every create and update has succeeded.
-func (f File) EndAssets(l *workingstate.State, ops map[string]runlog.Op) {
-	f.BeginAssets(l)
+// EndAssets lets the working state drop the assets of earlier deploys if every create and update has succeeded.
+func (f File) EndAssets(ws *workingstate.State, ops map[string]runlog.Op) {
+	f.BeginAssets(ws)
 	for _, op := range f.Plan.Operations {
 		if op.Phase == plan.PhaseForward && ops[op.ID].Status != runlog.OpSucceeded {
 			return
 		}
 	}
-	l.Assets.Deployed = true
+	ws.Assets.Deployed = true
 }

@@ -40,7 +40,7 @@ func InCloudFormation(plans []*Stack) (diags diag.Diagnostics) {
 	return diags
 }
 
-// checkNewStack refuses a stack that was exported to CloudFormation, and warns of one whose name CloudFormation has. In both
+// checkNewStack refuses a stack that was exported to CloudFormation, and warns if CloudFormation has a stack of the same name. In both
 // cases the deploy would create a second copy of every resource.
 func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o request.Options) (diag.Diagnostics, error) {
 	exported, err := planner.States.Of(s.State()).ExportedTo(ctx)
@@ -49,22 +49,22 @@ func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o req
 	}
 	service := planner.CloudFormation.CloudFormation(ctx, nil)
 	if exported != "" {
-		there, err := service.Stack(ctx, exported)
-		if err != nil || there != nil {
+		existing, err := service.Stack(ctx, exported)
+		if err != nil || existing != nil {
 			return exportedRefusal(s, cfn.Name(exported), o.Severity(), err)
 		}
 	}
 	if o.NoCloudFormation {
 		return nil, nil
 	}
-	switch there, err := service.Stack(ctx, s.Name); {
+	switch existing, err := service.Stack(ctx, s.Name); {
 	case err != nil && !o.Lenient: // a diff often runs with few permissions, and creates nothing
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "it could not be checked whether CloudFormation already has this stack",
 			Detail: cmp.Or(diag.From(err)[0].Detail, err.Error()),
 			Next:   "Allow cloudformation:DescribeStacks for the role that deploys the stack. The deploy goes on without this check.",
 		}}, nil
-	case there != nil && !there.Empty():
+	case existing != nil && !existing.Empty():
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "CloudFormation already has a stack named " + s.Name + " in this account and region",
 			Detail: "Slipway has no state for it, so this deploy creates a second copy of its resources",
@@ -74,17 +74,17 @@ func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o req
 	return nil, nil
 }
 
-// exportedRefusal describes an exported stack. unread is the error with which CloudFormation did not say whether it still has it.
-func exportedRefusal(s request.Stack, name string, severity diag.Severity, unread error) (diag.Diagnostics, error) {
+// exportedRefusal returns the diagnostic for an exported stack. readErr is set if the check whether CloudFormation still has it failed.
+func exportedRefusal(s request.Stack, name string, severity diag.Severity, readErr error) (diag.Diagnostics, error) {
 	d := diag.Diagnostic{
 		Severity: severity, Summary: "stack " + s.Name + " was exported to CloudFormation",
 		Detail: "CloudFormation manages its resources in stack " + name + ", and this deploy would create a second copy of them",
 		Next:   "Deploy it with `cdk deploy`, or return it to Slipway with `" + migration(s, name) + "`.",
 	}
-	if _, err := runstore.AsDiagnostics(unread); err != nil {
+	if _, err := runstore.AsDiagnostics(readErr); err != nil {
 		return nil, err
 	}
-	if unread != nil {
+	if readErr != nil {
 		d.Next += " If that stack has been deleted, allow cloudformation:DescribeStacks for the role that deploys, so that Slipway can see it."
 	}
 	return diag.Diagnostics{d}, nil

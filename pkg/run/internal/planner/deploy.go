@@ -21,31 +21,32 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// comparison is the plan of a deploy on its way from the template to the operations.
+// comparison holds the intermediate results while the deploy of one stack is planned. Its run method lists the steps from the template to
+// the operations. Problems with the stack accumulate in diags, and the result goes into plan.
 type comparison struct {
 	Planner
 	req     request.Request
 	stack   request.Stack
-	ledger  *workingstate.State
+	working *workingstate.State
 	earlier *resolver.EarlierStacks
 	plan    *Stack
 
 	template *template.Template
-	// ran: macros have made the template.
-	ran    bool
-	facts  resolver.Facts
-	deps   map[string][]template.Reference
-	places *secrets.Places
-	in     diff.Input
-	result diff.Result
-	// pending are the resources that await deletion, and displaced those of them that this deploy takes out of use.
+	// macrosRan is true if the template is the output of macros.
+	macrosRan bool
+	facts     resolver.Facts
+	deps      map[string][]template.Reference
+	places    *secrets.Places
+	in        diff.Input
+	result    diff.Result
+	// pending are the resources that await deletion. displaced are those among them that this deploy takes out of use.
 	pending, displaced []state.OldHalf
 	diags              diag.Diagnostics
 }
 
-// run takes one step after the other, until one finds an error in the stack. What it returns is a failure of a store.
+// run executes the steps in order, until one adds an error to c.diags. A returned error is the failure of a store.
 func (c *comparison) run(ctx context.Context) error {
-	for _, next := range []func(context.Context) error{c.gather, c.compareWithSlots, c.refuse, c.spare, c.write, c.publish} {
+	for _, next := range []func(context.Context) error{c.gather, c.compareWithSlots, c.checkChanges, c.keepImported, c.buildOperations, c.planOutputs} {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {
 			return err
 		}
@@ -58,14 +59,14 @@ func (c *comparison) add(more diag.Diagnostics) (failed bool) {
 	return c.diags.HasErrors()
 }
 
-// gather finds out all that the template depends on, and writes out its loops.
+// gather looks up the values that the template depends on, and expands its loops.
 func (c *comparison) gather(ctx context.Context) error {
 	t, p := c.template, c.plan
-	// One with loops is validated once they are written out.
+	// A template with loops is validated after they are expanded.
 	if !t.Unexpanded && c.add(template.Validate(t)) {
 		return nil
 	}
-	f, expanded, more, err := c.Facts.Gather(ctx, c.req, c.stack, t, c.ledger, p.file.Identity.Pseudo(resolver.PseudoOf(c.stack, c.ledger.Stands)), c.earlier)
+	f, expanded, more, err := c.Facts.Gather(ctx, c.req, c.stack, t, c.working, p.file.Identity.Pseudo(resolver.PseudoOf(c.stack, c.working.Stands)), c.earlier)
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func (c *comparison) gather(ctx context.Context) error {
 		return err
 	}
 	p.file.TemplateKey = c.stack.TemplateKey
-	if c.ran || expanded != t {
+	if c.macrosRan || expanded != t {
 		if p.expanded, p.file.TemplateKey, err = runstore.WrittenOut(expanded); err != nil {
 			return err
 		}
@@ -88,30 +89,30 @@ func (c *comparison) gather(ctx context.Context) error {
 	return nil
 }
 
-// compare finds out what changes. What a rollback has left is taken back where the template has it again, unless it would be
-// replaced at once.
+// compare computes the changes. It adopts an orphan of a rollback if the template has that resource again, unless the orphan would be
+// replaced immediately.
 func (c *comparison) compare(ctx context.Context) error {
-	t, l, o := c.template, c.ledger, c.req.Options
-	orphans, err := c.Live.Adoptable(ctx, c.stack, t, c.facts.Conditions, l)
+	t, ws, o := c.template, c.working, c.req.Options
+	orphans, err := c.Live.Adoptable(ctx, c.stack, t, c.facts.Conditions, ws)
 	if err != nil {
 		return err
 	}
-	c.places = c.facts.Places(c.Sealing, c.stack, t, l.Masked)
+	c.places = c.facts.Places(c.Sealing, c.stack, t, ws.Masked)
 	var failure error
 	kept := func(id string, m intrinsic.Mark) (any, bool) {
-		value, same, err := c.places.Unchanged(ctx, id, m, l.Stands.Resources[id])
+		value, same, err := c.places.Unchanged(ctx, id, m, ws.Stands.Resources[id])
 		failure = errors.Join(failure, err)
 		return value, same
 	}
-	for recorded := l.Stands; ; {
-		l.Stands = orphans.Into(recorded)
+	for recorded := ws.Stands; ; {
+		ws.Stands = orphans.Into(recorded)
 		c.in = diff.Input{
-			Record: l.Stands, Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
+			Record: ws.Stands, Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
-			Schema: c.facts.Types.Lookup, Again: c.again(),
+			Schema: c.facts.Types.Lookup, Again: c.mustRun(),
 		}
 		var found, more diag.Diagnostics
-		if c.in.Recreate, found = c.recreated(o.RecreateVia, t, l.Stands); found.HasErrors() {
+		if c.in.Recreate, found = c.recreated(o.RecreateVia, t, ws.Stands); found.HasErrors() {
 			c.add(found)
 			return nil
 		}
@@ -125,7 +126,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		if recorded != nil && orphans.Release(c.result.Changes, recorded.Orphans) {
 			continue
 		}
-		if swapped, err := c.Live.Swap(ctx, &orphans, c.stack.StackRef, l, c.replaceable(recorded)); err != nil {
+		if swapped, err := c.Live.Swap(ctx, &orphans, c.stack.StackRef, ws, c.replaceable(recorded)); err != nil {
 			return err
 		} else if swapped {
 			continue
@@ -136,13 +137,13 @@ func (c *comparison) compare(ctx context.Context) error {
 		break
 	}
 	c.plan.file.Orphans = orphans.Fates
-	c.pending, c.displaced = orphans.Pending(l)
+	c.pending, c.displaced = orphans.Pending(ws)
 	orphans.Show(&c.result, t)
 	c.add(orphans.Diags)
 	return nil
 }
 
-// replaceable returns the changes for which an earlier resource may be taken back. A resource that is recreated on request is not.
+// replaceable returns the changes for which an earlier resource may be reused. It returns none if the user asks to recreate resources.
 func (c *comparison) replaceable(recorded *state.Record) []diff.Change {
 	if recorded == nil || len(c.req.Options.RecreateVia) > 0 {
 		return nil
@@ -150,11 +151,11 @@ func (c *comparison) replaceable(recorded *state.Record) []diff.Change {
 	return c.result.Changes
 }
 
-// refuse finds changes that can't be made, or that would lose data.
-func (c *comparison) refuse(ctx context.Context) error {
-	rec, changes := c.ledger.Stands, c.result.Changes
+// checkChanges reports the changes that can't be made, or that would lose data.
+func (c *comparison) checkChanges(ctx context.Context) error {
+	rec, changes := c.working.Stands, c.result.Changes
 	if c.Providers != nil {
-		c.add(c.routes())
+		c.add(c.checkRoutes())
 	}
 	c.add(c.resourcePolicies())
 	c.add(c.places.InClear(c.result, rec))
@@ -162,7 +163,7 @@ func (c *comparison) refuse(ctx context.Context) error {
 	c.places.Answered = secrets.Responders(changes)
 	if c.earlier != nil {
 		for _, id := range c.nestedStacks() {
-			c.places.Answered[id] = true // whether it can is told when all stacks are planned
+			c.places.Answered[id] = true // traceSecrets checks this after all stacks are planned
 		}
 	}
 	for _, change := range changes {
@@ -171,7 +172,7 @@ func (c *comparison) refuse(ctx context.Context) error {
 			c.plan.needs = append(c.plan.needs, c.places.Needs(change, marks, workingstate.Entry(rec, change.LogicalID))...)
 			continue
 		}
-		// It may come to nothing: its turn will tell, unless all but the secret is known already.
+		// The update may turn out to be a no-op, which only the run can tell. Require only the secrets that it is certain to write.
 		more, err := c.places.Outdated(ctx, change.LogicalID, marks)
 		if err != nil {
 			return err
@@ -186,39 +187,39 @@ func (c *comparison) refuse(ctx context.Context) error {
 	return nil
 }
 
-// write puts down the operations, and all that they need.
-func (c *comparison) write(ctx context.Context) error {
-	l, file := c.ledger, &c.plan.file
-	file.Facts, file.Parameters, file.StackTags, file.Masked = c.facts, c.facts.Given, c.stack.Tags, l.Masked
+// buildOperations fills the plan file with the operations and the data that they need.
+func (c *comparison) buildOperations(ctx context.Context) error {
+	ws, file := c.working, &c.plan.file
+	file.Facts, file.Parameters, file.StackTags, file.Masked = c.facts, c.facts.Given, c.stack.Tags, ws.Masked
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
-	unused := leftoverChanges(c.pending, l.Stands, c.result.Changes)
+	unused := leftoverChanges(c.pending, ws.Stands, c.result.Changes)
 	file.Assets = c.assets()
 	file.Plan = plan.Build(plan.Input{
-		Changes: c.result.Changes, Dependencies: c.result.Dependencies, Record: l.Stands, Unchanged: c.result.Unchanged,
-		DeleteEdges: template.DeleteEdges(deployed(l.Stands)), Leftovers: inTheWayFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
+		Changes: c.result.Changes, Dependencies: c.result.Dependencies, Record: ws.Stands, Unchanged: c.result.Unchanged,
+		DeleteEdges: template.DeleteEdges(deployed(ws.Stands)), Leftovers: deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
 	})
-	c.spareServing(ctx)
-	file.Plan.Operations = append(file.Plan.Operations, handlersChoice(file.Plan, l.Stands)...)
-	file.Plan = finishing(c.plan.slots.asked.Order(file.Plan), l.Stands)
+	c.protectInUse(ctx)
+	file.Plan.Operations = append(file.Plan.Operations, customResourceCleanups(file.Plan, ws.Stands)...)
+	file.Plan = withNestedCleanups(c.plan.slots.initial.Order(file.Plan), ws.Stands)
 	if c.req.DeferCleanup {
 		file.Plan.Operations = slices.DeleteFunc(file.Plan.Operations, isCleanup)
 	}
 	if c.req.Cleanup {
 		file.Plan.Unchanged = 0 // the first run has counted them
 	}
-	file.hold(c.stack.Passed, l.Stands)
+	file.hold(c.stack.Passed, ws.Stands)
 	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged
 	for i, change := range c.plan.View.Changes {
 		c.plan.View.Changes[i].MayReplace = change.Action == diff.ActionUpdate && template.IsCustomResource(change.Type)
 	}
 	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
-	c.plan.stands, c.plan.wanted = l.Stands, c.masked()
-	c.plan.View.Broadened = diff.Broadened(c.result.Changes, l.Stands, c.plan.wanted)
+	c.plan.current, c.plan.wanted = ws.Stands, c.redacted()
+	c.plan.View.Broadened = diff.Broadened(c.result.Changes, ws.Stands, c.plan.wanted)
 	return nil
 }
 
-// masked are the wanted properties as people may see them.
-func (c *comparison) masked() map[string]map[string]any {
+// redacted returns the desired properties with their secrets redacted.
+func (c *comparison) redacted() map[string]map[string]any {
 	out := maps.Clone(c.result.Desired)
 	for id, properties := range out {
 		for _, path := range c.result.SecretPaths(id) {
@@ -229,15 +230,15 @@ func (c *comparison) masked() map[string]map[string]any {
 	return out
 }
 
-// publish finds out what others will see of the stack, and whether they can live with it.
-func (c *comparison) publish(ctx context.Context) error {
+// planOutputs computes what the stack will publish, and checks that the change does not break other stacks.
+func (c *comparison) planOutputs(ctx context.Context) error {
 	p := c.plan
 	p.Reads = append(p.Reads, c.earlier.ReferredTo(c.stack, c.result.Desired)...)
-	p.writes = writes(c.places, c.ledger.Stands, c.result)
-	if c.earlier != nil { // in the run of its own a nested stack plans itself
+	p.writes = writes(c.places, c.working.Stands, c.result)
+	if c.earlier != nil { // in a stack's own run, each nested stack is planned by its child run
 		var more diag.Diagnostics
-		p.nested, more = nestedIn(c.places, c.ledger.Stands, c.result)
-		p.come, p.gone = residents(c.facts.Types, c.stack.Name, c.result.Changes, c.ledger.Stands, c.result.Desired)
+		p.nested, more = nestedIn(c.places, c.working.Stands, c.result)
+		p.added, p.removed = moveCandidates(c.facts.Types, c.stack.Name, c.result.Changes, c.working.Stands, c.result.Desired)
 		p.desired = c.result.Desired
 		p.places, p.marks, p.needs = c.places, c.result.Secrets, append(p.needs, c.readsOfNested()...)
 		c.add(more)
@@ -258,13 +259,12 @@ func (c *comparison) publish(ctx context.Context) error {
 	}
 	p.importers = append(p.importers, importers...)
 	c.add(more)
-	more, err = c.Exports.GuardOwners(ctx, c.req, c.stack, c.ledger.Stands, p.Outputs, c.earlier)
+	more, err = c.Exports.GuardOwners(ctx, c.req, c.stack, c.working.Stands, p.Outputs, c.earlier)
 	c.add(more)
 	return err
 }
 
-// followsReplacement reports whether a change is there because another resource is replaced: that is no mere
-// possibility.
+// followsReplacement reports whether a change is caused by the replacement of another resource, and so is certain to happen.
 func followsReplacement(c diff.Change, all []diff.Change) bool {
 	return slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool {
 		return slices.ContainsFunc(all, func(other diff.Change) bool {
@@ -273,7 +273,7 @@ func followsReplacement(c diff.Change, all []diff.Change) bool {
 	})
 }
 
-// wantedAttributes lists what Fn::GetAtt and Fn::Sub read of every resource.
+// wantedAttributes lists the attributes that Fn::GetAtt and Fn::Sub read, by logical ID.
 func wantedAttributes(t *template.Template, deps map[string][]template.Reference) map[string][]string {
 	out := map[string][]string{}
 	add := func(ref template.Reference) {
@@ -295,7 +295,7 @@ func wantedAttributes(t *template.Template, deps map[string][]template.Reference
 	return out
 }
 
-// deployed is a record as template.DeleteEdges reads it.
+// deployed converts state into the input of template.DeleteEdges.
 func deployed(rec *state.Record) map[string]template.Deployed {
 	if rec == nil {
 		return nil
@@ -310,20 +310,19 @@ func deployed(rec *state.Record) map[string]template.Deployed {
 	return out
 }
 
-// handlersChoice plans the cleanup after updates of custom resources. Their handler may answer an update with
-// another physical id, and the old one is then to be deleted once the update has been made
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requesttypes-update.html). Where it has
-// not, there is nothing to do when the turn of this operation comes. A leftover of an earlier run may have the usual
-// id of such a cleanup: then this one has another.
-func handlersChoice(p plan.Plan, rec *state.Record) []plan.Operation {
+// customResourceCleanups plans a cleanup operation for each update of a custom resource. The handler may return a new physical ID, and the
+// old resource must then be deleted after the update
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requesttypes-update.html). If the ID stays the same, the
+// operation does nothing. If a leftover of an earlier run already has the usual operation ID, this operation gets another.
+func customResourceCleanups(p plan.Plan, rec *state.Record) []plan.Operation {
 	taken := map[string]bool{}
 	for _, op := range p.Operations {
 		taken[op.ID] = true
 	}
 	var out []plan.Operation
 	for _, op := range p.Operations {
-		standing := workingstate.Entry(rec, op.LogicalID)
-		if op.Action != plan.ActionUpdate || !template.IsCustomResource(op.Type) || standing == nil {
+		entry := workingstate.Entry(rec, op.LogicalID)
+		if op.Action != plan.ActionUpdate || !template.IsCustomResource(op.Type) || entry == nil {
 			continue
 		}
 		id := op.ID + plan.OldSuffix
@@ -332,7 +331,7 @@ func handlersChoice(p plan.Plan, rec *state.Record) []plan.Operation {
 		}
 		out = append(out, plan.Operation{
 			ID: id, Kind: plan.KindResource, Action: plan.ActionDelete, Phase: plan.PhaseCleanup,
-			LogicalID: op.LogicalID, Type: op.Type, PhysicalID: standing.PhysicalID, Speculative: true,
+			LogicalID: op.LogicalID, Type: op.Type, PhysicalID: entry.PhysicalID, Speculative: true,
 		})
 	}
 	return out

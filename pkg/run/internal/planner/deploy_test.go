@@ -47,7 +47,7 @@ func TestAHandlerMayChooseAnotherResource(t *testing.T) {
 	rec := &state.Record{Resources: map[string]*state.Resource{"C": {PhysicalID: "c"}}}
 	ids := func(rec *state.Record, ops ...plan.Operation) []string {
 		var out []string
-		for _, op := range handlersChoice(plan.Plan{Operations: ops}, rec) {
+		for _, op := range customResourceCleanups(plan.Plan{Operations: ops}, rec) {
 			if op.Action != plan.ActionDelete || op.Phase != plan.PhaseCleanup || !op.Speculative || op.PhysicalID != "c" {
 				t.Errorf("%+v", op)
 			}

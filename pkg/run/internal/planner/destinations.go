@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// checksAtOnce is how many buckets and repositories are checked concurrently.
+// checksAtOnce limits the concurrent checks of buckets, repositories and CloudFormation stacks.
 const checksAtOnce = 16
 
 // destination is a bucket or repository that a deployment publishes to.
@@ -168,13 +168,13 @@ func (c *destinationCheck) unchecked(d *destination) diag.Diagnostic {
 	}
 	var denied *asset.CheckDeniedError
 	if errors.As(d.err, &denied) {
-		who := "the credentials that deploy"
+		principal := "the credentials that deploy"
 		if role := asset.ForeignOf(d.ctx).Role; role != "" {
-			who = "role " + role
+			principal = "role " + role
 		} else if s.Role != nil {
-			who = "role " + s.Role.ARN
+			principal = "role " + s.Role.ARN
 		}
-		out.Next = "Allow " + denied.Action + " on it for " + who + ". The deploy goes on without this check."
+		out.Next = "Allow " + denied.Action + " on it for " + principal + ". The deploy goes on without this check."
 	}
 	return out
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// origins finds where resources come from: by the assembly, else by the template, and for what has left both by the record.
+// origins finds the construct that defines a resource. It looks in the cloud assembly, then in the template, and then in the state.
 type origins struct {
 	tree     *construct.Tree
 	template *template.Template
@@ -32,7 +32,7 @@ func (o *origins) of(logicalID string) construct.Origin {
 	return construct.NewOrigin(workingstate.Entry(o.record, logicalID).ConstructPath(), "")
 }
 
-// locate tells problems where their resources come from.
+// locate sets the origin of each diagnostic's resource.
 func (o *origins) locate(list diag.Diagnostics) diag.Diagnostics {
 	for i, d := range list {
 		list[i].Origin = o.of(d.LogicalID)
@@ -40,7 +40,7 @@ func (o *origins) locate(list diag.Diagnostics) diag.Diagnostics {
 	return list
 }
 
-// display completes a plan by what only people need.
+// display adds the data that is only shown to users: the origins of resources and the property changes.
 func (p *Stack) display(from *origins, planRun string) {
 	d := runstore.Display{PlanRun: planRun, Origins: map[string]construct.Origin{}}
 	for i, c := range p.View.Changes {
@@ -57,8 +57,8 @@ func (p *Stack) display(from *origins, planRun string) {
 	p.file.Display = d
 }
 
-// Views are the redacted plans of a plan run, in stack order. The run of a stack has one view, with nothing but the properties that
-// it changes, if it changes any.
+// Views returns the redacted plans of a plan run, in stack order. For the run of a stack that changes properties, it returns one view that
+// has only those changes.
 func Views(ctx context.Context, objects objectstore.Store, runID string) ([]plan.StackView, error) {
 	var views runstore.PlanViews
 	err := runstore.Get(ctx, objects, runstore.ViewsKey(runID), &views)

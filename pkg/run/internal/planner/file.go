@@ -1,5 +1,3 @@
-// Package planning plans stacks: it loads what is deployed, gathers what the template depends on, compares, and refuses what can't
-// be done before anything is touched. How a plan is carried out is not here.
 package planner
 
 import (
@@ -16,56 +14,57 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// File is plan.json: what a run will do, and the facts that all its values are resolved against. It never
-// changes once it is written.
+// File is plan.json. It has the operations of a run and the facts against which the run resolves all values. It never changes after it is
+// written, so every process that continues or recovers the run works from the same plan.
 type File struct {
 	Version     int            `json:"version"`
 	Plan        plan.Plan      `json:"plan"`
 	TemplateKey string         `json:"templateKey,omitempty"`
 	Facts       resolver.Facts `json:"facts"`
-	// Limit is how many slots the control plane's queue has given a deployment. 0 is no limit.
+	// Limit is the number of concurrency slots that the control plane's queue has granted to a deployment. 0 means no limit.
 	Limit int `json:"limit,omitempty"`
-	// Dependencies are what each resource's record will list; Attributes what the template reads of it.
+	// Dependencies are the dependencies to store in each resource's state entry. Attributes are those that the template reads of it.
 	Dependencies map[string][]string `json:"dependencies,omitempty"`
 	Attributes   map[string][]string `json:"attributes,omitempty"`
-	// Masked are the digests of the places that the record before this run holds as "***": state.Generation.Masked.
+	// Masked has the digests of the values that are redacted in the state before this run. See state.Generation.Masked.
 	Masked map[string]string `json:"masked,omitempty"`
-	// Assets are the assets of each resource of a deploy, as ledger.Assets has them.
+	// Assets lists the assets of each resource of a deploy, in the form that the working state keeps them.
 	Assets map[string][]string `json:"assets,omitempty"`
-	// Initial: the stack had no record.
+	// Initial is true if the stack had no state before this run.
 	Initial bool `json:"initial,omitempty"`
-	// Identity is who the stack is; a plan of a release that made no instance ids has none.
+	// Identity identifies this instance of the stack. It is empty in plans from releases that had no instance IDs.
 	Identity workingstate.Identity `json:"identity,omitzero"`
-	// Parameters are the values that were given, now or before, as the sidecar keeps them: without the NoEcho ones.
+	// Parameters are the values that were passed to this or an earlier deploy. Like the sidecar, it omits NoEcho parameters.
 	Parameters map[string]string `json:"parameters,omitempty"`
 	// StackTags are the stack's tags, which its resources get as well.
 	StackTags map[string]string `json:"stackTags,omitempty"`
-	// Orphans is what becomes of resources that a rollback has left standing.
+	// Orphans says what happens to the resources that a rollback has retained.
 	Orphans []workingstate.OrphanDecision `json:"orphans,omitempty"`
-	// Reverted are the Orphans of the run Of.
+	// Reverted are the Orphans of the run that Of names.
 	Reverted []workingstate.OrphanDecision `json:"reverted,omitempty"`
 	// Slots are the edits of the state with which resources take over slots, or leave them to other holders.
 	Slots []SlotEdit `json:"slots,omitempty"`
-	// SlotsHeld are the logical IDs that a rollback removes from the state without a call, because their slots have other holders.
+	// SlotsHeld are the logical IDs that a rollback only removes from the state, because their slots have other holders.
 	SlotsHeld []string `json:"slotsHeld,omitempty"`
 	// Signals are the resources for which instances call cfn-init or cfn-signal.
 	Signals map[string]signals.Use `json:"signals,omitempty"`
 	// InUse is the state.Sidecar.InUse after this deploy.
 	InUse map[string][]string `json:"inUse,omitempty"`
-	// Held is the cleanup of a nested stack, which waits for the stack around it, and Before what its record said of other stacks.
+	// Held is the cleanup of a nested stack, which waits for the parent's cleanup phase. Before has the nested stack's outputs and
+	// cross-stack reads from before this run.
 	Held   []plan.Operation `json:"held,omitempty"`
 	Before *Published       `json:"before,omitempty"`
-	// Of is the run of a nested stack that the run takes back.
+	// Of is the ID of the nested stack's run that this run rolls back.
 	Of string `json:"of,omitempty"`
-	// Replay is, in the run of a rollback, how the journal is replayed.
+	// Replay describes how a rollback run reverts the rollback journal. It is nil in other runs.
 	Replay *plan.Replay `json:"replay,omitempty"`
-	// Warnings are what planning had to say.
+	// Warnings are the warnings from planning.
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
-	// Display is for people to look at.
+	// Display is only shown to users.
 	Display runstore.Display `json:"display,omitzero"`
 }
 
-// Missing implements stored.Complete.
+// Missing implements runstore.Complete.
 func (f *File) Missing() string {
 	if f.Version == 0 {
 		return "version"
@@ -73,7 +72,7 @@ func (f *File) Missing() string {
 	return ""
 }
 
-// Generation is what the sidecar says of the records that this run saves.
+// Generation returns the sidecar's description of the state that this run saves.
 func (f File) Generation() state.Generation {
 	digest := strings.TrimSuffix(strings.TrimPrefix(f.TemplateKey, runstore.TemplatePrefix), ".json")
 	gen := f.Facts.Generation(f.Parameters)
@@ -81,18 +80,18 @@ func (f File) Generation() state.Generation {
 	return gen
 }
 
-// Interim is what the sidecar says of a record that is saved before the run has succeeded: the values that count
-// are still those of the last deploy that has.
-func (f File) Interim(l *workingstate.State) state.Generation {
+// Interim is like Generation, for state that is saved before the run has succeeded. It keeps the parameters and the termination protection
+// of the last successful deploy.
+func (f File) Interim(ws *workingstate.State) state.Generation {
 	gen := f.Generation()
-	if was := l.Generation; was != nil {
+	if was := ws.Generation; was != nil {
 		gen.Account = cmp.Or(gen.Account, was.Account)
 		gen.Parameters, gen.NoEcho, gen.TerminationProtection, gen.Extra = was.Parameters, was.NoEcho, was.TerminationProtection, was.Extra
 	}
 	return gen
 }
 
-// Undone is the entry of the rollback journal that an operation takes back.
+// Undone returns the entry of the rollback journal that an operation reverts.
 func (f File) Undone(planned plan.Operation) (plan.Undone, bool) {
 	if f.Replay == nil {
 		return plan.Undone{}, false
@@ -101,8 +100,8 @@ func (f File) Undone(planned plan.Operation) (plan.Undone, bool) {
 	return u, ok
 }
 
-// AddUndone adds the entries of the rollback journal that the run takes back to its operations, as if they were some
-// that have ended: what undoes them finds there what it undoes, wherever that was done.
+// AddUndone adds the rollback journal entries that the run reverts to ops, as finished operations. A rollback operation can then look up
+// the operation that it reverts in the same way, whichever run performed it.
 func (f File) AddUndone(ops map[string]runlog.Op) error {
 	if f.Replay == nil {
 		return nil

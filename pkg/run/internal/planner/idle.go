@@ -1,9 +1,9 @@
 package planner
 
-// Idle reports whether a plan leaves every resource of a deployed stack as it is, and where it is.
+// Idle reports whether the plan is for an existing stack and has no operations and no orphans to handle.
 func (f File) Idle() bool {
 	return f.TemplateKey != "" && !f.Initial && len(f.Plan.Operations) == 0 && len(f.Orphans) == 0
 }
 
-// Idle is that of the stack's plan.
+// Idle reports whether the stack's plan file is idle.
 func (p *Stack) Idle() bool { return p.file.Idle() }

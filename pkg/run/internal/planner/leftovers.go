@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// leftoverChanges returns a change for each resource that awaits deletion, in the same order. The old resource of a replacement obeys the
-// UpdateReplacePolicy that its logical ID has now. What a failed create left was never in use, and is always deleted.
+// leftoverChanges returns a change for each resource that awaits deletion, in the same order. The old resource of a replacement follows the
+// UpdateReplacePolicy that its logical ID has now. The remnant of a failed create was never in use, and is always deleted.
 func leftoverChanges(pending []state.OldHalf, rec *state.Record, changes []diff.Change) []diff.Change {
 	var out []diff.Change
 	for _, old := range pending {
@@ -34,7 +34,7 @@ func leftoverChanges(pending []state.OldHalf, rec *state.Record, changes []diff.
 	return out
 }
 
-// leftovers describes the same resources to package plan.
+// leftovers converts the resources that await deletion for package plan. changes is the result of leftoverChanges.
 func leftovers(pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
 	list := (&workingstate.State{Cleanup: pending}).Leftovers()
 	for i, c := range changes {
@@ -43,7 +43,7 @@ func leftovers(pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
 	return list
 }
 
-// guardDisplaced is guardStateful for the resources that make way for one which is taken back.
+// guardDisplaced is like guardStateful, for resources that are deleted because an earlier resource is used again.
 func guardDisplaced(displaced []diff.Change, severity diag.Severity) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, c := range displaced {
@@ -59,10 +59,10 @@ func guardDisplaced(displaced []diff.Change, severity diag.Severity) diag.Diagno
 	return diags
 }
 
-// inTheWayFirst marks the old halves that have the name which a resource of a plan is to get: they go before it comes, not
-// with the cleanup after it. That happens when a replacement is taken back before its old half was cleaned up. A
-// resource that is made where none is recorded may get the name of any old half of its logical id.
-func inTheWayFirst(types schema.Registered, list []plan.Leftover, pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
+// deleteConflictingFirst marks the old resources whose name a planned resource needs, so that they are deleted before the create and not in
+// the cleanup. This happens when a replacement is reverted before its old resource was deleted. A resource that has no state entry may get
+// the name of any old resource with its logical ID.
+func deleteConflictingFirst(types schema.Registered, list []plan.Leftover, pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
 	for _, c := range changes {
 		for i, old := range list {
 			if old.LogicalID != c.LogicalID || old.Type != c.Type {
@@ -79,7 +79,7 @@ func inTheWayFirst(types schema.Registered, list []plan.Leftover, pending []stat
 	return list
 }
 
-// namedAs reports whether a change gives its resource a name that the old half with these properties has.
+// namedAs reports whether a change gives its resource the name of the old resource that has the given physical ID and properties.
 func namedAs(types schema.Registered, c diff.Change, physicalID string, properties map[string]any) bool {
 	var names []string
 	if rule, ok := provider.NameRuleOf(c.Type); ok {

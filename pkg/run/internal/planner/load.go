@@ -11,50 +11,51 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// loadOwn loads the state of a stack and makes sure that it is not another account's.
+// loadOwn loads the state of a stack and checks that it does not belong to another account.
 //
-// A stack of the bucket's own account may find its key in use by a stack that an earlier release deployed to another account. The plan of a
-// deployment then returns that account, and points s at an empty address. In the stack's own run, which is final, the key has to be free.
-func (planner Planner) loadOwn(ctx context.Context, req request.Request, s *request.Stack, final bool) (l *workingstate.State, occupant string, warnings diag.Diagnostics, err error) {
-	if l, warnings, err = planner.ledger(ctx, s.State(), req.Options.Lenient); err != nil {
+// An earlier release may have stored a stack of another account under the key that a stack of the bucket's own account needs. For the plan
+// of a deployment, loadOwn then returns that account as occupant and points s at an empty address. final is true in the stack's own run,
+// where the key has to be free.
+func (planner Planner) loadOwn(ctx context.Context, req request.Request, s *request.Stack, final bool) (ws *workingstate.State, occupant string, warnings diag.Diagnostics, err error) {
+	if ws, warnings, err = planner.loadState(ctx, s.State(), req.Options.Lenient); err != nil {
 		return nil, "", nil, err
 	}
 	files := planner.States.Of(s.State())
-	if s.Passed != nil && l.Sidecar.Next.Account == "" {
-		return l, "", warnings, nil // a nested stack belongs to its parent's account
+	if s.Passed != nil && ws.Sidecar.Next.Account == "" {
+		return ws, "", warnings, nil // a nested stack belongs to its parent's account
 	}
-	switch occupant, err = files.Occupant(ctx, l.Stands, l.Sidecar, req.Options.StateAccount); {
+	switch occupant, err = files.Occupant(ctx, ws.Stands, ws.Sidecar, req.Options.StateAccount); {
 	case err != nil:
 		return nil, "", nil, err
 	case occupant == "" && final:
-		return l, "", warnings, files.Confirm(ctx, l.Stands != nil || l.SidecarETag != "")
+		return ws, "", warnings, files.Confirm(ctx, ws.Stands != nil || ws.SidecarETag != "")
 	case occupant == "":
-		return l, "", warnings, nil
+		return ws, "", warnings, nil
 	case final || s.Passed != nil || s.Account != planner.States.Account():
 		return nil, "", nil, files.Occupied(occupant)
 	}
 	s.AccountPrefix = true
-	l, warnings, err = planner.ledger(ctx, s.State(), req.Options.Lenient)
-	return l, occupant, warnings, err
+	ws, warnings, err = planner.loadState(ctx, s.State(), req.Options.Lenient)
+	return ws, occupant, warnings, err
 }
 
-// ledger loads what a plan starts from. With lenient a damaged record is repaired for the eye, with a
-// warning: nothing is provisioned from such a plan.
-func (planner Planner) ledger(ctx context.Context, at runlog.StateAddress, lenient bool) (*workingstate.State, diag.Diagnostics, error) {
+// loadState loads the working state that a plan starts from. If lenient is true, it repairs damaged state in memory and returns a warning.
+// Such a plan is only displayed.
+func (planner Planner) loadState(ctx context.Context, at runlog.StateAddress, lenient bool) (*workingstate.State, diag.Diagnostics, error) {
 	files := planner.States.Of(at)
-	l, err := workingstate.Load(ctx, files)
+	ws, err := workingstate.Load(ctx, files)
 	var newer *state.VersionError
 	if err == nil || !lenient || !state.IsDamaged(err) && !errors.As(err, &newer) {
-		return l, nil, err
+		return ws, nil, err
 	}
 	rec, etag, warnings, err := files.LoadLenient(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	l = &workingstate.State{Stands: rec, StateETag: etag, Record: workingstate.CopyRecord(rec, at.StackRef), Sidecar: &state.Sidecar{}}
+	ws = &workingstate.State{Stands: rec, StateETag: etag, Record: workingstate.CopyRecord(rec, at.StackRef), Sidecar: &state.Sidecar{}}
 	if stored, _, err := files.LoadSidecar(ctx); err == nil {
-		l.Sidecar.Next = stored.Next
-		l.Inherit(at.Account)
+		ws.Sidecar.Next = stored.Next
+		ws.Inherit(at.Account)
 	}
-	return l, warnings, nil
+	return ws, warnings, nil
 }

@@ -14,78 +14,77 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// resident is a resource that a plan makes in a stack, or takes out of it.
-type resident struct {
+// moveCandidate is a resource that a plan adds to a stack or removes from it, and that may therefore have moved between stacks.
+type moveCandidate struct {
 	stack, id, typeName string
-	// names are the names that the template gives it, or by which it is known.
-	names []string
-	// stateful: it holds data.
+	// names are its custom names and, for a removed resource, its physical ID.
+	names    []string
 	stateful bool
-	// properties may hold secrets.
+	// properties may contain secrets.
 	properties map[string]any
-	// deployed is the state entry of one that goes, and change is the plan for one that comes.
+	// deployed is the state entry of a removed resource, and change is the planned change of an added one.
 	deployed *state.Resource
 	change   diff.Change
 }
 
-// residents finds those that come and those that go. rec and desired are what a stack has and is to have.
-func residents(types schema.Registered, stack string, changes []diff.Change, rec *state.Record, desired map[string]map[string]any) (come, gone []resident) {
+// moveCandidates returns the resources that a plan adds and removes. rec is the stack's state, and desired has the new properties.
+func moveCandidates(types schema.Registered, stack string, changes []diff.Change, rec *state.Record, desired map[string]map[string]any) (added, removed []moveCandidate) {
 	for _, c := range changes {
-		r := resident{stack: stack, id: c.LogicalID, typeName: c.Type, change: c}
+		r := moveCandidate{stack: stack, id: c.LogicalID, typeName: c.Type, change: c}
 		switch before := workingstate.Entry(rec, c.LogicalID); {
 		case before != nil && len(slot.Of("", c.Type, before.Properties)) > 0:
-			// A new holder takes it over, without a refactor.
+			// A new holder takes over the slot, so no refactor is needed.
 		case c.Action == diff.ActionCreate && !c.Adopted:
 			r.names, r.properties = givenNames(types, c.Type, desired[c.LogicalID]), desired[c.LogicalID]
-			come = append(come, r)
+			added = append(added, r)
 		case c.Action == diff.ActionDelete && before != nil && c.Leftover == "":
 			r.names, r.stateful = append(givenNames(types, c.Type, before.Properties), before.PhysicalID), diff.Stateful(before)
 			r.properties, r.deployed = before.Properties, before
-			gone = append(gone, r)
+			removed = append(removed, r)
 		}
 	}
-	return come, gone
+	return added, removed
 }
 
-// givenNames are the names among the properties of a resource.
+// givenNames returns the values of the properties that name a resource.
 func givenNames(types schema.Registered, typeName string, properties map[string]any) []string {
-	var members, names []string
+	var keys, names []string
 	if rule, ok := provider.NameRuleOf(typeName); ok {
-		members = append(members, rule.Property)
+		keys = append(keys, rule.Property)
 	}
 	if t, ok := types.Lookup(typeName); ok {
-		members = append(members, t.PrimaryIdentifier...)
+		keys = append(keys, t.PrimaryIdentifier...)
 	}
-	for _, member := range members {
-		if name, ok := properties[member].(string); ok && name != "" {
+	for _, key := range keys {
+		if name, ok := properties[key].(string); ok && name != "" {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// moved refuses what a template takes out of a stack and puts into one that is nested in it, or the other way round. The two stacks
-// would have one each until the old one goes: of a fixed name there can't be two, and of what holds data the new one is empty.
-func moved(family []*Stack, o request.Options) diag.Diagnostics {
+// checkMoves refuses to move a resource between a stack and its nested stacks if that would fail or lose data. Both copies exist until the
+// old one is deleted, so a custom name would collide. The new copy of a stateful resource would be empty.
+func checkMoves(family []*Stack, o request.Options) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, to := range family {
 		for _, from := range family {
-			for _, came := range to.come {
-				i := slices.IndexFunc(from.gone, func(left resident) bool {
-					return left.typeName == came.typeName && left.stack != came.stack && (left.id == came.id || sharesName(left, came))
+			for _, arrival := range to.added {
+				i := slices.IndexFunc(from.removed, func(removal moveCandidate) bool {
+					return removal.typeName == arrival.typeName && removal.stack != arrival.stack && (removal.id == arrival.id || sharesName(removal, arrival))
 				})
 				if i < 0 {
 					continue
 				}
 				d := diag.Diagnostic{
-					Severity: o.Severity(), Stack: came.stack, LogicalID: came.id,
-					Summary: fmt.Sprintf("%s (%s) would move here from stack %s", came.id, came.typeName, from.gone[i].stack),
+					Severity: o.Severity(), Stack: arrival.stack, LogicalID: arrival.id,
+					Summary: fmt.Sprintf("%s (%s) would move here from stack %s", arrival.id, arrival.typeName, from.removed[i].stack),
 				}
 				switch {
-				case sharesName(from.gone[i], came):
+				case sharesName(from.removed[i], arrival):
 					d.Detail = "it would be created before the deployed one is deleted, and both have the same name"
 					d.Next = "Move it with `slipway refactor` first, or give it another name."
-				case from.gone[i].stateful && !o.ForceStatefulRecreation:
+				case from.removed[i].stateful && !o.ForceStatefulRecreation:
 					d.Detail = "it would be recreated without the data of the deployed one"
 					d.Next = "Move it with `slipway refactor` first, or pass --force-stateful-recreation if that is meant."
 				default:
@@ -98,6 +97,6 @@ func moved(family []*Stack, o request.Options) diag.Diagnostics {
 	return diags
 }
 
-func sharesName(a, b resident) bool {
+func sharesName(a, b moveCandidate) bool {
 	return slices.ContainsFunc(a.names, func(name string) bool { return slices.Contains(b.names, name) })
 }

@@ -26,26 +26,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// nestedStack is a nested stack as the plan of its parent leaves it.
+// nestedStack is what the plan of a parent knows about one of its nested stacks.
 type nestedStack struct {
 	logicalID string
-	// gone: it is in the record of the parent only. retained: and its resources stay in AWS.
+	// gone is true if the nested stack is removed from its parent. retained is true if its resources then stay in AWS.
 	gone, retained bool
 	parameters     map[string]string
 	unknown, same  []string
 	tags           map[string]string
 	topics         []string
 	topicsPending  bool
-	// url is its TemplateURL. It is empty if that is secret, or if urlPending says that it is known only after the deploy of its parent.
+	// url is its TemplateURL. It is empty if the URL is secret, or if it is unknown until the parent is deployed (urlPending).
 	url        string
 	urlPending bool
-	// undecided says why nothing is known of its parameters.
+	// undecided says why its parameters are unknown. It is empty otherwise.
 	undecided string
 	// reverts are the deployments whose changes a rollback reverts in it.
 	reverts []string
 }
 
-// nestedIn finds the nested stacks of a template, with what it passes to them, and those that only the record has
+// nestedIn returns the nested stacks of a template with the values that it passes to them, and the nested stacks that are only in the state
 // (docs/state-format.md#nested-stacks).
 func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]nestedStack, diag.Diagnostics) {
 	var found []nestedStack
@@ -58,8 +58,8 @@ func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]neste
 		}
 		live[id] = true
 		n := nestedStack{logicalID: id}
-		diags = append(diags, n.notifies(result.Desired[id], result.SecretPaths(id), v.Stack.NotificationARNs)...)
-		diags = append(diags, n.take(result.Desired[id], result.SecretPaths(id))...)
+		diags = append(diags, n.readTopics(result.Desired[id], result.SecretPaths(id), v.Stack.NotificationARNs)...)
+		diags = append(diags, n.readInputs(result.Desired[id], result.SecretPaths(id))...)
 		if !slices.ContainsFunc(result.SecretPaths(id), func(p secret.Path) bool { return p[0] == "TemplateURL" }) {
 			n.url, _ = result.Desired[id]["TemplateURL"].(string)
 			_, n.urlPending = result.Desired[id]["TemplateURL"].(intrinsic.Unknown)
@@ -80,9 +80,9 @@ func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]neste
 	return found, diags
 }
 
-// take reads what the resolved properties of a nested stack pass to it. A secret stays here: the nested template may
-// use it anywhere, and need not say that its parameter is NoEcho.
-func (n *nestedStack) take(properties map[string]any, secrets []secret.Path) diag.Diagnostics {
+// readInputs reads the tags and parameters from the resolved properties of a nested stack. It treats a secret as unknown, because the
+// nested template may use the value anywhere and need not declare the parameter NoEcho.
+func (n *nestedStack) readInputs(properties map[string]any, secrets []secret.Path) diag.Diagnostics {
 	hidden := func(name string) bool {
 		return slices.ContainsFunc(secrets, func(p secret.Path) bool {
 			return p[0] == "Parameters" && (len(p) == 1 || p[1] == name)
@@ -115,7 +115,7 @@ func (n *nestedStack) take(properties map[string]any, secrets []secret.Path) dia
 	return diags
 }
 
-// passedAsBefore are those of some parameters of a nested stack that no change of its parent touches.
+// passedAsBefore returns those of the given parameters of a nested stack that its parent's changes don't affect.
 func passedAsBefore(id string, parameters []string, changes []diff.Change) []string {
 	same := slices.Clone(parameters)
 	for _, c := range changes {
@@ -134,8 +134,8 @@ func passedAsBefore(id string, parameters []string, changes []diff.Change) []str
 	return same
 }
 
-// notifies reads the NotificationARNs of a nested stack. They stand in its request, where no secret may.
-func (n *nestedStack) notifies(properties map[string]any, secrets []secret.Path, around []string) diag.Diagnostics {
+// readTopics reads the NotificationARNs of a nested stack. They are stored in its request, so they must not be secret.
+func (n *nestedStack) readTopics(properties map[string]any, secrets []secret.Path, inherited []string) diag.Diagnostics {
 	if slices.ContainsFunc(secrets, func(p secret.Path) bool { return p[0] == "NotificationARNs" }) {
 		return diag.Diagnostics{{
 			Severity: diag.Error, LogicalID: n.logicalID, Path: "Properties.NotificationARNs",
@@ -143,14 +143,14 @@ func (n *nestedStack) notifies(properties map[string]any, secrets []secret.Path,
 		}}
 	}
 	var known bool
-	n.topics, known = nested.Topics(properties, around)
+	n.topics, known = nested.Topics(properties, inherited)
 	n.topicsPending = !known
 	return nil
 }
 
 // readsTopics reports whether a template, or one that is nested in it, refers to its NotificationARNs.
 func (planner Planner) readsTopics(ctx context.Context, key string, inner map[string]request.Nested) bool {
-	// What can't be read here is refused where it is planned.
+	// A template that can't be read is reported when its stack is planned.
 	found, err := planner.Objects.Get(ctx, key)
 	return err == nil && bytes.Contains(found.Body, []byte("AWS::NotificationARNs")) ||
 		slices.ContainsFunc(slices.Sorted(maps.Keys(inner)), func(id string) bool { return planner.readsTopics(ctx, inner[id].TemplateKey, inner[id].Nested) })
@@ -167,18 +167,17 @@ func nestedRequest(s request.Stack, n nestedStack) request.Stack {
 	}
 }
 
-// planNested plans the nested stacks of a planned stack, and the stacks nested in them. Their plans are only looked
-// at: no run carries them out.
+// planNested plans the nested stacks of a planned stack, recursively. No run executes these plans: each nested stack's run plans again.
 func (planner Planner) planNested(ctx context.Context, req request.Request, s request.Stack, p *Stack, earlier *resolver.EarlierStacks) (diag.Diagnostics, error) {
 	return planner.planBelow(ctx, req, s, p, earlier, new(int))
 }
 
-// planBelow is planNested for one level. A few templates can describe thousands of nested stacks, whose plans are all held in memory, so
-// kept adds up the sizes of their values. The first exceeded limit ends the planning.
+// planBelow implements planNested for one level. A few templates can describe thousands of nested stacks, whose plans are all held in
+// memory, so kept adds up the sizes of their values. Planning stops at the first exceeded limit.
 func (planner Planner) planBelow(ctx context.Context, req request.Request, s request.Stack, p *Stack, earlier *resolver.EarlierStacks, kept *int) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
 	for _, n := range p.nested {
-		ctx = planner.ahead(ctx, nestedRequest(s, n))
+		ctx = planner.prefetch(ctx, nestedRequest(s, n))
 	}
 	for _, n := range p.nested {
 		child := nestedRequest(s, n)
@@ -208,7 +207,7 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 		}
 		cp.View.Nested.Parent, cp.View.Nested.LogicalID, cp.View.Nested.Gone = s.Name, n.logicalID, n.gone && cp.View.Command == string(runlog.CommandDeploy)
 		if cp.View.Nested.Undecided == "" && !n.gone {
-			diags = append(diags, unreadable(s.Name, n.logicalID, p.file.Attributes[n.logicalID], cp.Outputs, cp.hidden, req.Options.Severity())...)
+			diags = append(diags, checkOutputReads(s.Name, n.logicalID, p.file.Attributes[n.logicalID], cp.Outputs, cp.hidden, req.Options.Severity())...)
 		}
 		p.Children = append(p.Children, cp)
 		cp.nestIn(p)
@@ -217,7 +216,7 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 		if err != nil {
 			return nil, err
 		}
-		// Templates in S3 may name each other, so the first error in one of them ends the planning too.
+		// Templates in S3 may refer to each other in a cycle, so the first error in one of them also stops the planning.
 		if diags = append(diags, more...); budget.Exceeded(more) != nil || fetched && more.HasErrors() {
 			return diags, nil
 		}
@@ -226,7 +225,7 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 	return diags, nil
 }
 
-// fetchNested gives a nested stack the template at its URL. A plan that is only looked at goes on without it.
+// fetchNested sets the template of a nested stack from its URL. In a lenient plan, a template that can't be fetched is only a warning.
 func (planner Planner) fetchNested(ctx context.Context, req request.Request, parent string, child *request.Stack, n nestedStack) (diag.Diagnostics, error) {
 	source, err := planner.Fetcher.Fetch(ctx, req, child.Name, n.url)
 	child.TemplateKey, child.Defaults = source.TemplateKey, source.Defaults
@@ -237,7 +236,7 @@ func (planner Planner) fetchNested(ctx context.Context, req request.Request, par
 	return diags, err
 }
 
-// size is the size of the properties and outputs that a plan holds.
+// size returns the total size of the properties and outputs in a plan.
 func (p *Stack) size() (n int) {
 	for _, properties := range p.desired {
 		n += budget.Measure(properties).Total()
@@ -248,8 +247,9 @@ func (p *Stack) size() (n int) {
 	return n
 }
 
-// unreadable refuses to read outputs that a nested stack does not have, or that hold what a service has echoed of a secret.
-func unreadable(parent, id string, attributes []string, outputs diff.OutputSet, hidden secrets.Outputs, severity diag.Severity) diag.Diagnostics {
+// checkOutputReads reports the outputs that a parent reads but can't get. Either the nested stack has no such output, or its value is
+// redacted because a service returned a secret in it.
+func checkOutputReads(parent, id string, attributes []string, outputs diff.OutputSet, hidden secrets.Outputs, severity diag.Severity) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, attribute := range attributes {
 		name, isOutput := strings.CutPrefix(attribute, nested.OutputPrefix)
@@ -328,42 +328,42 @@ func viewOf(s request.Stack) plan.StackView {
 	return plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(runlog.CommandDeploy)}
 }
 
-// planGone plans a nested stack that its parent does not have any more: everything goes, unless the parent's
-// DeletionPolicy keeps the nested stack. after is the rollback that precedes the deletion, or nil.
+// planGone plans the deletion of a nested stack. All its resources are deleted, unless its DeletionPolicy in the parent retains it. after
+// is the rollback that precedes the deletion, or nil.
 func (planner Planner) planGone(ctx context.Context, req request.Request, child request.Stack, n nestedStack, after *plan.Replay) (*Stack, diag.Diagnostics, error) {
-	l, warnings, err := planner.ledger(ctx, child.State(), req.Options.Lenient)
+	ws, warnings, err := planner.loadState(ctx, child.State(), req.Options.Lenient)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, diags.InStack(child.Name), err
 	}
 	if after != nil {
-		assumeReverted(l, *after)
+		assumeReverted(ws, *after)
 	}
 	cp := &Stack{View: viewOf(child)}
 	if command := cmp.Or(req.Of, req.Command); command == runlog.CommandDestroy || command == runlog.CommandRollback {
 		cp.View.Command = string(command)
 	}
-	warnings = append(warnings, cp.destroy(l, destroys(req) && req.Options.DeleteRetained)...)
-	_, cp.gone = residents(nil, child.Name, cp.View.Changes, l.Stands, nil)
+	warnings = append(warnings, cp.destroy(ws, destroys(req) && req.Options.DeleteRetained)...)
+	_, cp.removed = moveCandidates(nil, child.Name, cp.View.Changes, ws.Stands, nil)
 	for i := range cp.View.Changes {
 		c := &cp.View.Changes[i]
 		c.Retain = c.Retain || n.retained
 	}
 	cp.nested = cp.goneNested()
-	more, err := planner.spareSlots(ctx, req, child, cp)
+	more, err := planner.keepHeldSlots(ctx, req, child, cp)
 	return cp, append(warnings, more...).InStack(child.Name), err
 }
 
-// destroys reports whether a request is to destroy its stacks, or for the plan of that.
+// destroys reports whether a request is a destroy or the plan of one.
 func destroys(req request.Request) bool {
 	return req.Command == runlog.CommandDestroy || req.Of == runlog.CommandDestroy
 }
 
-// goneNested are the nested stacks that go with everything else.
+// goneNested returns the nested stacks that are deleted together with the stack.
 func (p *Stack) goneNested() []nestedStack {
 	var out []nestedStack
 	for _, c := range p.View.Changes {
-		if c.Type == nested.Type && (c.Leftover == "" || workingstate.Entry(p.stands, c.LogicalID) == nil) {
+		if c.Type == nested.Type && (c.Leftover == "" || workingstate.Entry(p.current, c.LogicalID) == nil) {
 			out = append(out, nestedStack{logicalID: c.LogicalID, gone: true, retained: c.Retain})
 		}
 	}

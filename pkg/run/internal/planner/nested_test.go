@@ -60,7 +60,7 @@ func TestWhatAParentPasses(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n := nestedStack{logicalID: "Kid"}
-			diags := n.take(c.properties, c.secrets)
+			diags := n.readInputs(c.properties, c.secrets)
 			if !maps.Equal(n.parameters, c.known) || !slices.Equal(n.unknown, c.unknown) || !maps.Equal(n.tags, c.tags) {
 				t.Errorf("passed %v, unknown %v, tags %v", n.parameters, n.unknown, n.tags)
 			}

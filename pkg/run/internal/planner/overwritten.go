@@ -12,25 +12,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// warnOverwritten tells when the record is that of a cdkd run which has lost its lock. Such a run works on, and its last save
-// has no condition: it puts what it knew from before over what a run of Slipway has recorded meanwhile. The resources that
-// this one has made then stand in AWS and in no record.
+// warnOverwritten warns if the state was written by a cdkd run that had lost its lock. Such a run continues, and its last save is
+// unconditional, so it overwrites what a Slipway run has saved in the meantime. The resources that the Slipway run created then exist in
+// AWS but in no state.
 //
-// It shows in the stack's list of deployments: cdkd's run began before the last one of Slipway did, and ended after it.
-func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddress, l *workingstate.State) diag.Diagnostics {
-	if l.Stands == nil || !l.Unmatched || l.Sidecar.Next.RunID == "" {
+// The stack's deployment history reveals this: the cdkd run started before the last Slipway run and finished after it.
+func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddress, ws *workingstate.State) diag.Diagnostics {
+	if ws.Stands == nil || !ws.Unmatched || ws.Sidecar.Next.RunID == "" {
 		return nil
 	}
 	list, _, err := planner.States.Of(ref).LoadDeployments(ctx)
 	if err != nil {
-		return nil // it is a story for people, and nothing depends on it
+		return nil // the history is informational, so planning continues without it
 	}
-	at := slices.IndexFunc(list.Runs, func(r state.DeploymentRun) bool { return r.RunID == l.Sidecar.Next.RunID })
+	at := slices.IndexFunc(list.Runs, func(r state.DeploymentRun) bool { return r.RunID == ws.Sidecar.Next.RunID })
 	if at < 0 {
 		return nil
 	}
 	ours := list.Runs[at]
-	// Times are written in one form, so their order is that of the text.
+	// All timestamps have the same format, so they can be compared as strings.
 	late := slices.IndexFunc(list.Runs, func(r state.DeploymentRun) bool {
 		return r.CdkdVersion != "" && r.StartedAt < ours.StartedAt && r.FinishedAt > ours.FinishedAt
 	})
@@ -42,14 +42,14 @@ func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddr
 		Detail: fmt.Sprintf("run %s of cdkd began before run %s of Slipway, and saved after it", list.Runs[late].RunID, ours.RunID),
 		Next:   "Review the plan, which is based on the state that cdkd wrote. Let only one of the two tools work on a stack at a time.",
 	}
-	if lost := planner.unrecorded(ctx, ours.RunID, l.Stands); len(lost) > 0 {
+	if lost := planner.unrecorded(ctx, ours.RunID, ws.Stands); len(lost) > 0 {
 		d.Detail += "; these resources are now in no state: " + strings.Join(lost, ", ")
 		d.Next = "Delete these resources by hand, or import them with cdkd, before you deploy. " + d.Next
 	}
 	return diag.Diagnostics{d}
 }
 
-// unrecorded names the resources that a run has made and a record does not have.
+// unrecorded lists the resources that a run has provisioned and that are missing from the state.
 func (planner Planner) unrecorded(ctx context.Context, runID string, rec *state.Record) []string {
 	ops, err := planner.Runs.Ops(ctx, runID)
 	if err != nil {

@@ -1,5 +1,3 @@
-// Package obstacles looks in an account for what would make a planned deploy fail: names that are taken, quotas that are used up. It only
-// reads, and only for a rehearsal.
 package planner
 
 import (
@@ -26,22 +24,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// abreast is how many resources are looked for at once.
-const abreast = 8
+// concurrentLookups limits how many resources are looked up at once.
+const concurrentLookups = 8
 
-// Preflight looks at the stacks of one deployment, in their order.
-type Preflight struct {
+// preflight checks an account for problems that would make a planned deploy fail: names that are taken and quotas that would be exceeded.
+// It only reads from AWS, and only rehearsals use it. Call check for each stack of one deployment, in order and not concurrently.
+type preflight struct {
 	Providers workingstate.Providers
 	Inventory resolver.Inventory // nil if resources cannot be listed
 
-	// named are the resources that get a fixed name, and grown by how many earlier stacks change a kind.
+	// named maps each custom name to the resource that gets it. grown is the net number of resources that earlier stacks add, by kind.
 	named map[name]string
 	grown map[kind]int
 	mu    sync.Mutex
 	lists map[kind]func() ([]string, error)
 }
 
-// kind is a type in the place where AWS counts it and tells its names apart.
+// kind is a resource type in the scope in which AWS counts its resources and requires unique names.
 type kind struct{ account, region, typeName string }
 
 type name struct {
@@ -56,14 +55,14 @@ func kindOf(v plan.StackView, typeName string) kind {
 	return kind{v.Account, v.Region, typeName}
 }
 
-// Of returns what is in the way of a stack's plan: errors for what will fail, warnings for what may, or can't be told.
-func (s *Preflight) Of(ctx context.Context, v plan.StackView, wanted map[string]map[string]any, types schema.Registered) diag.Diagnostics {
+// check returns errors for the changes of a plan that will fail, and warnings for those that may fail or could not be checked.
+func (s *preflight) check(ctx context.Context, v plan.StackView, wanted map[string]map[string]any, types schema.Registered) diag.Diagnostics {
 	if s.named == nil {
 		s.named, s.grown, s.lists = map[name]string{}, map[kind]int{}, map[kind]func() ([]string, error){}
 	}
 	found := make([]diag.Diagnostics, len(v.Changes))
-	var looking errgroup.Group
-	looking.SetLimit(abreast)
+	var group errgroup.Group
+	group.SetLimit(concurrentLookups)
 	for i, c := range v.Changes {
 		t, known := types.Lookup(c.Type)
 		if !known || !adds(c) {
@@ -84,22 +83,22 @@ func (s *Preflight) Of(ctx context.Context, v plan.StackView, wanted map[string]
 			continue
 		}
 		s.named[key] = c.LogicalID + " of stack " + v.Stack
-		looking.Go(func() error {
-			found[i] = s.taken(ctx, v, physical.Described{Type: t, Account: v.Account, Region: v.Region, Properties: wanted[c.LogicalID]}, d)
+		group.Go(func() error {
+			found[i] = s.checkNameTaken(ctx, v, physical.Described{Type: t, Account: v.Account, Region: v.Region, Properties: wanted[c.LogicalID]}, d)
 			return nil
 		})
 	}
-	_ = looking.Wait() // nothing fails
-	return append(slices.Concat(found...), s.beyondQuotas(ctx, v)...).InStack(v.Stack)
+	_ = group.Wait() // the goroutines return no errors
+	return append(slices.Concat(found...), s.checkQuotas(ctx, v)...).InStack(v.Stack)
 }
 
-// adds reports whether a change makes a resource beside all that are there.
+// adds reports whether a change creates a resource while all existing ones are still there.
 func adds(c diff.Change) bool {
 	return c.Action == diff.ActionCreate && !c.Adopted || c.Action == diff.ActionReplace && !c.DeleteFirst && !c.Speculative
 }
 
-// taken completes d where AWS has a resource of the name.
-func (s *Preflight) taken(ctx context.Context, v plan.StackView, r physical.Described, d diag.Diagnostic) diag.Diagnostics {
+// checkNameTaken completes and returns d if AWS already has a resource with the name. If the lookup fails, it returns a warning.
+func (s *preflight) checkNameTaken(ctx context.Context, v plan.StackView, r physical.Described, d diag.Diagnostic) diag.Diagnostics {
 	switch id, err := s.find(ctx, v, r); {
 	case err != nil:
 		d.Severity, d.Summary, d.Detail, d.Next = diag.Warning, "it is not known whether "+d.Summary, err.Error(), ""
@@ -111,8 +110,8 @@ func (s *Preflight) taken(ctx context.Context, v plan.StackView, r physical.Desc
 	return diag.Diagnostics{d}
 }
 
-// find returns the ID of the resource that has the name of a described one, "" for none.
-func (s *Preflight) find(ctx context.Context, v plan.StackView, r physical.Described) (string, error) {
+// find returns the ID of the existing resource that has the same name as r, or "".
+func (s *preflight) find(ctx context.Context, v plan.StackView, r physical.Described) (string, error) {
 	called := r.Name()
 	if resourcetype.FoundByListing(r.Type.Name) {
 		ids, err := s.list(ctx, v, r.Type.Name)
@@ -135,8 +134,8 @@ func (s *Preflight) find(ctx context.Context, v plan.StackView, r physical.Descr
 	return guesses[0], err
 }
 
-// list lists a kind, once.
-func (s *Preflight) list(ctx context.Context, v plan.StackView, typeName string) ([]string, error) {
+// list returns the identifiers of all resources of a kind. It lists each kind only once, and is safe for concurrent use.
+func (s *preflight) list(ctx context.Context, v plan.StackView, typeName string) ([]string, error) {
 	if s.Inventory == nil {
 		return nil, errors.New("resources can't be listed here")
 	}

@@ -12,8 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// beyondQuotas warns of the types of which there would be too many. What a stack deletes goes after all that it makes.
-func (s *Preflight) beyondQuotas(ctx context.Context, v plan.StackView) diag.Diagnostics {
+// checkQuotas warns of each type whose default quota the plan would exceed. The stack's own deletes don't count, because they run after its
+// creates.
+func (s *preflight) checkQuotas(ctx context.Context, v plan.StackView) diag.Diagnostics {
 	added := map[string][]string{}
 	for _, c := range v.Changes {
 		if resourcetype.Of(c.Type).Quota > 0 && adds(c) {
@@ -24,12 +25,12 @@ func (s *Preflight) beyondQuotas(ctx context.Context, v plan.StackView) diag.Dia
 	for _, typeName := range slices.Sorted(maps.Keys(added)) {
 		quota := resourcetype.Of(typeName).Quota
 		ids, err := s.list(ctx, v, typeName)
-		there, more := len(ids)+s.grown[kindOf(v, typeName)], added[typeName]
+		existing, more := len(ids)+s.grown[kindOf(v, typeName)], added[typeName]
 		d := diag.Diagnostic{Severity: diag.Warning, LogicalID: more[len(more)-1]}
 		switch {
-		case there+len(more) > quota:
+		case existing+len(more) > quota:
 			d.Summary = fmt.Sprintf("the default quota of %d %s would be passed", quota, typeName)
-			d.Detail = fmt.Sprintf("the account has %d, and the stack creates %d more", there, len(more))
+			d.Detail = fmt.Sprintf("the account has %d, and the stack creates %d more", existing, len(more))
 			d.Next = "See in Service Quotas whether that of account " + v.Account + " is higher."
 		case err != nil:
 			d.Summary, d.Detail = "it is not known how much is left of the quota of "+typeName, err.Error()

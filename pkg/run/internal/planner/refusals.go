@@ -15,8 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// guardStateful refuses replacements that lose data, or warns of them where a plan is only
-// looked at.
+// guardStateful reports the replacements that would lose data and the indexes that would be rebuilt, with the given severity.
 func guardStateful(changes []diff.Change, severity diag.Severity) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, c := range diff.StatefulReplacements(changes) {
@@ -53,12 +52,11 @@ func replacingPaths(c diff.Change) []string {
 	return paths
 }
 
-// checkClaims refuses work on a stack that cdkd has a claim on: one whose resources it has begun to move to another stack,
-// and a new one whose name it has deployed under another prefix of the bucket. Where a plan is only looked at, this is a
-// warning.
-func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *workingstate.State, o request.Options) (diag.Diagnostics, error) {
+// checkClaims refuses to work on a stack whose resources are being handed over or moved to another stack, and on a new stack that is
+// already deployed under another prefix of the state bucket. In a lenient plan these are warnings.
+func (planner Planner) checkClaims(ctx context.Context, s request.Stack, ws *workingstate.State, o request.Options) (diag.Diagnostics, error) {
 	severity := o.Severity()
-	if h := l.Stands.Handover(); h != nil {
+	if h := ws.Stands.Handover(); h != nil {
 		return h.Refusal(s.Name, severity), nil
 	}
 	files := planner.States.Of(s.State())
@@ -66,14 +64,14 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *work
 	if err != nil {
 		return nil, err
 	}
-	if moving || l.Stands != nil && len(l.Stands.Moves()) > 0 {
+	if moving || ws.Stands != nil && len(ws.Stands.Moves()) > 0 {
 		return diag.Diagnostics{{
 			Severity: severity, Summary: "resources of stack " + s.Name + " are being moved to or from another stack",
 			Detail: "cdkd refactor has begun the move and not finished it",
 			Next:   "Run cdkd refactor again to finish the move, or with --revert to revert it.",
 		}}, nil
 	}
-	if l.Stands != nil {
+	if ws.Stands != nil {
 		return nil, nil
 	}
 	prefix, err := files.PrefixOf(ctx)
@@ -88,8 +86,8 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, l *work
 }
 
 // checkProtection refuses to destroy a protected stack.
-func checkProtection(l *workingstate.State, s request.Stack, o request.Options) diag.Diagnostics {
-	if o.RemoveProtection || !l.Protected(s.TerminationProtection) {
+func checkProtection(ws *workingstate.State, s request.Stack, o request.Options) diag.Diagnostics {
+	if o.RemoveProtection || !ws.Protected(s.TerminationProtection) {
 		return nil
 	}
 	return diag.Diagnostics{{
@@ -98,10 +96,10 @@ func checkProtection(l *workingstate.State, s request.Stack, o request.Options) 
 	}}
 }
 
-// checkStackName refuses a new stack whose name AWS would refuse. One that stands keeps its name, and a nested stack has no name
-// of its own.
-func checkStackName(s request.Stack, l *workingstate.State) diag.Diagnostics {
-	if l.Stands != nil || s.Passed != nil || state.ValidStackName(s.Name) {
+// checkStackName refuses a new stack whose name is not valid in CloudFormation. It skips existing stacks, which keep their names, and
+// nested stacks, whose names are derived.
+func checkStackName(s request.Stack, ws *workingstate.State) diag.Diagnostics {
+	if ws.Stands != nil || s.Passed != nil || state.ValidStackName(s.Name) {
 		return nil
 	}
 	return diag.Diagnostics{{
@@ -110,6 +108,7 @@ func checkStackName(s request.Stack, l *workingstate.State) diag.Diagnostics {
 	}}
 }
 
+// PolicySnapshot is the DeletionPolicy or UpdateReplacePolicy that takes a snapshot before a resource is deleted.
 const PolicySnapshot = "Snapshot"
 
 // checkSnapshots refuses a policy of Snapshot for types that have no snapshots, as CloudFormation does
@@ -137,7 +136,7 @@ func checkSnapshots(t *template.Template, conditions map[string]bool) diag.Diagn
 	return diags
 }
 
-// checkDependsOn refuses a resource that depends on one which its condition leaves out, as CloudFormation does.
+// checkDependsOn refuses a DependsOn that names a resource whose condition is false, as CloudFormation does.
 func checkDependsOn(t *template.Template, conditions map[string]bool) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, id := range t.Order {

@@ -17,15 +17,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Followed resolves the UpdatePolicy or the CreationPolicy of a resource, and splits it as resourcepolicy.Split does. It is stored with
-// the operation, so that it may hold no secret.
+// ResolveResourcePolicy resolves the UpdatePolicy or the CreationPolicy of a resource, and splits it as resourcepolicy.Split does. The
+// result is stored with the operation, so a secret in it is an error.
 func Followed(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any) (follow map[string]any, ignored []string, err error) {
 	if policy == nil {
 		return nil, nil, nil
 	}
 	resolved, marks, err := resolver.ResolveMarked(policy, name)
-	members, _ := resolved.(map[string]any)
-	follow, ignored = resourcepolicy.Split(res.Type, members)
+	keys, _ := resolved.(map[string]any)
+	follow, ignored = resourcepolicy.Split(res.Type, keys)
 	if err == nil && follow != nil && slices.ContainsFunc(marks, func(m intrinsic.Mark) bool { return !m.Past }) {
 		err = diag.Diagnostics{{Severity: diag.Error, Path: name, Summary: name + " holds a secret", Next: "Give the value plainly, or by a parameter without NoEcho."}}
 	}
@@ -37,7 +37,7 @@ func Followed(resolver *intrinsic.Resolver, res *template.Resource, name string,
 
 const waitCondition = "AWS::CloudFormation::WaitCondition"
 
-// resourcePolicies refuses policies that can't be read, and warns wherever a change will be made otherwise than its policy says.
+// resourcePolicies reports an error for each invalid CreationPolicy or UpdatePolicy, and warns if a change will not follow its policy.
 func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 	resolver := sync.OnceValue(func() *intrinsic.Resolver { return intrinsic.NewResolver(c.places.Scope()) })
 	for _, change := range c.result.Changes {
@@ -74,7 +74,7 @@ func (c *comparison) waitCondition(res *template.Resource) diag.Diagnostics {
 }
 
 func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any) (diags diag.Diagnostics) {
-	say := func(severity diag.Severity, summary, detail, next string) {
+	report := func(severity diag.Severity, summary, detail, next string) {
 		diags = append(diags, diag.Diagnostic{Severity: severity, LogicalID: res.LogicalID, Path: name, Summary: summary, Detail: detail, Next: next})
 	}
 	follow, ignored, err := Followed(resolver, res, name, policy)
@@ -82,44 +82,44 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 		return diag.From(err)
 	}
 	if len(ignored) > 0 {
-		say(diag.Warning, strings.Join(ignored, ", ")+" of the "+name+" is not followed", "the change is made as if it were not there", "")
+		report(diag.Warning, strings.Join(ignored, ", ")+" of the "+name+" is not followed", "the change is made as if it were not there", "")
 	}
 	if follow == nil {
 		return diags
 	}
 	desired := c.result.Desired[res.LogicalID]
 	if why := c.throughCloudControl(res, name, desired); why != "" {
-		say(diag.Warning, "the "+name+" is not followed", "the resource goes through Cloud Control, "+why, "")
+		report(diag.Warning, "the "+name+" is not followed", "the resource goes through Cloud Control, "+why, "")
 		return diags
 	}
 	if len(intrinsic.HasUnknown(follow)) > 0 {
 		return diags // its provider reads it when it is known
 	}
-	signals, unreadSignals := resourcepolicy.SignalsOf(follow)
-	rolling, unreadRolling := resourcepolicy.RollingOf(follow)
-	_, unreadShift := resourcepolicy.ShiftOf(follow)
+	signals, signalsErr := resourcepolicy.SignalsOf(follow)
+	rolling, rollingErr := resourcepolicy.RollingOf(follow)
+	_, shiftErr := resourcepolicy.ShiftOf(follow)
 	use := c.plan.file.Signals[res.LogicalID]
 	maxSize, _ := strconv.Atoi(fmt.Sprint(desired["MaxSize"]))
-	switch err := cmp.Or(unreadSignals, unreadRolling, unreadShift, rolling.Fits(maxSize)); {
+	switch err := cmp.Or(signalsErr, rollingErr, shiftErr, rolling.Fits(maxSize)); {
 	case err != nil:
-		say(diag.Error, "the "+name+" can't be followed", err.Error(), "Correct it in the app.")
+		report(diag.Error, "the "+name+" can't be followed", err.Error(), "Correct it in the app.")
 	case rolling.WaitOnResourceSignals:
-		say(diag.Warning, "the "+name+" waits for health checks, not for signals", "signals are received only while a group is created", "")
+		report(diag.Warning, "the "+name+" waits for health checks, not for signals", "signals are received only while a group is created", "")
 	case signals.Count > 0 && !(use.Served() && use.Signal):
 		why, next := c.whyUnserved(res)
-		say(diag.Warning, "the "+name+" waits for health checks, not for signals", why, next)
+		report(diag.Warning, "the "+name+" waits for health checks, not for signals", why, next)
 	}
 	return diags
 }
 
-// throughCloudControl tells why a resource does not reach the provider that follows its policy, "" when it does.
+// throughCloudControl returns why a resource goes through Cloud Control and not the SDK provider that implements its policy, or "".
 func (c *comparison) throughCloudControl(res *template.Resource, policy string, desired map[string]any) string {
 	if c.Providers != nil {
 		if _, route, _ := c.Providers.For(res.Type, "", provider.Given(res.Type, desired)); route == provider.RouteCloudControl {
 			return "as it has a property that its SDK provider can't set"
 		}
 	}
-	before, takenOver := workingstate.Entry(c.ledger.Stands, res.LogicalID), policy == "UpdatePolicy" && provider.SharesID(res.Type)
+	before, takenOver := workingstate.Entry(c.working.Stands, res.LogicalID), policy == "UpdatePolicy" && provider.SharesID(res.Type)
 	if before != nil && !takenOver && cmp.Or(c.req.Options.RecreateVia[res.LogicalID], provider.Route(before.ProvisionedBy)) == provider.RouteCloudControl {
 		return "until --recreate-via-sdk-provider moves it"
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// review has a planned stack and those nested in it judged and outlined, as far as the request asks for that. survey is that of the
-// whole deployment.
-func (planner Planner) review(ctx context.Context, req request.Request, s request.Stack, root *Stack, survey *Preflight) diag.Diagnostics {
+// review evaluates the plan policies for a stack and its nested stacks, and adds their outlines if the request asks for them. checks is
+// shared by the whole deployment.
+func (planner Planner) review(ctx context.Context, req request.Request, s request.Stack, root *Stack, checks *preflight) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, p := range append([]*Stack{root}, root.Children...) {
-		diags = append(diags, planner.judge(ctx, req, p)...)
+		diags = append(diags, planner.evaluatePolicies(ctx, req, p)...)
 		if !req.Options.Outline && !req.Options.Rehearse {
 			continue
 		}
@@ -25,14 +25,14 @@ func (planner Planner) review(ctx context.Context, req request.Request, s reques
 		if p.View.Outline = o; req.Options.Rehearse {
 			o.Operations, o.After = p.file.Plan.Operations, slices.Concat(s.DependsOn, p.Reads)
 			o.Routes = planner.routesOf(p, req.Options)
-			o.Obstacles = survey.Of(ctx, p.View, p.wanted, p.file.Facts.Types)
+			o.Obstacles = checks.check(ctx, p.View, p.wanted, p.file.Facts.Types)
 		}
 	}
 	return diags
 }
 
-// judge returns what policies have against a deploy or destroy. Nothing keeps a failed one from being undone.
-func (planner Planner) judge(ctx context.Context, req request.Request, p *Stack) diag.Diagnostics {
+// evaluatePolicies returns the violations of plan policies by a deploy or destroy. Policies don't apply to rollbacks.
+func (planner Planner) evaluatePolicies(ctx context.Context, req request.Request, p *Stack) diag.Diagnostics {
 	command := req.Command
 	if command == runlog.CommandPlan {
 		command = req.Of
@@ -50,7 +50,7 @@ func (planner Planner) judge(ctx context.Context, req request.Request, p *Stack)
 	return diags
 }
 
-// basis digests what a plan was made from. s is the stack that was asked for, which also decides the parameters of a nested one.
+// basis returns digests of a plan's inputs. s is the outermost stack, which also determines the parameters of a nested one.
 func (p *Stack) basis(s request.Stack) plan.Basis {
 	b := plan.Basis{
 		Record: p.Binding.StateETag, Outside: p.file.Facts.OutsideDigest(),
@@ -62,11 +62,11 @@ func (p *Stack) basis(s request.Stack) plan.Basis {
 	return b
 }
 
-// routesOf names the API of every operation that calls one.
+// routesOf returns the route of each operation that has one, by operation ID.
 func (planner Planner) routesOf(p *Stack, o request.Options) map[string]string {
 	routes := map[string]string{}
 	for _, op := range p.file.Plan.Operations {
-		if route, err := planner.route(o, p.stands, op.LogicalID, op.Type, p.wanted[op.ID]); err == nil {
+		if route, err := planner.route(o, p.current, op.LogicalID, op.Type, p.wanted[op.ID]); err == nil {
 			routes[op.ID] = string(route)
 		}
 	}

@@ -15,24 +15,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// stackSecrets is what a plan knows of those of its stack.
+// stackSecrets is what a plan knows about the secrets of its stack.
 type stackSecrets struct {
-	// needs are the secrets that its changes write, hidden the outputs that are secret.
+	// needs are the secrets that the stack's changes write. hidden are its secret outputs.
 	needs  []secrets.Need
 	hidden secrets.Outputs
-	// places and marks are kept for the plan of a deployment alone, and nil for a stack that was not compared.
+	// places and marks are set only in the plan of a deployment, and are nil for a stack that was not compared.
 	places *secrets.Places
 	marks  map[string][]intrinsic.Mark
 }
 
-// secretOutputs works them out. One that is made from something else than before has changed, though it is "***" as it was.
+// secretOutputs finds the secret outputs. Their values are redacted, so it compares digests of their sources to detect a change.
 func (c *comparison) secretOutputs(ctx context.Context) (err error) {
 	p := c.plan
 	if p.hidden, err = c.places.Outputs(ctx, c.req.VaultRun(), p.Outputs, c.result.Scope.Resources, nil); err != nil {
 		return err
 	}
 	for name, o := range p.hidden {
-		was := secrets.OutputDigest(c.ledger.Masked, name)
+		was := secrets.OutputDigest(c.working.Masked, name)
 		i, listed := slices.BinarySearchFunc(p.Outputs.Changes, name, func(c diff.OutputChange, name string) int { return strings.Compare(c.Name, name) })
 		if !listed && was != "" && o.Digest != "" && o.Digest != was {
 			change := diff.OutputChange{Name: name, Export: p.Outputs.Exports[name], Kind: "modify", Old: diff.Mask, New: diff.Mask}
@@ -42,13 +42,13 @@ func (c *comparison) secretOutputs(ctx context.Context) (err error) {
 	return nil
 }
 
-// readsOfNested are the outputs of nested stacks that resources read, and that the record does not know as secrets. Should one turn out
-// to be a secret, it has to be written.
+// readsOfNested returns the outputs of nested stacks that changed resources read and that the state does not mark as secret. If one turns
+// out to be secret, the run needs its value.
 func (c *comparison) readsOfNested() (needs []secrets.Need) {
 	stacks := c.nestedStacks()
 	for _, change := range c.result.Changes {
 		for _, ref := range c.deps[change.LogicalID] {
-			if slices.Contains(stacks, ref.Target) && c.ledger.Masked[secrets.AttributeKey(ref.Target, ref.Attribute)] == "" {
+			if slices.Contains(stacks, ref.Target) && c.working.Masked[secrets.AttributeKey(ref.Target, ref.Attribute)] == "" {
 				needs = append(needs, secrets.Need{Secret: intrinsic.NameOf(ref), LogicalID: change.LogicalID})
 			}
 		}
@@ -56,10 +56,10 @@ func (c *comparison) readsOfNested() (needs []secrets.Need) {
 	return needs
 }
 
-// supply follows every secret that a deployment has to write to the stack that it comes from. It has the nested stacks on the way run,
-// and refuses what no stack will have.
-func supply(plans []*Stack, earlier *resolver.EarlierStacks) diag.Diagnostics {
-	s := supplier{earlier: earlier, plans: map[runlog.StackRef]*Stack{}, seen: map[source]bool{}}
+// traceSecrets traces each secret that a deployment has to write back to the stack that it comes from. It forces the nested stacks on that
+// path to run, and reports an error for a secret that no stack will have.
+func traceSecrets(plans []*Stack, earlier *resolver.EarlierStacks) diag.Diagnostics {
+	s := secretTracer{earlier: earlier, plans: map[runlog.StackRef]*Stack{}, seen: map[source]bool{}}
 	all := withNested(plans)
 	for _, p := range all {
 		s.plans[p.ref()] = p
@@ -69,26 +69,26 @@ func supply(plans []*Stack, earlier *resolver.EarlierStacks) diag.Diagnostics {
 			s.follow(p, n.Secret, fmt.Sprintf("%s of stack %s has to be written with a value that is derived from it", n.LogicalID, p.View.Stack))
 		}
 		if p.hasWork() {
-			s.run(p, "nested stack "+p.View.Stack+" has changes")
+			s.forceRun(p, "nested stack "+p.View.Stack+" has changes")
 		}
 	}
 	return s.diags
 }
 
-type supplier struct {
+type secretTracer struct {
 	earlier *resolver.EarlierStacks
 	plans   map[runlog.StackRef]*Stack
 	seen    map[source]bool
 	diags   diag.Diagnostics
 }
 
-// source is a secret by the name that a stack has for it.
+// source identifies a secret by its name in one stack.
 type source struct {
 	stack  *Stack
 	secret string
 }
 
-func (s *supplier) follow(p *Stack, name, why string) {
+func (s *secretTracer) follow(p *Stack, name, why string) {
 	if s.seen[source{p, name}] {
 		return
 	}
@@ -101,16 +101,16 @@ func (s *supplier) follow(p *Stack, name, why string) {
 	if !found {
 		return
 	}
-	s.run(s.plans[from.By], why)
+	s.forceRun(s.plans[from.By], why)
 	for _, inner := range from.From {
 		s.follow(s.plans[from.By], inner, why)
 	}
 }
 
-// run sees to it that a stack has a run. That of a nested stack takes one of the stack around it, and all that this passes to it.
-func (s *supplier) run(p *Stack, why string) {
+// forceRun makes sure that a stack runs. A nested stack also needs a run of its parent, and all the secrets that the parent passes to it.
+func (s *secretTracer) forceRun(p *Stack, why string) {
 	for ; p.parent != nil; p = p.parent {
-		p.again = true
+		p.mustRun = true
 		for _, m := range p.parent.marks[p.View.Nested.LogicalID] {
 			for _, name := range m.Secrets {
 				s.follow(p.parent, name, why)

@@ -15,14 +15,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ViewsToStore returns what a plan run stores: the plans that people see, and what a later run is held to.
+// ViewsToStore returns what a plan run stores: the plans that users see, and the data against which a later run is checked.
 func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 	views := runstore.PlanViews{Bindings: map[string]runstore.PlanBinding{}, Deletions: map[string][]runstore.PlannedDeletion{}}
 	for i, root := range plans {
 		views.Bindings[runstore.StackID(req.Stacks[i].StackRef)] = root.Binding
 		for _, p := range append([]*Stack{root}, root.Children...) {
 			views.Views = append(views.Views, p.View)
-			// A stack that could not be compared was shown as such, and its own run decides.
+			// A stack that could not be compared was shown as such, so its run is not limited to a list of deletions.
 			if p.View.Undecided == "" && (p.View.Nested == nil || p.View.Nested.Undecided == "") {
 				views.Deletions[runstore.StackID(p.ref())] = p.deletions()
 			}
@@ -39,7 +39,7 @@ func (p *Stack) deletions() []runstore.PlannedDeletion {
 			continue
 		}
 		d := runstore.PlannedDeletion{LogicalID: c.LogicalID, PhysicalID: c.Leftover}
-		if current := workingstate.Entry(p.stands, c.LogicalID); current != nil {
+		if current := workingstate.Entry(p.current, c.LogicalID); current != nil {
 			d.PhysicalID = cmp.Or(c.Leftover, current.PhysicalID)
 		}
 		list = append(list, d)
@@ -47,8 +47,8 @@ func (p *Stack) deletions() []runstore.PlannedDeletion {
 	return list
 }
 
-// leftByDeployment returns the physical IDs of what failed creates of a request's own deployment have left. All runs of one deployment
-// have IDs that begin with the same time.
+// leftByDeployment returns the physical IDs of the remnants of failed creates in the request's own deployment. The IDs of all runs of one
+// deployment start with the same timestamp.
 func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []string) {
 	began, _, _ := strings.Cut(req.RunID, "-")
 	for _, old := range pending {
@@ -59,8 +59,8 @@ func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []strin
 	return ids
 }
 
-// checkShown holds a stack's own run to the plan that was shown for it. The run plans again, under the lock and with the values that
-// other stacks have published since. It is refused if it starts from other state, or would delete something that was not shown.
+// checkShown checks a stack's own run against the plan that was shown for it. The run plans again, under the lock and with the values that
+// other stacks have published since. It is refused if it starts from different state, or would delete something that was not shown.
 func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req request.Request, p *Stack) (diag.Diagnostics, error) {
 	s, planRun := req.Stacks[0], cmp.Or(req.PlanRun, req.ShownIn)
 	if planRun == "" || s.Passed != nil && h.Command != runlog.CommandDeploy { // the parent's run has checked the nested stack's removal
@@ -76,7 +76,7 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	if was, ok := views.Bindings[key]; ok && req.PlanRun != "" && was != p.Binding {
 		return changedSince(req, s), nil
 	}
-	// The values that a stack reads can only be held to the approved plan if no earlier stack of the deployment may have changed them.
+	// The values that a stack reads must match the approved plan only if no earlier stack of the deployment may have changed them.
 	for _, v := range views.Views {
 		same := v.Stack == s.Name && v.Account == s.Account && v.Region == s.Region && v.Outline != nil && v.Undecided == ""
 		if same && s.Approval != nil && req.PlanRun != "" && len(s.DependsOn) == 0 && v.Outline.Basis.Outside != p.file.Facts.OutsideDigest() {
@@ -97,7 +97,7 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	return nil, nil
 }
 
-// CheckBases refuses a deployment whose plans start from other state, templates or parameters than those that its caller was shown.
+// CheckBases refuses a deployment if the state, templates or parameters of its plans differ from those of the plan that was shown.
 func (planner Planner) CheckBases(ctx context.Context, req request.Request, now runstore.PlanViews) (diag.Diagnostics, error) {
 	if req.PlanRun == "" {
 		return nil, nil

@@ -11,14 +11,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// withReceiver notes the resources that call cfn-init or cfn-signal, and returns the template with grants that reach the signal receiver.
+// withReceiver records the resources that call cfn-init or cfn-signal. It returns the template, with permissions for the signal receiver
+// added if they are needed.
 func (c *comparison) withReceiver(t *template.Template) (*template.Template, error) {
 	if c.stack.Passed != nil {
 		return t, nil // the name of a nested stack is not valid in CloudFormation
 	}
 	c.plan.file.Signals = signals.Uses(t, c.facts.Conditions)
 	for _, use := range c.plan.file.Signals {
-		if use.Served() && c.ledger.Record.SignalReceiver == "" { // otherwise AWS::StackId is the receiver's
+		if use.Served() && c.working.Record.SignalReceiver == "" { // otherwise AWS::StackId is the receiver's
 			return signals.GrantReceiver(t)
 		}
 	}
@@ -74,7 +75,7 @@ func (c *comparison) checkInit(resolver func() *intrinsic.Resolver, res *templat
 	}}
 }
 
-// whyUnserved says why the receiver does not answer for a resource, and what to do about it.
+// whyUnserved returns why the signal receiver does not serve a resource, and what to do about it.
 func (c *comparison) whyUnserved(res *template.Resource) (why, next string) {
 	switch {
 	case c.stack.Passed != nil:

@@ -1,11 +1,3 @@
-// Package slots gives each slot (see internal/model/slot) one owner, and keeps it filled when that owner changes.
-//
-// A resource that is renamed or moved takes over the state entry of its predecessor before anything is sent to AWS. From there on it is
-// an ordinary resource: a difference is an update, and a rollback reverts that update. A resource that gives up a slot which still has
-// another holder leaves the state without a call, or first loses that slot from its entry. Both are Edits.
-//
-// Holders in other stacks come from two sources. Search reads their state. The plan of a deployment adds what its stacks are about to
-// do, and passes that to their runs in request.Request.Slots, so the order in which the stacks run does not matter.
 package planner
 
 import (
@@ -22,24 +14,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// WantedSlot is a resource of the template.
-type WantedSlot struct {
+// wantedSlot is a resource of the template, with the data that decisions about slots need.
+type wantedSlot struct {
 	Type string
 	// Properties are redacted, and have a slot.Placeholder for what is not known yet.
 	Properties   map[string]any
 	Dependencies []string
-	// ConstructPath is that of a resource which occupies slots.
+	// ConstructPath is set only for a resource that occupies slots.
 	ConstructPath string
 	// ReadsNested is true if the resource depends on a nested stack that is deployed. The outputs of that stack are unknown while it is
 	// updated, although they usually stay the same.
 	ReadsNested bool
 }
 
-// StackSlots is the plan of one stack, seen as changes to slots.
-type StackSlots struct {
+// stackSlots is the plan of one stack, seen as changes to slots.
+type stackSlots struct {
 	ref     runlog.StackRef
 	record  *state.Record
-	wanted  map[string]WantedSlot
+	wanted  map[string]wantedSlot
 	changes map[string]diff.Change
 	// holdings are ordered by logical ID.
 	holdings []holding
@@ -62,9 +54,9 @@ func (h holding) leaves() bool {
 // remains reports whether the resource holds the slot after the deployment.
 func (h holding) remains() bool { return h.Change == request.SlotKept || h.arrives() }
 
-// SlotsOf describes a plan. record is nil for a new stack, and wanted is empty for a destroy.
-func SlotsOf(ref runlog.StackRef, record *state.Record, wanted map[string]WantedSlot, changes []diff.Change) *StackSlots {
-	s := &StackSlots{ref: ref, record: record, wanted: wanted, changes: map[string]diff.Change{}}
+// newStackSlots derives the slot changes from a plan. record is nil for a new stack, and wanted is empty for a destroy.
+func newStackSlots(ref runlog.StackRef, record *state.Record, wanted map[string]wantedSlot, changes []diff.Change) *stackSlots {
+	s := &stackSlots{ref: ref, record: record, wanted: wanted, changes: map[string]diff.Change{}}
 	ids := slices.Sorted(maps.Keys(wanted))
 	for _, c := range changes {
 		if _, stays := wanted[c.LogicalID]; c.Leftover == "" && stays != (c.Action == diff.ActionDelete) {
@@ -103,8 +95,8 @@ func addNames(to map[string]bool, r *state.Resource) {
 	}
 }
 
-// add notes the slots that a resource has, gets and loses. deleted has the names of the resources that the plan deletes.
-func (s *StackSlots) add(id string, deleted map[string]bool) {
+// add records the slots that a resource keeps, gains and loses. deleted has the names of the resources that the plan deletes.
+func (s *stackSlots) add(id string, deleted map[string]bool) {
 	was := workingstate.Entry(s.record, id)
 	want, stays := s.wanted[id]
 	var before []slot.Slot
@@ -125,7 +117,7 @@ func (s *StackSlots) add(id string, deleted map[string]bool) {
 		s.holdings = append(s.holdings, h)
 	}
 	for _, sl := range before {
-		// A value that is not known yet may well turn out to be the old one.
+		// A value that is not known yet may turn out to be the old one.
 		undecided := slices.ContainsFunc(after, func(other slot.Slot) bool { return other.Pending && other.Kind == sl.Kind })
 		switch {
 		case slices.ContainsFunc(after, sl.Same):
@@ -164,7 +156,7 @@ func keyOf(account string, sl slot.Slot) string { return runstore.Digest(account
 
 // NeedsSearch reports whether the plan depends on the holders in other stacks: it fills or empties a slot of a target that exists before
 // and after it.
-func (s *StackSlots) NeedsSearch() bool {
+func (s *stackSlots) NeedsSearch() bool {
 	return slices.ContainsFunc(s.holdings, func(h holding) bool {
 		return !h.Inline && !h.slot.Pending && !h.slot.Secret && (h.arrives() || h.leaves() && !s.changes[h.LogicalID].Retain)
 	})
@@ -172,7 +164,7 @@ func (s *StackSlots) NeedsSearch() bool {
 
 // HoldsForeignSlots reports whether the stack has an exclusive slot on a target that is not one of its own resources. Two stacks can
 // hold one slot only if at least one of them does.
-func (s *StackSlots) HoldsForeignSlots() bool {
+func (s *stackSlots) HoldsForeignSlots() bool {
 	if s.record == nil || len(s.holdings) == 0 {
 		return false
 	}
@@ -185,12 +177,12 @@ func (s *StackSlots) HoldsForeignSlots() bool {
 	})
 }
 
-func (s *StackSlots) has(h request.SlotHolder) bool {
+func (s *stackSlots) has(h request.SlotHolder) bool {
 	return h.Stack == s.ref.Name && h.Region == s.ref.Region
 }
 
-// name is what the plan of this stack calls a holder.
-func (s *StackSlots) name(h holding) string {
+// name returns the name of a holder for messages about this stack.
+func (s *stackSlots) name(h holding) string {
 	switch {
 	case s.has(h.SlotHolder):
 		return h.LogicalID

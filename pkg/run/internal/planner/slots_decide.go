@@ -15,30 +15,29 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// SlotOutcome is what the holders of slots mean for the plan of a stack.
-type SlotOutcome struct {
-	// Edits have to be applied to the state. If there are any, the stack has to be compared and decided again, and the rest of the
-	// outcome does not count.
+// slotOutcome is the effect that the holders of slots have on the plan of a stack.
+type slotOutcome struct {
+	// Edits have to be applied to the state. If there are any, the caller must compare and decide again, and ignore the other fields.
 	Edits []SlotEdit
-	// HeldBy has the resources that must not be deleted, by logical ID, and names the resource that holds their slot from now on.
+	// HeldBy maps the logical ID of each resource that must not be deleted to the name of its slot's new holder.
 	HeldBy map[string]string
 	Diags  diag.Diagnostics
 }
 
-// decision is the working memory of Decide.
+// decision holds the intermediate results of Decide.
 type decision struct {
-	*StackSlots
-	SlotOutcome
+	*stackSlots
+	slotOutcome
 	// holders has the holdings of this stack and of the others, by key.
 	holders map[string][]holding
-	// announced has the keys that the deployment knows this stack to give up.
+	// announced has the keys of the slots that this stack gives up according to the deployment's plan.
 	announced map[string]bool
 }
 
-// Decide finds out what happens to the slots of the stack. stored are the holders that a Search has found, and planned are those that
-// the deployment has passed on. Either may be empty, and may include holders of this stack.
-func (s *StackSlots) Decide(stored, planned []request.SlotHolder) SlotOutcome {
-	d := &decision{StackSlots: s, SlotOutcome: SlotOutcome{HeldBy: map[string]string{}}, holders: map[string][]holding{}, announced: map[string]bool{}}
+// Decide determines what happens to the slots of the stack. stored are the holders that a slotSearch has found, and planned are those from
+// the deployment's plan. Either may be empty, and may include holders of this stack.
+func (s *stackSlots) Decide(stored, planned []request.SlotHolder) slotOutcome {
+	d := &decision{stackSlots: s, slotOutcome: slotOutcome{HeldBy: map[string]string{}}, holders: map[string][]holding{}, announced: map[string]bool{}}
 	for _, h := range s.holdings {
 		d.holders[h.Key] = append(d.holders[h.Key], h)
 	}
@@ -59,16 +58,16 @@ func (s *StackSlots) Decide(stored, planned []request.SlotHolder) SlotOutcome {
 		d.claim(held)
 	}
 	if len(d.Edits) > 0 {
-		return d.SlotOutcome
+		return d.slotOutcome
 	}
 	for _, held := range resources {
 		d.release(held)
 		d.warnOfRivals(held)
 	}
-	return d.SlotOutcome
+	return d.slotOutcome
 }
 
-// note adds a holder of another stack. What the deployment plans for a holder completes what the state says of it.
+// note adds a holder of another stack. For a known holder, it merges the planned change with the data from the state.
 func (d *decision) note(h holding) {
 	if d.has(h.SlotHolder) {
 		d.announced[h.Key] = d.announced[h.Key] || h.leaves()
@@ -134,7 +133,8 @@ func (d *decision) taken(from holding) bool {
 	return d.has(from.SlotHolder) && slices.ContainsFunc(d.Edits, func(e SlotEdit) bool { return e.From == from.LogicalID })
 }
 
-// soleSuccessor reports whether no third resource wants a slot of a removed resource, or has one of the new resource's other slots.
+// soleSuccessor reports whether the takeover is unambiguous: no third resource wants a slot of the removed resource, or has one of the new
+// resource's other slots.
 func (d *decision) soleSuccessor(held []holding, from holding) bool {
 	inherited := map[string]bool{}
 	for _, sl := range slot.Of(from.Region, from.Resource.ResourceType, from.Resource.Properties) {
@@ -169,8 +169,8 @@ func (d *decision) takeOver(id string, from holding, shared bool) {
 	d.Edits = append(d.Edits, e)
 }
 
-// respelled returns the properties of a shared slot as the new holder spells them, so that "6" for "tcp" is not a replacement. A new
-// Description is an update, unless the other holder stays: the two would then overwrite each other.
+// respelled returns the properties of a shared slot as the new holder spells them, so that "6" instead of "tcp" causes no replacement. A
+// new Description causes an update, unless the other holder stays, because the two would then overwrite each other.
 func respelled(was *state.Resource, wanted map[string]any, otherStays bool) map[string]any {
 	properties := maps.Clone(wanted)
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(wanted)), []string{"Description"}) {
@@ -298,7 +298,7 @@ func (d *decision) keepsForCertain(id string, h holding) bool {
 	return slices.ContainsFunc(slot.Of(d.ref.Region, d.wanted[id].Type, d.wanted[id].Properties), h.slot.Same)
 }
 
-// document is the property that holds the content of the slots which can have two owners: their services overwrite without an error.
+// document is the property with the content of those slots that can have two owners, because their services overwrite without an error.
 const document = "PolicyDocument"
 
 // restore handles the removal of one of two owners. The slot has the content of whichever was deployed last.

@@ -19,8 +19,8 @@ func on(text string, queues ...any) map[string]any {
 	return map[string]any{"Queues": queues, "PolicyDocument": text}
 }
 
-func decide(deployed, template policies) SlotOutcome {
-	record, wanted := &state.Record{Resources: map[string]*state.Resource{}}, map[string]WantedSlot{}
+func decide(deployed, template policies) slotOutcome {
+	record, wanted := &state.Record{Resources: map[string]*state.Resource{}}, map[string]wantedSlot{}
 	var changes []diff.Change
 	for id, properties := range deployed {
 		record.Resources[id] = &state.Resource{ResourceType: queuePolicy, PhysicalID: id, Properties: properties}
@@ -29,9 +29,9 @@ func decide(deployed, template policies) SlotOutcome {
 		}
 	}
 	for id, properties := range template {
-		wanted[id] = WantedSlot{Type: queuePolicy, Properties: properties}
+		wanted[id] = wantedSlot{Type: queuePolicy, Properties: properties}
 	}
-	return SlotsOf(runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}, record, wanted, changes).Decide(nil, nil)
+	return newStackSlots(runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}, record, wanted, changes).Decide(nil, nil)
 }
 
 func TestPoliciesOnSeveralQueues(t *testing.T) {

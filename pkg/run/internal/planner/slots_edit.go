@@ -20,21 +20,21 @@ type SlotEdit struct {
 	// Rewrite is a property that AWS may no longer have, so that the run has to send it again.
 	Rewrite string `json:"rewrite,omitempty"`
 
-	// Replaces and Shares name the other holder for the plan. The one leaves the slot, the other stays.
+	// Replaces and Shares name the other holder, for display. Replaces is set if that holder leaves the slot, and Shares if it stays.
 	Replaces string `json:"-"`
 	Shares   string `json:"-"`
 }
 
-// ApplySlotEdits makes the edits in a ledger. It is idempotent.
-func ApplySlotEdits(l *workingstate.State, edits []SlotEdit) {
+// ApplySlotEdits applies the edits to a working state. It is idempotent.
+func ApplySlotEdits(ws *workingstate.State, edits []SlotEdit) {
 	for _, e := range edits {
-		entries := l.Record.Resources
+		entries := ws.Record.Resources
 		switch {
 		case entries[e.LogicalID] != nil:
 		case e.Resource != nil:
 			entries[e.LogicalID] = e.Resource
 		case entries[e.From] != nil:
-			l.Rename(e.From, e.LogicalID)
+			ws.Rename(e.From, e.LogicalID)
 		default:
 			continue // another tool has removed the entry
 		}
@@ -46,12 +46,13 @@ func ApplySlotEdits(l *workingstate.State, edits []SlotEdit) {
 			entry.UnsettledProperties = append(slices.Clone(entry.UnsettledProperties), e.Rewrite)
 		}
 		entry.SetConstructPath(e.ConstructPath)
-		entries[e.LogicalID], l.Changed = &entry, true
+		entries[e.LogicalID], ws.Changed = &entry, true
 	}
 }
 
-// ShowSlotEdits marks the changes of a plan that was made from the edited state. An edited resource that has no change gets one of the state only.
-func ShowSlotEdits(result *diff.Result, record *state.Record, edits []SlotEdit, heldBy map[string]string) {
+// showSlotEdits annotates the changes of a plan that was made from the edited state. It adds a state-only change for an edited resource
+// that has no other change.
+func showSlotEdits(result *diff.Result, record *state.Record, edits []SlotEdit, heldBy map[string]string) {
 	for _, e := range edits {
 		entry := workingstate.Entry(record, e.LogicalID)
 		if entry == nil {

@@ -21,36 +21,36 @@ import (
 
 // slotPlan is what the plan of a stack knows about slots.
 type slotPlan struct {
-	// asked describes the plan before any edit of the state.
-	asked *StackSlots
-	// errors wait until all stacks of the deployment are planned, because a later stack may give up the slot.
+	// initial describes the plan before any edit of the state.
+	initial *stackSlots
+	// errors are held back until all stacks of the deployment are planned, because a later stack may give up the slot.
 	errors diag.Diagnostics
-	// between is request.Request.Slots.
+	// between is the value for request.Request.Slots.
 	between []request.SlotHolder
 }
 
-// All plans every stack of a deployment. If a slot changes hands between two of them, it plans them a second time, each with the
-// knowledge of what the others do.
+// All plans every stack of a deployment. If a slot moves between two stacks, it plans all stacks a second time, so that each plan accounts
+// for the others.
 func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
-	planner.holders, req.Slots = &SlotSearch{States: planner.States}, nil
+	planner.holders, req.Slots = &slotSearch{States: planner.States}, nil
 	plans, diags, err := planner.inOrder(ctx, req)
 	if err != nil {
 		return nil, nil, err
 	}
-	var asked []*StackSlots
+	var initial []*stackSlots
 	for _, p := range withNested(plans) {
-		if p.slots.asked != nil {
-			asked = append(asked, p.slots.asked)
+		if p.slots.initial != nil {
+			initial = append(initial, p.slots.initial)
 		}
 	}
 	var changing bool
-	if req.Slots, changing = planner.holders.Between(asked); changing {
+	if req.Slots, changing = planner.holders.Between(initial); changing {
 		if plans, diags, err = planner.inOrder(ctx, req); err != nil {
 			return nil, nil, err
 		}
 		orderSharers(req, plans)
 	}
-	diags = append(diags, HiddenSlotConflicts(asked, req.Options.Severity())...)
+	diags = append(diags, hiddenSlotConflicts(initial, req.Options.Severity())...)
 	for _, p := range withNested(plans) {
 		p.slots.between, diags = req.Slots, append(diags, p.slots.errors...)
 	}
@@ -65,7 +65,7 @@ func SlotHolders(plans []*Stack) []request.SlotHolder {
 	return plans[0].slots.between
 }
 
-// orderSharers lets stacks that create the same shared slot run one after the other.
+// orderSharers makes stacks that create the same shared slot run one after the other.
 func orderSharers(req request.Request, plans []*Stack) {
 	if len(plans) != len(req.Stacks) {
 		return // a stack has errors
@@ -74,7 +74,7 @@ func orderSharers(req request.Request, plans []*Stack) {
 		for j := range i {
 			for _, later := range withNested(plans[i : i+1]) {
 				if slices.ContainsFunc(withNested(plans[j:j+1]), func(earlier *Stack) bool {
-					return later.slots.asked != nil && earlier.slots.asked != nil && later.slots.asked.Follows(earlier.slots.asked)
+					return later.slots.initial != nil && earlier.slots.initial != nil && later.slots.initial.Follows(earlier.slots.initial)
 				}) {
 					p.Reads = append(p.Reads, req.Stacks[j].ID())
 				}
@@ -85,13 +85,13 @@ func orderSharers(req request.Request, plans []*Stack) {
 
 // decideSlots decides on the slots of one stack. search is nil in the stack's own run. The state of other stacks is read only if the
 // plan depends on it, and once in each deployment for the warning about two owners.
-func (planner Planner) decideSlots(ctx context.Context, req request.Request, account string, s *StackSlots, search *SlotSearch) (SlotOutcome, error) {
+func (planner Planner) decideSlots(ctx context.Context, req request.Request, account string, s *stackSlots, search *slotSearch) (slotOutcome, error) {
 	if !s.NeedsSearch() && (planner.holders == nil || !s.HoldsForeignSlots()) {
 		return s.Decide(nil, req.Slots), nil
 	}
 	stored, warnings, err := search.Holders(ctx, account)
 	if err != nil {
-		return SlotOutcome{}, err
+		return slotOutcome{}, err
 	}
 	outcome := s.Decide(stored, req.Slots)
 	outcome.Diags = append(outcome.Diags, warnings...)
@@ -99,27 +99,27 @@ func (planner Planner) decideSlots(ctx context.Context, req request.Request, acc
 }
 
 // slotSearch returns the search of the deployment, or a new one in the stack's own run.
-func (planner Planner) slotSearch() *SlotSearch {
+func (planner Planner) slotSearch() *slotSearch {
 	if planner.holders != nil {
 		return planner.holders
 	}
-	return &SlotSearch{States: planner.States}
+	return &slotSearch{States: planner.States}
 }
 
 // slotRounds bounds the comparisons of one stack: as it is, after takeovers, and after slots were left to other holders.
 const slotRounds = 3
 
-// compareWithSlots is compare for the state as it will be once resources have taken over the slots of others.
+// compareWithSlots calls compare, and repeats it on an edited copy of the state if resources take over or give up slots.
 func (c *comparison) compareWithSlots(ctx context.Context) error {
-	loaded, diags, search := *c.ledger, c.diags, c.slotSearch()
+	loaded, diags, search := *c.working, c.diags, c.slotSearch()
 	var edits []SlotEdit
 	for round := 1; ; round++ {
 		if err := c.compare(ctx); err != nil || c.diags.HasErrors() {
 			return err
 		}
-		s := SlotsOf(c.stack.StackRef, c.ledger.Stands, c.wantedSlots(), c.result.Changes)
+		s := newStackSlots(c.stack.StackRef, c.working.Stands, c.wantedSlots(), c.result.Changes)
 		if round == 1 {
-			c.plan.slots.asked = s
+			c.plan.slots.initial = s
 		}
 		outcome, err := c.decideSlots(ctx, c.req, c.stack.Account, s, search)
 		if err != nil {
@@ -127,15 +127,15 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 		}
 		if len(outcome.Edits) == 0 || round == slotRounds {
 			c.plan.file.Slots = edits
-			ShowSlotEdits(&c.result, c.ledger.Stands, edits, outcome.HeldBy)
+			showSlotEdits(&c.result, c.working.Stands, edits, outcome.HeldBy)
 			c.reportSlots(outcome.Diags)
 			return nil
 		}
 		edits = append(edits, outcome.Edits...)
-		*c.ledger, c.diags = loaded, diags
-		c.ledger.Record, c.ledger.Masked = workingstate.CopyRecord(loaded.Stands, c.stack.StackRef), maps.Clone(loaded.Masked)
-		ApplySlotEdits(c.ledger, edits)
-		c.ledger.Stands = c.ledger.Record
+		*c.working, c.diags = loaded, diags
+		c.working.Record, c.working.Masked = workingstate.CopyRecord(loaded.Stands, c.stack.StackRef), maps.Clone(loaded.Masked)
+		ApplySlotEdits(c.working, edits)
+		c.working.Stands = c.working.Record
 	}
 }
 
@@ -153,17 +153,17 @@ func (c *comparison) reportSlots(diags diag.Diagnostics) {
 	}
 }
 
-// wantedSlots describes the resources of the template for package slots.
-func (c *comparison) wantedSlots() map[string]WantedSlot {
+// wantedSlots converts the resources of the template for newStackSlots.
+func (c *comparison) wantedSlots() map[string]wantedSlot {
 	from := &origins{tree: c.stack.Constructs, template: c.template}
-	wanted := make(map[string]WantedSlot, len(c.result.Desired))
-	for id, properties := range c.masked() {
+	wanted := make(map[string]wantedSlot, len(c.result.Desired))
+	for id, properties := range c.redacted() {
 		r := c.template.Resources[id]
-		w := WantedSlot{Type: r.Type, Properties: properties, Dependencies: c.result.Dependencies[id]}
+		w := wantedSlot{Type: r.Type, Properties: properties, Dependencies: c.result.Dependencies[id]}
 		if slot.Occupies(r.Type) {
 			w.Properties, w.ConstructPath = maps.Clone(properties), from.of(id).ConstructPath
 			w.ReadsNested = slices.ContainsFunc(w.Dependencies, func(on string) bool {
-				return workingstate.TypeOf(workingstate.Entry(c.ledger.Stands, on)) == nested.Type
+				return workingstate.TypeOf(workingstate.Entry(c.working.Stands, on)) == nested.Type
 			})
 			for name, value := range properties {
 				w.Properties[name] = c.withPlaceholders(value, r.Properties[name], id+"."+name)
@@ -174,8 +174,8 @@ func (c *comparison) wantedSlots() map[string]WantedSlot {
 	return wanted
 }
 
-// withPlaceholders replaces an unknown value, or the unknown items of a list. Two placeholders are equal if they come from the same
-// expression over the same references. A value whose expression is not known gets one that is unique to its place.
+// withPlaceholders replaces an unknown value, or the unknown items of a list, with placeholders. Two placeholders are equal if they come
+// from the same expression over the same references. If the expression is not known, the placeholder is unique to the property.
 func (c *comparison) withPlaceholders(value, expression any, place string) any {
 	switch value := value.(type) {
 	case intrinsic.Unknown:
@@ -202,12 +202,12 @@ func (c *comparison) withPlaceholders(value, expression any, place string) any {
 	return value
 }
 
-// spareSlots changes the plan of a destroy so that it leaves the slots that other stacks hold.
-func (planner Planner) spareSlots(ctx context.Context, req request.Request, s request.Stack, p *Stack) (diag.Diagnostics, error) {
-	p.slots.asked = SlotsOf(s.StackRef, p.stands, nil, p.View.Changes)
-	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.asked, planner.slotSearch())
+// keepHeldSlots changes the plan of a destroy so that it does not empty the slots that other stacks hold.
+func (planner Planner) keepHeldSlots(ctx context.Context, req request.Request, s request.Stack, p *Stack) (diag.Diagnostics, error) {
+	p.slots.initial = newStackSlots(s.StackRef, p.current, nil, p.View.Changes)
+	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.initial, planner.slotSearch())
 	p.file.Slots = outcome.Edits
-	ShowSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
+	showSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
 	for i, op := range p.file.Plan.Operations {
 		if outcome.HeldBy[op.ID] != "" {
 			p.file.Plan.Operations[i].Action, p.file.Plan.Operations[i].Retain = plan.ActionForget, true
@@ -216,14 +216,14 @@ func (planner Planner) spareSlots(ctx context.Context, req request.Request, s re
 	return outcome.Diags, err
 }
 
-// spareSlotsInReplay keeps a rollback from deleting a new resource whose slot another stack has come to share since the failed deploy.
-func (planner Planner) spareSlotsInReplay(ctx context.Context, req request.Request, s request.Stack, p *Stack, rec *state.Record) error {
+// keepHeldSlotsInReplay keeps a rollback from deleting a new resource if another stack has shared its slot since the failed deploy.
+func (planner Planner) keepHeldSlotsInReplay(ctx context.Context, req request.Request, s request.Stack, p *Stack, rec *state.Record) error {
 	if rec == nil {
 		return nil
 	}
-	staying := make(map[string]WantedSlot, len(rec.Resources))
+	staying := make(map[string]wantedSlot, len(rec.Resources))
 	for id, r := range rec.Resources {
-		staying[id] = WantedSlot{Type: r.ResourceType, Properties: r.Properties}
+		staying[id] = wantedSlot{Type: r.ResourceType, Properties: r.Properties}
 	}
 	var deletes []diff.Change
 	for _, op := range p.file.Plan.Operations {
@@ -232,9 +232,9 @@ func (planner Planner) spareSlotsInReplay(ctx context.Context, req request.Reque
 			delete(staying, op.LogicalID)
 		}
 	}
-	p.slots.asked = SlotsOf(s.StackRef, rec, staying, deletes)
-	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.asked, planner.slotSearch())
+	p.slots.initial = newStackSlots(s.StackRef, rec, staying, deletes)
+	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.initial, planner.slotSearch())
 	p.file.SlotsHeld = slices.Sorted(maps.Keys(outcome.HeldBy))
-	ShowSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
+	showSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
 	return err
 }

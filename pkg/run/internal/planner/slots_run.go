@@ -9,10 +9,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file covers the slots whose identity only the run finds out, because a value was not known when the plan was made.
+// This file handles the slots that can only be identified during the run, because a value was unknown when the plan was made.
 
-// Order makes each new resource wait for the first one that fills the same shared slot, so that it can Join that one.
-func (s *StackSlots) Order(p plan.Plan) plan.Plan {
+// Order makes each new resource wait for the first one that fills the same shared slot, so that JoinSlot finds that one.
+func (s *stackSlots) Order(p plan.Plan) plan.Plan {
 	first, after := map[string]string{}, map[string]string{}
 	shared := map[string]string{}
 	for _, h := range s.holdings {
@@ -38,7 +38,7 @@ func (s *StackSlots) Order(p plan.Plan) plan.Plan {
 		}
 	}
 	if ordered.Validate() != nil {
-		return p // the template orders them the other way round, which serves as well
+		return p // the template orders them the other way round, which works too
 	}
 	return ordered
 }
@@ -60,8 +60,8 @@ func JoinSlot(region string, record *state.Record, typeName string, properties m
 	return nil
 }
 
-// SlotStillHeld reports whether other resources of the stack hold all slots of a resource that is about to be deleted. stays says whether the
-// run keeps the resource with a logical ID.
+// SlotStillHeld reports whether other resources of the stack hold all slots of a resource that is about to be deleted. stays reports
+// whether the run keeps the resource with the given logical ID.
 func SlotStillHeld(region string, record *state.Record, deleted *state.Resource, stays func(id string) bool) bool {
 	open := slot.Of(region, deleted.ResourceType, deleted.Properties)
 	if len(open) == 0 || slices.ContainsFunc(open, func(sl slot.Slot) bool { return sl.Secret }) {

@@ -20,8 +20,9 @@ import (
 // concurrentReads is how many stacks a search reads at once.
 const concurrentReads = 16
 
-// SlotSearch finds the holders of slots in the state of an account's stacks. It reads each account once. It is not safe for concurrent use.
-type SlotSearch struct {
+// slotSearch finds the holders of slots in the state of an account's stacks. The first search in an account lists its stacks and reads the
+// state of each from S3. Later searches use the cached result. It is not safe for concurrent use.
+type slotSearch struct {
 	States stackstate.Bucket
 
 	found    map[string][]request.SlotHolder
@@ -29,7 +30,7 @@ type SlotSearch struct {
 }
 
 // Holders returns the holders in an account, and a warning for each state that is damaged.
-func (s *SlotSearch) Holders(ctx context.Context, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
+func (s *slotSearch) Holders(ctx context.Context, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
 	if holders, done := s.found[account]; done {
 		return holders, s.warnings[account], nil
 	}
@@ -78,14 +79,14 @@ func holdersIn(ref runlog.StackRef, record *state.Record) (holders []request.Slo
 	return holders
 }
 
-// slotsOf returns the slots that a deployed resource fills, its own included.
+// slotsOf returns the slots that a deployed resource fills, including its inline ones.
 func slotsOf(region string, r *state.Resource) []slot.Slot {
 	return append(slot.Of(region, r.ResourceType, r.Properties), slot.Inline(region, r.ResourceType, r.PhysicalID, r.Properties)...)
 }
 
 // Between returns the holders of the slots that concern one of the planned stacks and at least one other stack. changing is true if the
 // deployment changes one of these holders. The stacks then have to be planned again with the result.
-func (s *SlotSearch) Between(planned []*StackSlots) (holders []request.SlotHolder, changing bool) {
+func (s *slotSearch) Between(planned []*stackSlots) (holders []request.SlotHolder, changing bool) {
 	byKey := map[string][]holding{}
 	for _, p := range planned {
 		for _, h := range p.holdings {
@@ -115,9 +116,9 @@ func (s *SlotSearch) Between(planned []*StackSlots) (holders []request.SlotHolde
 	return holders, changing
 }
 
-// HiddenSlotConflicts reports each new resource whose target is an output of a nested stack, if another stack of the deployment removes a resource
+// hiddenSlotConflicts reports each new resource whose target is an output of a nested stack, if another stack of the deployment removes a resource
 // that may have the same slot. Nothing else would notice before the delete has emptied the slot.
-func HiddenSlotConflicts(planned []*StackSlots, severity diag.Severity) (diags diag.Diagnostics) {
+func hiddenSlotConflicts(planned []*stackSlots, severity diag.Severity) (diags diag.Diagnostics) {
 	for _, s := range planned {
 		for _, h := range s.holdings {
 			if h.Change != request.SlotCreated || !h.slot.Pending || !s.wanted[h.LogicalID].ReadsNested {
@@ -144,7 +145,7 @@ func HiddenSlotConflicts(planned []*StackSlots, severity diag.Severity) (diags d
 
 // Follows reports whether the stack has to run after an earlier one, because both create the same shared slot. The second run then finds
 // the first one's resource.
-func (s *StackSlots) Follows(earlier *StackSlots) bool {
+func (s *stackSlots) Follows(earlier *stackSlots) bool {
 	return slices.ContainsFunc(s.holdings, func(h holding) bool {
 		return h.slot.Shared && h.Change == request.SlotCreated &&
 			slices.ContainsFunc(earlier.holdings, func(other holding) bool { return other.Key == h.Key && other.arrives() })

@@ -24,7 +24,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Planner plans.
+// Planner makes the plans of deploys, destroys and rollbacks. All plans a whole deployment, and Run plans one stack's own run.
+//
+// Planning does not change a stack's resources. It reads each stack's state, sidecar, rollback journal and template from S3, and looks up
+// the values that the template refers to. Its side effects are few: it runs macros and stores templates and sealed secrets, and before a
+// rollback it recovers an interrupted run and writes the journals of nested stacks.
+//
+// The methods return problems with a stack as diagnostics. A returned error is transient, such as the failure of a store, and the call can
+// be retried. A Planner only holds its dependencies, and keeps nothing between calls.
 type Planner struct {
 	Objects    objectstore.Store
 	States     stackstate.Bucket
@@ -43,104 +50,104 @@ type Planner struct {
 	Targets    asset.TargetChecker
 	// CloudFormation is nil in the simulated AWS, which has none.
 	CloudFormation cfn.Connector
-	// SettledFirst ends what a dead run has left of a stack, before its journal is replayed.
+	// RecoverFirst recovers an interrupted run of a stack before the stack's rollback journal is replayed.
 	SettledFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
-	// Closed is diff.Input.Closed.
+	// Closed is true in the simulated AWS, which rejects everything that the schemas forbid. See diff.Input.Closed.
 	Closed bool
 
 	// holders finds the holders of slots for all stacks of a deployment. It is nil in a stack's own run.
-	holders *SlotSearch
+	holders *slotSearch
 }
 
-// Stack is everything that planning a stack yields.
+// Stack is the result of planning one stack. It has the plan file that a run executes, the view that users see, and the data that the
+// checks across the stacks of a deployment need.
 type Stack struct {
 	file    File
 	View    plan.StackView
 	Binding runstore.PlanBinding
 	// Occupant is the account whose stack uses this stack's state key. The stack was planned as one that does not exist.
 	Occupant string
-	// isNew says that the plan is that of a stack's first deploy, and inCloudFormation what CloudFormation has under its name.
+	// isNew is true for a stack's first deploy. inCloudFormation has the diagnostics of checkNewStack.
 	isNew            bool
 	inCloudFormation diag.Diagnostics
-	// outputs are what the stack will publish, as far as it is known.
+	// Outputs are the values that the stack will publish, as far as they are known.
 	Outputs diff.OutputSet
-	// expanded is the template with its macros run and its loops written out; nil when it has none.
+	// expanded is the template after macros have run and loops were expanded. It is nil if the template has neither.
 	expanded []byte
-	// nested are the nested stacks of the template and of the record, children their plans and those of the stacks
-	// nested in them: both for the plan of a deployment alone.
+	// nested are the nested stacks in the template or the state. Children are their plans and those of all their descendants. Both are set
+	// only in the plan of a deployment.
 	nested   []nestedStack
 	Children []*Stack
-	// stands is the record, and wanted are the properties that the resources are to have, as people may see them.
-	stands *state.Record
-	wanted map[string]map[string]any
-	// come and gone are the resources that the stack gets and loses.
-	come, gone []resident
-	// undecided says why the template can't be read before the deploy; nothing else is known then. reads are the earlier
-	// stacks of the deployment that values come from, writes what others may read by its name.
+	// current is the state that the plan starts from. wanted has the desired properties of the resources, with secrets redacted.
+	current *state.Record
+	wanted  map[string]map[string]any
+	// added and removed are the resources that the stack gains and loses.
+	added, removed []moveCandidate
+	// undecided says why the template can't be evaluated before the deploy. If it is set, the plan has no changes. Reads are the IDs of the
+	// earlier stacks of the deployment that this one reads from. writes are its SSM parameters and secrets that others may read by name.
 	undecided string
 	Reads     []string
 	writes    map[string]resolver.Written
 	stackSecrets
 	slots   slotPlan
 	desired map[string]map[string]any
-	// parent is the plan of the stack around a nested one. again: that has to run it, whatever becomes of its resource.
-	parent *Stack
-	again  bool
-	// leftovers: earlier runs have left something to clean up.
+	// parent is the plan of a nested stack's parent. mustRun is true if the nested stack has to run even if its resource is unchanged.
+	parent  *Stack
+	mustRun bool
+	// leftovers is true if earlier runs have left resources to clean up.
 	leftovers bool
 	// importers are the stacks of the deployment that use what this plan changes or deletes.
 	importers []resolver.Importer
-	// ownLeftovers are the physical IDs of what failed creates of this same deployment have left.
+	// ownLeftovers are the physical IDs of the remnants of failed creates in this same deployment.
 	ownLeftovers []string
 }
 
-// Stack plans one stack: it loads the record, gathers the facts, diffs, and checks every type and property.
-// Nothing is written. earlier is what stacks before it in the same deployment publish, nil in the stack's own run.
-// An error is a failure of a store, and the same call may succeed later; what is wrong with the stack is told by
-// diagnostics.
+// Stack plans one stack. For a deploy, it loads the state, gathers the facts, computes the changes, and checks every type and property.
+// earlier has the values that the preceding stacks of the deployment publish, and is nil in the stack's own run. Problems with the stack
+// are returned as diagnostics. An error is the failure of a store, and the call can be retried.
 func (planner Planner) Stack(ctx context.Context, req request.Request, s request.Stack, command runlog.Command, earlier *resolver.EarlierStacks) (*Stack, diag.Diagnostics, error) {
 	if command == runlog.CommandRollback && (s.Passed == nil || earlier == nil) { // recovering a parent recovers its nested stacks
 		if diags, err := planner.SettledFirst(ctx, req, s); err != nil || diags.HasErrors() {
 			return nil, diags.InStack(s.Name), err
 		}
 	}
-	l, occupant, warnings, err := planner.loadOwn(ctx, req, &s, earlier == nil)
+	ws, occupant, warnings, err := planner.loadOwn(ctx, req, &s, earlier == nil)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, diags.InStack(s.Name), err
 	}
 	p := &Stack{
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(command)},
-		Binding: runstore.PlanBinding{StateETag: l.StateETag, TemplateKey: s.TemplateKey}, leftovers: len(l.Cleanup) > 0, Occupant: occupant,
+		Binding: runstore.PlanBinding{StateETag: ws.StateETag, TemplateKey: s.TemplateKey}, leftovers: len(ws.Cleanup) > 0, Occupant: occupant,
 	}
-	warnings = append(warnings, planner.warnOverwritten(ctx, s.State(), l)...)
-	claimed, err := planner.checkClaims(ctx, s, l, req.Options)
+	warnings = append(warnings, planner.warnOverwritten(ctx, s.State(), ws)...)
+	claimed, err := planner.checkClaims(ctx, s, ws, req.Options)
 	if err != nil {
 		return nil, nil, err
 	}
 	if warnings = append(warnings, claimed...); claimed.HasErrors() {
 		return nil, warnings.InStack(s.Name), nil
 	}
-	who, err := planner.Identities.Identify(ctx, s.State(), l.Stands, req.Options.StateFormat)
+	identity, err := planner.Identities.Identify(ctx, s.State(), ws.Stands, req.Options.StateFormat)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, append(warnings, diags...).InStack(s.Name), err
 	}
 	if s.Passed != nil {
-		who.Parent, who.LogicalID = s.Passed.Parent, s.Passed.LogicalID
+		identity.Parent, identity.LogicalID = s.Passed.Parent, s.Passed.LogicalID
 	}
-	p.file = File{Version: runstore.Version, Initial: l.Stands == nil, Identity: who}
-	from := &origins{tree: s.Constructs, record: l.Stands}
+	p.file = File{Version: runstore.Version, Initial: ws.Stands == nil, Identity: identity}
+	from := &origins{tree: s.Constructs, record: ws.Stands}
 	defer p.display(from, req.PlanRun)
 	switch command {
 	case runlog.CommandDestroy:
 		p.file.Identity.Ends = true
-		l.AdoptReceiver()
-		diags := append(checkProtection(l, s, req.Options), p.destroy(l, req.Options.DeleteRetained)...)
+		ws.AdoptReceiver()
+		diags := append(checkProtection(ws, s, req.Options), p.destroy(ws, req.Options.DeleteRetained)...)
 		if earlier != nil {
 			p.nested = p.goneNested()
 		}
-		more, err := planner.spareSlots(ctx, req, s, p)
+		more, err := planner.keepHeldSlots(ctx, req, s, p)
 		return p, append(warnings, from.locate(append(diags, more...)).InStack(s.Name)...), err
 	case runlog.CommandRollback:
 		passed := request.Passed{}
@@ -148,19 +155,19 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 			passed = *s.Passed
 		}
 		if passed.Of != "" {
-			if err := planner.pending().leave(ctx, passed.Of, false); err != nil {
+			if err := planner.nestedJournals().writeRun(ctx, passed.Of, false); err != nil {
 				return nil, nil, err
 			}
 		}
-		var unread diag.Diagnostics
-		if p.file.Facts.Types, unread = planner.Facts.Types(ctx, s.StackRef, resolver.RecordedTypes(l.Record)); unread.HasErrors() {
-			return p, append(warnings, unread...).InStack(s.Name), nil
+		var typeDiags diag.Diagnostics
+		if p.file.Facts.Types, typeDiags = planner.Facts.Types(ctx, s.StackRef, resolver.RecordedTypes(ws.Record)); typeDiags.HasErrors() {
+			return p, append(warnings, typeDiags...).InStack(s.Name), nil
 		}
 		of := passed.Deployments
 		if of == nil {
 			of = []string{cmp.Or(passed.Of, passed.Deployment)}
 		}
-		replay, etag, diags, err := planner.Journal.Replay(ctx, req.Options, s.State(), l, p.file.Facts.Types, of)
+		replay, etag, diags, err := planner.Journal.Replay(ctx, req.Options, s.State(), ws, p.file.Facts.Types, of)
 		if passed.Of != "" {
 			diags = nil // the secrets of the run are still known
 		}
@@ -168,34 +175,34 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 			diags, err = runstore.AsDiagnostics(err)
 			return p, append(warnings, diags...).InStack(s.Name), err
 		}
-		if err := planner.restores(ctx, &p.file, s, replay, passed.Of); err != nil {
+		if err := planner.setRestoredValues(ctx, &p.file, s, replay, passed.Of); err != nil {
 			return nil, nil, err
 		}
 		p.Binding.Journal = etag
 		p.file.Initial, p.file.Plan, p.file.Replay = false, replay.Plan, &replay
-		p.View.Changes, p.View.Replay = workingstate.ReplayChanges(p.file.Facts.Types, replay, l.Stands), replay.Entries
+		p.View.Changes, p.View.Replay = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Stands), replay.Entries
 		if earlier != nil {
 			p.nested = nestedInReplay(replay)
 		}
-		return p, append(warnings, diags...).InStack(s.Name), planner.spareSlotsInReplay(ctx, req, s, p, l.Stands)
+		return p, append(warnings, diags...).InStack(s.Name), planner.keepHeldSlotsInReplay(ctx, req, s, p, ws.Stands)
 	}
-	p.isNew = l.Stands == nil
-	if diags := checkStackName(s, l); diags.HasErrors() {
+	p.isNew = ws.Stands == nil
+	if diags := checkStackName(s, ws); diags.HasErrors() {
 		return nil, append(warnings, diags...).InStack(s.Name), nil
 	}
 	if _, _, err := planner.States.Of(s.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) && !req.Options.Lenient {
-		// A failure could not be added to it.
+		// If the deploy failed, its changes could not be appended to an unreadable rollback journal.
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, append(warnings, diags...).InStack(s.Name), err
 	}
-	src, err := planner.Macros.Source(ctx, req, s, l.Generation)
+	src, err := planner.Macros.Source(ctx, req, s, ws.Generation)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, diags.InStack(s.Name), err
 	}
 	p.Binding.Macros, p.Binding.Expanded = src.Macros, src.Expanded
 	warnings = append(warnings, src.Warnings...)
-	c := &comparison{Planner: planner, req: req, stack: s, ledger: l, earlier: earlier, plan: p, template: src.T, ran: src.Macros != ""}
+	c := &comparison{Planner: planner, req: req, stack: s, working: ws, earlier: earlier, plan: p, template: src.T, macrosRan: src.Macros != ""}
 	if err := c.run(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -203,28 +210,28 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	return p, append(warnings, from.locate(c.diags)...).InStack(s.Name), nil
 }
 
-// destroy plans the deletion of everything that the record holds. What is retained leaves the record and
-// stays, unless it is to be deleted as well.
-func (p *Stack) destroy(l *workingstate.State, deleteRetained bool) diag.Diagnostics {
-	fates, orphans, diags := workingstate.OrphansOfDestroy(l, deleteRetained)
-	p.file.Orphans, p.stands = fates, l.Stands
-	pending := slices.Concat(l.Cleanup, orphans)
-	unused := leftoverChanges(pending, l.Stands, nil)
+// destroy plans the deletion of every resource in the state. A retained resource is only removed from the state, unless deleteRetained is
+// true.
+func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagnostics {
+	decisions, orphans, diags := workingstate.OrphansOfDestroy(ws, deleteRetained)
+	p.file.Orphans, p.current = decisions, ws.Stands
+	pending := slices.Concat(ws.Cleanup, orphans)
+	unused := leftoverChanges(pending, ws.Stands, nil)
 	for i := range unused {
 		unused[i].Retain = unused[i].Retain && !deleteRetained
 	}
 	for i, o := range orphans {
-		unused[len(l.Cleanup)+i].DeletionPolicy, unused[len(l.Cleanup)+i].UpdateReplacePolicy = o.Resource.DeletionPolicy, ""
+		unused[len(ws.Cleanup)+i].DeletionPolicy, unused[len(ws.Cleanup)+i].UpdateReplacePolicy = o.Resource.DeletionPolicy, ""
 	}
 	p.View.Changes = append(p.View.Changes, unused...)
-	p.file.Plan = plan.BuildDestroy(l.Stands, template.DeleteEdges(deployed(l.Stands)), leftovers(pending, unused)...)
+	p.file.Plan = plan.BuildDestroy(ws.Stands, template.DeleteEdges(deployed(ws.Stands)), leftovers(pending, unused)...)
 	for i := range p.file.Plan.Operations {
 		op := &p.file.Plan.Operations[i]
 		if op.Action == plan.ActionForget && deleteRetained {
 			op.Action = plan.ActionDelete
 		}
 		if !plan.RoleOf(op.ID).Old {
-			was := workingstate.Entry(l.Stands, op.LogicalID)
+			was := workingstate.Entry(ws.Stands, op.LogicalID)
 			p.View.Changes = append(p.View.Changes, diff.Change{
 				LogicalID: op.LogicalID, Type: op.Type, Action: diff.ActionDelete, Stateful: was != nil && diff.Stateful(was),
 				Retain: op.Action == plan.ActionForget, DeletionPolicy: op.Policy,
@@ -234,7 +241,7 @@ func (p *Stack) destroy(l *workingstate.State, deleteRetained bool) diag.Diagnos
 	return diags
 }
 
-// dependencyOptions are the choices of an option set about the order of resources.
+// dependencyOptions returns the request's options that affect the order of resources.
 func dependencyOptions(o request.Options) []template.DependencyOption {
 	if o.RelaxVPCRoutes {
 		return []template.DependencyOption{template.RelaxVPCRoutes()}

@@ -5,16 +5,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 )
 
-// Wanted is what the template of a planned stack says of its resources, and where that is secret.
+// Wanted has the desired properties of a planned stack's resources, and the locations of the secrets in them.
 type Wanted struct {
-	// Properties are resolved, by logical ID. At Marks they may be in clear.
+	// Properties are the resolved properties, by logical ID. They may contain plaintext secrets at the paths in Marks.
 	Properties map[string]map[string]any
 	Marks      map[string][]intrinsic.Mark
-	// Places is nil where the template could not be compared.
+	// Places is nil if the template could not be compared.
 	Places *secrets.Places
 }
 
-// Wanted is known of the plans that All has made.
+// Wanted returns the desired properties. They are set only in plans that All has made.
 func (p *Stack) Wanted() Wanted {
 	return Wanted{Properties: p.desired, Marks: p.marks, Places: p.places}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// writes lists what the changes of a stack make of the parameters and secrets that have a name, by facts.NameOf.
+// writes lists the SSM parameters and secrets with custom names that a stack's changes write or delete, keyed by resolver.NameOf.
 func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string]resolver.Written {
 	out := map[string]resolver.Written{}
 	for _, c := range result.Changes {
@@ -22,7 +22,7 @@ func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string
 			continue
 		}
 		if before := workingstate.Entry(rec, c.LogicalID); before != nil && c.Action != diff.ActionUpdate && !c.Retain {
-			// The physical id of a secret is its ARN, by which nobody looks here.
+			// The physical ID of a secret is its ARN. That key is harmless, because no lookup uses an ARN.
 			out[resolver.NameOf(v.Stack.StackRef, before.ResourceType, before.PhysicalID)] = resolver.Written{By: v.Stack.ID(), Gone: true}
 		}
 		name, named := result.Desired[c.LogicalID]["Name"].(string)
@@ -38,7 +38,7 @@ func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string
 	return out
 }
 
-// plainText is the value of a parameter, unless the deploy decides it, or others may not see it in their plans.
+// plainText returns the value of an SSM parameter. It returns false if the value is secret, or unknown until the deploy.
 func plainText(result diff.Result, id string) (string, bool) {
 	text, ok := scalar.Text(result.Desired[id]["Value"])
 	if !ok || secret.HasReference(text) || strings.Contains(text, secret.Mask) {

@@ -63,19 +63,19 @@ func (planner Planner) planRevertedAndGone(ctx context.Context, req request.Requ
 	return gone, diags, nil
 }
 
-// assumeReverted changes a ledger that is never saved to what it will be after a rollback.
-func assumeReverted(l *workingstate.State, replay plan.Replay) {
-	if l.Stands == nil {
+// assumeReverted changes a working state to what it will be after a rollback. The caller must not save it.
+func assumeReverted(ws *workingstate.State, replay plan.Replay) {
+	if ws.Stands == nil {
 		return
 	}
-	l.Stands = workingstate.CopyRecord(l.Stands, runlog.StackRef{})
+	ws.Stands = workingstate.CopyRecord(ws.Stands, runlog.StackRef{})
 	for id, before := range workingstate.Restored(replay) {
 		if before == nil {
-			delete(l.Stands.Resources, id)
+			delete(ws.Stands.Resources, id)
 			continue
 		}
-		l.Stands.Resources[id] = before
-		l.Cleanup = slices.DeleteFunc(l.Cleanup, func(old state.OldHalf) bool { return workingstate.SameResource(old.Resource, before) })
+		ws.Stands.Resources[id] = before
+		ws.Cleanup = slices.DeleteFunc(ws.Cleanup, func(old state.OldHalf) bool { return workingstate.SameResource(old.Resource, before) })
 	}
-	l.Record = workingstate.CopyRecord(l.Stands, runlog.StackRef{})
+	ws.Record = workingstate.CopyRecord(ws.Stands, runlog.StackRef{})
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Nothing that an update takes out of a nested stack is removed before the stack around it has done the rest: until then all of it
-// can be taken back. So its run holds the cleanup back, and the stack around it has that done in its own.
+// The update of a nested stack deletes nothing until its parent has finished all creates and updates, so that it can still be rolled back.
+// The nested stack's run therefore holds back its cleanup, and the parent runs that cleanup during its own.
 
-// hold keeps what may have to be taken back of a nested stack, and takes the cleanup out of its plan where its parent finishes it.
+// hold saves the values that a rollback of a nested stack restores. If the parent will run the cleanup, hold moves it to f.Held.
 func (f *File) hold(passed *request.Passed, rec *state.Record) {
 	if passed == nil {
 		return
@@ -34,18 +34,18 @@ func (f *File) hold(passed *request.Passed, rec *state.Record) {
 	f.Plan.Operations = slices.DeleteFunc(f.Plan.Operations, isCleanup)
 }
 
-// finishing plans the cleanup of the nested stacks that are updated: after that of what relied on them, and before that of what they
-// relied on. Whether there is anything to clean up their updates tell.
-func finishing(p plan.Plan, rec *state.Record) plan.Plan {
+// withNestedCleanups adds a cleanup operation for each updated nested stack. It runs after the cleanup of the resources that depended on
+// the nested stack, and before the cleanup of its dependencies. Whether it has anything to do is known only after the update.
+func withNestedCleanups(p plan.Plan, rec *state.Record) plan.Plan {
 	var out []plan.Operation
 	for _, op := range p.Operations {
-		standing := workingstate.Entry(rec, op.LogicalID)
-		if op.Action != plan.ActionUpdate || op.Type != nested.Type || standing == nil {
+		entry := workingstate.Entry(rec, op.LogicalID)
+		if op.Action != plan.ActionUpdate || op.Type != nested.Type || entry == nil {
 			continue
 		}
 		out = append(out, plan.Operation{
 			ID: op.ID + plan.OldSuffix, Kind: plan.KindResource, Action: plan.ActionDelete, Phase: plan.PhaseCleanup,
-			LogicalID: op.LogicalID, Type: op.Type, PhysicalID: standing.PhysicalID, Speculative: true,
+			LogicalID: op.LogicalID, Type: op.Type, PhysicalID: entry.PhysicalID, Speculative: true,
 		})
 	}
 	all := p
@@ -67,7 +67,7 @@ func finishing(p plan.Plan, rec *state.Record) plan.Plan {
 		}
 	}
 	if ordered.Validate() != nil {
-		return all // records of different ages can contradict each other, and what is in use is tried again
+		return all // entries from different deploys can form a cycle; deletes of resources in use are retried
 	}
 	return ordered
 }
@@ -79,7 +79,7 @@ func dependencies(rec *state.Record, id string) []string {
 	return nil
 }
 
-// Unfinished reports whether a run of a nested stack has held something back.
+// HasHeldCleanup reports whether a run of a nested stack, or of a stack nested in it, has held back any cleanup.
 func Unfinished(ctx context.Context, log runstore.Runs, from objectstore.Store, runID string) (bool, error) {
 	var file File
 	if err := runstore.Get(ctx, from, runstore.PlanKey(runID), &file); err != nil {
@@ -94,7 +94,7 @@ func Unfinished(ctx context.Context, log runstore.Runs, from objectstore.Store, 
 		}
 		inner, err := log.Op(ctx, runID, op.LogicalID)
 		if err != nil || inner.ChildRun == "" {
-			return err != nil, nil //nolint:nilerr // the run that finishes it looks again
+			return err != nil, nil //nolint:nilerr // the cleanup run checks again
 		}
 		if more, err := Unfinished(ctx, log, from, inner.ChildRun); err != nil || more {
 			return more, err
@@ -103,8 +103,8 @@ func Unfinished(ctx context.Context, log runstore.Runs, from objectstore.Store, 
 	return false, nil
 }
 
-// finish is the plan of a run that brings another one of a nested stack to its end.
-func (planner Planner) finish(ctx context.Context, of string) (File, error) {
+// heldCleanupPlan returns the plan that runs the cleanup which the given run of a nested stack has held back.
+func (planner Planner) heldCleanupPlan(ctx context.Context, of string) (File, error) {
 	var file File
 	if err := runstore.Get(ctx, planner.Objects, runstore.PlanKey(of), &file); err != nil {
 		return file, err
@@ -115,7 +115,7 @@ func (planner Planner) finish(ctx context.Context, of string) (File, error) {
 	return file, nil
 }
 
-// finishes reports whether the run of a stack finishes another one.
-func finishes(h runlog.Header, s request.Stack) bool {
+// runsHeldCleanup reports whether a run performs the cleanup that another run has held back.
+func runsHeldCleanup(h runlog.Header, s request.Stack) bool {
 	return h.Command == runlog.CommandDeploy && s.Passed != nil && s.Passed.Of != ""
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// warnUnmatched names the parameters that keep a value from a sidecar which does not describe the current state.
+// warnUnmatched warns of parameters that keep their previous value although the sidecar does not match the current state.
 func (c *comparison) warnUnmatched() diag.Diagnostics {
-	if !c.ledger.Unmatched || c.stack.Passed != nil {
+	if !c.working.Unmatched || c.stack.Passed != nil {
 		return nil
 	}
 	kept := slices.Clone(c.facts.NoEcho.Kept)

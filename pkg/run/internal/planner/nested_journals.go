@@ -15,13 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Published is what a record says of other stacks.
+// Published is the part of a stack's state that concerns other stacks: its outputs, and the values that it reads from them.
 type Published struct {
 	Outputs state.PreviousOutputs `json:"outputs"`
 	Reads   state.PreviousReads   `json:"reads,omitzero"`
 }
 
-// publishedBy is what a record says of other stacks, nil where there is none.
+// publishedBy extracts Published from a stack's state. It returns nil if rec is nil.
 func publishedBy(rec *state.Record) *Published {
 	if rec == nil {
 		return nil
@@ -32,35 +32,35 @@ func publishedBy(rec *state.Record) *Published {
 	}
 }
 
-// Pending writes the rollback journals of nested stacks. One that has succeeded has none, as long as the run around it goes on; where that
-// does not take back what it has done, a later rollback must be able to.
+// NestedJournals writes the rollback journals of nested stacks. A nested stack's successful run writes no journal while the parent run
+// continues. If the parent run then fails without reverting it, a later rollback needs the journal.
 type Pending struct {
 	Objects objectstore.Store
 	Runs    runstore.Runs
 	Journal workingstate.Journal
 }
 
-func (planner Planner) pending() Pending {
+func (planner Planner) nestedJournals() Pending {
 	return Pending{Objects: planner.Objects, Runs: planner.Runs, Journal: planner.Journal}
 }
 
-// Leave writes those of all nested stacks that a run has changed, and of the stacks nested in them.
+// Write writes the rollback journals of all nested stacks that the given operations have created or updated, recursively.
 func (p Pending) Leave(ctx context.Context, ops map[string]runlog.Op) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		if op.Type != nested.Type || op.ChildRun == "" || op.Status != runlog.OpSucceeded || plan.RoleOf(id) != (plan.Role{}) || op.Action == string(plan.ActionDelete) {
 			continue
 		}
-		if err := p.leave(ctx, op.ChildRun, true); err != nil {
+		if err := p.writeRun(ctx, op.ChildRun, true); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// leave notes in the rollback journal of a nested stack what one of its runs has done; with deep those of the stacks nested in it
-// are written first.
-func (p Pending) leave(ctx context.Context, runID string, deep bool) error {
+// writeRun appends the changes of one run to its nested stack's rollback journal. If deep is true, it first writes the journals of the
+// stacks nested in that one.
+func (p Pending) writeRun(ctx context.Context, runID string, deep bool) error {
 	h, err := p.Runs.Header(ctx, runID)
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func (p Pending) leave(ctx context.Context, runID string, deep bool) error {
 	var file File
 	if err := runstore.Get(ctx, p.Objects, runstore.PlanKey(runID), &file); err != nil {
 		if runstore.IsAbsent(err) {
-			return nil // nothing was touched
+			return nil // the run changed nothing
 		}
 		return err
 	}
@@ -94,9 +94,9 @@ func (p Pending) leave(ctx context.Context, runID string, deep bool) error {
 	return p.Journal.Append(ctx, h, seg)
 }
 
-// restores says what the record of a nested stack says of other stacks once a rollback has taken back all that it is to, and where its
-// secrets are.
-func (planner Planner) restores(ctx context.Context, f *File, s request.Stack, replay plan.Replay, of string) error {
+// setRestoredValues stores in f the outputs and cross-stack reads that a nested stack has after a complete rollback. If the rollback
+// reverts the single run of, it also copies that run's secret digests and orphan decisions.
+func (planner Planner) setRestoredValues(ctx context.Context, f *File, s request.Stack, replay plan.Replay, of string) error {
 	f.Of = of
 	if of != "" {
 		var undone File
@@ -109,16 +109,16 @@ func (planner Planner) restores(ctx context.Context, f *File, s request.Stack, r
 	if s.Passed == nil || len(replay.Segments) == 0 {
 		return nil
 	}
-	standing, _, err := planner.States.Of(s.State()).LoadJournal(ctx)
+	journal, _, err := planner.States.Of(s.State()).LoadJournal(ctx)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(standing.Segments, func(seg state.Segment) bool { return plan.IDOf(seg) == replay.Segments[0] })
-	if i < 0 || standing.Segments[i].PreviousOutputs == nil {
+	i := slices.IndexFunc(journal.Segments, func(seg state.Segment) bool { return plan.IDOf(seg) == replay.Segments[0] })
+	if i < 0 || journal.Segments[i].PreviousOutputs == nil {
 		return nil
 	}
-	f.Before = &Published{Outputs: *standing.Segments[i].PreviousOutputs}
-	if reads := standing.Segments[i].PreviousReads; reads != nil {
+	f.Before = &Published{Outputs: *journal.Segments[i].PreviousOutputs}
+	if reads := journal.Segments[i].PreviousReads; reads != nil {
 		f.Before.Reads = *reads
 	}
 	return nil

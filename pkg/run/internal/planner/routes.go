@@ -17,15 +17,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// recreated are the resources of a stack that are to be made again by another layer, by logical id. One that the layer
-// can't make, or has made, is refused.
+// recreated returns the new route of each resource that the user asks to recreate with another provider, by logical ID. It reports an error
+// if that provider can't create the resource or already manages it.
 func (planner Planner) recreated(via map[string]provider.Route, t *template.Template, rec *state.Record) (map[string]string, diag.Diagnostics) {
 	var diags diag.Diagnostics
 	out := map[string]string{}
 	for _, id := range slices.Sorted(maps.Keys(via)) {
 		res, before := t.Resources[id], workingstate.Entry(rec, id)
 		if res == nil || before == nil {
-			continue // it is another stack's, or nobody's: unmatched tells
+			continue // it may be in another stack; checkRecreateTargets reports it otherwise
 		}
 		refuse := func(summary, detail string) {
 			diags = append(diags, diag.Diagnostic{
@@ -39,7 +39,7 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 		case provider.Route(before.ProvisionedBy) == via[id]:
 			refuse(id+" already has that provider", "its state says "+before.ProvisionedBy)
 		case err != nil || route != via[id]:
-			refuse(id+" can't be recreated with that provider", "there is no "+layers[via[id]]+" for "+res.Type)
+			refuse(id+" can't be recreated with that provider", "there is no "+routeNames[via[id]]+" for "+res.Type)
 		default:
 			out[id] = string(via[id])
 		}
@@ -47,11 +47,11 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 	return out, diags
 }
 
-// layers are what the two routes of the state format are called.
-var layers = map[provider.Route]string{provider.RouteSDK: "SDK provider", provider.RouteCloudControl: "Cloud Control handler"}
+// routeNames has the names that messages use for the two routes.
+var routeNames = map[provider.Route]string{provider.RouteSDK: "SDK provider", provider.RouteCloudControl: "Cloud Control handler"}
 
-// unmatched refuses resources to recreate that no planned stack has in its template and its record.
-func unmatched(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
+// checkRecreateTargets reports an error for each resource to recreate that no planned stack has in both its template and its state.
+func checkRecreateTargets(via map[string]provider.Route, plans []*Stack) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, id := range slices.Sorted(maps.Keys(via)) {
 		found := slices.ContainsFunc(plans, func(p *Stack) bool {
@@ -79,7 +79,7 @@ func PrefersCloudControl(o request.Options, logicalID, typeName string) bool {
 	return known && t.Provisionable && typeName != nested.Type && !provider.IsCustom(typeName)
 }
 
-// route returns the route through which a resource is written with some properties.
+// route returns the route through which a resource with the given properties is created or updated.
 func (planner Planner) route(o request.Options, rec *state.Record, id, typeName string, properties map[string]any) (provider.Route, error) {
 	var recorded provider.Route
 	if before := workingstate.Entry(rec, id); before != nil && before.ResourceType == typeName {
@@ -92,16 +92,16 @@ func (planner Planner) route(o request.Options, rec *state.Record, id, typeName 
 	return route, err
 }
 
-// routes refuses the changes that no provider can make, before anything is touched: a type that nobody can provision,
-// a property that nobody can set. In the simulated AWS, which provisions every type, it warns of such types.
-func (c *comparison) routes() diag.Diagnostics {
+// checkRoutes reports an error for each change that no provider can make, because its type or one of its properties is unsupported. The
+// simulated AWS provisions every type, so an unsupported type is only a warning there.
+func (c *comparison) checkRoutes() diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, change := range c.result.Changes {
 		if change.RecordOnly || change.Action != diff.ActionCreate && change.Action != diff.ActionUpdate && change.Action != diff.ActionReplace {
 			continue
 		}
-		route, err := c.route(c.req.Options, c.ledger.Stands, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
-		found := append(diag.From(err), fixedProperties(change, c.req.Options.Severity())...)
+		route, err := c.route(c.req.Options, c.working.Stands, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
+		found := append(diag.From(err), checkImmutableProperties(change, c.req.Options.Severity())...)
 		if c.Closed && route == provider.RouteSDK && !provider.IsCustom(change.Type) && change.Type != nested.Type && coverage.Load()[change.Type] == nil {
 			found = append(found, diag.Diagnostic{
 				Severity: diag.Warning, Summary: change.Type + " is only simulated, and a deploy to AWS will be refused",
@@ -116,8 +116,8 @@ func (c *comparison) routes() diag.Diagnostics {
 	return diags
 }
 
-// fixedProperties refuses an update that would fail, because nothing can change one of its properties.
-func fixedProperties(change diff.Change, severity diag.Severity) (diags diag.Diagnostics) {
+// checkImmutableProperties reports an update that would fail because no provider can change one of its properties.
+func checkImmutableProperties(change diff.Change, severity diag.Severity) (diags diag.Diagnostics) {
 	for _, pc := range change.Changes {
 		if change.Action == diff.ActionUpdate && !change.Speculative && provider.Fixed(change.Type, pc.Path) {
 			diags = append(diags, diag.Diagnostic{

@@ -12,19 +12,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Replan names the nested stacks that have to run even where their template and their parameters stay: another stack needs a secret output
-// of theirs, or they have work of their own. Only the plan of the whole deployment sees that.
+// NestedStacksToRun lists the nested stacks that have to run even if their template and parameters are unchanged, because another stack
+// needs one of their secret outputs or because they have work of their own. Only the plan of the whole deployment can detect that.
 func Replan(plans []*Stack) (stacks []string) {
 	for _, p := range withNested(plans) {
-		if p.again {
+		if p.mustRun {
 			stacks = append(stacks, runstore.StackID(p.ref()))
 		}
 	}
 	return stacks
 }
 
-// again are those of them that the compared stack has, by logical id.
-func (c *comparison) again() map[string]bool {
+// mustRun reports, by logical ID, which nested stacks of the compared stack the request forces to run.
+func (c *comparison) mustRun() map[string]bool {
 	ids := map[string]bool{}
 	for _, id := range c.nestedStacks() {
 		ids[id] = nested.RunsAgain(c.req, c.stack.StackRef, id)
@@ -52,11 +52,11 @@ func (p *Stack) ref() runlog.StackRef {
 	return runlog.StackRef{Account: p.View.Account, Region: p.View.Region, Name: p.View.Stack}
 }
 
-// nestIn ties the plan of a nested stack to that of its parent. It is made without the parent's secrets; where these are passed as they
-// were, what is made from them is as it was recorded.
+// nestIn links the plan of a nested stack to its parent's plan. The nested plan is made without the parent's secrets. If the parent passes
+// the same values as before, the secret outputs that derive from them keep their stored digests.
 func (p *Stack) nestIn(parent *Stack) {
 	p.parent = parent
-	if p.passedAnew() {
+	if p.inputsChange() {
 		return
 	}
 	for name, o := range p.hidden {
@@ -65,14 +65,14 @@ func (p *Stack) nestIn(parent *Stack) {
 	}
 }
 
-// passedAnew reports whether the resource of a nested stack changes, and that of every stack around it.
-func (p *Stack) passedAnew() bool {
-	return p.parent == nil || p.parent.passedAnew() &&
+// inputsChange reports whether the resource of a nested stack changes in its parent, and likewise for each of its ancestors.
+func (p *Stack) inputsChange() bool {
+	return p.parent == nil || p.parent.inputsChange() &&
 		slices.ContainsFunc(p.parent.View.Changes, func(c diff.Change) bool { return c.LogicalID == p.View.Nested.LogicalID })
 }
 
-// hasWork reports whether a compared stack has something to do that does not hang on what its parent passes: what it reads elsewhere has
-// changed, or an earlier run has left its cleanup.
+// hasWork reports whether a compared stack has work that does not depend on what its parent passes. For example, a value that it reads from
+// elsewhere has changed, or an earlier run has left cleanup to do.
 func (p *Stack) hasWork() bool {
 	if p.places == nil {
 		return false

@@ -12,11 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// A stack whose old resources or exports other stacks still use is deployed in two runs. The first leaves out the cleanup, so replaced
-// resources await deletion and removed ones stay in the state. The second is an ordinary deploy of the same template, after those
-// stacks. If it never comes, the next deploy finds the same work and shows it in its plan.
+// If other stacks still use a stack's old resources or exports, that stack is deployed in two runs. The first leaves out the cleanup, so
+// replaced resources await deletion and removed ones stay in the state. The second is an ordinary deploy of the same template, after the
+// other stacks. If the second run never happens, the next deploy finds the same work and shows it in its plan.
 
-// Exchanges lists, plan by plan, what a stack and its nested stacks exchange with others.
+// Exchanges returns for each plan the values that the stack and its nested stacks exchange with other stacks.
 func Exchanges(plans []*Stack) []resolver.ExportExchange {
 	var all []resolver.ExportExchange
 	for _, root := range plans {
@@ -33,7 +33,7 @@ func Exchanges(plans []*Stack) []resolver.ExportExchange {
 	return all
 }
 
-// Unfinished names the nested stacks that have work left after a deploy whose cleanup was deferred, and those around them.
+// NestedWithCleanup lists the nested stacks that have work left after a deploy whose cleanup was deferred, and their nested ancestors.
 func (p *Stack) Unfinished() (stacks []string) {
 	dropped := func(c diff.OutputChange) bool { return c.Kind == "remove" }
 	for _, inner := range p.Children {
@@ -49,16 +49,16 @@ func (p *Stack) Unfinished() (stacks []string) {
 
 func isCleanup(op plan.Operation) bool { return op.Phase == plan.PhaseCleanup }
 
-// spare keeps the replaced resources that an importer still uses out of the plan. In the plan of a deployment they stay in it if all
-// those importers are deployed too, and the cleanup waits for them.
-func (c *comparison) spare(ctx context.Context) error {
+// keepImported leaves the deletion of a replaced resource out of the plan while an importing stack still uses it. If all such stacks are
+// part of the deployment, the deletion stays in the deployment's plan and the cleanup waits for them.
+func (c *comparison) keepImported(ctx context.Context) error {
 	var ids []string
 	for _, old := range c.pending {
 		if !old.Remnant {
 			ids = append(ids, old.Resource.PhysicalID)
 		}
 	}
-	if len(ids) == 0 || len(c.ledger.Record.Exports()) == 0 || c.req.DeferCleanup {
+	if len(ids) == 0 || len(c.working.Record.Exports()) == 0 || c.req.DeferCleanup {
 		return nil
 	}
 	users, err := c.Exports.Users(ctx, c.req, c.stack, ids)

@@ -1,5 +1,3 @@
-// Package serving knows the resources that go on serving their old configuration after AWS has accepted an update: ECS services and
-// CloudFront distributions. A deploy does not wait for them, unless it would otherwise delete something that they still use.
 package planner
 
 import (
@@ -11,15 +9,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// MayFailLate reports whether an operation can still fail after AWS has accepted it, so that only a full wait shows its result.
-func MayFailLate(op plan.Operation, properties map[string]any) bool {
+// mayFailLate reports whether an operation can still fail after AWS has accepted it, so that only a full wait shows its result.
+func mayFailLate(op plan.Operation, properties map[string]any) bool {
 	failsLate := resourcetype.Of(op.Type).FailsLate
 	write := resourcetype.Write{Creates: op.Action == plan.ActionCreate, Replaces: op.Action == plan.ActionReplace, Properties: properties}
 	return failsLate != nil && failsLate(write)
 }
 
-// DeletesInUse returns the deletes among ops that remove something which a deployed resource uses: the resource itself, whatever it refers to
-// directly or not, and the policies and rules that are attached to those.
+// DeletesInUse returns the deletes among ops that remove something which the deployed resource user needs: the resource itself, its direct
+// and indirect dependencies, and the policies and rules that are attached to those.
 func DeletesInUse(rec *state.Record, user string, ops []plan.Operation) []plan.Operation {
 	used := map[string]bool{}
 	for queue := []string{user}; len(queue) > 0; queue = queue[1:] {
@@ -38,10 +36,10 @@ func DeletesInUse(rec *state.Record, user string, ops []plan.Operation) []plan.O
 	return deletes
 }
 
-// GrantFirst moves the creation of a policy before the update of the distribution that it names. The policy of a new origin refers to
-// the distribution, which exists already, and the edge locations need it from the moment when they switch. A rollback then switches back
-// before it deletes the policy.
-func GrantFirst(p *plan.Plan) {
+// grantFirst moves the creation of a policy before the update of the distribution that it names. The policy of a new origin refers to the
+// distribution, which exists already, and the edge locations need the policy as soon as they switch. A rollback then switches back before
+// it deletes the policy.
+func grantFirst(p *plan.Plan) {
 	ops := p.Operations
 	for user := range ops {
 		if !resourcetype.Of(ops[user].Type).GrantsFirst || ops[user].Action != plan.ActionUpdate {
@@ -66,8 +64,8 @@ func isGrant(typeName string) bool {
 		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
 }
 
-// WorthWaiting reports whether some deletes justify the wait for a deployment. Task definitions alone don't: every new image leaves one,
-// and it costs nothing to keep it until the next deploy.
+// WorthWaiting reports whether the deletes justify waiting for a service or distribution to stabilize. Task definitions alone don't: every
+// new image leaves one, and it costs nothing to keep it until the next deploy.
 func WorthWaiting(deletes []plan.Operation) bool {
 	return slices.ContainsFunc(deletes, func(op plan.Operation) bool { return !resourcetype.Of(op.Type).FreeToKeep })
 }

@@ -16,16 +16,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// A resource is not deleted while an ECS service or a distribution may still use it. Either the deploy waits for the update of that user,
-// or it leaves the delete out and notes the user in the sidecar. A later deploy then reads the user, and deletes once it is stable.
+// ECS services and CloudFront distributions keep serving their old configuration after AWS has accepted an update. A deploy normally does
+// not wait for them, but it must not delete a resource that such a "user" may still need. Either the deploy waits for the user's update, or
+// it postpones the delete and records the user in the sidecar. A later deploy then reads the user, and deletes once it is stable.
 
-// spareServing marks the operations that are awaited in full, and takes the deletes that have to wait for a later deploy out of the plan.
-func (c *comparison) spareServing(ctx context.Context) {
+// protectInUse marks the operations that need a full wait, and removes the deletes that have to wait for a later deploy from the plan.
+func (c *comparison) protectInUse(ctx context.Context) {
 	if c.Providers == nil {
 		return
 	}
 	file := &c.plan.file
-	GrantFirst(&file.Plan)
+	grantFirst(&file.Plan)
 	ops := file.Plan.Operations
 	cleanup := slices.DeleteFunc(slices.Clone(ops), func(op plan.Operation) bool { return !isCleanup(op) || op.Action != plan.ActionDelete })
 	earlier := c.postponedEarlier(cleanup)
@@ -39,8 +40,8 @@ func (c *comparison) spareServing(ctx context.Context) {
 	file.postpone(held)
 }
 
-// awaitUsers marks the operations that are awaited in full, and takes the resources that they update out of earlier. It returns the deletes
-// that the other operations hold up, by logical ID.
+// awaitUsers marks the operations that need a full wait, and removes the resources that they update from earlier. It returns the deletes
+// that the other operations block, by the logical ID of the user.
 func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[string][]plan.Operation) map[string][]plan.Operation {
 	held := map[string][]plan.Operation{}
 	for i, op := range ops {
@@ -48,7 +49,7 @@ func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[strin
 			continue
 		}
 		deletes := c.deletesUsedBy(op, cleanup, earlier[op.LogicalID])
-		wanted := WorthWaiting(deletes) || MayFailLate(op, c.result.Desired[op.LogicalID])
+		wanted := WorthWaiting(deletes) || mayFailLate(op, c.result.Desired[op.LogicalID])
 		ops[i].Await = wanted && c.req.Options.Wait == provider.WaitDefault
 		switch {
 		case !resourcetype.Of(op.Type).ServesOldConfiguration:
@@ -68,19 +69,19 @@ func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[strin
 
 // handlerWaits reports whether an operation goes through Cloud Control, whose handlers wait as CloudFormation does.
 func (c *comparison) handlerWaits(op plan.Operation) bool {
-	route, _ := c.route(c.req.Options, c.ledger.Stands, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
+	route, _ := c.route(c.req.Options, c.working.Stands, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
 	return route == provider.RouteCloudControl
 }
 
-// postponedEarlier returns the deletes that an earlier deploy has postponed, by the resource that used them and stays in the stack.
+// postponedEarlier returns the deletes that an earlier deploy has postponed, by user. It omits users that leave the stack.
 func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]plan.Operation {
 	byUser := map[string][]plan.Operation{}
 	for _, op := range cleanup {
-		if current := workingstate.Entry(c.ledger.Record, op.LogicalID); plan.RoleOf(op.ID).Old && current != nil && current.PhysicalID == op.PhysicalID {
+		if current := workingstate.Entry(c.working.Record, op.LogicalID); plan.RoleOf(op.ID).Old && current != nil && current.PhysicalID == op.PhysicalID {
 			continue // this deploy replaces it
 		}
-		for _, user := range c.ledger.Sidecar.InUse[op.LogicalID] {
-			if _, stays := c.result.Desired[user]; stays && workingstate.Entry(c.ledger.Stands, user) != nil {
+		for _, user := range c.working.Sidecar.InUse[op.LogicalID] {
+			if _, stays := c.result.Desired[user]; stays && workingstate.Entry(c.working.Stands, user) != nil {
 				byUser[user] = append(byUser[user], op)
 			}
 		}
@@ -91,7 +92,7 @@ func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]pla
 // deletesUsedBy returns the deletes that must not come before an operation has taken full effect, except those of earlier deploys.
 func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Operation) []plan.Operation {
 	switch {
-	case c.ledger.Stands == nil, !resourcetype.Of(op.Type).ServesOldConfiguration && op.Type != nested.Type:
+	case c.working.Stands == nil, !resourcetype.Of(op.Type).ServesOldConfiguration && op.Type != nested.Type:
 		return nil
 	case op.Action == plan.ActionCreate && op.Type == nested.Type:
 		return nil
@@ -99,15 +100,15 @@ func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Op
 		// It may be the same service under a new logical ID.
 		return slices.DeleteFunc(slices.Clone(cleanup), func(d plan.Operation) bool { return d.Type != op.Type })
 	}
-	// Record is what is deployed. In Stands, the resources that this deploy uses again have taken the place of the current ones.
-	return slices.DeleteFunc(DeletesInUse(c.ledger.Record, op.LogicalID, cleanup), func(d plan.Operation) bool {
+	// Record is what is deployed. The state that was compared differs from it: there, reused resources have replaced the current ones.
+	return slices.DeleteFunc(DeletesInUse(c.working.Record, op.LogicalID, cleanup), func(d plan.Operation) bool {
 		return slices.ContainsFunc(earlier, func(e plan.Operation) bool { return e.ID == d.ID })
 	})
 }
 
 // stillUses reads a service or a distribution, and says why it may still need some resources. It returns "" if it does not.
 func (c *comparison) stillUses(ctx context.Context, user string, deletes []plan.Operation) string {
-	found, err := workingstate.LiveReader{Providers: c.Providers}.Read(ctx, c.stack.StackRef, c.ledger.Stands.Resources[user], provider.Request{Wait: provider.WaitFull})
+	found, err := workingstate.LiveReader{Providers: c.Providers}.Read(ctx, c.stack.StackRef, c.working.Stands.Resources[user], provider.Request{Wait: provider.WaitFull})
 	switch {
 	case provider.IsNotFound(err):
 		return ""
@@ -138,7 +139,7 @@ func (c *comparison) warnPostponed(user string, deletes []plan.Operation, why st
 	}})
 }
 
-// postpone removes deletes from the plan, by their user, and with them the operations that have to come after them.
+// postpone removes the given deletes and the operations that depend on them from the plan, and records their users in f.InUse.
 func (f *File) postpone(byUser map[string][]plan.Operation) {
 	if len(byUser) == 0 {
 		return
@@ -150,10 +151,10 @@ func (f *File) postpone(byUser map[string][]plan.Operation) {
 		for _, op := range byUser[user] {
 			ids = append(ids, op.ID)
 		}
-		behind := f.Plan.WithDependents(ids)
-		maps.Copy(dropped, behind)
+		dependents := f.Plan.WithDependents(ids)
+		maps.Copy(dropped, dependents)
 		for _, op := range f.Plan.Operations {
-			if behind[op.ID] && !slices.Contains(f.InUse[op.LogicalID], user) {
+			if dependents[op.ID] && !slices.Contains(f.InUse[op.LogicalID], user) {
 				f.InUse[op.LogicalID] = append(f.InUse[op.LogicalID], user)
 			}
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Compute is diff.Compute for a record that cdkd may have written. That has the value of a plain SSM parameter where the template
-// has a reference to it, which is no change while the parameter has that value.
+// Compute is diff.Compute for state that cdkd may have written. cdkd stores the value of a plain SSM parameter where the template has a
+// dynamic reference to it. That is not a change as long as the parameter still has the stored value.
 func (planner Planner) Compute(ctx context.Context, stack runlog.StackRef, in diff.Input) (diff.Result, diag.Diagnostics) {
 	result, diags := diff.Compute(in)
 	recorded := in.Record
@@ -23,7 +23,7 @@ func (planner Planner) Compute(ctx context.Context, stack runlog.StackRef, in di
 		if was == nil {
 			continue
 		}
-		properties, found := planner.unresolved(ctx, stack, was.Properties, result.Desired[change.LogicalID])
+		properties, found := planner.restoreReferences(ctx, stack, was.Properties, result.Desired[change.LogicalID])
 		if !found {
 			continue
 		}
@@ -39,13 +39,13 @@ func (planner Planner) Compute(ctx context.Context, stack runlog.StackRef, in di
 	return diff.Compute(in)
 }
 
-// evaluateOutputs is diff.EvaluateOutputs for such a record.
+// evaluateOutputs is diff.EvaluateOutputs with the same allowance for cdkd's state as Compute.
 func (planner Planner) evaluateOutputs(ctx context.Context, stack runlog.StackRef, in diff.Input) diff.OutputSet {
 	set := diff.EvaluateOutputs(in)
 	if in.Record == nil {
 		return set
 	}
-	outputs, found := planner.unresolved(ctx, stack, in.Record.Outputs, set.Values)
+	outputs, found := planner.restoreReferences(ctx, stack, in.Record.Outputs, set.Values)
 	if !found {
 		return set
 	}
@@ -54,14 +54,14 @@ func (planner Planner) evaluateOutputs(ctx context.Context, stack runlog.StackRe
 	return diff.EvaluateOutputs(in)
 }
 
-// unresolved is what is recorded, with the wanted references wherever it has what they come to now.
-func (planner Planner) unresolved(ctx context.Context, stack runlog.StackRef, recorded, wanted map[string]any) (_ map[string]any, found bool) {
+// restoreReferences returns recorded with the dynamic references of wanted in place of the values that they currently resolve to.
+func (planner Planner) restoreReferences(ctx context.Context, stack runlog.StackRef, recorded, wanted map[string]any) (_ map[string]any, found bool) {
 	current := func(at secret.Path, ref intrinsic.DynamicReference) (string, bool) {
 		old, _ := secret.At(recorded, at)
 		if text, ok := old.(string); !ok || strings.Contains(text, ref.Text) {
 			return "", false
 		}
-		// What can't be read, or is a SecureString, stays a change.
+		// A parameter that can't be read, or is a SecureString, still counts as a change.
 		value, err := planner.Facts.Account.SSMParameter(ctx, stack.Account, stack.Region, strings.TrimSuffix(ref.Name+":"+ref.Version, ":"))
 		return value, err == nil
 	}
