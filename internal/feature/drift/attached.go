@@ -40,8 +40,8 @@ func MayBeAttached(property string) bool {
 	return slices.Contains(itemLists, property)
 }
 
-// Own is a live model without the items that are resources themselves.
-func (s Subject) Own(live map[string]any) map[string]any {
+// WithoutAttachments returns a live model without the list items that are resources of their own.
+func (s Subject) WithoutAttachments(live map[string]any) map[string]any {
 	out := maps.Clone(live)
 	for name, v := range live {
 		out[name], _ = s.attached(name, v)
@@ -49,8 +49,8 @@ func (s Subject) Own(live map[string]any) map[string]any {
 	return out
 }
 
-// attached divides the value of a property into the resource's own and the items that are resources themselves: a policy of a role, a
-// rule of a security group, a subscription of a topic.
+// attached splits the value of a property into the resource's own part and the items that are resources of their own, such as a policy of a
+// role, a rule of a security group or a subscription of a topic.
 func (s Subject) attached(name string, v any) (own any, others []any) {
 	list, ok := v.([]any)
 	if !ok || len(s.Dependents) == 0 {
@@ -58,7 +58,7 @@ func (s Subject) attached(name string, v any) (own any, others []any) {
 	}
 	sent, _ := s.Properties[name].([]any)
 	return slices.DeleteFunc(slices.Clone(list), func(item any) bool {
-		theirs := slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool { return standsFor(item, r) }) &&
+		theirs := slices.ContainsFunc(s.Dependents, func(r *state.Resource) bool { return createdBy(item, r) }) &&
 			!slices.ContainsFunc(sent, func(declared any) bool { return covers(declared, item) })
 		if theirs {
 			others = append(others, item)
@@ -67,21 +67,21 @@ func (s Subject) attached(name string, v any) (own any, others []any) {
 	}), others
 }
 
-// standsFor reports whether a list item is the work of a resource. The item is then the resource's ID, the group that it adds users to,
-// a managed policy that a custom resource names, or an object with nothing but properties of the resource.
-func standsFor(item any, r *state.Resource) bool {
-	members, ok := item.(map[string]any)
+// createdBy reports whether a list item comes from a resource. The item is then the resource's ID, the group that it adds users to, a
+// managed policy that a custom resource names, or an object that has only properties of the resource.
+func createdBy(item any, r *state.Resource) bool {
+	fields, ok := item.(map[string]any)
 	if !ok {
 		id, _ := item.(string)
 		return item == r.PhysicalID || r.ResourceType == "AWS::IAM::UserToGroupAddition" && item == r.Properties["GroupName"] ||
 			isCustom(r) && strings.Contains(id, ":policy/") && strings.Contains(text(r.Properties), id)
 	}
 	shared := 0
-	for name, member := range members {
+	for name, field := range fields {
 		switch {
-		case name == "PolicyDocument" && r.Properties[name] != nil, text(member) == text(r.Properties[name]): // its document is that resource's drift
+		case name == "PolicyDocument" && r.Properties[name] != nil, text(field) == text(r.Properties[name]): // A changed document is that resource's drift.
 			shared++
-		case member != "" && !strings.HasSuffix(name, "OwnerId"):
+		case field != "" && !strings.HasSuffix(name, "OwnerId"):
 			return false
 		}
 	}

@@ -76,7 +76,7 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 	t, baseline := u.shape(), maps.Clone(live)
 	var stillUnread []string
 	for _, name := range unread {
-		if was := before.ObservedProperties[name]; t.plain([]string{name}, was) != nil {
+		if was := before.ObservedProperties[name]; t.normalize([]string{name}, was) != nil {
 			baseline[name] = was
 		} else if !u.knownUnset(name) {
 			stillUnread = append(stillUnread, name)
@@ -85,7 +85,7 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 	for _, name := range collections.UnionKeys(before.ObservedProperties, live) {
 		was, now := before.ObservedProperties[name], live[name]
 		inSync := t.same(name, was, now) || drifted != nil && !slices.Contains(drifted, name)
-		neverRecorded := t.plain([]string{name}, was) == nil && u.sentBefore[name] == nil && !(sameReader && u.knownUnset(name))
+		neverRecorded := t.normalize([]string{name}, was) == nil && u.sentBefore[name] == nil && !(sameReader && u.knownUnset(name))
 		if !inSync && !neverRecorded && !slices.Contains(unread, name) {
 			put(baseline, name, u.baselineOf(name, was, now))
 		}
@@ -177,7 +177,7 @@ func (u update) mergeItems(name string, was, now any) any {
 		return slices.ContainsFunc(in, func(want any) bool { return t.satisfies(path, want, item) })
 	}
 	among := func(list []any, item any) bool {
-		return slices.ContainsFunc(list, func(other any) bool { return text(t.plain(path, other)) == text(t.plain(path, item)) })
+		return slices.ContainsFunc(list, func(other any) bool { return text(t.normalize(path, other)) == text(t.normalize(path, item)) })
 	}
 	for _, want := range sent {
 		if (len(old) == 0 || !among(sentBefore, want)) && !slices.ContainsFunc(live, func(item any) bool { return t.satisfies(path, want, item) }) {

@@ -22,17 +22,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Difference is one place at which a resource has drifted.
+// Difference is one value in which a resource has drifted.
 type Difference struct {
 	// Path is dotted, and begins with the property. A tag is named by its key.
 	Path string `json:"path"`
-	// Expected is the value of the baseline, absent where something was added.
+	// Expected is the value of the baseline. It is absent if the value was added.
 	Expected any `json:"expected,omitempty"`
-	// Actual is the live value, absent where something was removed.
+	// Actual is the live value. It is absent if the value was removed.
 	Actual any `json:"actual,omitempty"`
 }
 
-// Properties are those that differences are in, sorted.
+// Properties returns the sorted names of the properties that the differences are in.
 func Properties(found []Difference) []string {
 	var list []string
 	for _, d := range found {
@@ -43,11 +43,11 @@ func Properties(found []Difference) []string {
 	return slices.Compact(list)
 }
 
-// Subject is a recorded resource.
+// Subject is a resource of the state, with what is needed to compare it with its live model.
 type Subject struct {
 	*state.Resource
-	// Dependents are the resources of its stack that depend on it, and those of others that are AttachedTo it.
-	// What they have done to it since is no drift.
+	// Dependents has the resources of its stack that depend on it, and those of other stacks that are AttachedTo it. The changes that they
+	// make to it are not drift.
 	Dependents []*state.Resource
 	// Unread are the properties that the live model lacks, or has only in part, each with the reason.
 	Unread map[string]string
@@ -98,7 +98,7 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 	before, _ := s.attached(name, s.ObservedProperties[name])
 	own, _ := s.attached(name, live[name])
 	before = s.withAdjustedIndexes(name, before, own)
-	sent, was, now := t.plain(path, s.withAdjustedIndexes(name, s.Properties[name], own)), t.plain(path, before), t.plain(path, own)
+	sent, was, now := t.normalize(path, s.withAdjustedIndexes(name, s.Properties[name], own)), t.normalize(path, before), t.normalize(path, own)
 	_, observed := s.ObservedProperties[name]
 	_, returned := live[name]
 	switch {
@@ -111,13 +111,13 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 	case s.Unread[name] != "" && (sent == nil || !returned):
 		return nil, Gap{Reason: s.Unread[name]}
 	case s.Unread[name] != "":
-		return differences(nil, name, sent, asFarAs(sent, now)), Gap{Reason: s.Unread[name]}
+		return differences(nil, name, sent, restrictTo(sent, now)), Gap{Reason: s.Unread[name]}
 	case s.asSent(name, own), sent != nil && off(sent) && !observed && !returned:
 		return nil, Gap{}
 	case sent != nil && !observed && !returned:
 		return nil, Gap{Reason: "not returned by AWS"}
 	case sent != nil && !observed:
-		return differences(nil, name, sent, asFarAs(sent, now)), Gap{}
+		return differences(nil, name, sent, restrictTo(sent, now)), Gap{}
 	case t.isTags(path) && (sent != nil || was != nil || s.knownUnset(name)):
 		return differences(nil, name, orEmpty(was), orEmpty(now)), Gap{}
 	case sent != nil, slices.Contains(resourcetype.Of(s.ResourceType).AccessLists, name):
@@ -190,21 +190,21 @@ func off(v any) bool {
 // or in part.
 func (s Subject) asSent(name string, live any) bool {
 	t, path := s.shape(), []string{name}
-	sent := t.plain(path, s.Properties[name])
-	return sent != nil && text(sent) == text(t.plain(path, live))
+	sent := t.normalize(path, s.Properties[name])
+	return sent != nil && text(sent) == text(t.normalize(path, live))
 }
 
 // same reports whether two values of a property mean the same.
 func (s shape) same(name string, a, b any) bool {
-	return text(s.plain([]string{name}, a)) == text(s.plain([]string{name}, b))
+	return text(s.normalize([]string{name}, a)) == text(s.normalize([]string{name}, b))
 }
 
 // satisfies reports whether a live value has everything that was sent. AWS may have filled in more.
 func (s shape) satisfies(path []string, sent, live any) bool {
-	return covers(s.plain(path, sent), s.plain(path, live))
+	return covers(s.normalize(path, sent), s.normalize(path, live))
 }
 
-func covers(sent, live any) bool { return text(asFarAs(sent, live)) == text(sent) }
+func covers(sent, live any) bool { return text(restrictTo(sent, live)) == text(sent) }
 
 func orEmpty(v any) any {
 	if v == nil {
@@ -223,25 +223,26 @@ func differences(found []Difference, path string, was, now any) []Difference {
 		}
 		return found
 	}
-	// Some readers say false where others say nothing.
+	// Some providers return false where others omit the field.
 	if text(was) == text(now) || was == nil && now == false || was == false && now == nil {
 		return found
 	}
 	return append(found, Difference{Path: path, Expected: was, Actual: now})
 }
 
-// asFarAs is a live value as far as what was sent speaks of it: services fill in members, and references have been resolved.
-func asFarAs(sent, live any) any {
+// restrictTo restricts a live value to the fields that were sent, because services add fields. Where a dynamic reference was sent, it
+// returns the reference, because the live value is the resolved one.
+func restrictTo(sent, live any) any {
 	switch sent := sent.(type) {
 	case string:
 		if secret.HasReference(sent) {
 			return sent
 		}
 	case map[string]any:
-		if members, ok := live.(map[string]any); ok {
+		if fields, ok := live.(map[string]any); ok {
 			out := map[string]any{}
-			for name, member := range sent {
-				out[name] = asFarAs(member, members[name])
+			for name, field := range sent {
+				out[name] = restrictTo(field, fields[name])
 			}
 			return out
 		}
@@ -257,7 +258,7 @@ func asFarAs(sent, live any) any {
 	return live
 }
 
-// scaled reports whether a property is left to automatic scaling.
+// scaled reports whether auto scaling controls a property.
 func (s Subject) scaled(name string) bool {
 	if name == "WarmThroughput" && s.isTable() {
 		return true // DynamoDB raises it as the table grows, and nobody can lower it.

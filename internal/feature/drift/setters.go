@@ -23,8 +23,8 @@ func (s Subject) setBy(name string) string {
 	return ""
 }
 
-// mayBeAddedBy returns who may have added a property that neither the template nor the baseline has, or "" if only a change outside of
-// Slipway explains it. A revert would remove the property, so any plausible source counts.
+// mayBeAddedBy returns what may have added a property that neither the template nor the baseline has: "AWS" or a resource type. It returns
+// "" if only a change outside of Slipway explains it. A revert would remove the property, so any plausible source counts.
 func (s Subject) mayBeAddedBy(name string) string {
 	objectLock := s.ResourceType == "AWS::S3::Bucket" && (text(s.Properties["ObjectLockEnabled"]) == text(true) || s.Properties["ObjectLockConfiguration"] != nil)
 	if slices.Contains(resourcetype.Of(s.ResourceType).SetIndirectly, name) ||

@@ -1,5 +1,6 @@
-// Package mapping reads what people write to say which resource is which: for an import, in the files of cdk import and of cdkd,
-// and for a refactoring, in that of cdk refactor. What the names mean only the templates and the records tell.
+// Package mapping parses the resource mappings that users give as flags or files. For an import it reads the file formats of cdk import and
+// cdkd, and for a refactor the format of cdk refactor. It checks only the syntax, because resolving the names needs the templates and the
+// state.
 package mapping
 
 import (
@@ -15,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/input"
 )
 
-// entries visits the members of a JSON object, also those of one name.
+// entries calls visit for each key of a JSON object, including duplicate keys.
 func entries(text []byte, visit func(key string, value json.RawMessage) error) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	if first, err := d.Token(); err != nil || first != json.Delim('{') {
@@ -34,10 +35,10 @@ func entries(text []byte, visit func(key string, value json.RawMessage) error) e
 	return nil
 }
 
-// Resources are those of an import.
+// Resources is the mapping of an import, by logical ID or construct path.
 type Resources map[string]tasks.Selector
 
-// AddFile adds those of a file: {"ID": "what it is called"}, or {"ID": {"part of its identifier": "value"}}.
+// AddFile adds the entries of a mapping file: {"ID": "physical ID, name or ARN"}, or {"ID": {"identifier property": "value"}}.
 func (r Resources) AddFile(body []byte) error {
 	text, err := input.JSON(body)
 	if err != nil {
@@ -52,10 +53,10 @@ func (r Resources) AddFile(body []byte) error {
 	})
 }
 
-// Add adds "ID=VALUE".
+// Add adds an entry of the form "ID=VALUE".
 func (r Resources) Add(pair string) error {
-	id, called, _ := strings.Cut(pair, "=")
-	return r.add(id, tasks.Selector{Called: called})
+	id, name, _ := strings.Cut(pair, "=")
+	return r.add(id, tasks.Selector{Called: name})
 }
 
 func (r Resources) add(id string, s tasks.Selector) (err error) {
@@ -74,7 +75,7 @@ func (r Resources) add(id string, s tasks.Selector) (err error) {
 	return err
 }
 
-// Tags reads "KEY=VALUE".
+// Tags parses pairs of the form "KEY=VALUE".
 func Tags(pairs ...string) (map[string]string, error) {
 	tags := map[string]string{}
 	for _, pair := range pairs {
@@ -94,7 +95,7 @@ func Tags(pairs ...string) (map[string]string, error) {
 
 var location = regexp.MustCompile(`^[^.\s]+\.[A-Za-z0-9]+$`)
 
-// Move reads "STACK.ID=STACK.ID".
+// Move parses "STACK.ID=STACK.ID".
 func Move(pair string) (tasks.Move, error) {
 	from, to, _ := strings.Cut(pair, "=")
 	m := tasks.Move{From: strings.TrimSpace(from), To: strings.TrimSpace(to)}
@@ -104,7 +105,7 @@ func Move(pair string) (tasks.Move, error) {
 	return m, nil
 }
 
-// Moves reads {"STACK.ID": "STACK.ID"}, alone or as the resources of {"environments": [{"account", "region", "resources"}]}.
+// Moves parses {"STACK.ID": "STACK.ID"}, alone or as the resources of {"environments": [{"account", "region", "resources"}]}.
 func Moves(body []byte) (moves []tasks.Move, err error) {
 	text, err := input.JSON(body)
 	if err != nil {

@@ -11,24 +11,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The commands about drift.
+// The commands that detect, accept and revert drift.
 const (
 	Drift       runlog.Command = "drift"
 	DriftAccept runlog.Command = "drift-accept"
 	DriftRevert runlog.Command = "drift-revert"
 )
 
-// DriftInput is that of all three.
+// DriftInput is the input of Drift, DriftAccept and DriftRevert.
 type DriftInput struct {
-	// SkipAbsent passes over stacks that have no state, and over those of an account for which there are no credentials.
+	// SkipAbsent skips stacks that have no state, and those of an account for which there are no credentials.
 	SkipAbsent bool `json:"skipAbsent,omitempty"`
-	// Approved, when there are any, are the fingerprints of the only findings that may be accepted or reverted.
+	// Approved has the fingerprints of the findings that may be accepted or reverted. If it is empty, all may be.
 	Approved []string `json:"approved,omitempty"`
 }
 
 // DriftReport says how resources differ from their baselines.
 type DriftReport struct {
-	// Stacks are those that were looked at, nested ones too.
+	// Stacks lists the stacks that were checked, including nested stacks.
 	Stacks []DriftStack `json:"stacks"`
 }
 
@@ -39,7 +39,7 @@ type DriftStack struct {
 	Region  string `json:"region"`
 	// InSync counts the resources without drift.
 	InSync int `json:"inSync"`
-	// Resources are all others.
+	// Resources lists all other resources.
 	Resources []Finding `json:"resources"`
 	// NotCompared are the resources that were read, but of which some properties were not compared.
 	NotCompared []NotCompared `json:"notCompared,omitempty"`
@@ -65,7 +65,7 @@ func (n NotCompared) Fingerprint() string {
 	return fingerprint(n)
 }
 
-// What is found of a resource, and what is done about it.
+// The values of Finding.Status.
 const (
 	Modified  = "modified"
 	Deleted   = "deleted"
@@ -74,28 +74,28 @@ const (
 	Reverted  = "reverted"
 )
 
-// Finding is a resource that has drifted, or of which that is not known.
+// Finding is a resource that has drifted, or that could not be checked.
 type Finding struct {
 	LogicalID  string `json:"logicalId"`
 	Type       string `json:"type"`
 	PhysicalID string `json:"physicalId"`
 	// Status is modified, deleted, unchecked, accepted or reverted.
 	Status string `json:"status"`
-	// Differences have no secret in them.
+	// Differences lists the values that differ. Secrets are redacted.
 	Differences []drift.Difference `json:"differences,omitempty"`
-	// Reason is why it is unchecked.
+	// Reason says why the resource was not checked.
 	Reason string `json:"reason,omitempty"`
 }
 
-// Fingerprint tells a finding from any other, also from a later one of the same resource.
+// Fingerprint identifies a finding. It changes if the same resource drifts further.
 func (f Finding) Fingerprint() string { return fingerprint(f) }
 
 func fingerprint(v any) string {
-	body, _ := json.Marshal(v) // it has come from JSON
+	body, _ := json.Marshal(v) // It was decoded from JSON.
 	return fmt.Sprintf("%x", sha256.Sum256(body))
 }
 
-// Count counts the findings with some statuses.
+// Count returns the number of findings that have one of the statuses.
 func (s DriftStack) Count(statuses ...string) (n int) {
 	for _, f := range s.Resources {
 		if slices.Contains(statuses, f.Status) {
@@ -115,7 +115,7 @@ func (s DriftStack) ForgetCommand(logicalIDs ...string) string {
 	return command
 }
 
-// Summary is the stack in a line.
+// Summary returns the stack's counts as one line.
 func (s DriftStack) Summary() string {
 	line := fmt.Sprintf("%d in sync", s.InSync)
 	for _, status := range []string{Modified, Deleted, Accepted, Reverted, Unchecked} {

@@ -7,17 +7,17 @@ import (
 // EventsPrune deletes the events of a stack's old runs.
 const EventsPrune runlog.Command = "events-prune"
 
-// PruneInput spares the newest runs, and those younger than some seconds.
+// PruneInput is the input of EventsPrune. The newest Keep runs keep their events, and so do the runs of the last OlderThan seconds.
 type PruneInput struct {
 	Stack     string `json:"stack"`
 	Keep      int    `json:"keep"`
 	OlderThan int64  `json:"olderThan,omitempty"`
 }
 
-// PruneReport says whose events go.
+// PruneReport lists the runs whose events are deleted.
 type PruneReport struct {
-	// Pruned are the ids of the runs, of Slipway and of cdkd, newest first.
+	// Pruned has the IDs of those runs, both Slipway's and cdkd's, newest first.
 	Pruned []string `json:"pruned"`
-	// Kept counts the runs that keep theirs.
+	// Kept counts the runs that keep their events.
 	Kept int `json:"kept"`
 }

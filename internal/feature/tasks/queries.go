@@ -2,7 +2,7 @@ package tasks
 
 import "github.com/slipway-cdk/slipway/pkg/runlog"
 
-// The commands that a control plane answers while it admits them. No rule has to name them.
+// The commands that a control plane executes during admission. They need no rule in the admission policy.
 const (
 	// Approve reviews a run that waits for approval.
 	Approve runlog.Command = "approve"

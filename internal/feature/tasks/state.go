@@ -1,5 +1,5 @@
-// Package tasks has the words of the commands that work on records, a file for each family: their names, which are those that the policy
-// of a control plane allows, what they are asked, and what they report. pkg/run/internal/statecmd carries them out.
+// Package tasks defines the names, inputs and reports of the commands that work on state, with one file for each group of commands. The
+// names are those that an admission policy allows. The packages statecmd and migrate in pkg/run/internal execute the commands.
 package tasks
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The commands that read or edit a record.
+// The commands that read or edit a stack's state.
 const (
 	StatePull   runlog.Command = "state-pull"
 	StatePush   runlog.Command = "state-push"
@@ -18,19 +18,19 @@ const (
 	Scrub       runlog.Command = "scrub"
 )
 
-// MoveInput is that of StateMove. Stack may be a nested one, here and below.
+// MoveInput is the input of StateMove. In this and the other inputs, Stack may name a nested stack.
 type MoveInput struct {
 	Stack string `json:"stack"`
 	From  string `json:"from"`
 	To    string `json:"to"`
 }
 
-// EditReport says what has changed in records.
+// EditReport lists the changes to the state.
 type EditReport struct {
 	Edits []Edit `json:"edits"`
 }
 
-// Edit is a change of the record of a resource or, without a logical ID, of the stack's. It quotes no value.
+// Edit is a change to a resource's entry in the state or, without a logical ID, to the state itself. It contains no property values.
 type Edit struct {
 	Action     string `json:"action"`
 	Stack      string `json:"stack"`
@@ -40,11 +40,11 @@ type Edit struct {
 	PhysicalID string `json:"physicalId,omitempty"`
 	// To is the new logical ID.
 	To string `json:"to,omitempty"`
-	// Members are the fields that change.
+	// Fields names the fields that change.
 	Members []string `json:"members,omitempty"`
 }
 
-// The actions of edits.
+// The values of Edit.Action.
 const (
 	Added     = "add"
 	Changed   = "change"
@@ -53,7 +53,7 @@ const (
 	Scrubbed  = "scrub"
 )
 
-// Detail is what there is to say besides the action.
+// Detail returns the new logical ID or the changed fields, for display after the action.
 func (e Edit) Detail() string {
 	if e.To != "" {
 		return "to " + e.To
@@ -61,23 +61,23 @@ func (e Edit) Detail() string {
 	return strings.Join(e.Members, ", ")
 }
 
-// PullInput is that of StatePull.
+// PullInput is the input of StatePull.
 type PullInput struct {
 	Stack string `json:"stack"`
 }
 
-// PullReport has a record as it is stored, which may be damaged.
+// PullReport has a state exactly as it is stored. The state may be damaged.
 type PullReport struct {
 	Record []byte `json:"record"`
 }
 
-// PushInput is that of StatePush.
+// PushInput is the input of StatePush.
 type PushInput struct {
 	Stack  string          `json:"stack"`
 	Record json.RawMessage `json:"record"`
 }
 
-// RemoveInput is that of StateRemove. Without logical IDs the whole record goes.
+// RemoveInput is the input of StateRemove. Without logical IDs, the whole state is removed.
 type RemoveInput struct {
 	Stack      string   `json:"stack"`
 	LogicalIDs []string `json:"logicalIds,omitempty"`

@@ -1,13 +1,3 @@
-// Package handover moves a whole stack from CloudFormation to Slipway, and back.
-//
-// The two share no transaction, so for a while both name the resources. For that while the records carry a state.Handover, and
-// Slipway acts on none of them. No resource is ever named by neither, and none can be deleted by both:
-//
-//	from: records, marked → CloudFormation retains all → decided → its stacks are deleted, parents first → the marks go
-//	to:   marks → CloudFormation imports under Retain, leaves first → decided → it gets the real policies → the records go
-//
-// What fails before the decision is taken back. A run that is killed leaves the marks, and the next one reads from them and from
-// CloudFormation how far it has come.
 package migrate
 
 import (
@@ -28,44 +18,44 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// pause is the time between two looks at CloudFormation. It grows with the age of the run.
-const pause = time.Second
+// pollInterval is the minimum time between two polls of CloudFormation. The runner waits longer as the run gets older.
+const pollInterval = time.Second
 
-// handover is one turn, in either direction.
+// handover is one turn of a migration from or to CloudFormation.
 type handover struct {
 	*statecmd.Session
 	cfn  cfn.Driver
 	in   tasks.HandoverInput
 	root *statecmd.Stack
-	// mark is the root's, nil before the handover has begun.
+	// mark is the marker in the root stack's state. It is nil before the handover has begun.
 	mark *state.Handover
 	memo struct {
 		Begun map[string]string `json:"begun"`
-		// Done are the steps that this run has seen finished.
+		// Done has the steps that this run has seen finish.
 		Done map[string]bool `json:"done"`
 	}
 }
 
-// open begins a turn, and returns the context of its calls.
-func open(ctx context.Context, s *statecmd.Session, command string) (context.Context, *handover, error) {
+// openHandover begins a turn, and returns the context for its AWS requests.
+func openHandover(ctx context.Context, s *statecmd.Session, command string) (context.Context, *handover, error) {
 	h := &handover{Session: s}
 	h.memo.Begun, h.memo.Done = map[string]string{}, map[string]bool{}
 	var err error
-	if h.root, err = OpenSoleStack(ctx, s, &h.in); err != nil {
+	if h.root, err = openSoleStack(ctx, s, &h.in); err != nil {
 		return nil, nil, err
 	}
 	if err := s.Memo(&h.memo); err != nil {
 		return nil, nil, err
 	}
-	ctx, h.in.Name, h.mark = h.root.Context(ctx), cmp.Or(h.in.Name, h.root.Name), h.root.Ledger.Stands.Handover()
-	h.cfn = cfn.Driver{Service: CloudFormation(ctx, s), Attempt: "slipway-" + s.Request.RunID, Begun: h.memo.Begun}
+	ctx, h.in.Name, h.mark = h.root.Context(ctx), cmp.Or(h.in.Name, h.root.Name), h.root.Working.Stands.Handover()
+	h.cfn = cfn.Driver{Service: cloudFormation(ctx, s), Attempt: "slipway-" + s.Request.RunID, Begun: h.memo.Begun}
 	switch {
 	case h.cfn.Service == nil:
 		err = h.root.Refusal("", "the simulated AWS has no CloudFormation", "Leave out --local.")
 	case h.mark == nil && h.in.Abort:
 		err = h.root.Refusal("", "there is no unfinished "+command+" of stack "+h.root.Name, "Leave out --abort.")
 	case h.mark == nil:
-		err = h.root.Settled(ctx)
+		err = h.root.RequireIdle(ctx)
 	case h.mark.Version != state.HandoverVersion || len(h.mark.Stacks) == 0:
 		err = h.root.Refusal("", "this release can't read the state's slipwayHandover", "Finish it with the release that has begun it.")
 	case h.mark.Command != command:
@@ -74,21 +64,21 @@ func open(ctx context.Context, s *statecmd.Session, command string) (context.Con
 	return ctx, h, err
 }
 
-// save stores the root's mark with all else that has changed, before CloudFormation is told to act on it.
+// save stores the root stack's marker together with all other changes. It is called before CloudFormation is asked to act on them.
 func (h *handover) save(ctx context.Context) error {
 	setMark(h.root, h.mark)
 	return h.Checkpoint(ctx)
 }
 
 func setMark(st *statecmd.Stack, mark *state.Handover) {
-	if !reflect.DeepEqual(st.Ledger.Record.Handover(), mark) {
-		st.Ledger.Record.SetHandover(mark)
-		st.Ledger.Changed = true
+	if !reflect.DeepEqual(st.Working.Record.Handover(), mark) {
+		st.Working.Record.SetHandover(mark)
+		st.Working.Changed = true
 	}
 }
 
-// each takes n steps in order, as far as they are done. While one is not, it asks for another turn.
-func (h *handover) each(name string, n int, step func(name string, i int) (bool, error)) (done bool, err error) {
+// runSteps executes n steps in order, and skips those that are done. At the first step that is still in progress, it requests another turn.
+func (h *handover) runSteps(name string, n int, step func(name string, i int) (bool, error)) (done bool, err error) {
 	for i := range n {
 		key := name + "-" + strconv.Itoa(i)
 		if h.memo.Done[key] {
@@ -98,31 +88,31 @@ func (h *handover) each(name string, n int, step func(name string, i int) (bool,
 			return false, err
 		}
 		if !h.memo.Done[key] {
-			h.Again(pause)
+			h.Again(pollInterval)
 			return false, nil
 		}
 	}
 	return true, nil
 }
 
-// explained says in a refusal where the stack stands now. Other errors stay as they are.
-func (h *handover) explained(err error, standing string) (diag.Diagnostics, error) {
+// withAdvice appends advice, which says who manages the stack now, to each diagnostic in err. It returns any other error unchanged.
+func (h *handover) withAdvice(err error, advice string) (diag.Diagnostics, error) {
 	refused, err := runstore.AsDiagnostics(err)
 	for i := range refused {
-		refused[i].Next = strings.TrimSpace(refused[i].Next + " " + standing)
+		refused[i].Next = strings.TrimSpace(refused[i].Next + " " + advice)
 	}
 	return refused.InStack(h.root.Name), err
 }
 
-// report lists the resources of the stacks; tell makes events of them, too.
-func (h *handover) report(family []*statecmd.Stack, tell bool, action func(*state.Resource) string) {
+// report lists the resources of the stacks in the session's report. If emit is set, it also emits an event for each.
+func (h *handover) report(family []*statecmd.Stack, emit bool, action func(*state.Resource) string) {
 	report := tasks.EditReport{Edits: []tasks.Edit{}}
 	for _, st := range family {
-		for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
-			r := st.Ledger.Record.Resources[id]
-			e := DescribeEdit(st, action(r), id, r)
-			if report.Edits = append(report.Edits, e); tell {
-				EmitEdit(st, e)
+		for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
+			r := st.Working.Record.Resources[id]
+			e := describeEdit(st, action(r), id, r)
+			if report.Edits = append(report.Edits, e); emit {
+				emitEdit(st, e)
 			}
 		}
 	}
@@ -133,8 +123,8 @@ func always(action string) func(*state.Resource) string {
 	return func(*state.Resource) string { return action }
 }
 
-// decided refuses a stack with a template that can't be read.
-func decided(root *Draft) error {
+// requireTemplates returns an error if the template of a stack or of one of its nested stacks can't be read.
+func requireTemplates(root *stackDraft) error {
 	for _, d := range root.Family() {
 		if d.Template == nil {
 			return d.Refusal("", "the template of stack "+d.Name+" can't be read: "+d.Undecided, "")
@@ -143,7 +133,7 @@ func decided(root *Draft) error {
 	return nil
 }
 
-// valueNeeded refuses to go on without the value of a NoEcho parameter, which neither side gives back.
+// valueNeeded returns the error for a missing value of a NoEcho parameter. Neither Slipway nor CloudFormation can return that value.
 func valueNeeded(st *statecmd.Stack, name string) error {
 	refused := st.Refusal("", "the value of the NoEcho parameter "+name+" is needed", "Pass the one that is deployed: --parameters "+name+"=VALUE.")
 	refused[0].Path = "Parameters." + name

@@ -14,20 +14,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// deployed is what CloudFormation has of a stack and those nested in it. The records are made from that and not from the app, so
-// the first diff shows what the app has changed since its last cdk deploy.
+// deployed is a stack and its nested stacks as CloudFormation has them. The state is built from that and not from the app, so the first
+// diff shows what the app has changed since its last cdk deploy.
 type deployed struct {
 	*handover
-	// stacks and their physical IDs are by the names that Slipway has for them.
+	// stacks and ids, the physical IDs of their resources, are keyed by Slipway's names for the stacks.
 	stacks map[string]*cfn.Stack
 	ids    map[string]map[string]string
 }
 
-// record makes the marked records. It returns none where the stack was taken over before.
-func (h *handover) record(ctx context.Context) (family []*statecmd.Stack, err error) {
+// buildState builds the state of each stack, with its marker. It returns no stacks if the migration has already been completed.
+func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, err error) {
 	old, err := h.cfn.Stack(ctx, h.in.Name)
 	switch {
-	case err != nil, old == nil && h.root.Ledger.Stands != nil:
+	case err != nil, old == nil && h.root.Working.Stands != nil:
 		return nil, err
 	case old == nil:
 		return nil, h.root.Refusal("", "CloudFormation has no stack "+h.in.Name+" in "+h.root.Region, "Name it with --cfn-stack-name, if it is called otherwise.")
@@ -40,15 +40,15 @@ func (h *handover) record(ctx context.Context) (family []*statecmd.Stack, err er
 	if err := h.LockOwners(ctx); err != nil {
 		return nil, err
 	}
-	from, adopter := deployed{h, map[string]*cfn.Stack{h.root.Name: old}, map[string]map[string]string{}}, NewAdopter(h.Session)
-	walk := Walk{Session: h.Session, Deployed: from.read, Claim: func(ctx context.Context, d *Draft, want *Wanted) (*state.Resource, error) {
+	from, adopter := deployed{h, map[string]*cfn.Stack{h.root.Name: old}, map[string]map[string]string{}}, newAdopter(h.Session)
+	walk := drafter{Session: h.Session, Deployed: from.read, Claim: func(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
 		return adopter.FromCloudFormation(ctx, d, want, from.ids[d.Name][want.LogicalID])
 	}}
 	root, err := walk.Stack(ctx, h.root)
 	if err != nil {
 		return nil, err
 	}
-	if err := decided(root); err != nil {
+	if err := requireTemplates(root); err != nil {
 		return nil, err
 	}
 	for _, d := range root.Family() {
@@ -66,13 +66,13 @@ func (h *handover) record(ctx context.Context) (family []*statecmd.Stack, err er
 		})
 		family = append(family, d.Stack)
 	}
-	h.mark = h.root.Ledger.Record.Handover()
+	h.mark = h.root.Working.Record.Handover()
 	return family, nil
 }
 
-// read is drafting.Walk.Deployed.
-func (from deployed) read(ctx context.Context, d *Draft) (resolved map[string]string, err error) {
-	if in := d.Asked.Passed; in != nil {
+// read implements drafter.Deployed.
+func (from deployed) read(ctx context.Context, d *stackDraft) (resolved map[string]string, err error) {
+	if in := d.Requested.Passed; in != nil {
 		if from.stacks[d.Name], err = from.cfn.Stack(ctx, cmp.Or(from.ids[in.Parent][in.LogicalID], d.Name)); err != nil {
 			return nil, err
 		}
@@ -91,27 +91,27 @@ func (from deployed) read(ctx context.Context, d *Draft) (resolved map[string]st
 	if d.Template, err = template.Parse(body); err != nil {
 		return nil, err
 	}
-	d.Ledger.Record.SetFormer(formerly(old, body))
-	if d.Asked.Defaults = nil; d.Asked.Passed != nil {
+	d.Working.Record.SetFormer(formerly(old, body))
+	if d.Requested.Defaults = nil; d.Requested.Passed != nil {
 		return old.Resolved, nil
 	}
-	given := d.Asked.NoEcho
-	d.Asked.Tags, d.Asked.NotificationARNs, d.Asked.Parameters, d.Asked.NoEcho = old.Tags, old.Topics, map[string]string{}, map[string]string{}
+	given := d.Requested.NoEcho
+	d.Requested.Tags, d.Requested.NotificationARNs, d.Requested.Parameters, d.Requested.NoEcho = old.Tags, old.Topics, map[string]string{}, map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(d.Template.Parameters)) {
 		p := d.Template.Parameters[name]
-		switch usual, has := scalar.Text(p.Default); {
+		switch defaultValue, has := scalar.Text(p.Default); {
 		case given[name] != "":
-			d.Asked.NoEcho[name] = given[name]
+			d.Requested.NoEcho[name] = given[name]
 		case p.NoEcho:
 			return nil, valueNeeded(d.Stack, name)
-		case !has || usual != old.Parameters[name]:
-			d.Asked.Parameters[name] = old.Parameters[name]
+		case !has || defaultValue != old.Parameters[name]:
+			d.Requested.Parameters[name] = old.Parameters[name]
 		}
 	}
 	return old.Resolved, nil
 }
 
-// formerly are the pseudo parameters that a template has made something of.
+// formerly returns CloudFormation's values of AWS::StackId and AWS::StackName, each only if the template uses it.
 func formerly(old *cfn.Stack, body []byte) (f state.Former) {
 	if bytes.Contains(body, []byte("AWS::StackId")) {
 		f.StackID = old.ID
@@ -122,10 +122,10 @@ func formerly(old *cfn.Stack, body []byte) (f state.Former) {
 	return f
 }
 
-// check refuses a stack that could not be retired, or that Slipway has too.
-func (from deployed) check(ctx context.Context, d *Draft, old *cfn.Stack) error {
+// check refuses a stack that CloudFormation could not delete, or that already has state in Slipway.
+func (from deployed) check(ctx context.Context, d *stackDraft, old *cfn.Stack) error {
 	switch {
-	case d.Ledger.Stands != nil:
+	case d.Working.Stands != nil:
 		return d.Refusal("", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation", "Destroy it, or remove its state with `slipway state rm`.")
 	case old == nil:
 		return d.Refusal("", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")

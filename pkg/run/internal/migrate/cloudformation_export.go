@@ -14,17 +14,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ToCloudFormation hands a stack over to CloudFormation.
+// ToCloudFormation exports a stack to CloudFormation, and removes its state.
 func ToCloudFormation(ctx context.Context, s *statecmd.Session) error {
-	ctx, h, err := open(ctx, s, "export")
+	ctx, h, err := openHandover(ctx, s, "export")
 	if err != nil {
 		return err
 	}
-	if h.root.Ledger.Stands == nil {
+	if h.root.Working.Stands == nil {
 		if there, err := h.cfn.Stack(ctx, h.in.Name); err != nil || !there.Steady() {
-			return cmp.Or(err, h.root.Deployed())
+			return cmp.Or(err, h.root.RequireDeployed())
 		}
-		h.report(nil, false, nil) // it was handed over before
+		h.report(nil, false, nil) // The stack has already been exported.
 		return nil
 	}
 	family, err := s.Family(ctx, h.root)
@@ -33,7 +33,7 @@ func ToCloudFormation(ctx context.Context, s *statecmd.Session) error {
 	}
 	if h.mark != nil {
 		if h.in.Name, h.in.Custom = h.mark.Stacks[0], true; h.in.Abort || h.mark.Undoing {
-			return h.takeBack(ctx, family)
+			return h.abortExport(ctx, family)
 		}
 	}
 	p, err := h.plan(ctx)
@@ -44,10 +44,10 @@ func ToCloudFormation(ctx context.Context, s *statecmd.Session) error {
 		return err
 	}
 	if s.DryRun {
-		h.report(family, false, fate)
+		h.report(family, false, exportAction)
 		return nil
 	}
-	done, err := h.give(ctx, p, family)
+	done, err := h.execute(ctx, p, family)
 	switch {
 	case done:
 		if err := h.markExported(ctx); err != nil {
@@ -56,18 +56,18 @@ func ToCloudFormation(ctx context.Context, s *statecmd.Session) error {
 		for _, st := range family {
 			st.Remove = true
 		}
-		h.report(family, true, fate)
+		h.report(family, true, exportAction)
 		return nil
 	case h.mark.Decided:
-		refused, err := h.explained(err, "CloudFormation has the resources. Run the command again to finish.")
+		refused, err := h.withAdvice(err, "CloudFormation has the resources. Run the command again to finish.")
 		return cmp.Or(err, p.redacted(refused).Err())
 	}
-	refused, err := h.explained(err, "The stack stays with Slipway.")
+	refused, err := h.withAdvice(err, "The stack stays with Slipway.")
 	if len(refused) == 0 {
 		return err
 	}
 	s.Note(p.redacted(refused)...)
-	return h.takeBack(ctx, family)
+	return h.abortExport(ctx, family)
 }
 
 // markExported records where the stack has gone before its state is removed, so that a later deploy is refused.
@@ -79,7 +79,7 @@ func (h *handover) markExported(ctx context.Context) error {
 	return h.root.Files().MarkExported(ctx, s.ID)
 }
 
-// begin marks the records, where the names of the new stacks are free.
+// begin adds the marker to each state, after checking that the names of the new stacks are free.
 func (h *handover) begin(ctx context.Context, p *exportPlan, family []*statecmd.Stack) error {
 	for _, name := range p.stacks {
 		taken, err := h.cfn.Stack(ctx, name)
@@ -97,18 +97,18 @@ func (h *handover) begin(ctx context.Context, p *exportPlan, family []*statecmd.
 	return nil
 }
 
-// give carries the plan out.
-func (h *handover) give(ctx context.Context, p *exportPlan, family []*statecmd.Stack) (bool, error) {
+// execute executes the export plan, and reports whether it is complete.
+func (h *handover) execute(ctx context.Context, p *exportPlan, family []*statecmd.Stack) (bool, error) {
 	if err := h.save(ctx); err != nil {
 		return false, err
 	}
-	if done, err := h.each("publish", len(p.files), func(_ string, i int) (bool, error) {
+	if done, err := h.runSteps("publish", len(p.files), func(_ string, i int) (bool, error) {
 		return true, h.cfn.Publish(ctx, p.files[i].bucket, p.files[i].key, p.files[i].body)
 	}); !done {
 		return false, err
 	}
 	if !h.mark.Decided {
-		if done, err := h.each("import", len(p.steps), func(step string, i int) (bool, error) { return h.step(ctx, step, i+1, p.steps[i]) }); !done {
+		if done, err := h.runSteps("import", len(p.steps), func(step string, i int) (bool, error) { return h.step(ctx, step, i+1, p.steps[i]) }); !done {
 			return false, err
 		}
 		h.mark.Decided = true
@@ -116,14 +116,14 @@ func (h *handover) give(ctx context.Context, p *exportPlan, family []*statecmd.S
 			return false, err
 		}
 	}
-	done, err := h.each("finish", 1, func(step string, _ int) (bool, error) { return h.finish(ctx, step, p.final, family) })
-	if done && h.root.Ledger.Protected(h.root.TerminationProtection) {
+	done, err := h.runSteps("finish", 1, func(step string, _ int) (bool, error) { return h.finish(ctx, step, p.final, family) })
+	if done && h.root.Working.Protected(h.root.TerminationProtection) {
 		err = h.cfn.Protect(ctx, h.in.Name)
 	}
 	return done && err == nil, err
 }
 
-// reached describes a stack, and tells which step of this export has given it its template: 0 for none.
+// reached describes a stack, and returns the number of the step of this export that set its template, or 0 if none did.
 func (h *handover) reached(ctx context.Context, name string) (s *cfn.Stack, step int, err error) {
 	if s, err = h.cfn.Stack(ctx, name); err != nil || s == nil || s.Busy() || s.Empty() {
 		return s, 0, err
@@ -132,7 +132,7 @@ func (h *handover) reached(ctx context.Context, name string) (s *cfn.Stack, step
 	return s, stepOf(body, h.mark.RunID), err
 }
 
-// step takes the nth step further, unless its stack has come beyond it.
+// step advances step n, unless its stack is already past it.
 func (h *handover) step(ctx context.Context, name string, n int, c cfn.Change) (bool, error) {
 	s, reached, err := h.reached(ctx, c.Stack)
 	switch {
@@ -147,7 +147,7 @@ func (h *handover) step(ctx context.Context, name string, n int, c cfn.Change) (
 		if r.Type != cfn.NestedType {
 			continue
 		}
-		inner, err := h.cfn.Stack(ctx, r.Identifier["StackId"]) // the plan knows its name alone
+		inner, err := h.cfn.Stack(ctx, r.Identifier["StackId"]) // The plan has only the stack's name.
 		if err != nil {
 			return false, err
 		}
@@ -164,7 +164,7 @@ func (h *handover) foreign(s *cfn.Stack) error {
 		"If it has the resources, remove Slipway's state with `slipway state rm "+h.root.Name+" --force`.")
 }
 
-// finish gives the stack the app's own template.
+// finish updates the stack to the app's own template.
 func (h *handover) finish(ctx context.Context, name string, c cfn.Change, family []*statecmd.Stack) (bool, error) {
 	s, reached, err := h.reached(ctx, c.Stack)
 	switch {
@@ -182,11 +182,12 @@ func (h *handover) finish(ctx context.Context, name string, c cfn.Change, family
 	return h.cfn.Apply(ctx, name, c)
 }
 
-// dropPolicies deletes the inline policies that have stand-ins by now, which are to get their names.
+// dropPolicies deletes the original inline policies. CloudFormation has created temporary copies by now, and the final update gives those
+// the original names.
 func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err error) {
 	for _, st := range family {
-		for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
-			r := st.Ledger.Record.Resources[id]
+		for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
+			r := st.Working.Record.Resources[id]
 			if r.ResourceType != resourcetype.IAMPolicy {
 				continue
 			}
@@ -206,8 +207,9 @@ func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err
 	return true, nil
 }
 
-// takeBack deletes the stacks that the export has made, whose templates retain what is Slipway's, and removes the marks.
-func (h *handover) takeBack(ctx context.Context, family []*statecmd.Stack) error {
+// abortExport deletes the stacks that the export has created, and removes the markers. The templates of those stacks retain Slipway's
+// resources.
+func (h *handover) abortExport(ctx context.Context, family []*statecmd.Stack) error {
 	if h.mark.Decided {
 		if s, err := h.cfn.Stack(ctx, h.in.Name); err != nil || s != nil {
 			return cmp.Or(err, h.root.Refusal("", "CloudFormation has all resources already", "Finish the export, without --abort. `slipway import --migrate-from-cloudformation` then returns the stack to Slipway.").Err())
@@ -220,7 +222,7 @@ func (h *handover) takeBack(ctx context.Context, family []*statecmd.Stack) error
 	if err := h.save(ctx); err != nil {
 		return err
 	}
-	done, err := h.each("undo", len(h.mark.Stacks), func(_ string, i int) (bool, error) {
+	done, err := h.runSteps("undo", len(h.mark.Stacks), func(_ string, i int) (bool, error) {
 		s, reached, err := h.reached(ctx, h.mark.Stacks[i])
 		if err != nil || s == nil || s.Busy() {
 			return s == nil, err

@@ -12,15 +12,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 )
 
-// FromCloudFormation takes a stack over from CloudFormation.
+// FromCloudFormation migrates a stack from CloudFormation. It builds the stack's state, and deletes the CloudFormation stack while
+// retaining its resources.
 func FromCloudFormation(ctx context.Context, s *statecmd.Session) error {
-	ctx, h, err := open(ctx, s, "import")
+	ctx, h, err := openHandover(ctx, s, "import")
 	if err != nil {
 		return err
 	}
 	var family []*statecmd.Stack
 	if h.mark == nil {
-		family, err = h.record(ctx)
+		family, err = h.buildState(ctx)
 	} else {
 		family, err = s.Family(ctx, h.root)
 	}
@@ -28,7 +29,7 @@ func FromCloudFormation(ctx context.Context, s *statecmd.Session) error {
 	case err != nil:
 		return err
 	case h.in.Abort:
-		return h.leave(ctx, family)
+		return h.abortMigration(ctx, family)
 	case s.DryRun || h.mark == nil:
 		h.report(family, false, always(tasks.Imported))
 		return nil
@@ -42,19 +43,19 @@ func FromCloudFormation(ctx context.Context, s *statecmd.Session) error {
 		h.report(family, true, always(tasks.Imported))
 		return nil
 	case h.mark.Decided:
-		refused, err := h.explained(err, "The resources are in the state. Run the command again to retire the old stack, or with --abort.")
+		refused, err := h.withAdvice(err, "The resources are in the state. Run the command again to retire the old stack, or with --abort.")
 		return cmp.Or(err, refused.Err())
 	}
-	refused, err := h.explained(err, "The stack stays with CloudFormation.")
+	refused, err := h.withAdvice(err, "The stack stays with CloudFormation.")
 	if len(refused) == 0 {
 		return err
 	}
 	s.Note(refused...)
-	return h.leave(ctx, family)
+	return h.abortMigration(ctx, family)
 }
 
-// leave takes a migration back, which takes a stack that CloudFormation has not begun to delete.
-func (h *handover) leave(ctx context.Context, family []*statecmd.Stack) error {
+// abortMigration removes the new state again. That is only possible until CloudFormation starts to delete its stack.
+func (h *handover) abortMigration(ctx context.Context, family []*statecmd.Stack) error {
 	old, err := h.cfn.Stack(ctx, h.mark.Stacks[0])
 	if err != nil {
 		return err
@@ -70,13 +71,13 @@ func (h *handover) leave(ctx context.Context, family []*statecmd.Stack) error {
 	return nil
 }
 
-// retire has the old stacks retain everything, and deletes them.
+// retire makes the CloudFormation stacks retain all resources, and then deletes those stacks.
 func (h *handover) retire(ctx context.Context, family []*statecmd.Stack) (bool, error) {
 	if err := h.save(ctx); err != nil {
 		return false, err
 	}
 	if !h.mark.Decided {
-		if done, err := h.each("retain", len(family), func(step string, i int) (bool, error) { return h.retain(ctx, step, family[i]) }); !done {
+		if done, err := h.runSteps("retain", len(family), func(step string, i int) (bool, error) { return h.retain(ctx, step, family[i]) }); !done {
 			return false, err
 		}
 		h.mark.Decided = true
@@ -84,17 +85,18 @@ func (h *handover) retire(ctx context.Context, family []*statecmd.Stack) (bool, 
 			return false, err
 		}
 	}
-	return h.each("delete", len(family), func(step string, i int) (bool, error) {
-		if retains, err := h.retain(ctx, step, family[i]); !retains { // somebody may have deployed it since
+	return h.runSteps("delete", len(family), func(step string, i int) (bool, error) {
+		if retains, err := h.retain(ctx, step, family[i]); !retains { // Someone may have deployed it since.
 			return false, err
 		}
-		return h.cfn.Remove(ctx, family[i].Ledger.Record.Handover().Stacks[0])
+		return h.cfn.Remove(ctx, family[i].Working.Record.Handover().Stacks[0])
 	})
 }
 
-// retain is done when the old stack retains the very resources that were recorded.
+// retain makes a CloudFormation stack retain its resources. It returns true once the stack retains exactly the resources that were
+// imported.
 func (h *handover) retain(ctx context.Context, step string, st *statecmd.Stack) (bool, error) {
-	mark := st.Ledger.Record.Handover()
+	mark := st.Working.Record.Handover()
 	if mark == nil || len(mark.Stacks) == 0 {
 		return false, st.Refusal("", "another tool has written the state of stack "+st.Name, "")
 	}
@@ -112,5 +114,5 @@ func (h *handover) retain(ctx context.Context, step string, st *statecmd.Stack) 
 	return err == nil, err
 }
 
-// digest is that of physical IDs by logical ID. A map is printed in the order of its keys.
+// digest returns a digest of physical IDs by logical ID. It is deterministic, because fmt prints a map in key order.
 func digest(ids map[string]string) string { return runstore.Digest(fmt.Sprintf("%q", ids)) }

@@ -26,27 +26,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// exportPlan is all that CloudFormation is told in an export. It has secrets, so every turn makes it anew.
+// exportPlan has everything that an export sends to CloudFormation. It contains secrets, so it is not stored and every turn rebuilds it.
 type exportPlan struct {
-	// runID is the run that has begun the export.
+	// runID is the run that started the export.
 	runID string
-	// stacks are the names of the new ones, the outermost first.
+	// stacks has the names of the new CloudFormation stacks, outermost first.
 	stacks []string
-	files  []file
-	// steps can be taken back, final can't.
+	files  []templateFile
+	// steps can be rolled back, but final can't.
 	steps   []cfn.Change
 	final   cfn.Change
 	secrets []any
 }
 
-// file is the template of a nested stack in the bucket of the app's assets.
-type file struct {
+// templateFile is the template of a nested stack in the app's asset bucket.
+type templateFile struct {
 	bucket, key string
 	body        []byte
 }
 
-// fate is what an export does with a resource, "" where it can do nothing. Policies that CloudFormation can't import it can put again.
-func fate(r *state.Resource) string {
+// exportAction returns what an export does with a resource, or "" if the resource can't be exported. CloudFormation recreates custom
+// resources, and the policies that it can't import.
+func exportAction(r *state.Resource) string {
 	t, embedded := schema.Lookup(r.ResourceType)
 	switch {
 	case provider.IsCustom(r.ResourceType), resourcetype.Of(r.ResourceType).RecreatedOnExport:
@@ -58,14 +59,14 @@ func fate(r *state.Resource) string {
 }
 
 func (h *handover) plan(ctx context.Context) (*exportPlan, error) {
-	root, err := (&Walk{Session: h.Session}).Stack(ctx, h.root)
+	root, err := (&drafter{Session: h.Session}).Stack(ctx, h.root)
 	if err != nil {
 		return nil, err
 	}
 	if kept := root.Facts.NoEcho.Kept; len(kept) > 0 && !intrinsic.Foreign(kept[0]) {
 		return nil, valueNeeded(h.root, kept[0])
 	}
-	if err := decided(root); err != nil {
+	if err := requireTemplates(root); err != nil {
 		return nil, err
 	}
 	var refused diag.Diagnostics
@@ -74,7 +75,7 @@ func (h *handover) plan(ctx context.Context) (*exportPlan, error) {
 		if err != nil {
 			return nil, err
 		}
-		refused = slices.Concat(refused, changes, h.obstacles(d))
+		refused = slices.Concat(refused, changes, h.blockers(d))
 	}
 	if len(refused) > 0 {
 		return nil, refused
@@ -87,15 +88,15 @@ func (h *handover) plan(ctx context.Context) (*exportPlan, error) {
 	return p, err
 }
 
-// undeployed refuses an app that differs from the record: CloudFormation would believe the template.
-func (h *handover) undeployed(ctx context.Context, d *Draft) (refused diag.Diagnostics, failure error) {
+// undeployed refuses an app that differs from the state, because CloudFormation would assume that the resources match the template.
+func (h *handover) undeployed(ctx context.Context, d *stackDraft) (refused diag.Diagnostics, failure error) {
 	in := d.Input
-	in.Record, in.Kept = d.Ledger.Stands, func(id string, m intrinsic.Mark) (any, bool) {
-		value, same, err := d.Places.Unchanged(ctx, id, m, d.Ledger.Record.Resources[id])
+	in.Record, in.Kept = d.Working.Stands, func(id string, m intrinsic.Mark) (any, bool) {
+		value, same, err := d.Places.Unchanged(ctx, id, m, d.Working.Record.Resources[id])
 		failure = errors.Join(failure, err)
 		return value, same
 	}
-	result, _ := h.Planner.Compute(ctx, d.StackRef, in) // what it refuses is a change
+	result, _ := h.Planner.Compute(ctx, d.StackRef, in) // Whatever it refuses is also listed as a change.
 	for _, c := range result.Changes {
 		if c.Action == diff.ActionNone {
 			continue
@@ -109,17 +110,17 @@ func (h *handover) undeployed(ctx context.Context, d *Draft) (refused diag.Diagn
 	return nil, failure
 }
 
-// obstacles are what CloudFormation would not take, or what would be lost with the record.
-func (h *handover) obstacles(d *Draft) (refused diag.Diagnostics) {
+// blockers returns an error for everything that CloudFormation would reject, or that would be lost with the state.
+func (h *handover) blockers(d *stackDraft) (refused diag.Diagnostics) {
 	add := func(id, summary, next string) { refused = append(refused, d.Refusal(id, summary, next)...) }
-	rec := d.Ledger.Record
+	rec := d.Working.Record
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		switch r := rec.Resources[id]; {
-		case fate(r) == "":
+		case exportAction(r) == "":
 			add(id, "CloudFormation can't import "+r.ResourceType, "Deploy the app without it, export, and add it again with cdk deploy.")
 		case provider.IsCustom(r.ResourceType) && !h.in.Custom:
 			add(id, "CloudFormation can't import a custom resource", "Pass --recreate-custom-resources if its handler can take another Create.")
-		case r.ResourceType == cfn.NestedType && d.Asked.Passed != nil:
+		case r.ResourceType == cfn.NestedType && d.Requested.Passed != nil:
 			// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resource-import-nested-stacks.html
 			add(id, "CloudFormation imports one level of nested stacks", "Move its resources up with `slipway refactor` first.")
 		}
@@ -129,29 +130,29 @@ func (h *handover) obstacles(d *Draft) (refused diag.Diagnostics) {
 			add("", "CloudFormation would not find the export "+read.ExportName, "Export stack "+state.OutermostStack(read.SourceStack)+" first.")
 		}
 	}
-	for _, old := range d.Ledger.Cleanup {
+	for _, old := range d.Working.Cleanup {
 		add(old.LogicalID, old.Resource.PhysicalID+" awaits its deletion", "Deploy the stack first.")
 	}
 	for _, o := range rec.Orphans {
 		h.Note(diag.Diagnostic{Severity: diag.Warning, Stack: d.Name, LogicalID: o.LogicalID, Summary: o.Resource.PhysicalID + ", which a rollback has left, is not handed over"})
 	}
-	if d.Asked.Passed == nil {
+	if d.Requested.Passed == nil {
 		return refused
 	}
-	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(d.Asked.Defaults)), func(name string) bool { return d.Asked.NoEcho[name]+d.Asked.Parameters[name] != "" })
-	for _, name := range append(unknown, d.Asked.Passed.Unknown...) {
+	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(d.Requested.Defaults)), func(name string) bool { return d.Requested.NoEcho[name]+d.Requested.Parameters[name] != "" })
+	for _, name := range append(unknown, d.Requested.Passed.Unknown...) {
 		add("", "the secret parameter "+name+" of the nested stack can't be handed over", "Pass it from a NoEcho parameter of the stack around it.")
 	}
 	return refused
 }
 
-// planStack adds the steps that make a stack whole, after those of the stacks nested in it, and returns its final change.
-func (h *handover) planStack(ctx context.Context, p *exportPlan, d *Draft, name string) (c cfn.Change, err error) {
+// planStack adds the steps that create a complete stack, after the steps of its nested stacks. It returns the stack's final change.
+func (h *handover) planStack(ctx context.Context, p *exportPlan, d *stackDraft, name string) (c cfn.Change, err error) {
 	p.stacks = append(p.stacks, name)
-	t := templates{Draft: d, retained: map[string]string{}, final: map[string]string{}}
+	t := templates{stackDraft: d, retained: map[string]string{}, final: map[string]string{}}
 	var own, inner []cfn.Import
 	for _, id := range slices.Sorted(maps.Keys(d.Wanted)) {
-		r := d.Ledger.Record.Resources[id]
+		r := d.Working.Record.Resources[id]
 		adopted := cfn.Import{LogicalID: id, Type: r.ResourceType}
 		switch {
 		case d.Nested[id] != nil:
@@ -159,7 +160,7 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *Draft, name 
 				return c, err
 			}
 			inner = append(inner, adopted)
-		case fate(r) == tasks.Exported:
+		case exportAction(r) == tasks.Exported:
 			var missing string
 			if adopted.Identifier, missing = physical.Identifier(d.Wanted[id].Schema, r); missing != "" {
 				return c, d.Refusal(id, "the state does not have the "+missing+" that CloudFormation knows it by", "Orphan it and import it again, which reads its attributes.")
@@ -172,17 +173,17 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *Draft, name 
 		if c.Imports = imports; len(imports) == 0 {
 			continue
 		}
-		if c.Template, err = t.importing(own, inner[:i*len(inner)], p.stamp()); err != nil {
+		if c.Template, err = t.importTemplate(own, inner[:i*len(inner)], p.stamp()); err != nil {
 			return c, err
 		}
 		p.steps = append(p.steps, c)
 	}
-	c.Imports, c.Tags, c.Topics = nil, d.Asked.Tags, d.Asked.NotificationARNs
-	if c.Template, err = t.whole(p.stamp()); err != nil {
+	c.Imports, c.Tags, c.Topics = nil, d.Requested.Tags, d.Requested.NotificationARNs
+	if c.Template, err = t.retainedTemplate(p.stamp()); err != nil {
 		return c, err
 	}
 	p.steps = append(p.steps, c)
-	c.Template, err = t.own()
+	c.Template, err = t.finalTemplate()
 	if read := formerly(&cfn.Stack{ID: name, Name: name}, c.Template); read.StackID != "" || cmp.Or(read.StackName, d.Facts.Pseudo.StackName) != d.Facts.Pseudo.StackName {
 		h.Note(diag.Diagnostic{
 			Severity: diag.Warning, Stack: d.Name, Summary: "the template reads AWS::StackId or AWS::StackName, which CloudFormation gives another value",
@@ -192,7 +193,7 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *Draft, name 
 	return c, err
 }
 
-// planNested plans a nested stack as one of its own, and returns what its parent imports it by.
+// planNested plans a nested stack as a standalone stack, and returns the identifier by which its parent imports it.
 func (h *handover) planNested(ctx context.Context, p *exportPlan, parent templates, id, name string) (map[string]string, error) {
 	final, err := h.planStack(ctx, p, parent.Nested[id], name)
 	if err != nil {
@@ -204,14 +205,14 @@ func (h *handover) planNested(ctx context.Context, p *exportPlan, parent templat
 	}
 	publish := func(body []byte) string {
 		key := fmt.Sprintf("%x.json", sha256.Sum256(body))
-		p.files = append(p.files, file{bucket, key, body})
+		p.files = append(p.files, templateFile{bucket, key, body})
 		return folder + key
 	}
 	parent.retained[id], parent.final[id] = publish(p.steps[len(p.steps)-1].Template), publish(final.Template)
 	return map[string]string{"StackId": name}, nil
 }
 
-// nestedName is what AWS::StackName has been in a nested stack, as far as CloudFormation takes it.
+// nestedName returns the value that AWS::StackName had in a nested stack, shortened to CloudFormation's limit.
 func nestedName(parent, id string) string {
 	const longest = 128
 	name := parent + "-" + id
@@ -221,7 +222,7 @@ func nestedName(parent, id string) string {
 	return name
 }
 
-// bucketOf takes the address of an object apart: its bucket, and all before its key.
+// bucketOf returns the bucket of an S3 object URL, and the part of the URL before the key.
 func bucketOf(address string) (bucket, folder string) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" {
@@ -235,8 +236,8 @@ func bucketOf(address string) (bucket, folder string) {
 	return bucket, folder + bucket + "/"
 }
 
-// parameters are the values of a stack, in clear.
-func (p *exportPlan) parameters(d *Draft) map[string]string {
+// parameters returns the parameter values of a stack in plaintext, and adds the NoEcho values to p.secrets.
+func (p *exportPlan) parameters(d *stackDraft) map[string]string {
 	values := maps.Clone(d.Facts.Given)
 	for name, declared := range d.Template.Parameters {
 		if _, named := declared.SSMType(); declared.NoEcho && !named {
@@ -247,7 +248,7 @@ func (p *exportPlan) parameters(d *Draft) map[string]string {
 	return values
 }
 
-// redacted is what CloudFormation has said, without the values that it was given in secret.
+// redacted removes the values of NoEcho parameters from CloudFormation's errors.
 func (p *exportPlan) redacted(refused diag.Diagnostics) diag.Diagnostics {
 	redactor := secret.NewRedactor(p.secrets, nil)
 	for i := range refused {
@@ -256,5 +257,5 @@ func (p *exportPlan) redacted(refused diag.Diagnostics) diag.Diagnostics {
 	return refused
 }
 
-// stamp is that of the next step.
+// stamp returns the stamp for the template of the next step.
 func (p *exportPlan) stamp() string { return p.runID + "/" + strconv.Itoa(len(p.steps)+1) }

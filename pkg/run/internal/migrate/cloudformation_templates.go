@@ -15,10 +15,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// stampKey is where the Metadata of a template says which step of which export it is.
+// stampKey is the key in a template's Metadata whose value, the stamp, names the export and the step that the template belongs to.
 const stampKey = "SlipwayExport"
 
-// stepOf reads the stamp of a run's export, 0 for none.
+// stepOf returns the step number in a template's stamp, or 0 if the export with this run ID has not stamped it.
 func stepOf(body []byte, runID string) int {
 	var doc struct{ Metadata map[string]any }
 	if json.Unmarshal(body, &doc) != nil {
@@ -28,14 +28,14 @@ func stepOf(body []byte, runID string) int {
 	return step
 }
 
-// templates are those that a stack has on its way into CloudFormation.
+// templates builds the templates that a stack goes through during an export.
 type templates struct {
-	*Draft
-	// retained and final are the addresses of the whole and of the own templates of its nested stacks.
+	*stackDraft
+	// retained and final have the URLs of the retained and of the final templates of the nested stacks, by logical ID.
 	retained, final map[string]string
 }
 
-// document is a copy of the template with other addresses of nested stacks.
+// document returns a copy of the template with the given URLs for its nested stacks.
 func (t templates) document(addresses map[string]string) map[string]any {
 	doc := format.Clone(t.Template.Document)
 	for name, p := range cfn.Section(doc, "Parameters") {
@@ -45,13 +45,13 @@ func (t templates) document(addresses map[string]string) map[string]any {
 	}
 	resources := cfn.Section(doc, "Resources")
 	for id, address := range addresses {
-		member(resources[id], "Properties")["TemplateURL"] = address
+		childObject(resources[id], "Properties")["TemplateURL"] = address
 	}
 	return doc
 }
 
-// member is an object in another one, which gets it where it has none.
-func member(in map[string]any, name string) map[string]any {
+// childObject returns the object under a key, and creates it if it is missing.
+func childObject(in map[string]any, name string) map[string]any {
 	object, ok := in[name].(map[string]any)
 	if !ok {
 		object = map[string]any{}
@@ -65,28 +65,29 @@ func encoded(doc map[string]any) ([]byte, error) {
 	return []byte(text), err
 }
 
-// own is the app's template.
-func (t templates) own() ([]byte, error) { return encoded(t.document(t.final)) }
+// finalTemplate returns the app's own template.
+func (t templates) finalTemplate() ([]byte, error) { return encoded(t.document(t.final)) }
 
-// whole is the template of a stack that can be deleted without loss.
-func (t templates) whole(stamp string) ([]byte, error) { return encoded(t.retaining(stamp)) }
+// retainedTemplate returns the complete template with Retain policies, so that deleting the stack loses nothing.
+func (t templates) retainedTemplate(stamp string) ([]byte, error) { return encoded(t.retaining(stamp)) }
 
 func (t templates) retaining(stamp string) map[string]any {
 	doc := t.document(t.retained)
-	member(doc, "Metadata")[stampKey] = stamp
+	childObject(doc, "Metadata")[stampKey] = stamp
 	for id, r := range cfn.Section(doc, "Resources") {
 		r["DeletionPolicy"], r["UpdateReplacePolicy"] = "Retain", "Retain"
 		if r["Type"] == resourcetype.IAMPolicy {
-			// CloudFormation creates no policy whose name a role has. With a stand-in the role never lacks its permissions.
-			r["DeletionPolicy"], member(r, "Properties")["PolicyName"] = "Delete", "slipway-export-"+runstore.Digest(t.Name, id)[:16]
+			// CloudFormation can't create a policy whose name the role already has. With a temporary copy, the role never lacks its
+			// permissions.
+			r["DeletionPolicy"], childObject(r, "Properties")["PolicyName"] = "Delete", "slipway-export-"+runstore.Digest(t.Name, id)[:16]
 		}
 	}
 	return doc
 }
 
-// importing is the template of an import, which may have no other resources and no outputs. What the resources read of any but
-// the stack's own imports is written out.
-func (t templates) importing(own, inner []cfn.Import, stamp string) ([]byte, error) {
+// importTemplate returns the template for an import change set, which may have no other new resources and no outputs. References to
+// resources that are not in own are replaced with their values.
+func (t templates) importTemplate(own, inner []cfn.Import, stamp string) ([]byte, error) {
 	doc := t.retaining(stamp)
 	all, present, resources := cfn.Section(doc, "Resources"), map[string]bool{}, map[string]any{}
 	for _, r := range own {
@@ -97,14 +98,14 @@ func (t templates) importing(own, inner []cfn.Import, stamp string) ([]byte, err
 		r := all[id]
 		delete(r, "DependsOn")
 		if i == 0 {
-			// The next update takes it away, and so has something to do: only an updated stack can be nested.
-			member(r, "Metadata")[stampKey] = "imported"
+			// The next update removes this key, so that it is never empty. Only a stack that was updated can be nested.
+			childObject(r, "Metadata")[stampKey] = "imported"
 		}
 		if tags := t.Wanted[id].Record.Properties["Tags"]; t.Nested[id] != nil && tags != nil {
-			member(r, "Properties")["Tags"] = tags // they must be those of the stack
+			childObject(r, "Properties")["Tags"] = tags // They must match the tags of the nested stack.
 		}
 		var err error
-		if resources[id], err = t.writtenOut(id, r, present); err != nil {
+		if resources[id], err = t.inlineAbsent(id, r, present); err != nil {
 			return nil, err
 		}
 	}
@@ -113,21 +114,21 @@ func (t templates) importing(own, inner []cfn.Import, stamp string) ([]byte, err
 	return encoded(doc)
 }
 
-// writtenOut replaces the functions in a value that read a resource which is not present.
-func (t templates) writtenOut(id string, v any, present map[string]bool) (_ any, err error) {
+// inlineAbsent replaces each intrinsic function in v that refers to a resource that is not present with the function's value.
+func (t templates) inlineAbsent(id string, v any, present map[string]bool) (_ any, err error) {
 	if _, _, function := template.Intrinsic(v); function {
 		return t.valueOf(id, v, present)
 	}
 	switch v := v.(type) {
 	case map[string]any:
 		for _, key := range template.Keys(v) {
-			if v[key], err = t.writtenOut(id, v[key], present); err != nil {
+			if v[key], err = t.inlineAbsent(id, v[key], present); err != nil {
 				return nil, err
 			}
 		}
 	case []any:
 		for i := range v {
-			if v[i], err = t.writtenOut(id, v[i], present); err != nil {
+			if v[i], err = t.inlineAbsent(id, v[i], present); err != nil {
 				return nil, err
 			}
 		}

@@ -1,6 +1,3 @@
-// Package drafting works out the record that a deploy of a template would leave, from resources that exist already. It walks the
-// template as a deploy does, nested stacks included, and where a deploy would create a resource it asks its caller for one. Imports,
-// refactorings and exports differ in what they answer. Nothing is written before Apply.
 package migrate
 
 import (
@@ -23,70 +20,72 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Draft is the record of one stack in the making.
-type Draft struct {
+// stackDraft is the state that a deploy of one stack's template would leave, built from resources that already exist. A drafter fills it
+// in. The working state gets its resources only with Apply, and is stored with the session's next save.
+type stackDraft struct {
 	*statecmd.Stack
-	// Asked is the stack as its deploy would be asked for: a nested one with what is passed to it.
-	Asked request.Stack
-	// Template is nil where it can't be read before a deploy; Undecided says why.
+	// Requested is the stack as a deploy would request it. For a nested stack, it includes what the parent passes in.
+	Requested request.Stack
+	// Template is nil if it can't be read before a deploy. Undecided then has the reason.
 	Template  *template.Template
 	Undecided string
 	Facts     resolver.Facts
 	Places    *secrets.Places
 	Resolver  *intrinsic.Resolver
-	// Wanted are the template's resources that its conditions leave, by logical ID.
-	Wanted map[string]*Wanted
-	// Nested are the drafts of its nested stacks, by logical ID.
-	Nested map[string]*Draft
-	// Added are the resources that the record gets.
+	// Wanted has the template's resources whose conditions are true, by logical ID.
+	Wanted map[string]*wantedResource
+	// Nested has the drafts of the nested stacks, by logical ID.
+	Nested map[string]*stackDraft
+	// Added has the entries that Apply adds to the state.
 	Added   map[string]*state.Resource
 	Outputs diff.OutputSet
 
-	// Input is what the template is compared by.
+	// Input is the input for a diff of the template.
 	Input diff.Input
-	// open: the next deploy has something to do here.
-	open bool
+	// incomplete is true if the next deploy has work to do in this stack.
+	incomplete bool
 }
 
-// Wanted is a resource as its template wants it.
-type Wanted struct {
+// wantedResource is a resource as its template declares it.
+type wantedResource struct {
 	*template.Resource
 	Schema *schema.Type
-	// Clear are the resolved properties, with secrets, and with intrinsic.Unknown where something is missing.
-	Clear map[string]any
-	Marks []intrinsic.Mark
-	// Record has all of its record that the template tells. The properties that Unknown names are left out of it.
+	// Plaintext has the resolved properties, including secrets. A value that can't be resolved is an intrinsic.Unknown.
+	Plaintext map[string]any
+	Marks     []intrinsic.Mark
+	// Record is the part of the resource's entry that follows from the template. It omits the properties that Unknown names.
 	Record  state.Resource
 	Unknown []string
-	// Digests are those of its secret places, by path. A claim removes those that it can't vouch for.
+	// Digests has the digests of the secret values, by path. A Claim function removes those that may not match the deployed value.
 	Digests map[string]string
-	// Read are the attributes that the template reads of it.
+	// Read lists the resource's attributes that the template refers to.
 	Read []string
 }
 
-// Family is the draft and those nested in it, parents first.
-func (d *Draft) Family() []*Draft {
-	family := []*Draft{d}
+// Family returns the draft and the drafts of all its nested stacks, parents first.
+func (d *stackDraft) Family() []*stackDraft {
+	family := []*stackDraft{d}
 	for _, id := range slices.Sorted(maps.Keys(d.Nested)) {
 		family = append(family, d.Nested[id].Family()...)
 	}
 	return family
 }
 
-// Address is how a command names a resource: by its logical ID, after those of the nested stacks around it.
-func Address(stack, id string) string {
+// resourceAddress returns the name of a resource on the command line: the logical IDs of the enclosing nested stacks and its own, joined
+// with slashes.
+func resourceAddress(stack, id string) string {
 	return strings.Join(append(strings.Split(stack, "~")[1:], id), "/")
 }
 
-// ConstructPath is where the app has a resource, "" where the template does not tell.
-func ConstructPath(r *template.Resource) string {
+// constructPath returns the construct path of a resource, or "" if the template has none.
+func constructPath(r *template.Resource) string {
 	path, _ := r.Metadata["aws:cdk:path"].(string)
 	return path
 }
 
-// Apply puts what was added into the ledger, with the outputs that the record lacks. Exports are among them only if asked for.
-func (d *Draft) Apply(exports bool) {
-	l := d.Ledger
+// Apply puts the added resources into the working state, with the outputs that it lacks. It adds exports only if exports is set.
+func (d *stackDraft) Apply(exports bool) {
+	l := d.Working
 	maps.Copy(l.Record.Resources, d.Added)
 	for id, r := range d.Added {
 		r.Dependencies = slices.DeleteFunc(slices.Clone(r.Dependencies), func(on string) bool { return l.Record.Resources[on] == nil })
@@ -96,18 +95,18 @@ func (d *Draft) Apply(exports bool) {
 	if l.Stands == nil {
 		d.Generation = d.Facts.Generation(d.Facts.Given)
 		l.Record.ExportNames, l.Record.OutputReads = l.Record.ExportList(nil), d.Facts.OutputsFrom
-		d.Generation = l.Protect(d.Generation, d.Asked.TerminationProtection)
+		d.Generation = l.Protect(d.Generation, d.Requested.TerminationProtection)
 	}
-	d.Generation.Parameters = filled(d.Generation.Parameters, d.Facts.Given)
-	d.Generation.NoEcho = filled(d.Generation.NoEcho, d.Facts.NoEcho.Recorded)
+	d.Generation.Parameters = withDefaults(d.Generation.Parameters, d.Facts.Given)
+	d.Generation.NoEcho = withDefaults(d.Generation.NoEcho, d.Facts.NoEcho.Recorded)
 	for _, read := range d.Facts.ImportedFrom {
 		if !slices.Contains(l.Record.Imports, read) {
 			l.Record.Imports = append(slices.Clip(l.Record.Imports), read)
 		}
 	}
-	l.Record.Outputs = filled(l.Record.Outputs, nil)
+	l.Record.Outputs = withDefaults(l.Record.Outputs, nil)
 	for _, name := range slices.Sorted(maps.Keys(d.Outputs.Values)) {
-		// A secret output needs a deploy, which passes it on.
+		// Only a deploy can pass a secret output on.
 		if l.Record.Outputs[name] != nil || secrets.HasMask(d.Outputs.Values[name]) || d.Outputs.Exports[name] && !exports {
 			continue
 		}
@@ -118,27 +117,27 @@ func (d *Draft) Apply(exports bool) {
 	l.Changed = true
 }
 
-// filled is a copy of a map with those entries of another one that it lacks.
-func filled[V any](have, more map[string]V) map[string]V {
+// withDefaults returns a copy of have, plus the entries of more whose keys it lacks.
+func withDefaults[V any](have, more map[string]V) map[string]V {
 	all := map[string]V{}
 	maps.Copy(all, more)
 	maps.Copy(all, have)
 	return all
 }
 
-// DescribeEdit describes what happens to a resource.
-func DescribeEdit(st *statecmd.Stack, action, id string, r *state.Resource) tasks.Edit {
+// describeEdit returns the report's entry for an action on a resource.
+func describeEdit(st *statecmd.Stack, action, id string, r *state.Resource) tasks.Edit {
 	return tasks.Edit{Action: action, Stack: st.Name, Account: st.Account, LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID}
 }
 
-// EmitEdit is an edit, after it has become a part of the stack's story.
-func EmitEdit(st *statecmd.Stack, e tasks.Edit) tasks.Edit {
-	st.Tell(runlog.Event{Type: runlog.OpDone, Action: e.Action, LogicalID: e.LogicalID, ResourceType: e.Type, PhysicalID: e.PhysicalID, Message: e.Detail()})
+// emitEdit emits the event for an edit, and returns the edit.
+func emitEdit(st *statecmd.Stack, e tasks.Edit) tasks.Edit {
+	st.Emit(runlog.Event{Type: runlog.OpDone, Action: e.Action, LogicalID: e.LogicalID, ResourceType: e.Type, PhysicalID: e.PhysicalID, Message: e.Detail()})
 	return e
 }
 
-// OpenSoleStack reads the input of a task that works on one stack, and opens that.
-func OpenSoleStack(ctx context.Context, s *statecmd.Session, input any) (*statecmd.Stack, error) {
+// openSoleStack decodes the input of a task that works on exactly one stack, and opens that stack.
+func openSoleStack(ctx context.Context, s *statecmd.Session, input any) (*statecmd.Stack, error) {
 	if err := s.Input(input); err != nil {
 		return nil, err
 	}
@@ -148,7 +147,7 @@ func OpenSoleStack(ctx context.Context, s *statecmd.Session, input any) (*statec
 	return s.Stack(ctx, s.Request.Stacks[0].StackRef)
 }
 
-// WaitingForMacros is a kind of task that waits for the macros of its templates.
+// WaitingForMacros returns a Kind that calls turn, and requests another turn while a macro of its templates is still running.
 func WaitingForMacros(turn func(context.Context, *statecmd.Session) error) statecmd.Kind {
 	return statecmd.Kind{Turn: func(ctx context.Context, s *statecmd.Session) error {
 		err := turn(ctx, s)

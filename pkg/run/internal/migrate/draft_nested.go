@@ -12,15 +12,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// nested drafts a nested stack, and returns what it is to the stack around it: nothing while it has no resource.
-func (w *Walk) nested(ctx context.Context, d *Draft, want *Wanted, recorded *state.Resource) (*state.Resource, error) {
+// nested drafts a nested stack, and returns its entry in the parent's state. It returns nil for a new nested stack without resources,
+// except in a migration from CloudFormation.
+func (w *drafter) nested(ctx context.Context, d *stackDraft, want *wantedResource, recorded *state.Resource) (*state.Resource, error) {
 	id := want.LogicalID
 	st, err := w.Session.Stack(ctx, d.NestedRef(id))
 	if err != nil {
 		return nil, err
 	}
-	inner := &Draft{Stack: st, Asked: st.Stack}
-	if err := w.pass(ctx, d, want, &inner.Asked); err != nil {
+	inner := &stackDraft{Stack: st, Requested: st.Stack}
+	if err := w.pass(ctx, d, want, &inner.Requested); err != nil {
 		return nil, err
 	}
 	if err := w.draft(ctx, inner); err != nil {
@@ -32,24 +33,24 @@ func (w *Walk) nested(ctx context.Context, d *Draft, want *Wanted, recorded *sta
 	r := *cmp.Or(recorded, &want.Record)
 	r.Attributes = nested.Attributes(&state.Record{Outputs: inner.Outputs.Values})
 	if recorded != nil {
-		r.Attributes = filled(r.Attributes, recorded.Attributes)
+		r.Attributes = withDefaults(r.Attributes, recorded.Attributes)
 		return &r, nil
 	}
 	r.PhysicalID, d.Added[id] = nested.PhysicalID(d.StackRef, id), &r
-	if inner.open {
+	if inner.incomplete {
 		r.UnsettledProperties = []string{"TemplateURL"}
 	}
 	return &r, nil
 }
 
-// pass gives a nested stack what its resource says. Secrets go through the run's vault.
-func (w *Walk) pass(ctx context.Context, d *Draft, want *Wanted, to *request.Stack) (err error) {
-	own := d.Asked.Nested[want.LogicalID]
+// pass copies the parameters, tags and topics of a nested stack's resource into its request. Secrets go through the run's vault.
+func (w *drafter) pass(ctx context.Context, d *stackDraft, want *wantedResource, to *request.Stack) (err error) {
+	own := d.Requested.Nested[want.LogicalID]
 	to.TemplateKey, to.Defaults, to.Nested = own.TemplateKey, own.Defaults, own.Nested
 	to.Passed = &request.Passed{Parent: d.Name, LogicalID: want.LogicalID}
 	to.Tags, to.Parameters, to.NoEcho = nested.Tags(want.Record.Properties["Tags"]), map[string]string{}, map[string]string{}
-	to.NotificationARNs, _ = nested.Topics(want.Record.Properties, d.Asked.NotificationARNs)
-	values, _ := want.Clear["Parameters"].(map[string]any)
+	to.NotificationARNs, _ = nested.Topics(want.Record.Properties, d.Requested.NotificationARNs)
+	values, _ := want.Plaintext["Parameters"].(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		hidden := slices.ContainsFunc(want.Marks, func(m intrinsic.Mark) bool {
 			return len(m.Path) == 0 || m.Path[0] == "Parameters" && (len(m.Path) == 1 || m.Path[1] == name)

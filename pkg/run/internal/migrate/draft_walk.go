@@ -23,48 +23,51 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Walk drafts stacks, one after the other: later ones read what earlier ones will export.
-type Walk struct {
+// drafter builds drafts. It visits a template's resources in dependency order as a deploy does, including those of nested stacks. Where a
+// deploy would create a resource, it calls Claim for an existing one. Later stacks can import what earlier stacks of the same drafter will
+// export. It is not safe for concurrent use.
+type drafter struct {
 	Session *statecmd.Session
-	// Claim returns the record of a resource that its stack does not have, or nil. Its refusals are collected. Without it there are none.
-	Claim func(context.Context, *Draft, *Wanted) (*state.Resource, error)
-	// Deployed, when set, gives a stack the template and the parameters that it was deployed with, in the place of the app's. It
-	// returns what those came to that name SSM parameters.
-	Deployed func(context.Context, *Draft) (resolved map[string]string, err error)
+	// Claim returns the entry for a resource that the stack's state lacks, or nil. The drafter collects the diagnostics that it returns,
+	// and continues. If Claim is nil, no resources are claimed.
+	Claim func(context.Context, *stackDraft, *wantedResource) (*state.Resource, error)
+	// Deployed, if set, gives a draft the template and the parameters that the stack was deployed with, instead of the app's. It returns
+	// the resolved values of the parameters that name SSM parameters.
+	Deployed func(context.Context, *stackDraft) (resolved map[string]string, err error)
 
 	earlier *resolver.EarlierStacks
 	refused diag.Diagnostics
 }
 
 // Stack drafts a stack of the request.
-func (w *Walk) Stack(ctx context.Context, st *statecmd.Stack) (*Draft, error) {
+func (w *drafter) Stack(ctx context.Context, st *statecmd.Stack) (*stackDraft, error) {
 	if w.earlier == nil {
 		w.earlier = resolver.NoEarlierStacks()
 	}
-	d := &Draft{Stack: st, Asked: st.Stack}
+	d := &stackDraft{Stack: st, Requested: st.Stack}
 	if err := w.draft(st.Context(ctx), d); err != nil {
 		return nil, err
 	}
 	return d, w.refused.Err()
 }
 
-func (w *Walk) draft(ctx context.Context, d *Draft) error {
-	d.Wanted, d.Nested, d.Added = map[string]*Wanted{}, map[string]*Draft{}, map[string]*state.Resource{}
+func (w *drafter) draft(ctx context.Context, d *stackDraft) error {
+	d.Wanted, d.Nested, d.Added = map[string]*wantedResource{}, map[string]*stackDraft{}, map[string]*state.Resource{}
 	if err := w.gather(ctx, d); err != nil || d.Template == nil {
-		return within(d, err)
+		return inStack(d, err)
 	}
 	t := d.Template
-	d.Places = d.Facts.Places(w.Session.Planner.Sealing, d.Asked, t, d.Ledger.Masked)
+	d.Places = d.Facts.Places(w.Session.Planner.Sealing, d.Requested, t, d.Working.Masked)
 	scope := d.Places.Scope()
 	d.Input = diff.Input{
 		Template: t, Conditions: d.Facts.Conditions, Dependencies: template.Dependencies(t, d.Facts.Conditions), Scope: scope,
-		StackTags: d.Asked.Tags, Schema: d.Facts.Types.Lookup,
+		StackTags: d.Requested.Tags, Schema: d.Facts.Types.Lookup,
 	}
-	// The plan of a first deploy has the policies and the dependencies, and finds what is wrong with the template.
+	// The plan of a first deploy provides the deletion policies and the dependencies, and finds the errors in the template.
 	first, problems := diff.Compute(d.Input)
 	order, err := diff.Graph(d.Input).TopologicalOrder()
 	if err = cmp.Or(problems.Err(), err); err != nil {
-		return within(d, err)
+		return inStack(d, err)
 	}
 	d.want(first)
 	scope.Resources = map[string]intrinsic.Resource{}
@@ -72,33 +75,33 @@ func (w *Walk) draft(ctx context.Context, d *Draft) error {
 	for _, id := range order {
 		r, err := w.resource(ctx, d, d.Wanted[id])
 		if err != nil {
-			return within(d, err)
+			return inStack(d, err)
 		}
 		scope.Resources[id] = d.readable(d.Wanted[id], r)
-		d.open = d.open || r == nil || len(r.UnsettledProperties)+len(d.Wanted[id].Unknown) > 0
+		d.incomplete = d.incomplete || r == nil || len(r.UnsettledProperties)+len(d.Wanted[id].Unknown) > 0
 	}
 	d.Outputs = diff.EvaluateOutputs(d.Input)
 	if exceeded := budget.Exceeded(d.Outputs.Diagnostics); exceeded != nil {
-		return within(d, exceeded[:1])
+		return inStack(d, exceeded[:1])
 	}
-	d.open = d.open || len(d.Outputs.Unknown) > 0 || secrets.HasMask(d.Outputs.Values)
-	w.earlier.Add(d.Asked, d.Outputs, nil, nil)
+	d.incomplete = d.incomplete || len(d.Outputs.Unknown) > 0 || secrets.HasMask(d.Outputs.Values)
+	w.earlier.Add(d.Requested, d.Outputs, nil, nil)
 	hidden, err := d.Places.Outputs(ctx, w.Session.Request.VaultRun(), d.Outputs, scope.Resources, nil)
 	w.earlier.Promise(d.StackRef, hidden, d.Outputs.Exports)
 	return err
 }
 
-// within names the stack in a refusal.
-func within(d *Draft, err error) error {
+// inStack adds the stack's name to the diagnostics in err. It returns any other error unchanged.
+func inStack(d *stackDraft, err error) error {
 	if refused, failed := runstore.AsDiagnostics(err); err != nil && failed == nil {
 		return refused.InStack(d.Name)
 	}
 	return err
 }
 
-// gather finds the template and all that it depends on.
-func (w *Walk) gather(ctx context.Context, d *Draft) error {
-	s, l := w.Session, d.Ledger
+// gather loads the template and everything that it depends on.
+func (w *drafter) gather(ctx context.Context, d *stackDraft) error {
+	s, l := w.Session, d.Working
 	if err := d.Begin(ctx); err != nil {
 		return err
 	}
@@ -106,7 +109,7 @@ func (w *Walk) gather(ctx context.Context, d *Draft) error {
 	if err != nil || d.Template == nil {
 		return err
 	}
-	for name := range d.Asked.NoEcho { // what the stack around it holds to be secret is so here
+	for name := range d.Requested.NoEcho { // A value that is secret in the parent stack is secret here too.
 		if p := d.Template.Parameters[name]; p != nil {
 			p.NoEcho = true
 		}
@@ -116,15 +119,15 @@ func (w *Walk) gather(ctx context.Context, d *Draft) error {
 			return err
 		}
 	}
-	who, err := s.Planner.Identities.Identify(ctx, d.State(), l.Record, 0)
+	identity, err := s.Planner.Identities.Identify(ctx, d.State(), l.Record, 0)
 	if err != nil {
 		return err
 	}
 	var problems diag.Diagnostics
-	d.Facts, d.Template, problems, err = s.Planner.Facts.Gather(ctx, s.Request, d.Asked, d.Template, l, who.Pseudo(resolver.PseudoOf(d.Asked, l.Stands)), w.earlier)
+	d.Facts, d.Template, problems, err = s.Planner.Facts.Gather(ctx, s.Request, d.Requested, d.Template, l, identity.Pseudo(resolver.PseudoOf(d.Requested, l.Stands)), w.earlier)
 	if d.Undecided = d.Facts.Undecided; err != nil || d.Undecided != "" {
 		d.Template = nil
-		s.Planner.Facts.Presume(ctx, d.Asked, w.earlier)
+		s.Planner.Facts.Presume(ctx, d.Requested, w.earlier)
 		return err
 	}
 	for name, value := range resolved {
@@ -142,25 +145,25 @@ func (w *Walk) gather(ctx context.Context, d *Draft) error {
 	return problems.Err()
 }
 
-func (w *Walk) source(ctx context.Context, d *Draft) (resolved map[string]string, err error) {
+func (w *drafter) source(ctx context.Context, d *stackDraft) (resolved map[string]string, err error) {
 	switch {
 	case w.Deployed != nil:
 		return w.Deployed(ctx, d)
-	case d.Asked.TemplateKey == "":
+	case d.Requested.TemplateKey == "":
 		d.Undecided = "its template is not in the cloud assembly"
 		return nil, nil
 	}
-	src, err := w.Session.Planner.Macros.Source(ctx, w.Session.Request, d.Asked, d.Ledger.Generation)
+	src, err := w.Session.Planner.Macros.Source(ctx, w.Session.Request, d.Requested, d.Working.Generation)
 	d.Template = src.T
 	return nil, err
 }
 
-// want fills in what is known of the resources before any of them is.
-func (d *Draft) want(first diff.Result) {
+// want fills in d.Wanted with what is known before any properties are resolved.
+func (d *stackDraft) want(first diff.Result) {
 	reads := d.Template.OutputReferences()
 	for _, c := range first.Changes {
 		t, _ := d.Facts.Types.Lookup(c.Type)
-		d.Wanted[c.LogicalID] = &Wanted{
+		d.Wanted[c.LogicalID] = &wantedResource{
 			Resource: d.Template.Resources[c.LogicalID], Schema: cmp.Or(t, &schema.Type{Name: c.Type}), Digests: map[string]string{},
 			Record: state.Resource{
 				ResourceType: c.Type, Dependencies: first.Dependencies[c.LogicalID], ProvisionedBy: string(provider.RouteSDK),
@@ -176,13 +179,13 @@ func (d *Draft) want(first diff.Result) {
 	}
 }
 
-// resource is the record that a wanted resource has or gets, nil for none.
-func (w *Walk) resource(ctx context.Context, d *Draft, want *Wanted) (*state.Resource, error) {
+// resource returns the existing or claimed entry of a wanted resource, or nil if there is none.
+func (w *drafter) resource(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
 	id := want.LogicalID
 	if err := d.resolve(ctx, want); err != nil {
 		return nil, err
 	}
-	r := d.Ledger.Record.Resources[id]
+	r := d.Working.Record.Resources[id]
 	switch {
 	case r != nil && r.ResourceType != want.Type:
 		return nil, nil // a deploy replaces it
@@ -206,16 +209,16 @@ func (w *Walk) resource(ctx context.Context, d *Draft, want *Wanted) (*state.Res
 	return r, nil
 }
 
-// resolve works out the properties of a resource from those before it.
-func (d *Draft) resolve(ctx context.Context, want *Wanted) error {
+// resolve resolves the properties of a resource from the resources that it depends on.
+func (d *stackDraft) resolve(ctx context.Context, want *wantedResource) error {
 	properties, marks, err := d.Resolver.ResolvePropertiesMarked(want.Properties, "Properties")
 	if err != nil {
 		return diag.From(intrinsic.InResource(err, want.LogicalID))
 	}
-	want.Clear = diff.WithStackTags(want.Schema, filled(properties, nil), d.Asked.Tags)
-	recorded := maps.Clone(want.Clear)
+	want.Plaintext = diff.WithStackTags(want.Schema, withDefaults(properties, nil), d.Requested.Tags)
+	recorded := maps.Clone(want.Plaintext)
 	for _, m := range marks {
-		value, there := secret.At(want.Clear, m.Path)
+		value, there := secret.At(want.Plaintext, m.Path)
 		if m.Past || !there {
 			continue
 		}
@@ -231,17 +234,17 @@ func (d *Draft) resolve(ctx context.Context, want *Wanted) error {
 		}
 	}
 	want.Record.Properties = recorded
-	want.Record.MarkNoEcho(len(want.Marks) > 0 && state.MarksNoEcho(d.Ledger.Record.Version), false)
+	want.Record.MarkNoEcho(len(want.Marks) > 0 && state.MarksNoEcho(d.Working.Record.Version), false)
 	return nil
 }
 
-// readable is what expressions see of a resource. What only a deploy can tell of it is not known.
-func (d *Draft) readable(want *Wanted, r *state.Resource) intrinsic.Resource {
+// readable returns a resource as intrinsic functions see it. Attributes that only a deploy can determine are unknown.
+func (d *stackDraft) readable(want *wantedResource, r *state.Resource) intrinsic.Resource {
 	if r == nil {
 		return intrinsic.Resource{Pending: true}
 	}
 	seen := diff.Readable(r)
-	seen.Attributes = filled(seen.Attributes, nil)
+	seen.Attributes = withDefaults(seen.Attributes, nil)
 	for _, name := range want.Read {
 		_, there := secret.At(r.Attributes, strings.Split(name, "."))
 		missing := !there && r.Attributes[name] == nil && (provider.IsCustom(want.Type) || want.Type == nested.Type)

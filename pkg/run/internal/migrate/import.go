@@ -1,4 +1,3 @@
-// Package adoption takes resources that exist into a stack's record, and lets go of recorded ones. It only reads from AWS.
 package migrate
 
 import (
@@ -15,24 +14,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Import records the resources of a template that exist already.
+// Import adds the resources of a template that already exist in AWS to the stack's state. It only reads from AWS.
 func Import(ctx context.Context, s *statecmd.Session) error {
-	im := importer{Adopter: NewAdopter(s), used: map[string]bool{}, differing: map[*state.Resource][]string{}}
-	st, err := OpenSoleStack(ctx, s, &im.in)
+	im := importer{adopter: newAdopter(s), used: map[string]bool{}, differing: map[*state.Resource][]string{}}
+	st, err := openSoleStack(ctx, s, &im.in)
 	if err != nil {
 		return err
 	}
-	if err := st.Settled(ctx); err != nil {
+	if err := st.RequireIdle(ctx); err != nil {
 		return err
 	}
 	if err := s.LockOwners(ctx); err != nil {
 		return err
 	}
-	root, err := (&Walk{Session: s, Claim: im.claim}).Stack(ctx, st)
+	root, err := (&drafter{Session: s, Claim: im.claim}).Stack(ctx, st)
 	if err != nil {
 		return err
 	}
-	if err := im.rest(st.Context(ctx), root); err != nil {
+	if err := im.checkUnusedEntries(st.Context(ctx), root); err != nil {
 		return err
 	}
 	report := tasks.EditReport{Edits: []tasks.Edit{}}
@@ -44,9 +43,9 @@ func Import(ctx context.Context, s *statecmd.Session) error {
 			return err
 		}
 		for _, id := range slices.Sorted(maps.Keys(d.Added)) {
-			e := DescribeEdit(d.Stack, tasks.Imported, id, d.Added[id])
+			e := describeEdit(d.Stack, tasks.Imported, id, d.Added[id])
 			e.Members = im.differing[d.Added[id]]
-			report.Edits = append(report.Edits, EmitEdit(d.Stack, e))
+			report.Edits = append(report.Edits, emitEdit(d.Stack, e))
 		}
 	}
 	s.Report = report
@@ -54,18 +53,18 @@ func Import(ctx context.Context, s *statecmd.Session) error {
 }
 
 type importer struct {
-	*Adopter
+	*adopter
 	in tasks.ImportInput
-	// used are the entries of the mapping that have met their resource.
+	// used has the keys of the mapping that have matched a resource of the template.
 	used map[string]bool
-	// differing are the properties that the next deploy sends.
+	// differing lists, for each imported resource, the properties that the next deploy will send.
 	differing map[*state.Resource][]string
 }
 
-// selector is what the mapping says of a resource.
-func (im importer) selector(d *Draft, want *Wanted) (tasks.Selector, bool) {
-	path := ConstructPath(want.Resource)
-	for _, key := range []string{Address(d.Name, want.LogicalID), path, strings.TrimSuffix(path, "/Resource")} {
+// selector returns the mapping's entry for a resource.
+func (im importer) selector(d *stackDraft, want *wantedResource) (tasks.Selector, bool) {
+	path := constructPath(want.Resource)
+	for _, key := range []string{resourceAddress(d.Name, want.LogicalID), path, strings.TrimSuffix(path, "/Resource")} {
 		if selector, given := im.in.Resources[key]; given && key != "" {
 			im.used[key] = true
 			return selector, true
@@ -74,7 +73,7 @@ func (im importer) selector(d *Draft, want *Wanted) (tasks.Selector, bool) {
 	return tasks.Selector{}, false
 }
 
-func (im importer) claim(ctx context.Context, d *Draft, want *Wanted) (*state.Resource, error) {
+func (im importer) claim(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
 	selector, given := im.selector(d, want)
 	if !given && (provider.IsCustom(want.Type) || !im.in.ByName && len(im.in.Tags) == 0) {
 		return nil, nil
@@ -88,7 +87,7 @@ func (im importer) claim(ctx context.Context, d *Draft, want *Wanted) (*state.Re
 	case given:
 		f, err = q.selected(ctx, selector)
 	case im.in.ByName && q.Name() != "":
-		f, err = q.called(ctx, q.Name())
+		f, err = q.byName(ctx, q.Name())
 	case len(im.in.Tags) > 0 && want.Schema.TagProperty != "":
 		f, err = q.tagged(ctx, im.in.Tags)
 	}
@@ -98,7 +97,7 @@ func (im importer) claim(ctx context.Context, d *Draft, want *Wanted) (*state.Re
 	if !q.hasName(f) {
 		return nil, q.refusal(f.PhysicalID+" has another name than the template gives it", "Give it its name in the app, or none.")
 	}
-	r, err := q.record(f)
+	r, err := q.entry(f)
 	if err != nil {
 		return nil, err
 	}
@@ -109,18 +108,19 @@ func (im importer) claim(ctx context.Context, d *Draft, want *Wanted) (*state.Re
 	if err := im.own(ctx, d, want.LogicalID, r); err != nil {
 		return nil, err
 	}
-	return r, im.notCloudFormations(ctx, d, r)
+	return r, im.refuseIfInCloudFormation(ctx, d, r)
 }
 
-// rest looks at the entries of the mapping that nothing was imported by. One that says what the record says is a repetition.
-func (im importer) rest(ctx context.Context, root *Draft) error {
+// checkUnusedEntries checks the entries of the mapping that imported nothing. An entry that agrees with the state is accepted, so that an
+// import can be repeated.
+func (im importer) checkUnusedEntries(ctx context.Context, root *stackDraft) error {
 	var refused diag.Diagnostics
 	for _, d := range root.Family() {
 		for _, id := range slices.Sorted(maps.Keys(d.Wanted)) {
 			selector, given := im.selector(d, d.Wanted[id])
-			recorded := d.Ledger.Record.Resources[id]
+			recorded := d.Working.Record.Resources[id]
 			if given && d.Wanted[id].Type == nested.Type {
-				refused = append(refused, d.Refusal(id, id+" is a nested stack", "Name its resources: "+Address(d.Name, id)+"/ID.")...)
+				refused = append(refused, d.Refusal(id, id+" is a nested stack", "Name its resources: "+resourceAddress(d.Name, id)+"/ID.")...)
 				continue
 			}
 			if !given || recorded == nil || recorded.PhysicalID == selector.Called {
@@ -134,7 +134,7 @@ func (im importer) rest(ctx context.Context, root *Draft) error {
 				return err
 			} else if f.PhysicalID != recorded.PhysicalID {
 				refused = append(refused, d.Refusal(id, id+" is "+recorded.PhysicalID+" already",
-					"Remove that resource from the stack with `slipway orphan "+root.Name+" "+Address(d.Name, id)+"`, which leaves it in AWS. Then import the other one.")...)
+					"Remove that resource from the stack with `slipway orphan "+root.Name+" "+resourceAddress(d.Name, id)+"`, which leaves it in AWS. Then import the other one.")...)
 			}
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // resource match, and its state would describe a resource that does not exist.
 func (q *search) refuseReplacement(r *state.Resource, f *found) error {
 	for _, name := range slices.Sorted(maps.Keys(q.Properties)) {
-		if q.marked(name) || touches(q.Type.WriteOnly, name) || !needsReplacement(q.Type, name, f.Properties[name], q.Properties[name]) {
+		if q.hasSecret(name) || touches(q.Type.WriteOnly, name) || !needsReplacement(q.Type, name, f.Properties[name], q.Properties[name]) {
 			continue
 		}
 		live, err := format.Marshal(r.ObservedProperties[name])

@@ -19,66 +19,66 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Adopter adopts resources for one turn of a task, which has called LockOwners.
-type Adopter struct {
+// adopter finds live resources, and makes sure that none gets two owners. It caches what it reads, so it is valid for one turn, which must
+// have called LockOwners. It is not safe for concurrent use.
+type adopter struct {
 	session *statecmd.Session
 	secrets *secret.Resolver
-	// owners are by physical.Keys, nil before the first question.
-	owners map[string][]statecmd.Holding
-	// listed are identifiers by type, and seen what was read in searches by tag.
+	// owners is keyed by physical.Keys. It is nil until it is first needed, because loading it reads every state of the account.
+	owners map[string][]statecmd.OwnedResource
+	// listed caches identifiers by type. seen caches the resources that searches by tag have read.
 	listed map[string][]string
 	seen   map[[2]string]*found
 }
 
-// NewAdopter makes an Adopter.
-func NewAdopter(s *statecmd.Session) *Adopter {
-	return &Adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Sealing.Secrets}, listed: map[string][]string{}, seen: map[[2]string]*found{}}
+func newAdopter(s *statecmd.Session) *adopter {
+	return &adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Sealing.Secrets}, listed: map[string][]string{}, seen: map[[2]string]*found{}}
 }
 
-// FromCloudFormation is the record of a resource that CloudFormation has made from the draft's template, and knows by an ID.
-func (a *Adopter) FromCloudFormation(ctx context.Context, d *Draft, want *Wanted, physicalID string) (*state.Resource, error) {
+// FromCloudFormation returns the entry for a resource that CloudFormation has created from the draft's template.
+func (a *adopter) FromCloudFormation(ctx context.Context, d *stackDraft, want *wantedResource, physicalID string) (*state.Resource, error) {
 	q, err := a.search(ctx, d, want)
 	if err != nil {
 		return nil, err
 	}
-	f, err := q.called(ctx, q.Derived())
+	f, err := q.byName(ctx, q.Derived())
 	if err == nil && f == nil {
 		f, err = q.selected(ctx, tasks.Selector{Called: physicalID})
 	}
 	if err != nil {
 		return nil, err
 	}
-	r, err := q.record(f)
+	r, err := q.entry(f)
 	if err != nil {
 		return nil, err
 	}
 	return r, a.own(ctx, d, want.LogicalID, r)
 }
 
-// Apply puts a draft into its ledger, unless its name or one of its exports is taken.
-func (a *Adopter) Apply(ctx context.Context, d *Draft) error {
+// Apply puts a draft into its working state, unless the stack's name or one of its exports is already in use.
+func (a *adopter) Apply(ctx context.Context, d *stackDraft) error {
 	s := a.session
 	prefix, err := d.Files().PrefixOf(ctx)
 	if err != nil {
 		return err
 	}
-	if d.Ledger.Stands == nil && prefix != "" && prefix != d.Files().Prefix() {
+	if d.Working.Stands == nil && prefix != "" && prefix != d.Files().Prefix() {
 		return d.Refusal("", "stack "+d.Name+" is deployed under the prefix "+prefix+" of this bucket", "Use that prefix.")
 	}
-	taken, err := s.Planner.Exports.GuardOwners(d.Context(ctx), s.Request, d.Asked, d.Ledger.Stands, d.Outputs, nil)
+	taken, err := s.Planner.Exports.GuardOwners(d.Context(ctx), s.Request, d.Requested, d.Working.Stands, d.Outputs, nil)
 	if err = cmp.Or(err, taken.InStack(d.Name).Err()); err == nil {
 		d.Apply(true)
-		rec := d.Ledger.Record
+		rec := d.Working.Record
 		rec.SetResolved(secrets.PlainReferences(d.Context(ctx), a.secrets, secret.Where{Account: d.Account, Region: d.Region}, rec.Outputs))
 	}
 	return err
 }
 
-// own notes whose a resource becomes, and refuses one that a stack of the account has, or that this task has taken already.
-func (a *Adopter) own(ctx context.Context, d *Draft, id string, r *state.Resource) error {
+// own records the new owner of a resource. It refuses a resource that a stack of the account owns, or that this task has already claimed.
+func (a *adopter) own(ctx context.Context, d *stackDraft, id string, r *state.Resource) error {
 	if a.owners == nil {
-		a.owners = map[string][]statecmd.Holding{}
-		if _, err := a.session.Holdings(ctx, d.Account, a.note); err != nil {
+		a.owners = map[string][]statecmd.OwnedResource{}
+		if _, err := a.session.VisitOwned(ctx, d.Account, a.note); err != nil {
 			a.owners = nil
 			return err
 		}
@@ -87,26 +87,26 @@ func (a *Adopter) own(ctx context.Context, d *Draft, id string, r *state.Resourc
 	for _, key := range physical.Keys(d.Region, r) {
 		for _, o := range a.owners[key] {
 			next := "Name another resource, move this one with `slipway refactor`, or remove it from that stack with `slipway orphan`."
-			if o.Left {
+			if o.Unused {
 				next = "Release it with `slipway state rm " + o.Stack + " " + r.PhysicalID + "`, then import it."
 			}
-			if !o.Left || o.Ref != here {
-				return d.Refusal(id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Called, o.Stack), next)
+			if !o.Unused || o.Ref != here {
+				return d.Refusal(id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Label, o.Stack), next)
 			}
 		}
 	}
-	a.note(statecmd.Holding{Ref: here, Called: id}, r)
+	a.note(statecmd.OwnedResource{Ref: here, Label: id}, r)
 	return nil
 }
 
-func (a *Adopter) note(o statecmd.Holding, r *state.Resource) {
+func (a *adopter) note(o statecmd.OwnedResource, r *state.Resource) {
 	for _, key := range physical.Keys(o.Region, r) {
 		a.owners[key] = append(a.owners[key], o)
 	}
 }
 
-// CloudFormation is that of the stack which the context acts for, nil in a simulated account.
-func CloudFormation(ctx context.Context, s *statecmd.Session) cfn.Service {
+// cloudFormation returns the cloudFormation client for the stack of the context, or nil in the sandbox.
+func cloudFormation(ctx context.Context, s *statecmd.Session) cfn.Service {
 	if s.Planner.CloudFormation == nil {
 		return nil
 	}
@@ -115,9 +115,9 @@ func CloudFormation(ctx context.Context, s *statecmd.Session) cfn.Service {
 	})
 }
 
-// notCloudFormations refuses a resource that a stack of CloudFormation has.
-func (a *Adopter) notCloudFormations(ctx context.Context, d *Draft, r *state.Resource) error {
-	service := CloudFormation(ctx, a.session)
+// refuseIfInCloudFormation refuses a resource that belongs to a CloudFormation stack.
+func (a *adopter) refuseIfInCloudFormation(ctx context.Context, d *stackDraft, r *state.Resource) error {
+	service := cloudFormation(ctx, a.session)
 	ref, known := intrinsic.Ref(d.Input.Scope, diff.Readable(r))
 	if service == nil || !known || provider.IsCustom(r.ResourceType) {
 		return nil

@@ -22,45 +22,46 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// mostRead is how many resources of one type are read for their tags.
-const mostRead = 1000
+// maxTagSearch limits the number of resources of one type that are read for their tags.
+const maxTagSearch = 1000
 
-// search looks for the live resource that a wanted one is.
+// search looks for the live resource that corresponds to a resource of the template.
 type search struct {
 	physical.Described
-	adopter *Adopter
-	draft   *Draft
-	want    *Wanted
-	// route is the one that a deploy would take.
+	adopter *adopter
+	draft   *stackDraft
+	want    *wantedResource
+	// route is the kind of provider that a deploy would use.
 	route provider.Route
-	// plain is what its references to plain SSM parameters come to; hidden and named are its secrets, as a redactor takes them.
+	// plain has the values of the references to SSM parameters that are not secret. hidden and named have the resource's secrets, in the
+	// form that secret.NewRedactor takes.
 	plain  []state.Resolved
 	hidden []any
 	named  map[string]string
 }
 
-// found is a live resource, in clear.
+// found is a live resource, with its secrets in plaintext.
 type found = provider.Snapshot
 
-func (a *Adopter) search(ctx context.Context, d *Draft, want *Wanted) (*search, error) {
+func (a *adopter) search(ctx context.Context, d *stackDraft, want *wantedResource) (*search, error) {
 	q := &search{adopter: a, draft: d, want: want}
 	var err error
-	if _, q.route, err = a.session.Planner.Providers.For(want.Type, "", provider.Given(want.Type, want.Clear)); err != nil {
+	if _, q.route, err = a.session.Planner.Providers.For(want.Type, "", provider.Given(want.Type, want.Plaintext)); err != nil {
 		return nil, err
 	}
-	known, where := maps.Clone(want.Clear), secret.Where{Account: d.Account, Region: d.Region}
+	known, where := maps.Clone(want.Plaintext), secret.Where{Account: d.Account, Region: d.Region}
 	maps.DeleteFunc(known, func(_ string, v any) bool { return len(intrinsic.HasUnknown(v)) > 0 })
 	resolved, err := a.secrets.Resolve(ctx, where, known)
 	if errors.Is(err, secret.ErrUnavailable) {
 		return nil, err
 	}
-	if err == nil { // else what stands at the place of a reference is masked unseen
+	if err == nil { // Otherwise the live values in place of the references are masked without a comparison.
 		known, q.named = resolved.Value.(map[string]any), resolved.Secrets
 	}
 	q.Described = physical.Described{Type: want.Schema, Account: d.Account, Region: d.Region, Properties: known}
 	q.plain = secrets.PlainReferences(ctx, a.secrets, where, want.Record.Properties)
 	for _, m := range want.Marks {
-		value, _ := secret.At(want.Clear, m.Path)
+		value, _ := secret.At(want.Plaintext, m.Path)
 		q.hidden = append(q.hidden, value)
 		for _, name := range m.Secrets {
 			q.hidden = append(q.hidden, d.Input.Scope.Parameters[name])
@@ -73,7 +74,7 @@ func (q *search) refusal(summary, next string) diag.Diagnostics {
 	return q.draft.Refusal(q.want.LogicalID, secret.NewRedactor(q.hidden, q.named).Text(summary), next)
 }
 
-// selected finds what a mapping names, or refuses.
+// selected finds the resource that an entry of the mapping selects. It returns an error if there is none.
 func (q *search) selected(ctx context.Context, s tasks.Selector) (f *found, err error) {
 	if len(s.Identifier) > 0 {
 		key := q.Type.PrimaryIdentifier
@@ -89,7 +90,7 @@ func (q *search) selected(ctx context.Context, s tasks.Selector) (f *found, err 
 		f, err = q.tagged(ctx, s.Tags)
 	} else {
 		what = strconv.Quote(s.Called)
-		f, err = q.called(ctx, s.Called)
+		f, err = q.byName(ctx, s.Called)
 	}
 	if err == nil && f == nil {
 		err = q.refusal(fmt.Sprintf("there is no %s %s in account %s, %s", q.Type.Name, what, q.Account, q.Region),
@@ -98,26 +99,26 @@ func (q *search) selected(ctx context.Context, s tasks.Selector) (f *found, err 
 	return f, err
 }
 
-// called finds a resource by its ID, its name or its ARN; nil when there is none.
-func (q *search) called(ctx context.Context, called string) (*found, error) {
+// byName finds a resource by its ID, name or ARN. It returns nil if there is none.
+func (q *search) byName(ctx context.Context, nameOrID string) (*found, error) {
 	switch {
-	case called == "":
+	case nameOrID == "":
 		return nil, nil
 	case provider.IsCustom(q.Type.Name):
-		return &found{PhysicalID: called}, nil
+		return &found{PhysicalID: nameOrID}, nil
 	}
-	if f, err := q.guessed(ctx, called); f != nil || err != nil {
+	if f, err := q.tryIDs(ctx, nameOrID); f != nil || err != nil {
 		return f, err
 	}
 	listed, err := q.list(ctx)
 	if _, err := runstore.AsDiagnostics(err); err != nil {
 		return nil, err
 	}
-	listed = slices.DeleteFunc(slices.Clone(listed), func(id string) bool { return !q.Means(id, called) })
+	listed = slices.DeleteFunc(slices.Clone(listed), func(id string) bool { return !q.Means(id, nameOrID) })
 	if len(listed) != 1 {
 		return nil, q.ambiguous(listed)
 	}
-	return q.guessed(ctx, listed[0])
+	return q.tryIDs(ctx, listed[0])
 }
 
 func (q *search) ambiguous(ids []string) error {
@@ -125,17 +126,18 @@ func (q *search) ambiguous(ids []string) error {
 		return nil
 	}
 	return q.refusal(fmt.Sprintf("%d resources could be %s, among them %s and %s", len(ids), q.want.LogicalID, ids[0], ids[1]),
-		"Say which: --resource "+Address(q.draft.Name, q.want.LogicalID)+"=ID.")
+		"Say which: --resource "+resourceAddress(q.draft.Name, q.want.LogicalID)+"=ID.")
 }
 
-// guessed reads under the IDs that a resource may have. Where a service takes several, the one counts that a deploy would record.
-func (q *search) guessed(ctx context.Context, called string) (*found, error) {
-	for _, id := range q.Guesses(called, q.route) {
+// tryIDs reads the resource under each physical ID that it may have. If a service accepts several IDs, it prefers the one that a deploy
+// would store.
+func (q *search) tryIDs(ctx context.Context, nameOrID string) (*found, error) {
+	for _, id := range q.Guesses(nameOrID, q.route) {
 		f, err := q.read(ctx, id)
 		if err != nil {
 			return nil, err
 		}
-		if f == nil || !physical.Fits(called, f.Attributes) {
+		if f == nil || !physical.Fits(nameOrID, f.Attributes) {
 			continue
 		}
 		if proper := q.Proper(id, f.Attributes); proper != id {
@@ -149,7 +151,7 @@ func (q *search) guessed(ctx context.Context, called string) (*found, error) {
 
 func (q *search) read(ctx context.Context, id string) (*found, error) {
 	p, req, err := q.draft.Call(q.want.LogicalID, &state.Resource{ResourceType: q.Type.Name, PhysicalID: id, ProvisionedBy: string(q.route), Properties: q.Properties})
-	// It is read as a deploy reads what it has made, which always has a name: providers leave out the parts that the template has not.
+	// Providers omit what the request does not have. So the request matches a deploy's read after a create, which always has the name.
 	req.Properties = maps.Clone(q.Properties)
 	if rule, named := provider.NameRuleOf(q.Type.Name); named {
 		req.Properties[rule.Property] = q.Properties[rule.Property]
@@ -183,24 +185,24 @@ func (q *search) list(ctx context.Context) (ids []string, err error) {
 	return ids, err
 }
 
-// tagged finds the one resource of the type that has some tags, and the name that the template gives it.
+// tagged finds the only resource of the type that has the given tags and the template's custom name, if there is one.
 func (q *search) tagged(ctx context.Context, tags map[string]string) (*found, error) {
 	listed, err := q.list(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if len(listed) > mostRead {
-		return nil, q.refusal(fmt.Sprintf("there are more than %d of %s to search for tags", mostRead, q.Type.Name), "Name it with --resource.")
+	if len(listed) > maxTagSearch {
+		return nil, q.refusal(fmt.Sprintf("there are more than %d of %s to search for tags", maxTagSearch, q.Type.Name), "Name it with --resource.")
 	}
 	var ids []string
-	glance := *q
-	glance.Properties = maps.Clone(q.Properties)
-	glance.Properties[q.Type.TagProperty] = []any{} // so that they are read
+	withTags := *q
+	withTags.Properties = maps.Clone(q.Properties)
+	withTags.Properties[q.Type.TagProperty] = []any{} // This makes the provider read the tags.
 	for _, id := range listed {
 		key := [2]string{q.Type.Name + string(q.route), id}
 		f, known := q.adopter.seen[key]
 		if !known {
-			if f, err = glance.guessed(ctx, id); err != nil {
+			if f, err = withTags.tryIDs(ctx, id); err != nil {
 				return nil, err
 			}
 			q.adopter.seen[key] = f
@@ -226,7 +228,7 @@ func hasTags(property any, wanted map[string]string) bool {
 	return true
 }
 
-// hasName reports whether a resource has the name that the template gives it, if any.
+// hasName reports whether a resource has the template's custom name. It is true if either name is missing.
 func (q *search) hasName(f *found) bool {
 	rule, _ := provider.NameRuleOf(q.Type.Name)
 	wanted, is := physical.Text(q.Properties[rule.Property]), physical.Text(f.Properties[rule.Property])

@@ -1,5 +1,3 @@
-// Package refactoring lets recorded resources follow their constructs: to another logical ID, into another stack. It changes records
-// alone, and all of them as one.
 package migrate
 
 import (
@@ -19,27 +17,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// place is where a record has a resource, or a template wants one.
-type place struct {
+// location is a logical ID in a stack, either in its state or in its template.
+type location struct {
 	stack *statecmd.Stack
 	id    string
 }
 
-func (p place) String() string { return p.stack.Name + "." + p.id }
+func (p location) String() string { return p.stack.Name + "." + p.id }
 
-func (p place) recorded() *state.Resource { return workingstate.Entry(p.stack.Ledger.Stands, p.id) }
+func (p location) recorded() *state.Resource { return workingstate.Entry(p.stack.Working.Stands, p.id) }
 
-// refactoring is one turn.
+// refactoring is one turn of a refactor.
 type refactoring struct {
 	session *statecmd.Session
 	roots   []*statecmd.Stack
-	// stacks have a record or a template; drafts are those of the latter.
+	// stacks lists the stacks that have state or a template. drafts has the drafts of those with a template.
 	stacks []*statecmd.Stack
-	drafts map[*statecmd.Stack]*Draft
+	drafts map[*statecmd.Stack]*stackDraft
 	matcher
 }
 
-// Refactor moves what the mapping names, and what can only be one resource that has left its place.
+// Refactor moves resources in the state to another logical ID or stack, after their constructs have moved. It applies the moves of the
+// mapping, and those that it can infer with certainty. It changes only state, and changes all stacks atomically.
 func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
 	var in tasks.RefactorInput
 	if err := s.Input(&in); err != nil {
@@ -69,9 +68,9 @@ func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
 	return r.apply(ctx)
 }
 
-func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *Draft, *Wanted) (*state.Resource, error)) error {
-	r.stacks, r.drafts = nil, map[*statecmd.Stack]*Draft{}
-	walk := Walk{Session: r.session, Claim: claim}
+func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *stackDraft, *wantedResource) (*state.Resource, error)) error {
+	r.stacks, r.drafts = nil, map[*statecmd.Stack]*stackDraft{}
+	walk := drafter{Session: r.session, Claim: claim}
 	for _, st := range r.roots {
 		root, err := walk.Stack(ctx, st)
 		if err != nil {
@@ -89,22 +88,22 @@ func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *Dr
 	return nil
 }
 
-// left reports whether the app is known not to want a recorded resource in its place.
-func (r *refactoring) left(p place) bool {
+// removedFromApp reports whether the app is known to no longer have a resource at this location.
+func (r *refactoring) removedFromApp(p location) bool {
 	if d := r.drafts[p.stack]; d != nil {
 		return d.Template != nil && d.Wanted[p.id] == nil
 	}
-	return !slices.ContainsFunc(r.stacks, func(around *statecmd.Stack) bool {
-		inside := around.Account == p.stack.Account && around.Region == p.stack.Region && strings.HasPrefix(p.stack.Name, around.Name+"~")
-		return inside && r.drafts[around] != nil && r.drafts[around].Template == nil
+	return !slices.ContainsFunc(r.stacks, func(parent *statecmd.Stack) bool {
+		inside := parent.Account == p.stack.Account && parent.Region == p.stack.Region && strings.HasPrefix(p.stack.Name, parent.Name+"~")
+		return inside && r.drafts[parent] != nil && r.drafts[parent].Template == nil
 	})
 }
 
-// departed are the resources that a deploy would delete.
-func (r *refactoring) departed() (gone []place) {
+// departed returns the resources that a deploy would delete.
+func (r *refactoring) departed() (gone []location) {
 	for _, st := range r.stacks {
-		for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
-			if p := (place{st, id}); !statecmd.IsNested(p.recorded()) && r.left(p) {
+		for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
+			if p := (location{st, id}); !statecmd.IsNested(p.recorded()) && r.removedFromApp(p) {
 				gone = append(gone, p)
 			}
 		}
@@ -112,19 +111,20 @@ func (r *refactoring) departed() (gone []place) {
 	return gone
 }
 
-// claim gives a wanted resource the record of the one that it was.
-func (r *refactoring) claim(ctx context.Context, d *Draft, want *Wanted) (*state.Resource, error) {
-	from, found := r.match(place{d.Stack, want.LogicalID}, want)
+// claim returns the entry that a wanted resource had at its old location, or nil if it has no match.
+func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
+	from, found := r.match(location{d.Stack, want.LogicalID}, want)
 	if !found {
 		return nil, nil
 	}
 	moved := *from.recorded()
 	moved.Dependencies = want.Record.Dependencies
 	if provider.IsCustom(want.Type) && secrets.HasMask(moved.Attributes) {
-		// What reads its secret answer can't be told to be the same under another name: the next deploy asks again.
+		// After the move, a diff can't verify that the users of its secret response are unchanged. So the next deploy calls the handler
+		// again.
 		moved.UnsettledProperties = []string{"ServiceToken"}
 	}
-	before, err := d.Places.As(ctx, from.stack.StackRef, from.stack.Ledger.Masked)
+	before, err := d.Places.As(ctx, from.stack.StackRef, from.stack.Working.Masked)
 	if err != nil {
 		return nil, err
 	}
@@ -143,13 +143,13 @@ func (r *refactoring) claim(ctx context.Context, d *Draft, want *Wanted) (*state
 func (r *refactoring) apply(ctx context.Context) error {
 	report := tasks.EditReport{Edits: []tasks.Edit{}}
 	for _, m := range r.moves {
-		e := DescribeEdit(m.from.stack, tasks.Moved, m.from.id, m.from.recorded())
+		e := describeEdit(m.from.stack, tasks.Moved, m.from.id, m.from.recorded())
 		e.To = m.to.String()
-		if report.Edits = append(report.Edits, EmitEdit(m.from.stack, e)); m.from.stack == m.to.stack {
-			m.from.stack.Ledger.Rename(m.from.id, m.to.id)
+		if report.Edits = append(report.Edits, emitEdit(m.from.stack, e)); m.from.stack == m.to.stack {
+			m.from.stack.Working.Rename(m.from.id, m.to.id)
 		} else {
-			m.from.stack.Ledger.Forget(m.from.id)
-			EmitEdit(m.to.stack, e)
+			m.from.stack.Working.Forget(m.from.id)
+			emitEdit(m.to.stack, e)
 		}
 		want := r.drafts[m.to.stack].Wanted[m.to.id]
 		if action, _ := diff.Reassess(want.Schema, want.Type, m.from.recorded().Properties, want.Record.Properties); action == diff.ActionReplace {
@@ -158,22 +158,22 @@ func (r *refactoring) apply(ctx context.Context) error {
 	}
 	for _, st := range r.stacks {
 		if d := r.drafts[st]; d != nil && len(d.Added) > 0 {
-			d.Apply(false) // who exports what is for the deploy to change
+			d.Apply(false) // Only a deploy changes which stack has an export.
 		}
-		if st.Ledger.Changed {
-			if err := st.Settled(ctx); err != nil {
+		if st.Working.Changed {
+			if err := st.RequireIdle(ctx); err != nil {
 				return err
 			}
 		}
 	}
-	for _, m := range r.doubts {
+	for _, m := range r.uncertain {
 		r.warn(m.to, "it is not certain which resource "+m.to.id+" was, so it is left out", "If it was "+m.from.id+", pass --move "+m.from.String()+"="+m.to.String()+".")
 	}
 	r.session.Report = report
 	return nil
 }
 
-func (r *refactoring) warn(p place, summary, next string) {
+func (r *refactoring) warn(p location, summary, next string) {
 	d := diag.Diagnostic{Severity: diag.Warning, Stack: p.stack.Name, LogicalID: p.id, Summary: summary, Next: next}
 	if slices.ContainsFunc(r.roots, func(st *statecmd.Stack) bool { return st.Account != p.stack.Account }) {
 		d.Account = p.stack.Account

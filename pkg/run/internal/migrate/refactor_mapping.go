@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// mapping checks the given moves, and returns where each resource comes from.
-func (r *refactoring) mapping(moves []tasks.Move) (map[place]place, error) {
-	mapped, taken := map[place]place{}, map[place]bool{}
+// mapping validates the given moves, and returns the source of each destination.
+func (r *refactoring) mapping(moves []tasks.Move) (map[location]location, error) {
+	mapped, taken := map[location]location{}, map[location]bool{}
 	var refused diag.Diagnostics
 	for _, m := range moves {
 		from, problem := r.find(m, m.From)
@@ -36,33 +36,33 @@ func (r *refactoring) mapping(moves []tasks.Move) (map[place]place, error) {
 	return mapped, refused.Err()
 }
 
-// find reads "Stack.LogicalID".
-func (r *refactoring) find(m tasks.Move, text string) (place, diag.Diagnostics) {
+// find resolves a location of the form "Stack.LogicalID".
+func (r *refactoring) find(m tasks.Move, text string) (location, diag.Diagnostics) {
 	name, id, _ := strings.Cut(text, ".")
-	meant := slices.DeleteFunc(slices.Clone(r.stacks), func(st *statecmd.Stack) bool {
+	matching := slices.DeleteFunc(slices.Clone(r.stacks), func(st *statecmd.Stack) bool {
 		return st.Name != name || cmp.Or(m.Account, st.Account) != st.Account || cmp.Or(m.Region, st.Region) != st.Region
 	})
-	if len(meant) == 1 {
-		return place{meant[0], id}, nil
+	if len(matching) == 1 {
+		return location{matching[0], id}, nil
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Error, Stack: name, LogicalID: id, Summary: "stack " + name + " is not among those that are refactored",
 		Next: "Select it too. A stack that is given up stays in the app, empty, until its resources have moved.",
 	}
-	if len(meant) > 1 {
+	if len(matching) > 1 {
 		var candidates []string
 		d.Summary, d.Next = "stack "+name+" is in several regions", "Select one of them, or name the environment in the mapping."
-		for _, st := range meant {
-			if candidates = append(candidates, "account "+st.Account+" in "+st.Region); st.Account != meant[0].Account {
+		for _, st := range matching {
+			if candidates = append(candidates, "account "+st.Account+" in "+st.Region); st.Account != matching[0].Account {
 				d.Summary, d.Next = "stack "+name+" is in several accounts", "Choose one with --account, or name the environment in the mapping."
 			}
 		}
 		d.Detail = strings.Join(candidates, ", ")
 	}
-	return place{}, diag.Diagnostics{d}
+	return location{}, diag.Diagnostics{d}
 }
 
-func (r *refactoring) check(from, to place) diag.Diagnostics {
+func (r *refactoring) check(from, to location) diag.Diagnostics {
 	was, d := from.recorded(), r.drafts[to.stack]
 	switch {
 	case was == nil:
@@ -73,7 +73,7 @@ func (r *refactoring) check(from, to place) diag.Diagnostics {
 		return to.stack.Refusal(to.id, "the template has no resource "+to.id, "Change the app first.")
 	case to.recorded() != nil:
 		return to.stack.Refusal(to.id, to.id+" is "+to.recorded().PhysicalID+" already", "Choose a logical ID that is new.")
-	case !r.left(from):
+	case !r.removedFromApp(from):
 		return from.stack.Refusal(from.id, "the template still has "+from.id+", so the resource would have two owners", "Take it out of the app there.")
 	case was.ResourceType != d.Wanted[to.id].Type:
 		return to.stack.Refusal(to.id, "its Type is "+d.Wanted[to.id].Type+", and "+from.String()+" is "+was.ResourceType, "Correct the mapping.")

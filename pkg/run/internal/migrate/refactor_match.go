@@ -7,24 +7,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 )
 
-// matcher pairs wanted resources with departed ones. A pair is certain when the two share a conclusive trait that no third resource has.
-// What a wanted resource is like depends on the pairs before it, so a rival may turn up late.
-// The trait is then given up, and the matching starts again.
+// matcher pairs the resources that the templates add with those that they remove. A pair is certain if the two share a conclusive trait
+// that no third resource has. The traits of a new resource depend on the earlier pairs, so a second candidate may appear late. The matcher
+// then discards that trait and starts another round.
 type matcher struct {
-	// mapped are the given pairs, by where they go.
-	mapped map[place]place
-	having map[trait][]place
-	shared map[trait]bool
+	// mapped has the moves that the user gave, by destination.
+	mapped  map[location]location
+	byTrait map[trait][]location
+	shared  map[trait]bool
 
-	// The rest belongs to one round.
-	moves, doubts []move
-	taken         map[place]trait
-	settled       bool
+	// The remaining fields are reset in each round.
+	moves, uncertain []move
+	taken            map[location]trait
+	stable           bool
 }
 
-type move struct{ from, to place }
+type move struct{ from, to location }
 
-// trait is one of diff.Traits, in an account and region. A lower rank says more.
+// trait is one of diff.Traits, in an account and region. A lower rank is stronger evidence.
 type trait struct {
 	rank                  int
 	account, region, text string
@@ -34,7 +34,7 @@ type trait struct {
 // with --tags. It suggests a pair and never decides one.
 const untagged = 3
 
-func traits(p place, typeName string, properties map[string]any) (list []trait) {
+func traits(p location, typeName string, properties map[string]any) (list []trait) {
 	texts := diff.Traits(p.id, typeName, properties)
 	all := texts[:]
 	if texts[2] != "" {
@@ -48,32 +48,32 @@ func traits(p place, typeName string, properties map[string]any) (list []trait) 
 	return list
 }
 
-// index notes the departed resources that the mapping leaves.
-func (m *matcher) index(departed []place) {
-	m.having, m.shared = map[trait][]place{}, map[trait]bool{}
-	given := map[place]bool{}
+// index indexes by trait the removed resources that the mapping does not name.
+func (m *matcher) index(departed []location) {
+	m.byTrait, m.shared = map[trait][]location{}, map[trait]bool{}
+	given := map[location]bool{}
 	for _, from := range m.mapped {
 		given[from] = true
 	}
 	for _, p := range departed {
 		for _, t := range traits(p, p.recorded().ResourceType, p.recorded().Properties) {
 			if !given[p] {
-				m.having[t] = append(m.having[t], p)
+				m.byTrait[t] = append(m.byTrait[t], p)
 			}
 		}
 	}
 }
 
-// begin begins a round, unless the last one has met no rival.
+// begin starts a round. It returns false if the previous round found no conflict.
 func (m *matcher) begin() bool {
-	if m.settled {
+	if m.stable {
 		return false
 	}
-	m.moves, m.doubts, m.taken, m.settled = nil, nil, map[place]trait{}, true
+	m.moves, m.uncertain, m.taken, m.stable = nil, nil, map[location]trait{}, true
 	return true
 }
 
-func (m *matcher) match(to place, want *Wanted) (place, bool) {
+func (m *matcher) match(to location, want *wantedResource) (location, bool) {
 	if from, given := m.mapped[to]; given {
 		m.moves = append(m.moves, move{from, to})
 		return from, true
@@ -82,26 +82,26 @@ func (m *matcher) match(to place, want *Wanted) (place, bool) {
 	for _, name := range want.Unknown {
 		properties[name] = intrinsic.Unknown{Refs: []string{name}}
 	}
-	var doubt []move
+	var candidate []move
 	for _, t := range traits(to, want.Type, properties) {
-		if len(m.having[t]) == 0 || t.rank == untagged && doubt != nil {
+		if len(m.byTrait[t]) == 0 || t.rank == untagged && candidate != nil {
 			continue
 		}
-		from := m.having[t][0]
+		from := m.byTrait[t][0]
 		switch by, taken := m.taken[from]; {
-		case len(m.having[t]) > 1 || m.shared[t]:
-			doubt = []move{{from, to}}
+		case len(m.byTrait[t]) > 1 || m.shared[t]:
+			candidate = []move{{from, to}}
 		case t.rank == untagged || !diff.Conclusive(t.rank, from.recorded(), want.Record.DeletionPolicy, want.Record.UpdateReplacePolicy):
 			if !taken {
-				doubt = []move{{from, to}}
+				candidate = []move{{from, to}}
 			}
 		case !taken:
 			m.taken[from], m.moves = t, append(m.moves, move{from, to})
 			return from, true
 		case by.rank >= t.rank:
-			m.shared[by], m.settled = true, false
+			m.shared[by], m.stable = true, false
 		}
 	}
-	m.doubts = append(m.doubts, doubt...)
-	return place{}, false
+	m.uncertain = append(m.uncertain, candidate...)
+	return location{}, false
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// attachments are the policies, rules and subscriptions that the stacks of an account put on resources. All records are read for them, so
-// that is done only once something looks like drift. It is safe for concurrent use.
+// attachments caches the policies, rules and subscriptions that the stacks of an account attach to resources. Finding them means reading
+// the state of every stack, so that happens only when something looks like drift. It is safe for concurrent use.
 type attachments struct {
 	mu        sync.Mutex
 	byAccount map[string]attached
@@ -27,12 +27,12 @@ func (a *attachments) to(ctx context.Context, s *Session, account, physicalID st
 	found, read := a.byAccount[account]
 	if !read {
 		found.byHolder = map[string][]*state.Resource{}
-		whole, err := s.Holdings(ctx, account, func(_ Holding, r *state.Resource) {
+		complete, err := s.VisitOwned(ctx, account, func(_ OwnedResource, r *state.Resource) {
 			for _, holder := range drift.AttachedTo(r) {
 				found.byHolder[holder] = append(found.byHolder[holder], r)
 			}
 		})
-		if found.err = err; err == nil && !whole {
+		if found.err = err; err == nil && !complete {
 			found.err = errors.New("its attachments may belong to a stack whose state can't be read")
 		}
 		if a.byAccount == nil {

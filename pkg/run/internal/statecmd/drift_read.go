@@ -12,14 +12,14 @@ import (
 //
 // Drift detection reads more than a deploy does, and the stack's role may not allow that. A property whose extra call fails is then not
 // compared, and the rest of the resource still is.
-func (c *check) read(ctx context.Context, st *Stack, id string, subject drift.Subject) (map[string]any, map[string]string, error) {
+func (c *driftCheck) read(ctx context.Context, st *Stack, id string, subject drift.Subject) (map[string]any, map[string]string, error) {
 	read := func(also ...string) (provider.Snapshot, error) {
 		again := provider.Retryable
 		if len(also) > 0 {
 			again = provider.IsThrottled // After any other error the properties are read one by one, which is a second attempt.
 		}
 		found, err := st.Read(ctx, id, subject.Resource, also...)
-		for try := 1; try < tries && again(err) && c.Clock.Sleep(ctx, time.Duration(try)*time.Second) == nil; try++ {
+		for try := 1; try < maxAttempts && again(err) && c.Clock.Sleep(ctx, time.Duration(try)*time.Second) == nil; try++ {
 			found, err = st.Read(ctx, id, subject.Resource, also...)
 		}
 		return found, err

@@ -18,22 +18,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// revert is an update that takes drift back. It is saved before it is sent, so a repeated turn sends the same under the same token.
-// The record is true whatever comes of it: what a dead run has left undone is still drift.
+// revert is an update that reverts drift. It is saved before it is sent, so a repeated turn sends the same request with the same client
+// token. The state stays correct whatever the outcome: what an interrupted run has not reverted is still drift.
 type revert struct {
-	// Stack and Finding are where it is in the report.
+	// Stack and Finding are the indexes of the finding in the report.
 	Stack   int              `json:"stack"`
 	Finding int              `json:"finding"`
 	Update  drift.Update     `json:"update"`
 	Handle  *provider.Handle `json:"handle,omitempty"`
-	// Failures counts the attempts that have failed. Sent: one has succeeded, and Looks how often the resource has differed since.
+	// Failures counts the failed attempts. Sent is true once an attempt has succeeded, and Looks counts the reads since then.
 	Failures int  `json:"failures,omitempty"`
 	Sent     bool `json:"sent,omitempty"`
 	Looks    int  `json:"looks,omitempty"`
 }
 
-// revertAll takes a step of the first reverts, of which only so many wait at once.
-func (c *check) revertAll(ctx context.Context) error {
+// revertAll advances the queued reverts by one step each. At most driftConcurrency of them are in progress at a time.
+func (c *driftCheck) revertAll(ctx context.Context) error {
 	if len(c.Reverts) == 0 {
 		return nil
 	}
@@ -44,17 +44,17 @@ func (c *check) revertAll(ctx context.Context) error {
 	var waits []time.Duration
 	all := map[*Stack]map[string]drift.Subject{}
 	for _, r := range c.Reverts {
-		if len(left) >= abreast || c.late() {
+		if len(left) >= driftConcurrency || c.outOfTime() {
 			left = append(left, r)
 			continue
 		}
-		of := &c.progress.Report.Stacks[r.Stack]
+		of := &c.driftProgress.Report.Stacks[r.Stack]
 		st, err := c.Stack(ctx, runlog.StackRef{Account: of.Account, Region: of.Region, Name: of.Stack})
 		if err != nil {
 			return err
 		}
 		if all[st] == nil {
-			all[st] = subjects(st.Ledger.Record)
+			all[st] = subjects(st.Working.Record)
 		}
 		f := &of.Resources[r.Finding]
 		if wait := c.step(ctx, st, r, f, all[st][f.LogicalID]); wait > 0 {
@@ -67,19 +67,19 @@ func (c *check) revertAll(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// step goes on with a revert, and says when it wants to again; 0 when it has ended.
-func (c *check) step(ctx context.Context, st *Stack, r *revert, f *tasks.Finding, subject drift.Subject) time.Duration {
+// step advances a revert. It returns the time to wait before the next step, or 0 if the revert has ended.
+func (c *driftCheck) step(ctx context.Context, st *Stack, r *revert, f *tasks.Finding, subject drift.Subject) time.Duration {
 	const next = "Change it by hand or by a deploy, or keep it with --accept."
 	if !r.Sent {
 		progress, err := c.send(ctx, st, r, f.LogicalID, subject.Resource)
 		if err != nil {
-			if r.Failures++; provider.Retryable(err) && r.Failures < tries {
+			if r.Failures++; provider.Retryable(err) && r.Failures < maxAttempts {
 				if !provider.IsUndecided(err) {
 					r.Handle = nil
 				}
 				return time.Second << r.Failures
 			}
-			c.leave(st, *f, "it could not be reverted", err.Error(), next)
+			c.skip(st, *f, "it could not be reverted", err.Error(), next)
 			return 0
 		}
 		if r.Handle, r.Sent = progress.Handle, progress.Done; !r.Sent {
@@ -92,37 +92,37 @@ func (c *check) step(ctx context.Context, st *Stack, r *revert, f *tasks.Finding
 			maps.Copy(updated.Attributes, subject.Attributes)
 			maps.Copy(updated.Attributes, progress.Attributes)
 		}
-		if !reflect.DeepEqual(&updated, subject.Resource) { // else a saved plan still holds
-			subject.Resource, st.Ledger.Record.Resources[f.LogicalID], st.Ledger.Changed = &updated, &updated, true
+		if !reflect.DeepEqual(&updated, subject.Resource) { // Leaving the state unchanged keeps saved plans valid.
+			subject.Resource, st.Working.Record.Resources[f.LogicalID], st.Working.Changed = &updated, &updated, true
 		}
 	}
-	now := c.look(ctx, st, f.LogicalID, subject)
+	now := c.observe(ctx, st, f.LogicalID, subject)
 	switch r.Looks++; {
 	case now.Status == "":
 		f.Status = tasks.Reverted
-		st.Tell(event(runlog.OpDone, *f, "revert"))
-	case r.Looks < tries: // services tell of a change late
+		st.Emit(findingEvent(runlog.OpDone, *f, "revert"))
+	case r.Looks < maxAttempts: // Reads are eventually consistent.
 		return time.Duration(r.Looks) * time.Second
 	default:
-		c.leave(st, *f, "it is "+now.Status+" after its update", cmp.Or(now.Reason, strings.Join(drift.Properties(now.Differences), ", ")), next)
+		c.skip(st, *f, "it is "+now.Status+" after its update", cmp.Or(now.Reason, strings.Join(drift.Properties(now.Differences), ", ")), next)
 	}
 	return 0
 }
 
-// send begins the update or asks how far it is. Only here are its secrets in clear.
-func (c *check) send(ctx context.Context, st *Stack, r *revert, id string, recorded *state.Resource) (provider.Progress, error) {
+// send starts the update or polls it. The update's secrets are in plaintext only inside this function.
+func (c *driftCheck) send(ctx context.Context, st *Stack, r *revert, id string, recorded *state.Resource) (provider.Progress, error) {
 	p, req, err := st.Call(id, recorded)
 	if err != nil {
 		return provider.Progress{}, err
 	}
 	ctx = st.Context(ctx)
-	veil, reading := st.Veil(ctx, recorded), req
+	redactor, reading := st.Redactor(ctx, recorded), req
 	live := sync.OnceValues(func() (map[string]any, error) {
 		found, err := p.Read(ctx, reading)
 		return found.Properties, err
 	})
-	if req.Properties, err = veil.Lift(r.Update.Desired, live); err != nil {
-		return provider.Progress{}, veil.Failure(err)
+	if req.Properties, err = redactor.Lift(r.Update.Desired, live); err != nil {
+		return provider.Progress{}, redactor.Failure(err)
 	}
 	req.Previous = maps.Clone(r.Update.Previous)
 	for name, value := range req.Previous {
@@ -138,6 +138,6 @@ func (c *check) send(ctx context.Context, st *Stack, r *revert, id string, recor
 	} else {
 		progress, err = p.Poll(ctx, req, *r.Handle)
 	}
-	progress.Attributes, progress.Observed, progress.Effective = veil.Attributes(progress.Attributes), nil, nil
-	return progress, veil.Failure(err)
+	progress.Attributes, progress.Observed, progress.Effective = redactor.Attributes(progress.Attributes), nil, nil
+	return progress, redactor.Failure(err)
 }

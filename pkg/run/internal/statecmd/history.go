@@ -1,4 +1,3 @@
-// Package history reads the runs that stand beside the records of stacks, for a caller who may not read the state bucket.
 package statecmd
 
 import (
@@ -8,7 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// History reports them with their events.
+// History reports the past runs that are stored next to the state of the request's stacks, with their events. It serves callers who may not
+// read the state bucket.
 func History(ctx context.Context, s *Session) error {
 	runs := []tasks.PastRun{}
 	for _, st := range s.Request.Stacks {

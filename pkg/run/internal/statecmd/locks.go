@@ -17,7 +17,7 @@ import (
 // errLocked ends a turn that waits for a lock.
 var errLocked = errors.New("the run waits for a lock")
 
-// lockAll takes or renews the locks of the run. All tasks take them in one order, so no two wait for each other.
+// lockAll acquires or renews the locks of the run. All tasks acquire them in the same order, so that they can't deadlock.
 func (s *Session) lockAll(ctx context.Context) error {
 	refs := slices.Clone(s.file.Held)
 	for _, stack := range s.Request.Stacks {
@@ -27,10 +27,10 @@ func (s *Session) lockAll(ctx context.Context) error {
 	return s.lock(ctx, slices.Compact(refs)...)
 }
 
-// lock takes locks, once the file names them.
+// lock records locks in the task file, and then acquires them. A dry run acquires none.
 func (s *Session) lock(ctx context.Context, refs ...runlog.StateAddress) error {
 	if s.DryRun {
-		return s.outwait(ctx, refs)
+		return s.waitUntilFree(ctx, refs)
 	}
 	named := len(s.file.Locks)
 	for _, ref := range refs {
@@ -44,57 +44,57 @@ func (s *Session) lock(ctx context.Context, refs ...runlog.StateAddress) error {
 		}
 	}
 	for _, ref := range refs {
-		if err := s.take(ctx, ref); err != nil {
+		if err := s.acquire(ctx, ref); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Session) take(ctx context.Context, ref runlog.StateAddress) error {
+func (s *Session) acquire(ctx context.Context, ref runlog.StateAddress) error {
 	if slices.Contains(s.file.Held, ref) {
 		return s.renew(ctx, ref)
 	}
 	h := s.header
 	h.Stack, h.AccountPrefix = ref.StackRef, ref.AccountPrefix
-	answer, err := s.runner.Desk.Take(ctx, lock.RunOf(h))
-	limit := s.patience()
-	if ref == owners {
-		limit += ownersPatience
+	attempt, err := s.runner.Desk.Take(ctx, lock.RunOf(h))
+	limit := s.lockWait()
+	if ref == ownersLock {
+		limit += ownersLockWait
 	}
 	switch {
 	case err != nil:
 		return err
-	case answer.Taken:
+	case attempt.Taken:
 		s.file.Held = append(s.file.Held, ref)
 		return nil
-	case answer.Seconds == 0 && s.age() >= limit:
-		answer.Late = limit > 0
-		return diag.Diagnostics{*s.runner.Desk.InTheWay(ctx, ref.Name, answer)}
-	case answer.Held != nil:
+	case attempt.Seconds == 0 && s.age() >= limit:
+		attempt.Late = limit > 0
+		return diag.Diagnostics{*s.runner.Desk.InTheWay(ctx, ref.Name, attempt)}
+	case attempt.Held != nil:
 		ev := runstore.RunEvent(h, 0, runlog.WaitingForLock)
-		ev.Message = "the lock is held by " + answer.Held.Standing.Who()
+		ev.Message = "the lock is held by " + attempt.Held.Standing.Who()
 		ev.ID = runlog.EventID(0, "lock."+runstore.Digest(ev.Message)[:8], ev.Type, 0)
 		s.runner.Events.Write(ctx, ev)
 	}
-	return s.pause(ctx, answer.Seconds)
+	return s.pause(ctx, attempt.Seconds)
 }
 
-func (s *Session) patience() time.Duration {
+func (s *Session) lockWait() time.Duration {
 	return time.Duration(s.Request.Options.WaitForLock) * time.Second
 }
 
-// outwait lets a run that takes no locks wait for those of others, for as long as it would.
-func (s *Session) outwait(ctx context.Context, refs []runlog.StateAddress) error {
+// waitUntilFree makes a dry run wait for the locks of other runs, for as long as a real run would wait.
+func (s *Session) waitUntilFree(ctx context.Context, refs []runlog.StateAddress) error {
 	for _, ref := range refs {
-		if s.age() < s.patience() && !s.runner.Desk.Free(ctx, lock.Run{Stack: ref}) {
+		if s.age() < s.lockWait() && !s.runner.Desk.Free(ctx, lock.Run{Stack: ref}) {
 			return s.pause(ctx, 0)
 		}
 	}
 	return nil
 }
 
-// pause ends the turn for at least some seconds.
+// pause ends the turn with errLocked, and schedules the next one after at least the given number of seconds.
 func (s *Session) pause(ctx context.Context, seconds int) error {
 	s.again = time.Duration(max(seconds, lock.Pause(s.age()))) * time.Second
 	if err := s.runner.Linger(ctx, s.again/3); err != nil {
@@ -103,7 +103,7 @@ func (s *Session) pause(ctx context.Context, seconds int) error {
 	return errLocked
 }
 
-// renew goes on with a lock, or finds it lost.
+// renew extends a lock that the run holds. It returns an error if the lock was lost.
 func (s *Session) renew(ctx context.Context, ref runlog.StateAddress) error {
 	held, err := s.Planner.States.Of(ref).Attach(ctx, s.header.Owner)
 	if err != nil {
@@ -112,9 +112,9 @@ func (s *Session) renew(ctx context.Context, ref runlog.StateAddress) error {
 	return held.Renew(ctx)
 }
 
-// Unlock frees the locks of a closed run: a turn that came late may have taken one.
+// Unlock releases the locks of a closed run. A delayed turn may have acquired one after the run was closed.
 func (r Runner) Unlock(ctx context.Context, h runlog.Header) error {
-	f, err := readFile(ctx, r.Objects, runstore.TaskKey(h.RunID))
+	f, err := readTaskFile(ctx, r.Objects, runstore.TaskKey(h.RunID))
 	if err != nil {
 		return err
 	}

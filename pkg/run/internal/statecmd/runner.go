@@ -1,13 +1,3 @@
-// Package task carries out the runs that work on the records of stacks and deploy no template: drift, imports, edits. What each does
-// is a Kind, listed in package kinds; here is what makes all of them safe to repeat and to kill.
-//
-// A task is taken in turns by the planner function. Its one run holds the locks of all its stacks, and keeps one file, which is only
-// ever written on condition:
-//
-//   - a lock is named there before it is taken, so whoever ends the run frees it;
-//   - what is to become of the records is written there as a whole before the first of them changes. A repeated turn, or whoever
-//     settles the dead run, does the rest before the locks are freed: all records change or none;
-//   - the result is decided there, and a turn that comes later can save nothing.
 package statecmd
 
 import (
@@ -30,57 +20,59 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Kind is one command.
+// Kind describes one command that runs as a task.
 type Kind struct {
-	// Turn does the work, or a part of it. It may die anywhere and be called again. When it returns nil the session is saved.
-	// Diagnostics end the run as failed, without what was changed since the last checkpoint; after any other error it is repeated.
+	// Turn does the work, or a part of it. It must be idempotent, because it can be interrupted at any point and called again. If it
+	// returns nil, the session is saved. If it returns diagnostics, the run fails and the changes since the last checkpoint are discarded.
+	// After any other error, the turn is retried.
 	Turn func(context.Context, *Session) error
-	// ReadOnly: every run of it is a dry run.
+	// ReadOnly is true if every run of the command is a dry run.
 	ReadOnly bool
-	// Creates is true if it may write the first state of a stack, and so needs the stack's key.
+	// Creates is true if the command may write the first state of a stack, and therefore needs the stack's key in the bucket.
 	Creates bool
 }
 
-// Reports reach the caller of an admitted run. They may be written again.
+// Reports delivers reports to the caller of an admitted run. The same report may be delivered more than once.
 type Reports interface {
 	Finished(ctx context.Context, req request.Request, report request.TaskReport) error
 }
 
-// Runner takes the turns of tasks.
+// Runner executes the turns of tasks. It keeps nothing in memory between turns: each turn reads the request and the task file from the
+// bucket, and first completes any save that was interrupted. Any process can therefore execute the next turn, or repeat one.
 type Runner struct {
 	planner.Planner
 	Clock   clock.Clock
 	Events  runstore.EventWriter
 	Desk    lock.Locker
 	Mover   stackstate.Mover
-	Reports Reports // nil where nobody is reported to
-	// Approved has the ETags of the state that an approver has seen. It takes the place of request.Task.Seen.
+	Reports Reports // nil if there is no caller to report to
+	// Approved has the ETags of the states that an approver has seen. It overrides request.Task.Seen.
 	Approved map[string]string
-	// Linger waits in real time where the clock is scaled.
+	// Linger waits in real time, even if the clock is scaled.
 	Linger func(context.Context, time.Duration) error
 	// Close closes a run with a result.
 	Close func(context.Context, runlog.Header, runlog.Result) (runlog.Header, error)
 }
 
 const (
-	// waitShare: a wait is at least that part of the run's age, so that the history of its execution grows with the logarithm of it.
+	// A wait lasts at least 1/waitShare of the run's age, so that the execution's history grows only logarithmically with that age.
 	waitShare = 100
 	// longestWait leaves time to renew the locks.
 	longestWait = state.LockTTL / 3
 )
 
-// Turn takes one turn of a run that has no result yet.
+// Turn executes one turn of a run that has no result yet.
 func (r Runner) Turn(ctx context.Context, h runlog.Header, kind Kind) (step.Step, error) {
 	s, err := r.resume(ctx, h, runstore.TaskKey(h.RunID))
 	if err != nil {
 		return step.Step{}, err
 	}
 	if r.Approved != nil {
-		asked := s.asked()
-		asked.Seen = r.Approved
-		s.Request.Options.Task = &asked
+		options := s.taskOptions()
+		options.Seen = r.Approved
+		s.Request.Options.Task = &options
 	}
-	s.DryRun = kind.ReadOnly || s.asked().DryRun
+	s.DryRun = kind.ReadOnly || s.taskOptions().DryRun
 	s.creates = kind.Creates && !s.DryRun
 	if s.file.Result == "" {
 		if err := s.conclude(ctx, s.work(ctx, kind)); err != nil {
@@ -110,17 +102,17 @@ type Preview struct {
 	Problems diag.Diagnostics
 }
 
-// Preview takes a turn of a dry run of a task that has not begun. It leaves the run NEW, and reports nothing to the caller.
-// Once the dry run of a name has ended, later calls return its outcome.
+// Preview executes one turn of a dry run, for a task that has not started. It leaves the run NEW, and reports nothing to the caller. Once
+// the dry run with this name has ended, later calls return its outcome.
 func (r Runner) Preview(ctx context.Context, h runlog.Header, kind Kind, name string) (Preview, error) {
 	r.Reports = nil
 	s, err := r.resume(ctx, h, runstore.PreviewKey(h.RunID, name))
 	if err != nil {
 		return Preview{}, err
 	}
-	asked := s.asked()
-	asked.DryRun = true
-	s.DryRun, s.Request.Options.Task = true, &asked
+	options := s.taskOptions()
+	options.DryRun = true
+	s.DryRun, s.Request.Options.Task = true, &options
 	if s.file.Result == "" {
 		if err := s.conclude(ctx, kind.Turn(ctx, s)); err != nil {
 			return Preview{}, err
@@ -132,7 +124,7 @@ func (r Runner) Preview(ctx context.Context, h runlog.Header, kind Kind, name st
 	return Preview{Report: s.file.Report, Problems: s.file.Diagnostics}, nil
 }
 
-// Settle ends a run whose execution has died, after its header was fenced.
+// Recover ends a run whose execution was interrupted. The caller must have fenced the run's header.
 func (r Runner) Settle(ctx context.Context, h runlog.Header) error {
 	s, err := r.resume(ctx, h, runstore.TaskKey(h.RunID))
 	if err != nil {
@@ -150,7 +142,7 @@ func (r Runner) Settle(ctx context.Context, h runlog.Header) error {
 	return s.end(ctx)
 }
 
-// resume reads where a run stands, and finishes its last save.
+// resume loads the request and the task file of a run, and completes its last save.
 func (r Runner) resume(ctx context.Context, h runlog.Header, key string) (*Session, error) {
 	s := &Session{Planner: r.Planner, Clock: r.Clock, runner: r, header: h}
 	// An upload that was never admitted has no request.
@@ -158,13 +150,13 @@ func (r Runner) resume(ctx context.Context, h runlog.Header, key string) (*Sessi
 	if err != nil && !runstore.IsAbsent(err) {
 		return nil, err
 	}
-	if s.file, err = readFile(ctx, r.Objects, key); err != nil {
+	if s.file, err = readTaskFile(ctx, r.Objects, key); err != nil {
 		return nil, err
 	}
 	return s, s.apply(ctx)
 }
 
-// work opens the run, takes its locks and calls the kind.
+// work opens the run, checks for a cancellation, acquires the locks and calls the command.
 func (s *Session) work(ctx context.Context, kind Kind) error {
 	if h := s.header; h.Status == runlog.StatusNew {
 		s.runner.Events.Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
@@ -175,8 +167,8 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 		}
 	}
 	stop, err := scheduler.CancellationOf(ctx, s.Planner.Objects, s.header)
-	for i := 0; i < len(s.file.Stories) && stop == nil && err == nil; i++ { // who names a stack cancels the run of that
-		stop, err = scheduler.CancellationOf(ctx, s.Planner.Objects, runlog.Header{RunID: s.headerOf(s.file.Stories[i].Stack).RunID})
+	for i := 0; i < len(s.file.StackRuns) && stop == nil && err == nil; i++ { // Cancelling by stack name targets that stack's run.
+		stop, err = scheduler.CancellationOf(ctx, s.Planner.Objects, runlog.Header{RunID: s.headerOf(s.file.StackRuns[i].Stack).RunID})
 	}
 	if err != nil {
 		return err
@@ -190,7 +182,7 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 	return kind.Turn(ctx, s)
 }
 
-// conclude saves what has come of a turn.
+// conclude saves the outcome of a turn. It returns an error only if the turn should be retried.
 func (s *Session) conclude(ctx context.Context, outcome error) error {
 	if outcome == nil {
 		outcome = s.save(ctx, s.again == 0)
@@ -208,7 +200,7 @@ func (s *Session) conclude(ctx context.Context, outcome error) error {
 	return s.fail(ctx, refused)
 }
 
-// fail decides that the run has failed.
+// fail records in the task file that the run has failed.
 func (s *Session) fail(ctx context.Context, why diag.Diagnostics) error {
 	s.Note(why...)
 	s.file.Result = runlog.ResultFailed
@@ -218,7 +210,8 @@ func (s *Session) fail(ctx context.Context, why diag.Diagnostics) error {
 	return s.file.write(ctx, s.Planner.Objects)
 }
 
-// report puts the report into the file. The last one of a dry run that was admitted goes to its caller alone: it may quote a whole record.
+// report puts the report into the task file. The final report of an admitted dry run goes only to its caller, because it may contain a
+// whole state.
 func (s *Session) report(ctx context.Context) (err error) {
 	if s.Report != nil {
 		if s.file.Report.Body, err = format.Marshal(s.Report); err != nil {
@@ -242,16 +235,16 @@ func (s *Session) deliver(ctx context.Context) error {
 	return nil
 }
 
-// end closes a run whose file has its result. The locks go first: who sees it closed finds them free.
+// end closes a run whose task file has a result. It releases the locks first, so that a client that sees the run closed finds them free.
 func (s *Session) end(ctx context.Context) error {
-	// Who settles a run may not be allowed to report, and has to end it all the same.
+	// The process that recovers a run may lack the permission to deliver reports, and must still close the run.
 	if err := s.deliver(ctx); err != nil && s.header.Status != runlog.StatusSettling {
 		return err
 	}
 	if err := s.runner.release(ctx, s.header, s.file.Locks); err != nil {
 		return err
 	}
-	if err := s.closeStories(ctx); err != nil {
+	if err := s.closeStackRuns(ctx); err != nil {
 		return err
 	}
 	s.header.Diagnostics = s.file.Diagnostics

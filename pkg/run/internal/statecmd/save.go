@@ -17,12 +17,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// change is what is to become of the files of one stack.
+// change is a pending write or removal of one stack's state files.
 type change struct {
 	Stack runlog.StateAddress `json:"stack"`
-	// From is the ETag of the record that it was made from.
+	// From is the ETag of the state that the change is based on.
 	From string `json:"from,omitempty"`
-	// Record is nil where the files are removed.
+	// Record is the new state, or nil if the files are to be removed.
 	Record     *state.Record    `json:"record,omitempty"`
 	Generation state.Generation `json:"generation"`
 	Cleanup    []state.OldHalf  `json:"cleanup,omitempty"`
@@ -30,8 +30,8 @@ type change struct {
 	Claimed    bool             `json:"claimed,omitempty"`
 }
 
-// Checkpoint saves the changed stacks, the memo, the report and the events, as one. It fails for a run that somebody else has ended,
-// or that has lost a lock.
+// Checkpoint atomically saves the changed stacks, the memo, the report and the events. It fails if another process has ended the run, or if
+// the run has lost a lock.
 func (s *Session) Checkpoint(ctx context.Context) error {
 	if err := s.save(ctx, false); err != nil || s.DryRun {
 		return err
@@ -49,7 +49,7 @@ func (s *Session) Checkpoint(ctx context.Context) error {
 	return nil
 }
 
-func (st *Stack) changed() bool { return st.Remove || st.Ledger.Changed || st.Ledger.CleanupChanged }
+func (st *Stack) changed() bool { return st.Remove || st.Working.Changed || st.Working.CleanupChanged }
 
 func (s *Session) save(ctx context.Context, last bool) error {
 	changes, err := s.changes()
@@ -83,11 +83,11 @@ func (s *Session) save(ctx context.Context, last bool) error {
 	return s.apply(ctx)
 }
 
-// changes are those of the opened stacks, removals last. A record that could not be read again is refused.
+// changes returns the changes of the opened stacks, with removals last. It refuses a state that could not be decoded again.
 func (s *Session) changes() ([]change, error) {
 	var saved, removed []change
 	for _, st := range s.opened {
-		l := st.Ledger
+		l := st.Working
 		if st.Remove {
 			removed = append(removed, change{Stack: st.State(), From: l.StateETag})
 		}
@@ -105,17 +105,17 @@ func (s *Session) changes() ([]change, error) {
 		}
 		saved = append(saved, c)
 	}
-	slices.Reverse(removed) // a nested stack goes before the one by which it is found
+	slices.Reverse(removed) // A nested stack is found through its parent, so it is removed first.
 	return append(saved, removed...), nil
 }
 
-// apply writes what the file says is still to be written.
+// apply writes the changes and events that are pending in the task file. It is idempotent.
 func (s *Session) apply(ctx context.Context) error {
 	f := s.file
 	if len(f.Changes)+len(f.Events) == 0 {
 		return nil
 	}
-	ledgers, err := s.unchanged(ctx)
+	states, err := s.loadUnchanged(ctx)
 	if err != nil {
 		refused, err := runstore.AsDiagnostics(err)
 		if err != nil {
@@ -125,36 +125,36 @@ func (s *Session) apply(ctx context.Context) error {
 		f.Result, f.Changes, f.Events = runlog.ResultFailed, nil, nil
 	}
 	for i, c := range f.Changes {
-		if err := s.write(ctx, c, ledgers[i]); err != nil {
+		if err := s.write(ctx, c, states[i]); err != nil {
 			return err
 		}
 	}
-	if err := s.tell(ctx); err != nil {
+	if err := s.writeEvents(ctx); err != nil {
 		return err
 	}
 	f.Changes, f.Events = nil, nil
 	return f.write(ctx, s.Planner.Objects)
 }
 
-// unchanged loads the stacks of the changes, and refuses if somebody has forced a lock and written one of them.
-func (s *Session) unchanged(ctx context.Context) ([]*workingstate.State, error) {
-	var ledgers []*workingstate.State
+// loadUnchanged loads the stacks that have pending changes. It fails if someone has broken a lock and written one of those states.
+func (s *Session) loadUnchanged(ctx context.Context) ([]*workingstate.State, error) {
+	var states []*workingstate.State
 	for _, c := range s.file.Changes {
-		st := &Stack{Stack: request.Stack{StackRef: c.Stack.StackRef, AccountPrefix: c.Stack.AccountPrefix}, session: s, Ledger: &workingstate.State{}}
+		st := &Stack{Stack: request.Stack{StackRef: c.Stack.StackRef, AccountPrefix: c.Stack.AccountPrefix}, session: s, Working: &workingstate.State{}}
 		if err := st.load(ctx); err != nil {
 			return nil, err
 		}
-		etag := st.Ledger.StateETag
+		etag := st.Working.StateETag
 		if done := c.Record == nil && etag == "" || c.Record != nil && st.Generation.RunID == s.header.RunID; etag != c.From && !done {
 			return nil, st.Refusal("", "another tool has written the state of stack "+st.Name+" in spite of its lock",
 				"Check the state of the run's stacks with `slipway state show`, then run the command again.")
 		}
-		ledgers = append(ledgers, st.Ledger)
+		states = append(states, st.Working)
 	}
-	return ledgers, nil
+	return states, nil
 }
 
-// write carries out a change, or the rest of it.
+// write applies a change, or the part of it that an interrupted turn has left.
 func (s *Session) write(ctx context.Context, c change, l *workingstate.State) error {
 	files, name, region := s.Planner.States.Of(c.Stack), c.Stack.Name, c.Stack.Region
 	var exports map[string]any
@@ -178,7 +178,7 @@ func (s *Session) write(ctx context.Context, c change, l *workingstate.State) er
 	return nil
 }
 
-// remove deletes the files of a stack, but for its history.
+// remove deletes the files of a stack, except for its history.
 func remove(ctx context.Context, objects objectstore.Store, files stackstate.Files, l *workingstate.State) error {
 	if err := l.SaveRetainedAssets(ctx, files); err != nil {
 		return err

@@ -22,20 +22,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Session is one turn of a task. It is not safe for concurrent use.
+// Session is one turn of a task. A command uses it to read its input, to open stacks and to report. The command changes the opened stacks
+// in memory. Their state is written only when the turn returns nil or calls Checkpoint.
+//
+// Opening a stack acquires its lock, except in a dry run, and reads its state once per turn. A Session is not safe for concurrent use.
 type Session struct {
 	Request request.Request
 	// Planner has the stores and the providers.
 	Planner planner.Planner
 	Clock   clock.Clock
-	// DryRun: no lock is held and no record saved. The kind must not write to AWS.
+	// DryRun is true if the run holds no locks and saves no state. The command must not change anything in AWS.
 	DryRun bool
-	// Report is for the caller, as JSON. nil keeps that of the turn before.
+	// Report is sent to the caller as JSON. If it is nil, the report of the previous turn is kept.
 	Report any
 
 	runner Runner
 	header runlog.Header
-	file   *file
+	file   *taskFile
 	opened []*Stack
 	memo   any
 	again  time.Duration
@@ -43,10 +46,11 @@ type Session struct {
 	creates bool
 }
 
-// mostNotes is how many problems of one severity a run keeps: they are in its header, whose size is limited.
-const mostNotes = 100
+// maxDiagnostics limits the diagnostics that a run keeps, because they are stored in its header, whose size is limited. Errors are still
+// added until there are twice as many.
+const maxDiagnostics = 100
 
-func (s *Session) asked() request.Task { return *cmp.Or(s.Request.Options.Task, &request.Task{}) }
+func (s *Session) taskOptions() request.Task { return *cmp.Or(s.Request.Options.Task, &request.Task{}) }
 
 // age is the time since the task began, which does not include a wait for approval.
 func (s *Session) age() time.Duration {
@@ -57,9 +61,9 @@ func (s *Session) age() time.Duration {
 	return max(s.Clock.Now().Sub(began), 0)
 }
 
-// Input reads what the command was given. A member that is not known is refused: it may have been meant to narrow.
+// Input decodes the command's input. It refuses an unknown field, which may have been meant to restrict the command.
 func (s *Session) Input(into any) error {
-	raw := s.asked().Input
+	raw := s.taskOptions().Input
 	if len(raw) == 0 {
 		return nil
 	}
@@ -72,7 +76,7 @@ func (s *Session) Input(into any) error {
 	return nil
 }
 
-// Memo fills a value with what it was at the last save of this run, and has it saved with every later one.
+// Memo loads the value that this run last saved into pointer, and includes that value in every later save.
 func (s *Session) Memo(pointer any) error {
 	if s.memo = pointer; len(s.file.Memo) == 0 {
 		return nil
@@ -80,15 +84,15 @@ func (s *Session) Memo(pointer any) error {
 	return runstore.Unmarshal(s.file.Memo, pointer)
 }
 
-// Again asks for another turn. The locks are kept.
+// Again requests another turn after a delay of at least a second. The run keeps the locks of its stacks.
 func (s *Session) Again(after time.Duration) { s.again = max(after, time.Second) }
 
-// Note tells the caller of problems, each once. With an error among them the run fails, though its work is saved.
+// Note reports problems to the caller, without duplicates. If one is an error, the run fails, but its work is still saved.
 func (s *Session) Note(problems ...diag.Diagnostic) {
 	for _, d := range problems {
-		room := mostNotes
+		room := maxDiagnostics
 		if d.Severity == diag.Error {
-			room += mostNotes
+			room += maxDiagnostics
 		}
 		if len(s.file.Diagnostics) < room && !slices.Contains(s.file.Diagnostics, d) {
 			s.file.Diagnostics = append(s.file.Diagnostics, d)
@@ -96,13 +100,13 @@ func (s *Session) Note(problems ...diag.Diagnostic) {
 	}
 }
 
-// Partial warns of something that was left undone, and makes the result PARTIAL.
+// Partial warns about work that was skipped, and makes the result PARTIAL.
 func (s *Session) Partial(d diag.Diagnostic) {
 	d.Severity, s.file.Partial = diag.Warning, true
 	s.Note(d)
 }
 
-// Token is a client token that is the same whenever this run asks with the same parts.
+// Token returns a client token that depends only on the run and on parts.
 func (s *Session) Token(parts ...string) string {
 	return runstore.IdempotencyToken(s.header.RunID, runstore.Digest(parts...), string(s.header.Command), 1)
 }
@@ -110,8 +114,8 @@ func (s *Session) Token(parts ...string) string {
 // Stacks opens the stacks of the request, in its order.
 func (s *Session) Stacks(ctx context.Context) ([]*Stack, error) {
 	var all []*Stack
-	for _, asked := range s.Request.Stacks {
-		st, err := s.Stack(ctx, asked.StackRef)
+	for _, requested := range s.Request.Stacks {
+		st, err := s.Stack(ctx, requested.StackRef)
 		if err != nil {
 			return nil, err
 		}
@@ -120,42 +124,43 @@ func (s *Session) Stacks(ctx context.Context) ([]*Stack, error) {
 	return all, nil
 }
 
-// Stack opens a stack of the request, or one that is nested in one: no others were admitted. An empty account or region is any.
+// Stack opens a stack of the request, or a stack that is nested in one. It refuses other stacks, because the run was not admitted for them.
+// An empty account or region matches any.
 func (s *Session) Stack(ctx context.Context, ref runlog.StackRef) (*Stack, error) {
-	st, err := s.Salvage(ctx, ref)
+	st, err := s.StackEvenIfDamaged(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
 	return st, st.Damage
 }
 
-// nesting is what follows the name of a stack in that of a nested one. It becomes a part of keys.
-var nesting = lazy.Regexp(`^(~[A-Za-z0-9]+)*$`)
+// nestedSuffix matches what follows a stack's name in the name of a nested stack. It is strict because the name is used in S3 keys.
+var nestedSuffix = lazy.Regexp(`^(~[A-Za-z0-9]+)*$`)
 
-// Salvage is Stack for a kind that can do with a damaged record.
-func (s *Session) Salvage(ctx context.Context, ref runlog.StackRef) (*Stack, error) {
+// StackEvenIfDamaged is like Stack, but a damaged state is not an error. The caller finds it in Stack.Damage.
+func (s *Session) StackEvenIfDamaged(ctx context.Context, ref runlog.StackRef) (*Stack, error) {
 	name := ref.Name
-	at := slices.IndexFunc(s.Request.Stacks, func(asked request.Stack) bool {
-		inner, within := strings.CutPrefix(name, asked.Name)
-		return within && nesting().MatchString(inner) && cmp.Or(ref.Account, asked.Account) == asked.Account &&
-			state.Region(cmp.Or(ref.Region, asked.Region)) == state.Region(asked.Region)
+	at := slices.IndexFunc(s.Request.Stacks, func(requested request.Stack) bool {
+		inner, within := strings.CutPrefix(name, requested.Name)
+		return within && nestedSuffix().MatchString(inner) && cmp.Or(ref.Account, requested.Account) == requested.Account &&
+			state.Region(cmp.Or(ref.Region, requested.Region)) == state.Region(requested.Region)
 	})
 	if at < 0 {
 		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("stack %q is not part of the run", name), Next: "Name that stack too."}}
 	}
-	asked := s.Request.Stacks[at]
-	if asked.Name != name {
-		asked = request.Stack{StackRef: asked.State().Named(name).StackRef, AccountPrefix: asked.AccountPrefix, DisplayName: name, Role: asked.Role}
+	requested := s.Request.Stacks[at]
+	if requested.Name != name {
+		requested = request.Stack{StackRef: requested.State().Named(name).StackRef, AccountPrefix: requested.AccountPrefix, DisplayName: name, Role: requested.Role}
 	}
-	if i := slices.IndexFunc(s.opened, func(st *Stack) bool { return st.StackRef == asked.StackRef }); i >= 0 {
+	if i := slices.IndexFunc(s.opened, func(st *Stack) bool { return st.StackRef == requested.StackRef }); i >= 0 {
 		return s.opened[i], nil
 	}
-	if !slices.Contains(s.file.Held, asked.State()) {
-		if err := s.lock(ctx, asked.State()); err != nil {
+	if !slices.Contains(s.file.Held, requested.State()) {
+		if err := s.lock(ctx, requested.State()); err != nil {
 			return nil, err
 		}
 	}
-	st := &Stack{Stack: asked, session: s, Ledger: &workingstate.State{}}
+	st := &Stack{Stack: requested, session: s, Working: &workingstate.State{}}
 	if err := st.loadOwn(ctx); err != nil {
 		return nil, err
 	}
@@ -166,18 +171,18 @@ func (s *Session) Salvage(ctx context.Context, ref runlog.StackRef) (*Stack, err
 	return st, nil
 }
 
-// Family is a stack and all that are nested in it and have a record, each before those in it.
+// Family returns a stack and all of its nested stacks that have state, parents first.
 func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
 	family := []*Stack{st}
-	for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
-		if !IsNested(st.Ledger.Record.Resources[id]) {
+	for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
+		if !IsNested(st.Working.Record.Resources[id]) {
 			continue
 		}
 		inner, err := s.Stack(ctx, st.NestedRef(id))
 		if err != nil {
 			return nil, err
 		}
-		if inner.Ledger.Stands == nil {
+		if inner.Working.Stands == nil {
 			continue
 		}
 		more, err := s.Family(ctx, inner)
@@ -189,15 +194,15 @@ func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
 	return family, nil
 }
 
-// Families are those of all stacks of the request. One without a record is refused, or passed over.
+// Families returns the Family of every stack of the request. A stack without state is an error, unless skipAbsent is set.
 func (s *Session) Families(ctx context.Context, skipAbsent bool) ([]*Stack, error) {
-	asked, err := s.Stacks(ctx)
+	requested, err := s.Stacks(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var all []*Stack
-	for _, st := range asked {
-		absent := st.Deployed()
+	for _, st := range requested {
+		absent := st.RequireDeployed()
 		if absent != nil && skipAbsent {
 			continue
 		}
@@ -210,7 +215,7 @@ func (s *Session) Families(ctx context.Context, skipAbsent bool) ([]*Stack, erro
 	return all, nil
 }
 
-// IsNested reports whether a resource is a stack with a record of its own.
+// IsNested reports whether a resource is a nested stack that has its own state.
 func IsNested(r *state.Resource) bool {
 	return r.ResourceType == runstore.NestedStack && r.ProvisionedBy != string(provider.RouteCloudControl)
 }

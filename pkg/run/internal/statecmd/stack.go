@@ -21,26 +21,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Stack is a stack that a task has opened.
+// Stack is a stack that a task has opened. Changes to its fields take effect with the session's next save.
 type Stack struct {
 	request.Stack
-	// Ledger has the record. Its Record, Masked and Cleanup are saved when it says that they have changed.
-	Ledger *workingstate.State
-	// Generation is what the sidecar will say of the record.
+	// Working is the stack's working state. Its Record, Masked and Cleanup are saved if it marks them as changed.
+	Working *workingstate.State
+	// Generation is what the sidecar will store about the state.
 	Generation state.Generation
-	// Remove has the record deleted, with all that stands beside it.
+	// Remove makes the next save delete the state and the files that belong to it.
 	Remove bool
-	// Damage is why the record can't be read. The ledger is empty then.
+	// Damage is the reason why the state can't be read. If it is set, Working is empty.
 	Damage error
 
 	session *Session
-	told    []runlog.Event
+	events  []runlog.Event
 }
 
 // Files returns the stack's files in the state bucket.
 func (st *Stack) Files() stackstate.Files { return st.session.Planner.States.Of(st.State()) }
 
-// NestedRef returns the identity of the nested stack that one of its resources is.
+// NestedRef returns the identity of the nested stack with the given logical ID.
 func (st *Stack) NestedRef(logicalID string) runlog.StackRef {
 	return nested.RefOf(st.StackRef, logicalID)
 }
@@ -51,7 +51,7 @@ func (st *Stack) loadOwn(ctx context.Context) error {
 	if err := st.load(ctx); err != nil {
 		return err
 	}
-	s, l, outermost := st.session, st.Ledger, st.Name == state.OutermostStack(st.Name)
+	s, l, outermost := st.session, st.Working, st.Name == state.OutermostStack(st.Name)
 	if !outermost && l.Sidecar.Next.Account == "" {
 		return nil // a nested stack belongs to its parent's account
 	}
@@ -84,22 +84,22 @@ func (st *Stack) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	*st.Ledger, st.Remove = *l, false
+	*st.Working, st.Remove = *l, false
 	st.Generation = *cmp.Or(l.Generation, &state.Generation{})
 	st.Generation.Account = st.Account
 	return nil
 }
 
-// check refuses a stack whose role can't be assumed, and one that has changed since the dry run.
+// check refuses a stack whose role can't be assumed, or whose state has changed since the dry run.
 func (st *Stack) check(ctx context.Context) error {
-	s, key, etag := st.session, runstore.StackID(st.StackRef), st.Ledger.StateETag
-	if h := st.Ledger.Stands.Handover(); h != nil && s.Request.Command == tasks.DriftRevert {
-		return h.Refusal(st.Name, diag.Error) // the resources may be CloudFormation's
+	s, key, etag := st.session, runstore.StackID(st.StackRef), st.Working.StateETag
+	if h := st.Working.Stands.Handover(); h != nil && s.Request.Command == tasks.DriftRevert {
+		return h.Refusal(st.Name, diag.Error) // The resources may belong to CloudFormation.
 	}
 	if _, checked := s.file.Report.Seen[key]; checked {
 		return nil
 	}
-	if was, shown := s.asked().Seen[key]; shown && was != etag {
+	if was, shown := s.taskOptions().Seen[key]; shown && was != etag {
 		return st.Refusal("", "the state of stack "+st.Name+" has changed since it was shown", "Run the command again.")
 	}
 	if s.Planner.Roles != nil {
@@ -118,47 +118,48 @@ func (st *Stack) check(ctx context.Context) error {
 	return nil
 }
 
-// Refusal is an error about the stack, or about one of its resources.
+// Refusal returns an error about the stack or, if id is not empty, about one of its resources.
 func (st *Stack) Refusal(id, summary, next string) diag.Diagnostics {
 	return diag.Diagnostics{{Severity: diag.Error, Stack: st.Name, LogicalID: id, Summary: summary, Next: next}}
 }
 
-// Context is that of calls to AWS for the stack.
+// Context returns the context for AWS requests on behalf of the stack.
 func (st *Stack) Context(ctx context.Context) context.Context {
 	return st.Acting(ctx, st.session.header.RunID)
 }
 
-// Begin gives a record that is new its version, its instance id and its parent.
+// Begin gives a new state its format version, its instance ID and its parent.
 func (st *Stack) Begin(ctx context.Context) error {
-	who, err := st.session.Planner.Identities.Identify(ctx, st.State(), st.Ledger.Stands, st.session.Request.Options.StateFormat)
+	stackID, err := st.session.Planner.Identities.Identify(ctx, st.State(), st.Working.Stands, st.session.Request.Options.StateFormat)
 	if err != nil {
 		return err
 	}
 	if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
-		who.Parent, who.LogicalID = st.Name[:i], st.Name[i+1:]
+		stackID.Parent, stackID.LogicalID = st.Name[:i], st.Name[i+1:]
 	}
-	who.Begin(st.Ledger)
+	stackID.Begin(st.Working)
 	return nil
 }
 
-// Deployed refuses a stack without a record.
-func (st *Stack) Deployed() error {
-	if st.Ledger.Stands != nil || st.Damage != nil {
+// RequireDeployed returns an error if the stack has no state.
+func (st *Stack) RequireDeployed() error {
+	if st.Working.Stands != nil || st.Damage != nil {
 		return nil
 	}
 	return st.Refusal("", fmt.Sprintf("no state of stack %q in %s of account %s", st.Name, st.Region, st.Account), "`slipway state list` shows the stacks that have been deployed.")
 }
 
-// Settled refuses a stack in the midst of something that relies on its record as it is.
-func (st *Stack) Settled(ctx context.Context) error {
-	if h := st.Ledger.Stands.Handover(); h != nil {
+// RequireIdle returns an error if an unfinished operation relies on the current state: a migration, a cdkd refactor, or a failed deploy
+// that was not rolled back.
+func (st *Stack) RequireIdle(ctx context.Context) error {
+	if h := st.Working.Stands.Handover(); h != nil {
 		return h.Refusal(st.Name, diag.Error)
 	}
 	moving, err := st.Files().Refactoring(ctx)
 	if err != nil {
 		return err
 	}
-	if moving || len(st.Ledger.Record.Moves()) > 0 {
+	if moving || len(st.Working.Record.Moves()) > 0 {
 		return st.Refusal("", "resources of stack "+st.Name+" are being moved to or from another stack", "Run cdkd refactor again: it finishes the move.")
 	}
 	j, _, err := st.Files().LoadJournal(ctx)
@@ -171,7 +172,7 @@ func (st *Stack) Settled(ctx context.Context) error {
 	return st.Refusal("", "a deploy of stack "+st.Name+" has failed and was not rolled back", "Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
 }
 
-// Call returns the provider of a recorded resource, and a request about it. What the provider answers is not masked.
+// Call returns the provider of a resource in the state, and a request for that resource. The provider's responses are not redacted.
 func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider.Request, error) {
 	p, _, err := st.session.Planner.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
 	if err != nil {
@@ -183,13 +184,13 @@ func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider
 	}, err
 }
 
-// Veil knows the secrets of a recorded resource. It is safe for concurrent use.
-func (st *Stack) Veil(ctx context.Context, r *state.Resource) secrets.Redactor {
+// Redactor returns a redactor for the secrets of a resource in the state. It is safe for concurrent use.
+func (st *Stack) Redactor(ctx context.Context, r *state.Resource) secrets.Redactor {
 	return st.session.Planner.Sealing.Veil(st.Context(ctx), r)
 }
 
-// Read reads a live resource, masked where its state has secrets. also names properties to read although the template does not set
-// them. It is safe for concurrent use.
+// Read reads a live resource, and redacts the values that are secret in its state. also names properties to read although the template does
+// not set them. It is safe for concurrent use.
 func (st *Stack) Read(ctx context.Context, id string, r *state.Resource, also ...string) (provider.Snapshot, error) {
 	p, req, err := st.Call(id, r)
 	if err != nil {
@@ -197,20 +198,20 @@ func (st *Stack) Read(ctx context.Context, id string, r *state.Resource, also ..
 	}
 	req.AlsoRead = also
 	if len(r.Properties) == 0 {
-		// A provider reads all there is of a resource that it is told nothing of. Its deploy has known the generated name.
+		// Without any properties, a provider would read the whole resource. The deploy's read had the generated name, so pass that.
 		req.Previous = maps.Clone(r.ObservedProperties)
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
 	}
 	found, err := p.Read(st.Context(ctx), req)
-	veil := st.Veil(ctx, r)
-	found.Properties, found.Attributes = veil.Properties(found.Properties), veil.Attributes(found.Attributes)
-	return found, veil.Failure(err)
+	redactor := st.Redactor(ctx, r)
+	found.Properties, found.Attributes = redactor.Properties(found.Properties), redactor.Attributes(found.Attributes)
+	return found, redactor.Failure(err)
 }
 
-// Tell adds an event to the stack's story, with the next save. A dry run that was asked for tells nothing.
-func (st *Stack) Tell(ev runlog.Event) {
-	if !st.session.asked().DryRun {
+// Emit queues an event for the stack's run. The next save writes it. If the user requested a dry run, the event is dropped.
+func (st *Stack) Emit(ev runlog.Event) {
+	if !st.session.taskOptions().DryRun {
 		ev.Time = st.session.Clock.Now().UTC()
-		st.told = append(st.told, ev)
+		st.events = append(st.events, ev)
 	}
 }

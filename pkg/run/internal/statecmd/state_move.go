@@ -1,4 +1,3 @@
-// Package editing has the tasks that change records and touch no resource: those of `slipway state`, scrub, and the pruning of events.
 package statecmd
 
 import (
@@ -14,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// logicalID is what CloudFormation allows
+// logicalID matches the logical IDs that CloudFormation allows
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resources-section-structure.html).
 var logicalID = lazy.Regexp(`^[A-Za-z0-9]{1,255}$`)
 
@@ -25,20 +24,20 @@ func Move(ctx context.Context, s *Session) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(st.Damage, st.Deployed(), st.Settled(ctx)); err != nil {
+	if err := cmp.Or(st.Damage, st.RequireDeployed(), st.RequireIdle(ctx)); err != nil {
 		return err
 	}
-	rec, unused := st.Ledger.Record, st.Ledger.Unused(in.From)
+	rec, unused := st.Working.Record, st.Working.Unused(in.From)
 	r := rec.Resources[in.From]
 	if len(unused) == 1 {
 		r = unused[0].Resource
-		st.Ledger.Release(r)
+		st.Working.Release(r)
 	}
 	switch {
 	case len(unused) > 1:
 		return st.Refusal(in.From, "several unused resources had the logical ID "+in.From, "Name one by its physical ID, which `slipway diff` shows.")
 	case r == nil:
-		return recorded(st, in.From)
+		return requireResources(st, in.From)
 	case !logicalID().MatchString(in.To):
 		return st.Refusal(in.From, fmt.Sprintf("%q is not a valid logical ID", in.To), "A logical ID has up to 255 letters and digits.")
 	case rec.Resources[in.To] != nil || slices.ContainsFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == in.To }):
@@ -47,31 +46,31 @@ func Move(ctx context.Context, s *Session) error {
 		return st.Refusal(in.From, "a nested stack can't be renamed, because its name contains its logical ID", "Keep the logical ID in the app, with overrideLogicalId.")
 	}
 	if len(unused) == 1 {
-		rec.Resources[in.To], st.Ledger.Changed = r, true
+		rec.Resources[in.To], st.Working.Changed = r, true
 	} else {
-		st.Ledger.Rename(in.From, in.To)
+		st.Working.Rename(in.From, in.To)
 	}
-	s.Report = tasks.EditReport{Edits: []tasks.Edit{edited(st, in.From, r, tasks.Edit{Action: tasks.Moved, To: in.To})}}
+	s.Report = tasks.EditReport{Edits: []tasks.Edit{recordEdit(st, in.From, r, tasks.Edit{Action: tasks.Moved, To: in.To})}}
 	return nil
 }
 
-// recorded refuses logical IDs that the record does not have.
-func recorded(st *Stack, ids ...string) error {
+// requireResources returns an error for each logical ID that the state does not have.
+func requireResources(st *Stack, ids ...string) error {
 	var unknown diag.Diagnostics
 	for _, id := range ids {
-		if st.Ledger.Record.Resources[id] == nil {
+		if st.Working.Record.Resources[id] == nil {
 			unknown = append(unknown, st.Refusal(id, fmt.Sprintf("the state has no resource %q", id), "`slipway state browse "+st.Name+" resources` lists them.")...)
 		}
 	}
 	return unknown.Err()
 }
 
-// edited completes an edit of a resource, or of the record itself where r is nil, and tells of it.
-func edited(st *Stack, id string, r *state.Resource, e tasks.Edit) tasks.Edit {
+// recordEdit fills in an edit of a resource and emits its event. If r is nil, the edit is about the state itself and has no event.
+func recordEdit(st *Stack, id string, r *state.Resource, e tasks.Edit) tasks.Edit {
 	if e.Stack, e.Account, e.LogicalID = st.Name, st.Account, id; r == nil {
 		return e
 	}
 	e.Type, e.PhysicalID = r.ResourceType, r.PhysicalID
-	st.Tell(runlog.Event{Type: runlog.OpDone, LogicalID: id, ResourceType: e.Type, PhysicalID: e.PhysicalID, Action: e.Action, Message: e.Detail()})
+	st.Emit(runlog.Event{Type: runlog.OpDone, LogicalID: id, ResourceType: e.Type, PhysicalID: e.PhysicalID, Action: e.Action, Message: e.Detail()})
 	return e
 }

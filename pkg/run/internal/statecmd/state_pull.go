@@ -7,14 +7,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Pull reports a record as it is stored.
+// Pull reports a stack's state exactly as it is stored.
 func Pull(ctx context.Context, s *Session) error {
 	var in tasks.PullInput
 	st, err := open(ctx, s, &in, &in.Stack)
 	if err != nil {
 		return err
 	}
-	if err := st.Deployed(); err != nil {
+	if err := st.RequireDeployed(); err != nil {
 		return err
 	}
 	body, err := st.Files().Stored(ctx)
@@ -22,10 +22,11 @@ func Pull(ctx context.Context, s *Session) error {
 	return err
 }
 
-// open reads the input of a task, and opens the stack that a member of it names. Its record may be damaged.
+// open decodes the task's input into in, and opens the stack that name then holds. name points to a field of in. The stack's state may be
+// damaged.
 func open(ctx context.Context, s *Session, in any, name *string) (*Stack, error) {
 	if err := s.Input(in); err != nil {
 		return nil, err
 	}
-	return s.Salvage(ctx, runlog.StackRef{Name: *name})
+	return s.StackEvenIfDamaged(ctx, runlog.StackRef{Name: *name})
 }

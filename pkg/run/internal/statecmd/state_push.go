@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Push replaces a record, also a damaged one, or brings one back.
+// Push replaces a stack's state. The current state may be damaged or deleted.
 func Push(ctx context.Context, s *Session) error {
 	var in tasks.PushInput
 	st, err := open(ctx, s, &in, &in.Stack)
@@ -32,13 +32,13 @@ func Push(ctx context.Context, s *Session) error {
 	if err != nil {
 		return diag.From(err).InStack(st.Name)
 	}
-	l := st.Ledger
-	wrong := misfits(rec, st.StackRef)
+	l := st.Working
+	problems := validateState(rec, st.StackRef)
 	if l.Stands != nil && !s.Request.Options.Force {
-		wrong = append(wrong, departures(l.Stands, rec)...)
-		err = st.Settled(ctx)
+		problems = append(problems, checkIsEdit(l.Stands, rec)...)
+		err = st.RequireIdle(ctx)
 	}
-	if err := cmp.Or(wrong.InStack(st.Name).Err(), err); err != nil {
+	if err := cmp.Or(problems.InStack(st.Name).Err(), err); err != nil {
 		return err
 	}
 	if err := checkOthers(ctx, s, st, rec); err != nil {
@@ -49,7 +49,7 @@ func Push(ctx context.Context, s *Session) error {
 		l.Inherit(st.Account)
 		st.Generation = *cmp.Or(l.Generation, &st.Generation)
 	}
-	report := tasks.EditReport{Edits: replaced(st, rec)}
+	report := tasks.EditReport{Edits: replaceEdits(st, rec)}
 	l.Record, l.Changed, s.Report = rec, len(report.Edits) > 0, report
 	return nil
 }
@@ -60,28 +60,28 @@ func checkOthers(ctx context.Context, s *Session, st *Stack, rec *state.Record) 
 		return err
 	}
 	exports := rec.Exports()
-	gone := slices.DeleteFunc(slices.Sorted(maps.Keys(st.Ledger.Record.Exports())), func(name string) bool { return exports[name] != nil })
-	return cmp.Or(unowned(ctx, s, st, rec), unimported(ctx, s, st, gone, nil))
+	gone := slices.DeleteFunc(slices.Sorted(maps.Keys(st.Working.Record.Exports())), func(name string) bool { return exports[name] != nil })
+	return cmp.Or(requireUnowned(ctx, s, st, rec), requireUnimported(ctx, s, st, gone, nil))
 }
 
-func wrongMember(id, member, summary, next string) diag.Diagnostic {
-	return diag.Diagnostic{Severity: diag.Error, LogicalID: id, Path: member, Summary: summary, Next: next}
+func fieldError(id, field, summary, next string) diag.Diagnostic {
+	return diag.Diagnostic{Severity: diag.Error, LogicalID: id, Path: field, Summary: summary, Next: next}
 }
 
-// misfits are what no record of the stack may say.
-func misfits(rec *state.Record, ref runlog.StackRef) (wrong diag.Diagnostics) {
+// validateState returns the errors that make a state invalid for the stack, even with --force.
+func validateState(rec *state.Record, ref runlog.StackRef) (problems diag.Diagnostics) {
 	const next = "Correct the file."
 	if rec.StackName != ref.Name {
-		wrong = append(wrong, wrongMember("", "stackName", fmt.Sprintf("the state is that of stack %q", rec.StackName), "Push it to that stack."))
+		problems = append(problems, fieldError("", "stackName", fmt.Sprintf("the state is that of stack %q", rec.StackName), "Push it to that stack."))
 	}
 	if rec.Region != "" && state.Region(rec.Region) != state.Region(ref.Region) {
-		wrong = append(wrong, wrongMember("", "region", fmt.Sprintf("the state is that of region %q, not of %s", rec.Region, ref.Region), "Leave out --region."))
+		problems = append(problems, fieldError("", "region", fmt.Sprintf("the state is that of region %q, not of %s", rec.Region, ref.Region), "Leave out --region."))
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		r := rec.Resources[id]
 		for _, rule := range []struct {
-			holds           bool
-			member, summary string
+			holds          bool
+			field, summary string
 		}{
 			{logicalID().MatchString(id), "", "that is not a valid logical ID"},
 			{r.PhysicalID != "", "physicalId", "the resource has no physical ID"},
@@ -91,41 +91,41 @@ func misfits(rec *state.Record, ref runlog.StackRef) (wrong diag.Diagnostics) {
 			{slices.Contains([]string{"", "Delete", "Retain", "Snapshot"}, r.UpdateReplacePolicy), "updateReplacePolicy", "there is no such policy"},
 		} {
 			if !rule.holds {
-				wrong = append(wrong, wrongMember(id, rule.member, rule.summary, next))
+				problems = append(problems, fieldError(id, rule.field, rule.summary, next))
 			}
 		}
 	}
-	return wrong
+	return problems
 }
 
-// departures say why a record is not an edit of the one that stands.
-func departures(stands, rec *state.Record) (wrong diag.Diagnostics) {
+// checkIsEdit returns the reasons why rec is not an edit of the current state.
+func checkIsEdit(current, rec *state.Record) (problems diag.Diagnostics) {
 	const again = "Pull the state again and repeat the edit, or pass --force."
-	if rec.StackInstanceID != stands.StackInstanceID {
-		wrong = append(wrong, wrongMember("", "stackInstanceId", "the state is that of another instance of the stack", again))
-	} else if rec.LastModified != stands.LastModified && len(changedMembers(stands, rec)) > 0 {
-		wrong = append(wrong, wrongMember("", "lastModified", "the state has changed since this file was pulled", again))
+	if rec.StackInstanceID != current.StackInstanceID {
+		problems = append(problems, fieldError("", "stackInstanceId", "the state is that of another instance of the stack", again))
+	} else if rec.LastModified != current.LastModified && len(changedFields(current, rec)) > 0 {
+		problems = append(problems, fieldError("", "lastModified", "the state has changed since this file was pulled", again))
 	}
-	unknown := func(id string, members, known map[string]json.RawMessage) {
-		for _, name := range slices.Sorted(maps.Keys(members)) {
+	unknown := func(id string, fields, known map[string]json.RawMessage) {
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
 			if known[name] == nil {
-				wrong = append(wrong, wrongMember(id, name, "this field is not known", "Correct its name, or pass --force to keep it."))
+				problems = append(problems, fieldError(id, name, "this field is not known", "Correct its name, or pass --force to keep it."))
 			}
 		}
 	}
-	unknown("", rec.Extra, stands.Extra)
+	unknown("", rec.Extra, current.Extra)
 	known := map[string]json.RawMessage{}
-	for _, r := range stands.Resources {
+	for _, r := range current.Resources {
 		maps.Copy(known, r.Extra)
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		unknown(id, rec.Resources[id].Extra, known)
 	}
-	return wrong
+	return problems
 }
 
-// identity tells a resource from all others of its account and region; "" where its physical ID does not: that of a custom resource,
-// or of a part that is named within another resource.
+// identity returns a key that is unique among the resources of an account and region. It returns "" if the physical ID is not unique, as
+// for a custom resource or for a resource that is named within another one.
 func identity(r *state.Resource) string {
 	t, known := schema.Lookup(r.ResourceType)
 	if !known || provider.IsCustom(r.ResourceType) || !strings.HasPrefix(r.PhysicalID, "arn:") && (len(t.PrimaryIdentifier) != 1 || !t.Provisionable) {
@@ -134,47 +134,49 @@ func identity(r *state.Resource) string {
 	return r.ResourceType + " " + r.PhysicalID
 }
 
-// unowned refuses resources that are new to the record and have an owner: here, or in another stack of the account and region.
-func unowned(ctx context.Context, s *Session, st *Stack, rec *state.Record) error {
-	come := map[string]string{}
+// requireUnowned refuses resources that are new to the state and already have an owner, in this stack or in another stack of the account
+// and region.
+func requireUnowned(ctx context.Context, s *Session, st *Stack, rec *state.Record) error {
+	added := map[string]string{}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-		if r := rec.Resources[id]; identity(r) != "" && !workingstate.SameResource(st.Ledger.Record.Resources[id], r) {
-			come[identity(r)] = id
+		if r := rec.Resources[id]; identity(r) != "" && !workingstate.SameResource(st.Working.Record.Resources[id], r) {
+			added[identity(r)] = id
 		}
 	}
-	known := tracked(st.Ledger.Record)
+	known := tracked(st.Working.Record)
 	for _, o := range rec.Orphans {
-		if key := identity(o.Resource); key != "" && come[key] == "" && !slices.ContainsFunc(known, func(r *state.Resource) bool { return workingstate.SameResource(r, o.Resource) }) {
-			come[key] = o.LogicalID
+		if key := identity(o.Resource); key != "" && added[key] == "" && !slices.ContainsFunc(known, func(r *state.Resource) bool { return workingstate.SameResource(r, o.Resource) }) {
+			added[key] = o.LogicalID
 		}
 	}
-	if len(come) == 0 {
+	if len(added) == 0 {
 		return nil
 	}
-	var wrong diag.Diagnostics
+	var problems diag.Diagnostics
 	refuse := func(id, owner string) {
-		wrong = append(wrong, wrongMember(id, "physicalId", "the resource belongs to "+owner, "Take it out of one of the two."))
+		problems = append(problems, fieldError(id, "physicalId", "the resource belongs to "+owner, "Take it out of one of the two."))
 	}
 	for _, owner := range slices.Sorted(maps.Keys(rec.Resources)) {
-		if id := come[identity(rec.Resources[owner])]; id != "" && id != owner {
+		if id := added[identity(rec.Resources[owner])]; id != "" && id != owner {
 			refuse(id, st.Name+"/"+owner)
 		}
 	}
-	_, err := s.Holdings(ctx, st.Account, func(h Holding, r *state.Resource) {
-		if id := come[identity(r)]; id != "" && h.Stack != st.Name && h.Region == state.Region(st.Region) {
-			refuse(id, h.Stack+"/"+h.Called)
+	_, err := s.VisitOwned(ctx, st.Account, func(h OwnedResource, r *state.Resource) {
+		if id := added[identity(r)]; id != "" && h.Stack != st.Name && h.Region == state.Region(st.Region) {
+			refuse(id, h.Stack+"/"+h.Label)
 		}
 	})
-	return cmp.Or(err, wrong.InStack(st.Name).Err())
+	return cmp.Or(err, problems.InStack(st.Name).Err())
 }
 
-// replaced lists how a record differs from that of a stack. The digests of secrets stay with the resources that do.
-func replaced(st *Stack, rec *state.Record) []tasks.Edit {
-	l, edits := st.Ledger, []tasks.Edit{}
+// replaceEdits lists the differences between rec and the stack's state. It drops the digests of secrets of each resource that rec removes
+// or exchanges for another one.
+func replaceEdits(st *Stack, rec *state.Record) []tasks.Edit {
+	l, edits := st.Working, []tasks.Edit{}
 	if l.Stands == nil {
-		edits = append(edits, edited(st, "", nil, tasks.Edit{Action: tasks.Added}))
-	} else if members := slices.DeleteFunc(changedMembers(l.Stands, rec), func(name string) bool { return name == "resources" }); len(members) > 0 {
-		edits = append(edits, edited(st, "", nil, tasks.Edit{Action: tasks.Changed, Members: members}))
+		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Added}))
+	} else if fields := slices.DeleteFunc(changedFields(l.Stands, rec), func(name string) bool { return name == "resources" }); len(fields) > 0 {
+		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Changed, Members: fields}))
 	}
 	all := maps.Clone(l.Record.Resources)
 	maps.Copy(all, rec.Resources)
@@ -187,26 +189,26 @@ func replaced(st *Stack, rec *state.Record) []tasks.Edit {
 		case now == nil:
 			e.Action = tasks.Forgotten
 		default:
-			if e.Members = changedMembers(was, now); len(e.Members) == 0 {
+			if e.Members = changedFields(was, now); len(e.Members) == 0 {
 				continue
 			}
 		}
 		if was != nil && !workingstate.SameResource(was, now) {
 			l.Mask(id, nil)
 		}
-		edits = append(edits, edited(st, id, all[id], e))
+		edits = append(edits, recordEdit(st, id, all[id], e))
 	}
 	return edits
 }
 
-// changedMembers names the members in which two records, or those of two resources, differ. When they were written is none.
-func changedMembers(was, now json.Marshaler) []string {
-	var members [2]map[string]any
+// changedFields names the fields in which two states, or two resource entries, differ. It ignores lastModified.
+func changedFields(was, now json.Marshaler) []string {
+	var fields [2]map[string]any
 	for i, record := range []json.Marshaler{was, now} {
 		body, _ := record.MarshalJSON() // it was decoded from JSON
-		_ = format.Unmarshal(body, &members[i])
+		_ = format.Unmarshal(body, &fields[i])
 	}
-	return slices.DeleteFunc(collections.UnionKeys(members[0], members[1]), func(name string) bool {
-		return name == "lastModified" || reflect.DeepEqual(members[0][name], members[1][name])
+	return slices.DeleteFunc(collections.UnionKeys(fields[0], fields[1]), func(name string) bool {
+		return name == "lastModified" || reflect.DeepEqual(fields[0][name], fields[1][name])
 	})
 }

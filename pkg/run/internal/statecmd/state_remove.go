@@ -16,15 +16,15 @@ type removal struct {
 	edits []tasks.Edit
 }
 
-// Remove takes resources out of a record, or removes it altogether. Nested stacks go with what they are in. An orphan or a resource that
-// awaits deletion can also be named by its physical ID.
+// Remove removes resources from a stack's state, or removes the whole state. Nested stacks are removed with their parent. An orphan or a
+// resource that awaits deletion can also be named by its physical ID.
 func Remove(ctx context.Context, s *Session) error {
 	var in tasks.RemoveInput
 	st, err := open(ctx, s, &in, &in.Stack)
 	if err != nil {
 		return err
 	}
-	if err := st.Deployed(); err != nil {
+	if err := st.RequireDeployed(); err != nil {
 		return err
 	}
 	r := &removal{Session: s}
@@ -47,10 +47,10 @@ func (r *removal) stack(ctx context.Context, st *Stack) error {
 		if st.Damage != nil {
 			return st.Refusal("", "the state is damaged, so its resources can't be shown", "Repair it with `slipway state pull` and `slipway state push`, or pass --force.")
 		}
-		if st.Ledger.Protected(false) {
+		if st.Working.Protected(false) {
 			return st.Refusal("", "stack "+st.Name+" is protected against termination", "Pass --force to remove its state anyway.")
 		}
-		if err := st.Settled(ctx); err != nil {
+		if err := st.RequireIdle(ctx); err != nil {
 			return err
 		}
 	}
@@ -58,24 +58,24 @@ func (r *removal) stack(ctx context.Context, st *Stack) error {
 }
 
 func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error {
-	if err := cmp.Or(st.Damage, st.Settled(ctx)); err != nil {
+	if err := cmp.Or(st.Damage, st.RequireIdle(ctx)); err != nil {
 		return err
 	}
 	ids = slices.DeleteFunc(ids, func(name string) bool {
-		unused := st.Ledger.Unused(name)
+		unused := st.Working.Unused(name)
 		for _, u := range unused {
-			r.edits = append(r.edits, edited(st, u.LogicalID, u.Resource, tasks.Edit{Action: tasks.Forgotten}))
-			st.Ledger.Release(u.Resource)
+			r.edits = append(r.edits, recordEdit(st, u.LogicalID, u.Resource, tasks.Edit{Action: tasks.Forgotten}))
+			st.Working.Release(u.Resource)
 		}
 		return len(unused) > 0
 	})
-	if err := recorded(st, ids...); err != nil {
+	if err := requireResources(st, ids...); err != nil {
 		return err
 	}
 	for _, id := range ids {
-		res := st.Ledger.Record.Resources[id]
-		r.edits = append(r.edits, edited(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
-		if st.Ledger.Forget(id); !IsNested(res) {
+		res := st.Working.Record.Resources[id]
+		r.edits = append(r.edits, recordEdit(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
+		if st.Working.Forget(id); !IsNested(res) {
 			continue
 		}
 		inner, err := r.Stack(ctx, st.NestedRef(id))
@@ -89,19 +89,19 @@ func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error 
 	return nil
 }
 
-// family removes the record of a stack and those of the stacks in it, and lists all that nobody will know of then.
+// family removes the state of a stack and of its nested stacks, and lists every resource that is no longer tracked afterwards.
 func (r *removal) family(ctx context.Context, outer *Stack) error {
 	family, err := r.Family(ctx, outer)
 	if err != nil {
 		return err
 	}
 	for _, st := range family {
-		rec := st.Ledger.Record
-		if err := unimported(ctx, r.Session, st, slices.Sorted(maps.Keys(rec.Exports())), family); err != nil {
+		rec := st.Working.Record
+		if err := requireUnimported(ctx, r.Session, st, slices.Sorted(maps.Keys(rec.Exports())), family); err != nil {
 			return err
 		}
 		forget := func(id string, res *state.Resource) {
-			r.edits = append(r.edits, edited(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
+			r.edits = append(r.edits, recordEdit(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
 		}
 		forget("", nil)
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
@@ -110,7 +110,7 @@ func (r *removal) family(ctx context.Context, outer *Stack) error {
 		for _, o := range rec.Orphans {
 			forget(o.LogicalID, o.Resource)
 		}
-		for _, old := range st.Ledger.Cleanup {
+		for _, old := range st.Working.Cleanup {
 			forget(old.LogicalID, old.Resource)
 		}
 		st.Remove = true
@@ -118,14 +118,14 @@ func (r *removal) family(ctx context.Context, outer *Stack) error {
 	return nil
 }
 
-// unimported refuses to take away exports that a stack imports which stays.
-func unimported(ctx context.Context, s *Session, st *Stack, exports []string, going []*Stack) error {
+// requireUnimported refuses to remove exports that another stack imports, unless that stack is being removed too.
+func requireUnimported(ctx context.Context, s *Session, st *Stack, exports []string, removed []*Stack) error {
 	if len(exports) == 0 || s.Request.Options.Force {
 		return nil
 	}
 	importers, _, err := st.Files().FindImporters(ctx, exports)
 	for _, i := range importers {
-		if !slices.ContainsFunc(going, func(other *Stack) bool { return other.Account == st.Account && other.Name == i.Stack }) {
+		if !slices.ContainsFunc(removed, func(other *Stack) bool { return other.Account == st.Account && other.Name == i.Stack }) {
 			return st.Refusal("", "stack "+i.Stack+" still imports "+i.ExportName, "Deploy that stack without the import first, or pass --force.")
 		}
 	}

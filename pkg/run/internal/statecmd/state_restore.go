@@ -86,16 +86,16 @@ func (r *restoration) load(ctx context.Context, id string) error {
 	case r.Record.Handover() != nil || len(r.Record.Moves()) > 0:
 		return refuse("was written in the middle of a migration or of a cdkd refactor")
 	}
-	wrong := misfits(r.Record, st.StackRef)
-	for i := range wrong {
-		wrong[i].Next = "Choose another version."
+	problems := validateState(r.Record, st.StackRef)
+	for i := range problems {
+		problems[i].Next = "Choose another version."
 	}
-	return wrong.InStack(st.Name).Err()
+	return problems.InStack(st.Name).Err()
 }
 
 // checkCurrent refuses to replace a state that something else relies on. --force skips it.
 func (r *restoration) checkCurrent(ctx context.Context) error {
-	st, current := r.stack, r.stack.Ledger.Stands
+	st, current := r.stack, r.stack.Working.Stands
 	switch {
 	case st.Damage != nil:
 		return nil
@@ -110,24 +110,24 @@ func (r *restoration) checkCurrent(ctx context.Context) error {
 		return st.Refusal("", "the version belongs to an earlier stack of the same name, which was destroyed or removed from the state",
 			"Choose a later version, or pass --force to forget the resources of the current stack.")
 	}
-	return st.Settled(ctx)
+	return st.RequireIdle(ctx)
 }
 
-// checkNested looks at the nested stacks of both versions. Each has state of its own, which the restore of its parent does not change.
+// checkNested checks the nested stacks of both versions. Each has state of its own, which the restore of its parent does not change.
 func (r *restoration) checkNested(ctx context.Context) error {
 	st := r.stack
 	isNested := func(res *state.Resource) bool { return res != nil && IsNested(res) }
 	var unchanged []string
-	for _, id := range collections.UnionKeys(st.Ledger.Record.Resources, r.Record.Resources) {
+	for _, id := range collections.UnionKeys(st.Working.Record.Resources, r.Record.Resources) {
 		restored := isNested(r.Record.Resources[id])
-		if !restored && !isNested(st.Ledger.Record.Resources[id]) {
+		if !restored && !isNested(st.Working.Record.Resources[id]) {
 			continue
 		}
-		inner, err := r.Salvage(ctx, st.NestedRef(id))
+		inner, err := r.StackEvenIfDamaged(ctx, st.NestedRef(id))
 		if err != nil {
 			return err
 		}
-		switch exists := inner.Deployed() == nil; {
+		switch exists := inner.RequireDeployed() == nil; {
 		case restored && exists:
 			unchanged = append(unchanged, inner.Name)
 		case restored && !r.Request.Options.Force:
@@ -149,16 +149,16 @@ func (r *restoration) checkNested(ctx context.Context) error {
 	return nil
 }
 
-// apply puts the version into the ledger, and returns the changes.
+// apply puts the version into the working state, and returns the changes.
 func (r *restoration) apply() []tasks.Edit {
-	st, l, rec := r.stack, r.stack.Ledger, r.Record
+	st, l, rec := r.stack, r.stack.Working, r.Record
 	gen := r.generation()
 	if last := st.Generation.TerminationProtection; l.Protected(false) || last != nil && *last {
 		// Only a deploy turns termination protection off.
 		rec.TerminationProtection, gen.TerminationProtection = true, new(true)
 	}
 	l.KeepNames(rec)
-	edits := slices.Concat(replaced(st, rec), r.orphanEdits())
+	edits := slices.Concat(replaceEdits(st, rec), r.orphanEdits())
 	// The next deploy must not delete a resource that is in use again.
 	pending := len(l.Cleanup)
 	for _, res := range tracked(rec) {
@@ -181,7 +181,7 @@ func (r *restoration) apply() []tasks.Edit {
 		}
 	}
 	if len(fields) > 0 {
-		edits = append(edits, edited(st, "", nil, tasks.Edit{Action: tasks.Changed, Members: fields}))
+		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Changed, Members: fields}))
 	}
 	st.Generation, l.Record, l.Changed = gen, rec, len(edits) > 0
 	return edits
@@ -194,7 +194,7 @@ func (r *restoration) generation() state.Generation {
 	if gen == nil {
 		// A version that another tool wrote says nothing about parameters, so the last given values stay.
 		given := workingstate.LastGiven(st.Generation)
-		if st.Ledger.Generation == nil && r.Sidecar != nil {
+		if st.Working.Generation == nil && r.Sidecar != nil {
 			given = workingstate.LastGiven(r.Sidecar.Next)
 		}
 		if gen = &given; len(gen.Parameters)+len(gen.NoEcho) > 0 {
@@ -215,12 +215,12 @@ func (r *restoration) orphanEdits() (edits []tasks.Edit) {
 		known := tracked(other)
 		for _, o := range from.Orphans {
 			if !slices.ContainsFunc(known, func(res *state.Resource) bool { return workingstate.SameResource(res, o.Resource) }) {
-				edits = append(edits, edited(r.stack, o.LogicalID, o.Resource, tasks.Edit{Action: action}))
+				edits = append(edits, recordEdit(r.stack, o.LogicalID, o.Resource, tasks.Edit{Action: action}))
 			}
 		}
 	}
-	report(tasks.Forgotten, r.stack.Ledger.Record, r.Record)
-	report(tasks.Added, r.Record, r.stack.Ledger.Record)
+	report(tasks.Forgotten, r.stack.Working.Record, r.Record)
+	report(tasks.Added, r.Record, r.stack.Working.Record)
 	return edits
 }
 

@@ -20,7 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Scrub replaces the secrets that older tools have recorded in clear by what stands for them today. The templates tell where they are.
+// Scrub replaces the secrets that older tools have stored in plaintext with their placeholders: a dynamic reference or the mask. It uses
+// the templates to find the secrets.
 func Scrub(ctx context.Context, s *Session) error {
 	stacks, err := s.Families(ctx, true)
 	if err != nil {
@@ -46,7 +47,7 @@ func Scrub(ctx context.Context, s *Session) error {
 		if at := slices.IndexFunc(plans, func(p *planner.Stack) bool { return p.View.Stack == st.Name && p.View.Region == st.Region }); at >= 0 {
 			c.wanted, c.outputs = plans[at].Wanted(), plans[at].Outputs.Values
 		}
-		if err := c.learn(ctx); err != nil {
+		if err := c.collectSecrets(ctx); err != nil {
 			return err
 		}
 		all = append(all, c)
@@ -69,8 +70,8 @@ func Scrub(ctx context.Context, s *Session) error {
 	return nil
 }
 
-// distinctive is the length from which a secret is looked for everywhere. A shorter one may be a word, like "postgres".
-const distinctive = 12
+// minSearchedLength is the length from which a secret is searched for everywhere. A shorter one may be a common word, like "postgres".
+const minSearchedLength = 12
 
 // scrubbing is the scrub of one stack.
 type scrubbing struct {
@@ -78,12 +79,12 @@ type scrubbing struct {
 	stack   *Stack
 	wanted  planner.Wanted
 	outputs map[string]any
-	// known are the distinctive secrets of all stacks, with what stands for each, and redactor replaces them.
+	// known maps the secrets of all stacks that have minSearchedLength to their placeholders. redactor replaces those secrets.
 	known    map[string]string
 	redactor *secret.Redactor
 }
 
-// guide are the properties of a resource as a deploy would record them.
+// guide returns the properties of a resource as a deploy would store them, with placeholders for secrets.
 func (c *scrubbing) guide(id string) map[string]any {
 	guide := c.wanted.Properties[id]
 	for _, m := range c.wanted.Marks[id] {
@@ -92,15 +93,16 @@ func (c *scrubbing) guide(id string) map[string]any {
 	return guide
 }
 
-// learn notes the secrets of the stack: what its references come to, and what is recorded in their places.
-func (c *scrubbing) learn(ctx context.Context) error {
-	st, rec := c.stack, c.stack.Ledger.Record
+// collectSecrets adds the stack's secrets to known: the current values of its dynamic references, and the values that the state has in
+// place of them.
+func (c *scrubbing) collectSecrets(ctx context.Context) error {
+	st, rec := c.stack, c.stack.Working.Record
 	if c.wanted.Places == nil {
 		c.Partial(st.Refusal("", "the app does not show where this stack has secrets", "Scrub it with the app that it was deployed from.")[0])
 	}
-	note := func(value, standsFor string) {
-		if len(value) >= distinctive && c.known[value] == "" {
-			c.known[value] = standsFor
+	note := func(value, placeholder string) {
+		if len(value) >= minSearchedLength && c.known[value] == "" {
+			c.known[value] = placeholder
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
@@ -108,27 +110,28 @@ func (c *scrubbing) learn(ctx context.Context) error {
 		if err := c.digest(ctx, id, recorded); err != nil {
 			return err
 		}
-		// The record may have them in other places than the template.
+		// The state may have the secrets in other places than the template does.
 		current, _ := c.Planner.Sealing.Resolve(st.Context(ctx), c.guide(id))
 		for value, reference := range current.Secrets {
 			note(value, reference)
 		}
-		c.replace(ctx, c.guide(id), recorded, func(clear any, standsFor string) {
-			now, err := c.Planner.Sealing.Resolve(st.Context(ctx), standsFor)
-			note(fmt.Sprint(clear), standsFor)
-			if standsFor != secret.Mask && (err != nil || now.Value != clear) {
+		c.replace(ctx, c.guide(id), recorded, func(plaintext any, placeholder string) {
+			now, err := c.Planner.Sealing.Resolve(st.Context(ctx), placeholder)
+			note(fmt.Sprint(plaintext), placeholder)
+			if placeholder != secret.Mask && (err != nil || now.Value != plaintext) {
 				c.Note(diag.Diagnostic{
-					Severity: diag.Warning, Stack: st.Name, LogicalID: id, Summary: "what was deployed is not what " + standsFor + " comes to now",
+					Severity: diag.Warning, Stack: st.Name, LogicalID: id, Summary: "what was deployed is not what " + placeholder + " comes to now",
 					Next: "If the reference is new in the app, deploy instead. After a scrub, a deploy sees no change.",
 				})
 			}
 		})
 	}
-	c.replace(ctx, c.outputs, rec.Outputs, func(clear any, standsFor string) { note(fmt.Sprint(clear), standsFor) })
+	c.replace(ctx, c.outputs, rec.Outputs, func(plaintext any, placeholder string) { note(fmt.Sprint(plaintext), placeholder) })
 	return nil
 }
 
-// digest has the sidecar know the NoEcho values that are recorded as they were given, so that the next deploy sees no change.
+// digest adds to the sidecar the digests of the NoEcho values that the state has in plaintext and that match the given parameters, so that
+// the next deploy sees no change.
 func (c *scrubbing) digest(ctx context.Context, id string, recorded map[string]any) error {
 	for _, m := range c.wanted.Marks[id] {
 		was, _ := secret.At(recorded, m.Path)
@@ -140,7 +143,7 @@ func (c *scrubbing) digest(ctx context.Context, id string, recorded map[string]a
 		if err != nil {
 			return err
 		}
-		c.stack.Ledger.Masked[secrets.PlaceKey(id, m.Path)] = digest
+		c.stack.Working.Masked[secrets.PlaceKey(id, m.Path)] = digest
 		if c.stack.Generation.NoEcho == nil {
 			c.stack.Generation.NoEcho = c.wanted.Places.NoEcho.Recorded
 		}
@@ -148,13 +151,13 @@ func (c *scrubbing) digest(ctx context.Context, id string, recorded map[string]a
 	return nil
 }
 
-// replace rebuilds a recorded value. Where its guide has a secret that takes its place, and found is told; what the guide has in the
-// same words stays; the rest is searched for known secrets.
-func (c *scrubbing) replace(ctx context.Context, guide any, recorded map[string]any, found func(clear any, standsFor string)) map[string]any {
+// replace returns a scrubbed copy of a stored value. Where the guide has the placeholder of a secret, the placeholder replaces the stored
+// value and found is called. A value that equals the guide's is kept. All other values are searched for known secrets.
+func (c *scrubbing) replace(ctx context.Context, guide any, recorded map[string]any, found func(plaintext any, placeholder string)) map[string]any {
 	if recorded == nil {
 		return nil
 	}
-	return beside(guide, recorded, func(guide, leaf any) any {
+	return mapLeaves(guide, recorded, func(guide, leaf any) any {
 		wanted, _ := guide.(string)
 		if text, _ := leaf.(string); leaf == nil || guide == leaf || strings.Contains(text, secret.Mask) || secret.HasReference(text) {
 			return leaf
@@ -175,20 +178,21 @@ func (c *scrubbing) refersToSecret(ctx context.Context, text string) bool {
 	return err != nil || len(resolved.Secrets) > 0
 }
 
-// beside replaces the leaves of a value, each with what a guide has at its place. Lists of another length have no places in common.
-func beside(guide, v any, replace func(guide, leaf any) any) any {
+// mapLeaves replaces each leaf of v with the result of replace, which also receives the guide's value at the same path. The items of two
+// lists correspond only if the lists have the same length.
+func mapLeaves(guide, v any, replace func(guide, leaf any) any) any {
 	inner := func(name string) any {
 		if guide == secret.Mask {
 			return guide
 		}
-		member, _ := secret.At(guide, secret.Path{name})
-		return member
+		field, _ := secret.At(guide, secret.Path{name})
+		return field
 	}
 	switch v := v.(type) {
 	case map[string]any:
 		out := make(map[string]any, len(v))
 		for _, name := range slices.Sorted(maps.Keys(v)) {
-			out[name] = beside(inner(name), v[name], replace)
+			out[name] = mapLeaves(inner(name), v[name], replace)
 		}
 		return out
 	case []any:
@@ -197,44 +201,44 @@ func beside(guide, v any, replace func(guide, leaf any) any) any {
 		}
 		out := make([]any, len(v))
 		for i, item := range v {
-			out[i] = beside(inner(strconv.Itoa(i)), item, replace)
+			out[i] = mapLeaves(inner(strconv.Itoa(i)), item, replace)
 		}
 		return out
 	}
 	return replace(guide, v)
 }
 
-func unheeded(any, string) {}
+func ignoreFound(any, string) {}
 
-// resource scrubs the record of a resource, and names the members that this changes.
+// resource scrubs the entry of a resource, and returns the names of the fields that changed.
 func (c *scrubbing) resource(ctx context.Context, id string, r *state.Resource) []string {
 	if r == nil {
 		return nil
 	}
 	was, noEcho := *r, false
-	r.Properties = c.replace(ctx, c.guide(id), r.Properties, func(_ any, standsFor string) { noEcho = noEcho || standsFor == secret.Mask })
-	veil := c.stack.Veil(ctx, r)
-	r.ObservedProperties = c.replace(ctx, r.Properties, veil.Properties(r.ObservedProperties), unheeded)
-	r.Attributes = c.replace(ctx, r.Properties, veil.Attributes(r.Attributes), unheeded)
-	if noEcho && state.MarksNoEcho(c.stack.Ledger.Record.Version) {
+	r.Properties = c.replace(ctx, c.guide(id), r.Properties, func(_ any, placeholder string) { noEcho = noEcho || placeholder == secret.Mask })
+	resourceRedactor := c.stack.Redactor(ctx, r)
+	r.ObservedProperties = c.replace(ctx, r.Properties, resourceRedactor.Properties(r.ObservedProperties), ignoreFound)
+	r.Attributes = c.replace(ctx, r.Properties, resourceRedactor.Attributes(r.Attributes), ignoreFound)
+	if noEcho && state.MarksNoEcho(c.stack.Working.Record.Version) {
 		r.MarkNoEcho(true, len(r.NoEchoAttributeNames) > 0)
 	}
 	if c.redactor.Text(r.PhysicalID) != r.PhysicalID {
 		c.Partial(c.stack.Refusal(id, "its physical ID holds a secret, and has to stay", "Give the resource a name that is not secret.")[0])
 	}
-	return changedMembers(&was, r)
+	return changedFields(&was, r)
 }
 
 func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
-	l := c.stack.Ledger
-	note := func(id string, r *state.Resource, members []string) {
-		if len(members) == 0 {
+	l := c.stack.Working
+	note := func(id string, r *state.Resource, fields []string) {
+		if len(fields) == 0 {
 			return
 		}
 		if r != nil {
-			r = &state.Resource{ResourceType: r.ResourceType} // its physical ID may be made of the secret
+			r = &state.Resource{ResourceType: r.ResourceType} // Its physical ID may contain the secret.
 		}
-		edits, l.Changed = append(edits, edited(c.stack, id, r, tasks.Edit{Action: tasks.Scrubbed, Members: members})), true
+		edits, l.Changed = append(edits, recordEdit(c.stack, id, r, tasks.Edit{Action: tasks.Scrubbed, Members: fields})), true
 	}
 	one := func(id string, r *state.Resource) { note(id, r, c.resource(ctx, id, r)) }
 	for _, id := range slices.Sorted(maps.Keys(l.Record.Resources)) {
@@ -249,7 +253,7 @@ func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
 	for _, old := range l.Cleanup {
 		one(old.LogicalID, old.Resource)
 	}
-	if outputs := c.replace(ctx, c.outputs, l.Record.Outputs, unheeded); !reflect.DeepEqual(outputs, l.Record.Outputs) {
+	if outputs := c.replace(ctx, c.outputs, l.Record.Outputs, ignoreFound); !reflect.DeepEqual(outputs, l.Record.Outputs) {
 		l.Record.Outputs = outputs
 		l.Record.DropOutputDetails()
 		note("", nil, []string{"outputs"})
@@ -261,7 +265,8 @@ func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
 	return edits, err
 }
 
-// journal scrubs the rollback journal. That comes before the record is saved, which tells the secrets to a repeated turn.
+// journal scrubs the rollback journal. That happens before the state is saved, because a repeated turn needs the unscrubbed state to find
+// the secrets.
 func (c *scrubbing) journal(ctx context.Context) (changed bool, err error) {
 	j, etag, err := c.stack.Files().LoadJournal(ctx)
 	if state.IsNotFound(err) {
@@ -271,7 +276,7 @@ func (c *scrubbing) journal(ctx context.Context) (changed bool, err error) {
 		return false, err
 	}
 	scrub := func(id string, before *state.Resource, guide any, values *map[string]any) {
-		clean := c.replace(ctx, guide, *values, unheeded)
+		clean := c.replace(ctx, guide, *values, ignoreFound)
 		changed = len(c.resource(ctx, id, before)) > 0 || !reflect.DeepEqual(clean, *values) || changed
 		*values = clean
 	}

@@ -15,26 +15,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Orphan takes resources out of a stack's record, and leaves them in AWS.
+// Orphan removes resources from a stack's state, and leaves them in AWS.
 func Orphan(ctx context.Context, s *statecmd.Session) error {
 	var in tasks.OrphanInput
-	root, err := OpenSoleStack(ctx, s, &in)
+	root, err := openSoleStack(ctx, s, &in)
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(root.Deployed(), root.Settled(ctx)); err != nil {
+	if err := cmp.Or(root.RequireDeployed(), root.RequireIdle(ctx)); err != nil {
 		return err
 	}
-	o := orphaner{session: s, met: map[string]bool{}}
+	o := orphaner{session: s, matched: map[string]bool{}}
 	for _, name := range in.Resources {
-		o.met[strings.TrimSuffix(name, "/")] = false
+		o.matched[strings.TrimSuffix(name, "/")] = false
 	}
 	if err := o.stack(ctx, root, request.Nested{TemplateKey: root.TemplateKey, Nested: root.Nested}); err != nil {
 		return err
 	}
 	var refused diag.Diagnostics
-	for _, name := range slices.Sorted(maps.Keys(o.met)) {
-		if !o.met[name] {
+	for _, name := range slices.Sorted(maps.Keys(o.matched)) {
+		if !o.matched[name] {
 			refused = append(refused, root.Refusal(name, "the state has no resource "+name, "`slipway state show "+root.Name+"` lists the logical IDs.")...)
 		}
 	}
@@ -53,34 +53,34 @@ func Orphan(ctx context.Context, s *statecmd.Session) error {
 
 type orphaner struct {
 	session *statecmd.Session
-	// met tells of each name whether it has meant a resource.
-	met      map[string]bool
+	// matched records for each given name whether it has matched a resource.
+	matched  map[string]bool
 	declared []string
 	report   tasks.EditReport
 }
 
-// means reports whether a path is named, or a construct around it.
-func (o *orphaner) means(path string) (meant bool) {
+// matches reports whether the user named a path or a construct that contains it.
+func (o *orphaner) matches(path string) (selected bool) {
 	for ; path != ""; path = path[:max(strings.LastIndexByte(path, '/'), 0)] {
-		if _, named := o.met[path]; named {
-			o.met[path], meant = true, true
+		if _, named := o.matched[path]; named {
+			o.matched[path], selected = true, true
 		}
 	}
-	return meant
+	return selected
 }
 
 // releaseUnused releases the orphans and pending deletions that are named by physical ID or by logical ID.
 func (o *orphaner) releaseUnused(st *statecmd.Stack) {
-	for _, name := range slices.Sorted(maps.Keys(o.met)) {
+	for _, name := range slices.Sorted(maps.Keys(o.matched)) {
 		id := name[strings.LastIndexByte(name, '/')+1:]
-		if Address(st.Name, id) != name {
+		if resourceAddress(st.Name, id) != name {
 			id = name
 		}
-		for _, unused := range st.Ledger.Unused(id) {
-			if unused.Resource.PhysicalID == name || Address(st.Name, unused.LogicalID) == name {
-				o.met[name] = true
-				st.Ledger.Release(unused.Resource)
-				o.report.Edits = append(o.report.Edits, EmitEdit(st, DescribeEdit(st, tasks.Forgotten, unused.LogicalID, unused.Resource)))
+		for _, unused := range st.Working.Unused(id) {
+			if unused.Resource.PhysicalID == name || resourceAddress(st.Name, unused.LogicalID) == name {
+				o.matched[name] = true
+				st.Working.Release(unused.Resource)
+				o.report.Edits = append(o.report.Edits, emitEdit(st, describeEdit(st, tasks.Forgotten, unused.LogicalID, unused.Resource)))
 			}
 		}
 	}
@@ -92,33 +92,33 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 		t, err := runstore.Template(ctx, o.session.Planner.Objects, source.TemplateKey)
 		if _, failed := runstore.AsDiagnostics(err); failed != nil {
 			return failed
-		} else if err == nil { // else logical IDs still do
+		} else if err == nil { // Without the template, logical IDs still work.
 			declared = t.Resources
 		}
 	}
 	o.releaseUnused(st)
-	for _, id := range slices.Sorted(maps.Keys(st.Ledger.Record.Resources)) {
-		r, wanted, address := st.Ledger.Record.Resources[id], declared[id], Address(st.Name, id)
-		byPath := wanted != nil && o.means(ConstructPath(wanted))
-		meant := o.means(address) || byPath || st.Remove
+	for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
+		r, wanted, address := st.Working.Record.Resources[id], declared[id], resourceAddress(st.Name, id)
+		byPath := wanted != nil && o.matches(constructPath(wanted))
+		selected := o.matches(address) || byPath || st.Remove
 		if statecmd.IsNested(r) {
 			inner, err := o.session.Stack(ctx, st.NestedRef(id))
 			if err != nil {
 				return err
 			}
-			inner.Remove = meant
+			inner.Remove = selected
 			if err := o.stack(ctx, inner, source.Nested[id]); err != nil {
 				return err
 			}
 		}
-		if !meant {
+		if !selected {
 			continue
 		}
 		if wanted != nil {
 			o.declared = append(o.declared, address)
 		}
-		st.Ledger.Forget(id)
-		o.report.Edits = append(o.report.Edits, EmitEdit(st, DescribeEdit(st, tasks.Forgotten, id, r)))
+		st.Working.Forget(id)
+		o.report.Edits = append(o.report.Edits, emitEdit(st, describeEdit(st, tasks.Forgotten, id, r)))
 	}
 	if !st.Remove {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// record is that of a found resource, as if the template had made it.
-func (q *search) record(f *found) (*state.Resource, error) {
+// entry returns the state entry for a live resource, as if a deploy of the template had created it.
+func (q *search) entry(f *found) (*state.Resource, error) {
 	r := q.want.Record
 	r.PhysicalID, r.ProvisionedBy, r.Properties = f.PhysicalID, string(q.route), maps.Clone(r.Properties)
 	r.SetResolved(q.plain)
@@ -26,12 +26,12 @@ func (q *search) record(f *found) (*state.Resource, error) {
 		q.warn("", "what "+q.want.LogicalID+" has returned can't be read", "the next deploy sends its handler an Update, and updates the resources that read its response")
 	}
 	for _, name := range q.want.Unknown {
-		if !q.fixed(name) {
+		if !q.createOnly(name) {
 			continue // the next deploy sends it
 		}
 		var awaited []string
-		for _, ref := range intrinsic.HasUnknown(q.want.Clear[name]) {
-			if id, _, _ := strings.Cut(ref, "."); q.draft.Input.Scope.Resources[id].Pending || f.Properties[name] == nil || q.marked(name) {
+		for _, ref := range intrinsic.HasUnknown(q.want.Plaintext[name]) {
+			if id, _, _ := strings.Cut(ref, "."); q.draft.Input.Scope.Resources[id].Pending || f.Properties[name] == nil || q.hasSecret(name) {
 				awaited = append(awaited, ref)
 			}
 		}
@@ -50,8 +50,8 @@ func (q *search) warn(path, summary, detail string) {
 	q.adopter.session.Note(diag.Diagnostic{Severity: diag.Warning, Stack: q.draft.Name, LogicalID: q.want.LogicalID, Path: path, Summary: summary, Detail: detail})
 }
 
-// fixed reports whether a change of a property, or of a part of it, replaces the resource.
-func (q *search) fixed(name string) bool {
+// createOnly reports whether changing a property, or a part of it, replaces the resource.
+func (q *search) createOnly(name string) bool {
 	return q.Type.Replacement([]string{name}) == schema.ReplaceAlways || touches(q.Type.CreateOnly, name) || q.Type.Provisionable && !q.Type.Updatable
 }
 
@@ -59,9 +59,9 @@ func touches(paths []string, property string) bool {
 	return slices.ContainsFunc(paths, func(path string) bool { return path == property || strings.HasPrefix(path, property+"/") })
 }
 
-// marked reports whether a property holds a secret.
-func (q *search) marked(name string) bool {
-	value := q.want.Clear[name]
+// hasSecret reports whether a property contains a secret.
+func (q *search) hasSecret(name string) bool {
+	value := q.want.Plaintext[name]
 	for _, at := range q.plain {
 		if at.Path[0] == name {
 			value = secret.Replace(value, at.Path[1:], at.Value)
@@ -70,21 +70,22 @@ func (q *search) marked(name string) bool {
 	return secret.HasReference(value) || slices.ContainsFunc(q.want.Marks, func(m intrinsic.Mark) bool { return len(m.Path) == 0 || m.Path[0] == name })
 }
 
-// masked is what may be kept of a live resource. Somebody else has written it, so a secret in it need not be the one that the template
-// comes to now, nor stand at the same index: of a property with a secret, or with a part that is not known, nothing live is kept.
+// masked returns the properties and attributes of a live resource that are safe to store. Another tool wrote the resource, so a secret in
+// it may differ from the template's current value, or be at another index. No live value is therefore kept for a property that has a secret
+// or an unknown part.
 func (q *search) masked(r *state.Resource, f *found) (observed, attributes map[string]any) {
 	hidden := slices.Clone(q.hidden)
 	secrets.EachText(r.Properties, nil, func(at secret.Path, text string) {
-		if (text == secret.Mask || secret.HasReference(text)) && q.marked(at[0]) {
+		if (text == secret.Mask || secret.HasReference(text)) && q.hasSecret(at[0]) {
 			live, _ := secret.At(f.Properties, at)
 			hidden = append(hidden, live)
 		}
 	})
 	redactor := secret.NewRedactor(hidden, q.named)
 	observed, attributes = maps.Clone(redactor.Object(f.Properties)), maps.Clone(redactor.Object(f.Attributes))
-	for name := range q.want.Clear {
+	for name := range q.want.Plaintext {
 		recorded, known := r.Properties[name]
-		if known && !q.marked(name) {
+		if known && !q.hasSecret(name) {
 			continue
 		}
 		if !known {
@@ -103,19 +104,19 @@ func (q *search) masked(r *state.Resource, f *found) (observed, attributes map[s
 	return observed, attributes
 }
 
-// reconcile makes a record tell where the resource is not as the template says, so that the next deploy sends that. It returns these
-// properties. A create-only property gets only a warning here: refuseReplacement has found no contradiction in it, and a
-// service's own spelling of a value must not cost a replacement.
+// reconcile changes an entry where the live resource differs from the template, so that the next deploy sends those properties. It returns
+// their names. A create-only property gets only a warning here: refuseReplacement has found no contradiction in it, and a service's own
+// spelling of a value must not cause a replacement.
 func (q *search) reconcile(r *state.Resource, f *found) (differing []string) {
 	for _, name := range slices.Sorted(maps.Keys(q.Properties)) {
 		if f.Properties == nil || touches(q.Type.WriteOnly, name) || satisfies(f.Properties[name], q.Properties[name]) {
 			continue
 		}
 		switch live := r.ObservedProperties[name]; {
-		case q.fixed(name):
+		case q.createOnly(name):
 			q.warn("Properties."+name, "AWS reports another "+name+" than the template has", "it can't be updated, so it is taken to be the same")
 			continue
-		case live == nil || q.marked(name):
+		case live == nil || q.hasSecret(name):
 			delete(r.Properties, name)
 		default:
 			r.Properties[name] = live
@@ -126,15 +127,15 @@ func (q *search) reconcile(r *state.Resource, f *found) (differing []string) {
 	return differing
 }
 
-// satisfies reports whether a live value has all that a template asks for. Services add members, leave out what is empty or off, order
-// lists as they like, and give documents as text or the other way round.
+// satisfies reports whether a live value has everything that the template asks for. Services add fields, omit values that are empty or off,
+// reorder lists, and return JSON documents as strings or the reverse.
 func satisfies(live, wanted any) bool {
 	live, wanted = parsed(live), parsed(wanted)
 	switch wanted := wanted.(type) {
 	case map[string]any:
 		have, _ := live.(map[string]any)
-		for key, member := range wanted {
-			if !satisfies(have[key], member) {
+		for key, field := range wanted {
+			if !satisfies(have[key], field) {
 				return false
 			}
 		}

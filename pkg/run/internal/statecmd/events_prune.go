@@ -12,16 +12,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// prunedAtOnce is how many runs lose their events in one turn.
-const prunedAtOnce = 100
+// pruneBatchSize is the number of runs whose events are deleted in one turn.
+const pruneBatchSize = 100
 
-// pruning is what a run has chosen, and how far it has come from the oldest on.
+// pruning has the runs that were selected, and the number that are done, counted from the oldest.
 type pruning struct {
 	Report *tasks.PruneReport `json:"report"`
 	Done   int                `json:"done"`
 }
 
-// PruneEvents deletes the events of a stack's old runs: from the run log, and from beside the record, where cdkd's are too.
+// PruneEvents deletes the events of a stack's old runs. It deletes them from the run log, and from the files next to the state, which also
+// have cdkd's events.
 func PruneEvents(ctx context.Context, s *Session) error {
 	var in tasks.PruneInput
 	var p pruning
@@ -42,7 +43,7 @@ func PruneEvents(ctx context.Context, s *Session) error {
 	if err := cmp.Or(err, s.Checkpoint(ctx)); err != nil {
 		return err
 	}
-	for end := min(p.Done+prunedAtOnce, len(ids)); p.Done < end; p.Done++ {
+	for end := min(p.Done+pruneBatchSize, len(ids)); p.Done < end; p.Done++ {
 		if err := log.ForgetEvents(ctx, ids[len(ids)-1-p.Done]); err != nil {
 			return err
 		}
@@ -54,7 +55,8 @@ func PruneEvents(ctx context.Context, s *Session) error {
 	return st.Files().ForgetDeployments(ctx, ids[0])
 }
 
-// prunable chooses among the runs that have ended and have events left. The id of a run begins with its time.
+// prunable selects the runs to prune among those that have ended and still have events. Run IDs start with a timestamp, so they sort by
+// age.
 func prunable(ctx context.Context, s *Session, st *Stack, in tasks.PruneInput) (*tasks.PruneReport, error) {
 	ids, err := st.Files().DeploymentIDs(ctx)
 	if err != nil {
@@ -68,19 +70,19 @@ func prunable(ctx context.Context, s *Session, st *Stack, in tasks.PruneInput) (
 		return nil, st.Refusal("", fmt.Sprintf("stack %q has no runs in %s", st.Name, st.Region), "`slipway runs list` shows the runs; --region says where the stack was.")
 	}
 	for _, h := range headers {
-		told, err := s.Planner.Runs.Events(ctx, h.RunID, "")
+		events, err := s.Planner.Runs.Events(ctx, h.RunID, "")
 		if err != nil {
 			return nil, err
 		}
-		if h.Status == runlog.StatusClosed && len(told) > 1 {
+		if h.Status == runlog.StatusClosed && len(events) > 1 {
 			ids = append(ids, h.RunID)
 		}
 	}
 	slices.Sort(ids)
 	report := &tasks.PruneReport{Pruned: []string{}}
-	young := state.DeploymentRunID(s.Request.CreatedAt.Add(-time.Duration(in.OlderThan)*time.Second), 0)
+	cutoff := state.DeploymentRunID(s.Request.CreatedAt.Add(-time.Duration(in.OlderThan)*time.Second), 0)
 	for _, id := range slices.Backward(slices.Compact(ids)) {
-		if report.Kept < in.Keep || id >= young {
+		if report.Kept < in.Keep || id >= cutoff {
 			report.Kept++
 		} else {
 			report.Pruned = append(report.Pruned, id)

@@ -13,12 +13,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// story is a stack that a task has something to tell of. It gets a run of its own, by which the task is found among the stack's
-// deploys. No execution carries that run: the task closes it.
-type story struct {
+// stackRun is the child run of a stack that a task has changed or emitted events for. It makes the task appear among the stack's deploys.
+// The child run has no execution of its own, so the task closes it.
+type stackRun struct {
 	Stack  runlog.StateAddress `json:"stack"`
 	Counts runlog.Counts       `json:"counts"`
-	// Changed: the task has changed the record, so cdkd is told too. Its list is short, and mere looks would push deploys out of it.
+	// Changed is true if the task has changed the state, in which case the run is also added to cdkd's history. That history is short, and
+	// read-only runs would push deploys out of it.
 	Changed bool `json:"changed,omitempty"`
 }
 
@@ -31,35 +32,35 @@ func (s *Session) headerOf(ref runlog.StateAddress) runlog.Header {
 	}
 }
 
-// gatherEvents moves what the stacks were told into the file.
+// gatherEvents moves the queued events of the opened stacks into the task file.
 func (s *Session) gatherEvents() {
 	f := s.file
 	for _, st := range s.opened {
 		changed := st.changed() && !s.DryRun
-		if len(st.told) == 0 && !changed {
+		if len(st.events) == 0 && !changed {
 			continue
 		}
 		h := s.headerOf(st.State())
-		at := slices.IndexFunc(f.Stories, func(of story) bool { return of.Stack == st.State() })
+		at := slices.IndexFunc(f.StackRuns, func(child stackRun) bool { return child.Stack == st.State() })
 		if at < 0 {
-			at, f.Stories = len(f.Stories), append(f.Stories, story{Stack: st.State()})
-			begun, named := runstore.RunEvent(h, 0, runlog.RunStarted), s.ofStack(h, runlog.StackStarted)
+			at, f.StackRuns = len(f.StackRuns), append(f.StackRuns, stackRun{Stack: st.State()})
+			begun, named := runstore.RunEvent(h, 0, runlog.RunStarted), s.stackEvent(h, runlog.StackStarted)
 			begun.Time, named.Time = h.StartedAt, h.StartedAt
 			f.Events = append(f.Events, begun, named)
 		}
-		f.Stories[at].Changed = f.Stories[at].Changed || changed
-		for i, ev := range st.told {
+		f.StackRuns[at].Changed = f.StackRuns[at].Changed || changed
+		for i, ev := range st.events {
 			ev.ID = runlog.EventID(f.Saves, cmp.Or(ev.LogicalID, "stack"), ev.Type, i)
 			ev.RunID, ev.Root, ev.Stack, ev.Region, ev.Command = h.RunID, h.Root, st.Name, st.Region, h.Command
 			ev.Account = st.Account
 			f.Events = append(f.Events, ev)
-			count(&f.Stories[at].Counts, ev)
+			count(&f.StackRuns[at].Counts, ev)
 		}
-		st.told = nil
+		st.events = nil
 	}
 }
 
-// count counts an event. A task makes and deletes no resource: all that it does to one is an update.
+// count adds an event to the counts. A task creates and deletes no resources, so every completed operation counts as an update.
 func count(c *runlog.Counts, ev runlog.Event) {
 	switch ev.Type {
 	case runlog.OpDone, runlog.OpRetain:
@@ -71,8 +72,8 @@ func count(c *runlog.Counts, ev runlog.Event) {
 	}
 }
 
-// ofStack is an event of the task about the run of one of its stacks.
-func (s *Session) ofStack(h runlog.Header, t runlog.EventType) runlog.Event {
+// stackEvent returns an event of the task about one of its child runs.
+func (s *Session) stackEvent(h runlog.Header, t runlog.EventType) runlog.Event {
 	ev := runstore.RunEvent(s.header, 0, t)
 	ev.ID = runlog.EventID(s.file.Saves, h.RunID, t, 0)
 	ev.Stack, ev.Region, ev.LogicalID, ev.ResourceType, ev.Action = h.Stack.Name, h.Stack.Region, h.Stack.Name, "stack", string(h.Command)
@@ -80,14 +81,14 @@ func (s *Session) ofStack(h runlog.Header, t runlog.EventType) runlog.Event {
 	return ev
 }
 
-// tell writes the events of the file.
-func (s *Session) tell(ctx context.Context) error {
+// writeEvents writes the events that are pending in the task file, and creates the child runs that they belong to.
+func (s *Session) writeEvents(ctx context.Context) error {
 	byRun := map[string][]runlog.Event{}
 	for _, ev := range s.file.Events {
 		byRun[ev.RunID] = append(byRun[ev.RunID], ev)
 	}
-	for _, of := range s.file.Stories {
-		if h := s.headerOf(of.Stack); len(byRun[h.RunID]) > 0 {
+	for _, child := range s.file.StackRuns {
+		if h := s.headerOf(child.Stack); len(byRun[h.RunID]) > 0 {
 			if _, err := s.Planner.Runs.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
 				return fmt.Errorf("creating the run of stack %s: %w", h.Stack.Name, err)
 			}
@@ -99,31 +100,31 @@ func (s *Session) tell(ctx context.Context) error {
 	return nil
 }
 
-// closeStories closes the runs of the stacks with the result of the task, and sums up their counts.
-func (s *Session) closeStories(ctx context.Context) error {
-	for _, of := range s.file.Stories {
-		h, err := s.Planner.Runs.Header(ctx, s.headerOf(of.Stack).RunID)
+// closeStackRuns closes the child runs with the result of the task, and adds their counts to the task's.
+func (s *Session) closeStackRuns(ctx context.Context) error {
+	for _, child := range s.file.StackRuns {
+		h, err := s.Planner.Runs.Header(ctx, s.headerOf(child.Stack).RunID)
 		if errors.Is(err, runlog.ErrNotFound) {
-			continue // its save was given up
+			continue // The save that would have created the run was abandoned.
 		}
 		if err != nil {
 			return err
 		}
 		sum := &s.header.Counts
-		sum.Updated, sum.Failed, sum.Skipped = sum.Updated+of.Counts.Updated, sum.Failed+of.Counts.Failed, sum.Skipped+of.Counts.Skipped
+		sum.Updated, sum.Failed, sum.Skipped = sum.Updated+child.Counts.Updated, sum.Failed+child.Counts.Failed, sum.Skipped+child.Counts.Skipped
 		if h.Status == runlog.StatusClosed {
 			continue
 		}
-		h.Status, h.Result, h.Counts, h.FinishedAt = runlog.StatusClosed, s.file.Result, of.Counts, s.Clock.Now().UTC()
+		h.Status, h.Result, h.Counts, h.FinishedAt = runlog.StatusClosed, s.file.Result, child.Counts, s.Clock.Now().UTC()
 		h.Diagnostics = slices.DeleteFunc(slices.Clone(s.file.Diagnostics), func(d diag.Diagnostic) bool { return d.Stack != "" && d.Stack != h.Stack.Name })
-		if h.Result == runlog.ResultPartial && len(h.Diagnostics)+of.Counts.Skipped == 0 {
-			h.Result = runlog.ResultSucceeded // what was left is in another stack
+		if h.Result == runlog.ResultPartial && len(h.Diagnostics)+child.Counts.Skipped == 0 {
+			h.Result = runlog.ResultSucceeded // The skipped work belongs to another stack.
 		}
 		if err := s.Planner.Runs.Append(ctx, runstore.TerminalEvent(h)); err != nil {
 			return fmt.Errorf("reporting the end of run %s: %w", h.RunID, err)
 		}
-		s.runner.Events.Write(ctx, s.ofStack(h, runlog.StackFinished))
-		if of.Changed || of.Counts.Updated > 0 {
+		s.runner.Events.Write(ctx, s.stackEvent(h, runlog.StackFinished))
+		if child.Changed || child.Counts.Updated > 0 {
 			s.runner.Events.Export(ctx, h, runstore.TerminalEvent(h))
 		}
 		if _, err := s.Planner.Runs.UpdateHeader(ctx, h); err != nil {

@@ -5,7 +5,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The commands that change whose a resource is, and leave the resource as it is.
+// The commands that change the owner of a resource.
 const (
 	Import   runlog.Command = "import"
 	Migrate  runlog.Command = "migrate"
@@ -14,9 +14,9 @@ const (
 	Refactor runlog.Command = "refactor"
 )
 
-// ImportInput is that of Import.
+// ImportInput is the input of Import.
 type ImportInput struct {
-	// Resources are by logical ID ("Nested/ID" in a nested stack) or construct path.
+	// Resources is keyed by logical ID ("Nested/ID" in a nested stack) or construct path.
 	Resources map[string]Selector `json:"resources,omitempty"`
 	// ByName and Tags find the resources that Resources does not name.
 	ByName bool              `json:"byName,omitempty"`
@@ -25,36 +25,36 @@ type ImportInput struct {
 
 // Selector finds a live resource in one of three ways.
 type Selector struct {
-	// Called is a physical ID, a name or an ARN.
+	// Name is a physical ID, a name or an ARN.
 	Called string `json:"called,omitempty"`
-	// Identifier is the primary identifier by part, as cdk import has it.
+	// Identifier has the properties of the primary identifier, as in a mapping file of cdk import.
 	Identifier map[string]string `json:"identifier,omitempty"`
 	Tags       map[string]string `json:"tags,omitempty"`
 }
 
-// HandoverInput is that of Migrate and Export.
+// HandoverInput is the input of Migrate and Export.
 type HandoverInput struct {
-	// Name is that of the stack in CloudFormation, where it is another one.
+	// Name is the stack's name in CloudFormation, if that is different.
 	Name string `json:"name,omitempty"`
-	// Abort takes back what an interrupted run has begun.
+	// Abort rolls back what an interrupted run has begun.
 	Abort bool `json:"abort,omitempty"`
-	// Custom lets an export have custom resources created again.
+	// Custom allows an export to recreate custom resources.
 	Custom bool `json:"custom,omitempty"`
 }
 
-// OrphanInput is that of Orphan: resources as an import names them, or constructs with all that is in them.
+// OrphanInput is the input of Orphan. It names resources as an import does. The path of a construct selects all resources in it.
 type OrphanInput struct {
 	Resources []string `json:"resources"`
 }
 
-// RefactorInput is that of Refactor.
+// RefactorInput is the input of Refactor.
 type RefactorInput struct {
 	Moves []Move `json:"moves,omitempty"`
-	// Only: nothing else is moved.
+	// Only restricts the refactor to Moves, so that no other moves are inferred.
 	Only bool `json:"only,omitempty"`
 }
 
-// Move names a resource as "Stack.LogicalID", before and after. Without an account and a region it is meant wherever the stacks are.
+// Move has the old and the new location of a resource, as "Stack.LogicalID". An empty account or region matches any.
 type Move struct {
 	From    string `json:"from"`
 	To      string `json:"to"`
@@ -62,7 +62,8 @@ type Move struct {
 	Region  string `json:"region,omitempty"`
 }
 
-// More actions of edits. Recreated is what CloudFormation can't import and makes again; Aborted the end of a handover that is taken back.
+// More values of Edit.Action. Recreated is for a resource that CloudFormation can't import and creates again. Aborted is for the resources
+// of a migration or export that was rolled back.
 const (
 	Imported  = "import"
 	Exported  = "export"
@@ -70,10 +71,11 @@ const (
 	Aborted   = "abort"
 )
 
-// History reads the runs that stand beside a stack's record, for a caller who may not: those of cdkd are nowhere else.
+// History reads the past runs that are stored next to a stack's state, for a caller who may not read the state bucket. The runs of cdkd are
+// stored only there.
 const History runlog.Command = "events"
 
-// PastRun is one of them, in cdkd's format. A list of these is the report of History.
+// PastRun is a past run in cdkd's format. The report of History is a list of them.
 type PastRun struct {
 	Region string                  `json:"region"`
 	Run    state.DeploymentRun     `json:"run"`

@@ -14,16 +14,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// managed are members that AWS keeps up itself, also where no schema says so.
+// managed matches the fields that AWS maintains itself, even if no schema says so.
 var managed = lazy.Regexp(`^(Creat(ion|ed?)(Date|Time|Timestamp|At)|Last(Modified|Updated?)(Date|Time|Timestamp|At|By)?|(Updated|Modified)At|OwnerId|RevisionId)$`)
 
-// identifier is an ARN, or an id as EC2 makes them.
+// identifier matches an ARN or an ID in the style of EC2.
 var identifier = lazy.Regexp(`^(arn:|[a-z]+-[0-9a-f]{8,17}$)`)
 
-// foreignTag begins the keys of the tags that AWS and the tools put on resources. An ECS capacity provider tags its Auto Scaling group.
+// foreignTag matches the keys of the tags that AWS, Slipway and cdkd put on resources. An ECS capacity provider tags its Auto Scaling
+// group.
 var foreignTag = lazy.Regexp(`^((aws|slipway|cdkd):|AmazonECSManaged$)`)
 
-// shape reads values by the schema of their type.
+// shape interprets values with the schema of their resource type.
 type shape struct{ *schema.Type }
 
 func below(path []string, name string) []string { return append(slices.Clip(path), name) }
@@ -37,24 +38,24 @@ func (s shape) isReplica(path []string) bool {
 	return s.Name == "AWS::DynamoDB::GlobalTable" && len(path) == 2 && path[0] == "Replicas"
 }
 
-// ignored reports whether a member says nothing of how the resource was set up, or can't be read.
+// ignored reports whether a field is not part of the resource's configuration, or can't be read.
 func (s shape) ignored(path []string) bool {
 	if len(path) == 1 && s.Properties[path[0]] == nil {
 		return len(s.Properties) > 0 || managed().MatchString(path[0])
 	}
 	if len(path) > 1 && s.At(path) == nil && !s.isTags(path[:1]) {
-		// Another tool's baseline may have members of the service's own model.
-		if around := s.At(path[:len(path)-1]); around != nil && around.Kind == schema.KindObject && path[len(path)-1] != "*" {
-			of := s.Definitions[around.Ref]
+		// Another tool's baseline may have fields of the service's API that the schema lacks.
+		if parent := s.At(path[:len(path)-1]); parent != nil && parent.Kind == schema.KindObject && path[len(path)-1] != "*" {
+			of := s.Definitions[parent.Ref]
 			return of != nil && !of.Open && len(of.Properties) > 0
 		}
 	}
 	return s.IsReadOnly(path) || s.IsWriteOnly(path)
 }
 
-// plain is a value without what does not count: documents are parsed, tags are a map, lists without an order are sorted, and what is
-// empty or ignored is nil. An object that has no members to begin with stays, as in {"Block": {}}.
-func (s shape) plain(path []string, v any) any {
+// normalize returns a value in the form in which it is compared: JSON documents are parsed, tags become a map, unordered lists are sorted,
+// and empty or ignored values become nil. A nested object that was empty to begin with is kept, as in {"Block": {}}.
+func (s shape) normalize(path []string, v any) any {
 	if s.ignored(path) {
 		return nil
 	}
@@ -62,30 +63,30 @@ func (s shape) plain(path []string, v any) any {
 	case string:
 		var document map[string]any
 		if strings.HasPrefix(strings.TrimSpace(v), "{") && json.Valid([]byte(v)) && format.Unmarshal([]byte(v), &document) == nil {
-			return s.plain(path, document)
+			return s.normalize(path, document)
 		}
 		if v == "" && !s.isTags(path[:1]) {
 			return nil
 		}
 	case map[string]any:
-		return s.plainObject(path, v)
+		return s.normalizeObject(path, v)
 	case []any:
 		if byKey, ok := tags(v); ok && s.isTags(path) {
-			return s.plainObject(path, byKey)
+			return s.normalizeObject(path, byKey)
 		}
-		return s.plainList(path, v)
+		return s.normalizeList(path, v)
 	}
 	return v
 }
 
-func (s shape) plainObject(path []string, v map[string]any) any {
+func (s shape) normalizeObject(path []string, v map[string]any) any {
 	out := map[string]any{}
-	for name, member := range v {
-		if s.isReplica(path) && off(member) {
+	for name, field := range v {
+		if s.isReplica(path) && off(field) {
 			continue // A deploy doesn't read the features that the template leaves out, and drift detection reads them as off.
 		}
-		if member = s.plain(below(path, name), member); member != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {
-			out[name] = member
+		if field = s.normalize(below(path, name), field); field != nil && !(s.isTags(path) && foreignTag().MatchString(name)) {
+			out[name] = field
 		}
 	}
 	if p := s.At(path); len(out) == 0 && (len(v) > 0 || len(path) == 1 || p != nil && p.Kind == schema.KindMap) {
@@ -94,16 +95,16 @@ func (s shape) plainObject(path []string, v map[string]any) any {
 	return out
 }
 
-func (s shape) plainList(path []string, v []any) any {
+func (s shape) normalizeList(path []string, v []any) any {
 	policy := slices.Contains(path, "Statement") && (s.At(path) == nil || s.At(path).Kind == schema.KindJSON)
 	out := make([]any, len(v))
 	for i, item := range v {
-		out[i] = s.plain(below(path, "*"), item)
+		out[i] = s.normalize(below(path, "*"), item)
 	}
 	switch {
 	case len(out) == 0:
 		return nil
-	case len(out) == 1 && policy: // to IAM that is the item itself
+	case len(out) == 1 && policy: // IAM treats a list of one item as that item.
 		return out[0]
 	case !policy && !s.unordered(path, v):
 		return out
@@ -120,7 +121,8 @@ func (s shape) plainList(path []string, v []any) any {
 	return out
 }
 
-// unordered: the schema says so, or the list has tags or identifiers. Layers override each other.
+// unordered reports whether the order of a list is irrelevant: the schema says so, or the items are tags or identifiers. Lambda layers are
+// an exception, because later ones override earlier ones.
 func (s shape) unordered(path []string, list []any) bool {
 	if p := s.At(path); p != nil && p.Of(schema.KindList) != nil && p.Of(schema.KindList).Unordered {
 		return true
@@ -132,7 +134,7 @@ func (s shape) unordered(path []string, list []any) bool {
 	})
 }
 
-// tags are the values of a list of tags by their keys.
+// tags converts a list of tags to a map by key. It returns false if an item is not a tag, or if a key is repeated.
 func tags(list []any) (map[string]any, bool) {
 	byKey := map[string]any{}
 	for _, item := range list {
@@ -148,9 +150,9 @@ func tags(list []any) (map[string]any, bool) {
 	return byKey, true
 }
 
-// text is the same for plain values that mean the same: 5, 5.0 and "5".
+// text returns the same string for normalized values that mean the same, such as 5, 5.0 and "5".
 func text(v any) string {
-	body, _ := json.Marshal(secret.Leaves(v, func(leaf any) any { // made of texts alone
+	body, _ := json.Marshal(secret.Leaves(v, func(leaf any) any { // All leaves are strings, so this can't fail.
 		if n, ok := leaf.(json.Number); ok && strings.ContainsAny(string(n), ".eE") {
 			if f, err := n.Float64(); err == nil {
 				return strconv.FormatFloat(f, 'f', -1, 64)

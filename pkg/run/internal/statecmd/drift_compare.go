@@ -11,28 +11,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// look is what was seen of one resource. Without a status it is in sync.
-type look struct {
+// observation is the result of comparing one resource with its baseline. An empty status means that the resource is in sync.
+type observation struct {
 	tasks.Finding
 	subject drift.Subject
 	live    map[string]any
 	gaps    []drift.Gap
-	// failed: it is of a type that can be read, and was not.
+	// failed is true if the resource's type can be read, but the read failed.
 	failed bool
 }
 
-func (l look) unchecked(why string) look {
+func (l observation) unchecked(why string) observation {
 	l.Status, l.Reason, l.Differences, l.gaps = tasks.Unchecked, why, nil, nil
 	return l
 }
 
 // mayBeAttached reports whether resources of other stacks can explain a difference, or a value that --accept would record.
-func (l look) mayBeAttached() bool {
+func (l observation) mayBeAttached() bool {
 	return slices.ContainsFunc(drift.Properties(l.Differences), drift.MayBeAttached) ||
 		slices.ContainsFunc(l.gaps, func(g drift.Gap) bool { return g.Recordable && drift.MayBeAttached(g.Property) })
 }
 
-// subjects are the resources of a record but for its nested stacks, which are looked at by themselves.
+// subjects returns the resources of a state by logical ID. It leaves out nested stacks, which are checked separately.
 func subjects(rec *state.Record) map[string]drift.Subject {
 	dependents := map[string][]*state.Resource{}
 	for _, r := range rec.Resources {
@@ -49,23 +49,23 @@ func subjects(rec *state.Record) map[string]drift.Subject {
 	return all
 }
 
-// lookAll reads resources side by side, and answers in their order.
-func (c *check) lookAll(ctx context.Context, st *Stack, all map[string]drift.Subject, ids []string) []look {
-	seen := make([]look, len(ids))
+// observeAll reads resources concurrently, and returns the results in the order of ids.
+func (c *driftCheck) observeAll(ctx context.Context, st *Stack, all map[string]drift.Subject, ids []string) []observation {
+	results := make([]observation, len(ids))
 	var readers sync.WaitGroup
-	for first := range abreast {
+	for first := range driftConcurrency {
 		readers.Go(func() {
-			for i := first; i < len(ids); i += abreast {
-				seen[i] = c.look(ctx, st, ids[i], all[ids[i]])
+			for i := first; i < len(ids); i += driftConcurrency {
+				results[i] = c.observe(ctx, st, ids[i], all[ids[i]])
 			}
 		})
 	}
 	readers.Wait()
-	return seen
+	return results
 }
 
-func (c *check) look(ctx context.Context, st *Stack, id string, subject drift.Subject) look {
-	l := look{Finding: tasks.Finding{LogicalID: id, Type: subject.ResourceType, PhysicalID: subject.PhysicalID}, subject: subject}
+func (c *driftCheck) observe(ctx context.Context, st *Stack, id string, subject drift.Subject) observation {
+	l := observation{Finding: tasks.Finding{LogicalID: id, Type: subject.ResourceType, PhysicalID: subject.PhysicalID}, subject: subject}
 	if provider.IsCustom(l.Type) {
 		return l.unchecked("a custom resource can't be read")
 	}
@@ -81,10 +81,10 @@ func (c *check) look(ctx context.Context, st *Stack, id string, subject drift.Su
 		l.failed = true
 		return l.unchecked(err.Error())
 	default:
-		// An old baseline may have in clear what the live model has masked.
-		veiled := *subject.Resource
-		veiled.ObservedProperties = st.Veil(ctx, subject.Resource).Properties(veiled.ObservedProperties)
-		l.subject.Resource, l.subject.Unread, l.live = &veiled, unread, live
+		// An old baseline may have a secret in plaintext that is redacted in the live model.
+		redacted := *subject.Resource
+		redacted.ObservedProperties = st.Redactor(ctx, subject.Resource).Properties(redacted.ObservedProperties)
+		l.subject.Resource, l.subject.Unread, l.live = &redacted, unread, live
 		if l.Differences, l.gaps = l.subject.Compare(l.live); l.mayBeAttached() {
 			others, err := c.attachments.to(ctx, c.Session, st.Account, subject.PhysicalID)
 			if err != nil {
@@ -96,7 +96,7 @@ func (c *check) look(ctx context.Context, st *Stack, id string, subject drift.Su
 		}
 		// The SDK provider of a role, a user or a group changes only the policies that a request names.
 		if slices.Contains(subject.AlsoRead(), "Policies") {
-			l.live = l.subject.Own(l.live) // the secrets of other resources are not masked in it
+			l.live = l.subject.WithoutAttachments(l.live) // The live model has the secrets of other resources unredacted.
 		}
 		if len(l.Differences) > 0 {
 			l.Status = tasks.Modified

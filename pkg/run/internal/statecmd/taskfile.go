@@ -12,20 +12,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// file is slipway/runs/{id}/task.json: where a task stands.
-type file struct {
-	// Locks are the stacks whose locks the run may have, Held those that it has had.
+// taskFile is the content of slipway/runs/{id}/task.json, which records the progress of a task.
+type taskFile struct {
+	// Locks lists the stacks whose locks the run may hold. Held lists those that it has acquired.
 	Locks []runlog.StateAddress `json:"locks,omitempty"`
 	Held  []runlog.StateAddress `json:"held,omitempty"`
-	// Saves counts the saves. Changes and Events are what the last one still has to write.
-	Saves   int            `json:"saves,omitempty"`
-	Changes []change       `json:"changes,omitempty"`
-	Events  []runlog.Event `json:"events,omitempty"`
-	Stories []story        `json:"stories,omitempty"`
+	// Saves counts the saves. Changes and Events are what the last save still has to write.
+	Saves     int            `json:"saves,omitempty"`
+	Changes   []change       `json:"changes,omitempty"`
+	Events    []runlog.Event `json:"events,omitempty"`
+	StackRuns []stackRun     `json:"stories,omitempty"`
 
 	Memo   json.RawMessage    `json:"memo,omitempty"`
 	Report request.TaskReport `json:"report,omitzero"`
-	// Delivered: the caller has the report.
+	// Delivered is true once the report has been sent to the caller.
 	Delivered   bool             `json:"delivered,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 	Partial     bool             `json:"partial,omitempty"`
@@ -34,9 +34,9 @@ type file struct {
 	key, etag string
 }
 
-// readFile reads the file of a run, an empty one where there is none.
-func readFile(ctx context.Context, objects objectstore.Store, key string) (*file, error) {
-	f := &file{key: key}
+// readTaskFile reads the task file of a run. It returns an empty one if the object does not exist.
+func readTaskFile(ctx context.Context, objects objectstore.Store, key string) (*taskFile, error) {
+	f := &taskFile{key: key}
 	obj, err := objects.Get(ctx, f.key)
 	if runstore.IsAbsent(err) {
 		return f, nil
@@ -48,8 +48,8 @@ func readFile(ctx context.Context, objects objectstore.Store, key string) (*file
 	return f, runstore.Decode(f.key, obj.Body, f)
 }
 
-// write writes the file if it still is what was read.
-func (f *file) write(ctx context.Context, objects objectstore.Store) error {
+// write writes the file, on condition that nobody else has written it since it was read.
+func (f *taskFile) write(ctx context.Context, objects objectstore.Store) error {
 	body, err := runstore.Encode(f.key, f)
 	if err != nil {
 		return err
@@ -62,8 +62,8 @@ func (f *file) write(ctx context.Context, objects objectstore.Store) error {
 	return nil
 }
 
-// result is that of a run whose work is done.
-func (f *file) result() runlog.Result {
+// result returns the result of a run whose work is done.
+func (f *taskFile) result() runlog.Result {
 	switch {
 	case f.Diagnostics.HasErrors():
 		return runlog.ResultFailed
@@ -73,9 +73,9 @@ func (f *file) result() runlog.Result {
 	return runlog.ResultSucceeded
 }
 
-// ReportOf returns the report of a run, which is empty where it has made none.
+// ReportOf returns the report of a run. The report is empty if the run has produced none.
 func ReportOf(ctx context.Context, objects objectstore.Store, runID string) (request.TaskReport, error) {
-	f, err := readFile(ctx, objects, runstore.TaskKey(runID))
+	f, err := readTaskFile(ctx, objects, runstore.TaskKey(runID))
 	if err != nil {
 		return request.TaskReport{}, err
 	}

@@ -13,27 +13,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Holding is a resource that a stack has.
-type Holding struct {
+// OwnedResource names a resource and the stack that owns it.
+type OwnedResource struct {
 	state.Ref
-	// Called is its logical ID, with a word on why it is not among the resources of the record.
-	Called string
-	// Left is true if a rollback or a replacement has left it, so that its stack may take it back.
-	Left bool
+	// Label is the logical ID for use in messages. It also says if the resource was replaced, or if an open run has it.
+	Label string
+	// Unused is true if a rollback or a replacement has left the resource behind, so that its stack may use it again.
+	Unused bool
 }
 
-// Holdings visits what the stacks of an account have: also what awaits its deletion, and what a run has made and not recorded yet, be it
-// running or dead. whole is false where a record can't be read, which is warned of.
-func (s *Session) Holdings(ctx context.Context, account string, visit func(Holding, *state.Resource)) (whole bool, err error) {
-	// Runs come first: one that ends meanwhile has written its record by then.
-	if err := s.unrecorded(ctx, account, visit); err != nil {
+// VisitOwned calls visit for each resource that the stacks of an account own. That includes orphans, pending deletions, and resources that
+// a running or interrupted run has created but not yet saved. It reads the state of every stack in the account. If a state can't be read,
+// it adds a warning and returns false.
+func (s *Session) VisitOwned(ctx context.Context, account string, visit func(OwnedResource, *state.Resource)) (complete bool, err error) {
+	// The runs are read first, because a run that ends in between has saved its state by then.
+	if err := s.visitUnsaved(ctx, account, visit); err != nil {
 		return false, err
 	}
 	stacks, err := s.Planner.States.ListAccount(ctx, account)
 	if err != nil {
 		return false, err
 	}
-	whole = true
+	complete = true
 	for _, at := range stacks {
 		ref := state.Ref{Stack: at.Name, Region: at.Region}
 		l, err := workingstate.Load(ctx, s.Planner.States.Of(at))
@@ -44,27 +45,27 @@ func (s *Session) Holdings(ctx context.Context, account string, visit func(Holdi
 			if slices.ContainsFunc(s.opened, func(st *Stack) bool {
 				return st.Account == account && st.Name == ref.Stack && state.Region(st.Region) == ref.Region
 			}) {
-				continue // the task knows
+				continue // The task has opened this stack, and handles the damage itself.
 			}
 			s.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it could not be checked whether stack " + ref.Stack + " has these resources too", Detail: "its state can't be read"})
-			whole = false
+			complete = false
 			continue
 		}
 		for _, id := range slices.Sorted(maps.Keys(l.Record.Resources)) {
-			visit(Holding{Ref: ref, Called: id}, l.Record.Resources[id])
+			visit(OwnedResource{Ref: ref, Label: id}, l.Record.Resources[id])
 		}
 		for _, old := range l.Cleanup {
-			visit(Holding{Ref: ref, Called: "the replaced " + old.LogicalID, Left: true}, old.Resource)
+			visit(OwnedResource{Ref: ref, Label: "the replaced " + old.LogicalID, Unused: true}, old.Resource)
 		}
 		for _, o := range l.Record.Orphans {
-			visit(Holding{Ref: ref, Called: o.LogicalID, Left: true}, o.Resource)
+			visit(OwnedResource{Ref: ref, Label: o.LogicalID, Unused: true}, o.Resource)
 		}
 	}
-	return whole, nil
+	return complete, nil
 }
 
-// unrecorded visits what the open runs have written or are making.
-func (s *Session) unrecorded(ctx context.Context, account string, visit func(Holding, *state.Resource)) error {
+// visitUnsaved visits the resources that open runs have changed or are creating.
+func (s *Session) visitUnsaved(ctx context.Context, account string, visit func(OwnedResource, *state.Resource)) error {
 	log := s.runner.Events.Log
 	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
@@ -87,7 +88,7 @@ func (s *Session) unrecorded(ctx context.Context, account string, visit func(Hol
 				r = &state.Resource{ResourceType: op.Type, PhysicalID: op.PhysicalID}
 			}
 			if r != nil {
-				visit(Holding{Ref: state.Ref{Stack: h.Stack.Name, Region: state.Region(h.Stack.Region)}, Called: op.LogicalID + " (by run " + h.RunID + ")"}, r)
+				visit(OwnedResource{Ref: state.Ref{Stack: h.Stack.Name, Region: state.Region(h.Stack.Region)}, Label: op.LogicalID + " (by run " + h.RunID + ")"}, r)
 			}
 		}
 	}

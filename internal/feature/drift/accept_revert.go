@@ -24,7 +24,7 @@ func (s Subject) Accepted(live map[string]any, properties []string) *state.Resou
 	return &accepted
 }
 
-// Completed returns the resource with a complete baseline, which has the live values of the recordable gaps. Drift stays drift.
+// Completed returns the resource with a complete baseline, which has the live values of the recordable gaps. It accepts no drift.
 func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	completed, baseline := *s.Resource, map[string]any{}
 	complete, _ := s.Baseline()
@@ -32,7 +32,7 @@ func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 		// A value that only another tool reads would count as removed from now on.
 		_, returned := live[name]
 		foreign := !complete && !returned && s.Properties[name] == nil && s.Unread[name] == "" && !s.knownUnset(name)
-		if !foreign || off(s.shape().plain([]string{name}, was)) {
+		if !foreign || off(s.shape().normalize([]string{name}, was)) {
 			baseline[name] = was
 		}
 	}
@@ -54,14 +54,14 @@ func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 	return &completed
 }
 
-// Update is what a provider is asked to take drift back.
+// Update has the previous and the desired properties of the provider request that reverts drift.
 type Update struct {
 	Previous map[string]any `json:"previous"`
 	Desired  map[string]any `json:"desired"`
 }
 
-// Revert is the update that gives some properties the values of the baseline again. All others are as they were last sent, or as they
-// were accepted: a provider may send them along.
+// Revert returns the update that restores the given properties to their baseline. All other properties have the value that was last sent or
+// accepted, because a provider may send them too.
 func (s Subject) Revert(live map[string]any, properties []string) Update {
 	t, u := s.shape(), Update{Desired: map[string]any{}}
 	for name, sent := range s.Properties {
@@ -86,8 +86,8 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 	return u
 }
 
-// baseline is the value of a property that can be sent: in the words of the template where those mean the same, or have parts that are
-// never read, or where all that was read is masked.
+// baseline returns the baseline of a property in a form that can be sent. That is the template's value if the baseline lacks the property,
+// means the same or is entirely redacted, or if the property has write-only parts.
 func (s Subject) baseline(name string) any {
 	t, path, sent := s.shape(), []string{name}, s.Properties[name]
 	observed, was := s.ObservedProperties[name]
@@ -100,7 +100,7 @@ func (s Subject) baseline(name string) any {
 	return t.settable(path, observed)
 }
 
-// settable is a value that was read, without what only AWS sets.
+// settable returns a live value without the parts that only AWS sets.
 func (s shape) settable(path []string, v any) any {
 	if list, ok := v.([]any); ok && s.isTags(path) {
 		v = slices.DeleteFunc(slices.Clone(list), func(item any) bool {
@@ -120,8 +120,8 @@ func without(path []string, v any, drops func([]string) bool) any {
 	switch v := v.(type) {
 	case map[string]any:
 		out := map[string]any{}
-		for name, member := range v {
-			put(out, name, without(below(path, name), member, drops))
+		for name, field := range v {
+			put(out, name, without(below(path, name), field, drops))
 		}
 		return out
 	case []any:
