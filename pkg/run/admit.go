@@ -18,15 +18,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Admission decides which uploads become runs. A request that it refuses is told by diag.Diagnostics; any other error
-// is a failure of a store or service, and the same call may succeed later.
+// Admission decides which uploads become runs. Its methods return diag.Diagnostics if they refuse a request. Any other error is a failure
+// of a store or service, and the same call may succeed later.
 type Admission interface {
-	// Caller is who has put the upload there, as the place where it is proves.
+	// Caller returns the caller who made the upload. The upload's key proves that identity.
 	Caller(ref UploadRef) (string, error)
-	// Request makes the request of a run out of an upload that the caller may have carried out. It has the run's id and
-	// command, and may be called again for the same run.
+	// Request checks that the caller is allowed what the upload asks for, and returns the request of a run with the given ID and command.
+	// It may be called again for the same run.
 	Request(ctx context.Context, runID string, command runlog.Command, ref UploadRef) (request.Request, error)
-	// Cancellation returns which run an upload wants cancelled, and in whose name. May the caller do that, err is nil.
+	// Cancellation returns the run that an upload asks to cancel, and the name of the caller. err is nil if the caller may cancel it.
 	Cancellation(ctx context.Context, runID string, ref UploadRef) (target, by string, err error)
 }
 
@@ -38,15 +38,15 @@ type Queries interface {
 	Answer(ctx context.Context, runID string, command runlog.Command, ref UploadRef) (changed string, err error)
 }
 
-// runIDPattern is what every run id matches; see NewRunID.
+// runIDPattern matches every run ID. See NewRunID.
 var runIDPattern = lazy.Regexp(`^[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}$`)
 
-// admitted are the commands that an upload may ask for.
+// admitted lists the commands that an upload may request, besides state commands and queries.
 var admitted = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, runlog.CommandPlan, runlog.CommandCancel}
 
-// Admit turns an upload into a run, and is what an execution with an upload begins with. The header is made first, so
-// that whatever becomes of the upload is told by the run: one that is refused is CLOSED as failed, with the reason. It
-// may be repeated, also after the run has gone on: an id is admitted once.
+// Admit turns an upload into a run. It is the first step of an execution that was started with an upload. It creates the header first, so
+// that the run can report every outcome: the run of a refused upload is CLOSED as failed, with the reason. Admit is idempotent, even after
+// the run has moved on, because each ID is admitted only once.
 func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) {
 	refuse := func(format string, args ...any) (step.Step, error) {
 		return step.Step{}, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf(format, args...)}
@@ -71,32 +71,32 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 		Owner: state.Owner(upload.caller, in.RunID), Status: runlog.StatusNew, CreatedAt: e.Clock.Now().UTC(),
 	}
 	if h.Execution, h.SecretNames = runstore.ExecutionName(h, "", 0), e.runs().Shared; in.Execution != h.Execution {
-		// Whether a run goes on is asked by this name.
+		// The engine uses this name to check whether the run is still alive.
 		return refuse("run %s: its execution must have the name %s", in.RunID, h.Execution)
 	}
-	stands, err := e.Log.CreateRun(ctx, h)
+	stored, err := e.Log.CreateRun(ctx, h)
 	if errors.Is(err, runlog.ErrExists) {
-		stands, err = e.runs().Header(ctx, in.RunID)
+		stored, err = e.runs().Header(ctx, in.RunID)
 	}
 	if err != nil {
 		return step.Step{}, fmt.Errorf("creating run %s: %w", in.RunID, err)
 	}
 	switch {
-	case stands.Owner != h.Owner || stands.Command != h.Command:
+	case stored.Owner != h.Owner || stored.Command != h.Command:
 		return refuse("another run has the ID %s", in.RunID)
-	case stands.Result != "" && (query || in.Command == runlog.CommandCancel) && stands.Result == runlog.ResultSucceeded:
-		_, err := e.closeHeader(ctx, stands, stands.Result)
+	case stored.Result != "" && (query || in.Command == runlog.CommandCancel) && stored.Result == runlog.ResultSucceeded:
+		_, err := e.closeHeader(ctx, stored, stored.Result)
 		return step.Step{RunID: in.RunID, Kind: step.Ended}, err
-	case stands.Result != "":
-		return e.finishClosed(ctx, stands)
+	case stored.Result != "":
+		return e.finishClosed(ctx, stored)
 	case upload.refusal != nil:
-		return e.refuseUpload(ctx, stands, upload.refusal)
+		return e.refuseUpload(ctx, stored, upload.refusal)
 	case in.Command == runlog.CommandCancel:
-		return e.admitCancel(ctx, stands, upload)
+		return e.admitCancel(ctx, stored, upload)
 	case query:
-		return e.answerQuery(ctx, stands, upload)
+		return e.answerQuery(ctx, stored, upload)
 	}
-	return e.admitRequest(ctx, stands, upload)
+	return e.admitRequest(ctx, stored, upload)
 }
 
 // provenUpload is what is known of an upload without trusting the execution's input.
@@ -129,7 +129,7 @@ func (e *Engine) proveUpload(ctx context.Context, in PlannerInput) (provenUpload
 	return u, nil
 }
 
-// admitRequest stores the request of an upload, and puts its audit record into the header.
+// admitRequest stores the request of an upload, and adds its audit record to the header.
 func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	req, err := e.Request(ctx, h.RunID)
 	if runstore.IsAbsent(err) {
@@ -141,7 +141,7 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 		}
 		if instead != "" {
 			h.Audit = &runlog.Audit{Principal: upload.caller, Uploader: upload.uploader}
-			return e.superseded(ctx, h, upload.UploadRef, instead)
+			return e.closeSuperseded(ctx, h, upload.UploadRef, instead)
 		}
 		if req, err = e.Admission.Request(ctx, h.RunID, h.Command, upload.UploadRef); req.Audit != nil {
 			req.Audit.Uploader = upload.uploader
@@ -161,7 +161,7 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 	return step.Step{RunID: h.RunID, Kind: step.Open}, nil
 }
 
-// refuseUpload closes a run whose upload was refused; a failure leaves it for the next try.
+// refuseUpload closes the run if the error is a refusal (diag.Diagnostics). It returns any other error, and leaves the run for a retry.
 func (e *Engine) refuseUpload(ctx context.Context, h runlog.Header, why error) (step.Step, error) {
 	var diags diag.Diagnostics
 	if !errors.As(why, &diags) {
@@ -171,8 +171,9 @@ func (e *Engine) refuseUpload(ctx context.Context, h runlog.Header, why error) (
 	return e.refuse(ctx, h, diags)
 }
 
-// superseded closes the run of an upload that has come too late: it is no failure, and nothing was done.
-func (e *Engine) superseded(ctx context.Context, h runlog.Header, ref UploadRef, instead string) (step.Step, error) {
+// closeSuperseded closes the run of an inbox upload that is a duplicate or older than another one. The run does nothing, and does not
+// fail.
+func (e *Engine) closeSuperseded(ctx context.Context, h runlog.Header, ref UploadRef, instead string) (step.Step, error) {
 	h.Diagnostics = diag.Diagnostics{{
 		Severity: diag.Warning, Summary: "the upload was skipped", Path: ref.Key,
 		Detail: "its event is a duplicate, or came after that of a newer upload with the same key, which is deployed by run " + instead,
@@ -186,7 +187,7 @@ func (e *Engine) superseded(ctx context.Context, h runlog.Header, ref UploadRef,
 	return e.finishClosed(ctx, h)
 }
 
-// admitCancel cancels another run for the caller of this one, which has nothing else to do.
+// admitCancel cancels another run on behalf of this run's caller, and then closes this run.
 func (e *Engine) admitCancel(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	target, by, err := e.Admission.Cancellation(ctx, h.RunID, upload.UploadRef)
 	if err != nil {
@@ -227,5 +228,5 @@ func (e *Engine) closeQuery(ctx context.Context, h runlog.Header, upload provenU
 	return step.Step{RunID: h.RunID, Kind: step.Ended}, nil
 }
 
-// ValidRunID reports whether a string has the form of a run id.
+// ValidRunID reports whether a string has the form of a run ID.
 func ValidRunID(s string) bool { return runIDPattern().MatchString(s) }

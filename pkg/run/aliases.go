@@ -16,9 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 )
 
-// What a run is asked for, and on whose behalf it acts.
+// These types describe what a run is requested to do, and on whose behalf it acts.
 type (
-	// Request is what a run is asked to do.
+	// Request describes what a run has to do.
 	Request = request.Request
 	// StackRequest is one stack of a request.
 	StackRequest = request.Stack
@@ -28,29 +28,29 @@ type (
 	NestedTemplate = request.Nested
 	// TemplateSource reads the template at the TemplateURL of a nested stack.
 	TemplateSource = nested.Source
-	// Options are the switches of a deploy or destroy.
+	// Options are the settings of a deploy or destroy.
 	Options = request.Options
-	// Upload is the archive that the sources of a request's assets are in.
+	// Upload is the archive that contains the sources of a request's assets.
 	Upload = request.Upload
-	// UploadRef points to what a run was asked for with.
+	// UploadRef identifies the uploaded object that requests a run.
 	UploadRef = execution.UploadRef
-	// UploadExecution is the input of the execution that an upload begins with.
+	// UploadExecution is the input of the execution that is started for an upload.
 	UploadExecution = execution.Upload
-	// Role is an IAM role that the calls to AWS for a stack are made under.
+	// Role is the IAM role under which the engine calls AWS for a stack.
 	Role = acting.Role
-	// Acting tells on whose behalf a call to AWS is made.
+	// Acting identifies the stack, run and role of a call to AWS.
 	Acting = acting.Acting
-	// Roles tells whether a role can be assumed.
+	// Roles checks whether a role can be assumed.
 	Roles = acting.Roles
 )
 
-// AtWork are the operations that a process is working on. The zero value is ready, and safe for concurrent use.
+// AtWork tracks the operations that a process is executing. The zero value is ready to use, and safe for concurrent use.
 type AtWork = executor.AtWork
 
-// Memory is what a process remembers of the runs that it has decided for. The zero value is ready, and safe for concurrent use.
+// Memory caches a process's latest decisions for its runs. The zero value is ready to use, and safe for concurrent use.
 type Memory = scheduler.Memory
 
-// Cancellation is who wants a run to end, and since when.
+// Cancellation records who cancelled a run, and when.
 type Cancellation = scheduler.Cancellation
 
 // RequestVersion is the version of request.json.
@@ -59,12 +59,12 @@ const RequestVersion = request.Version
 // WithActing returns a context whose calls to AWS are made on behalf of a stack.
 func WithActing(ctx context.Context, a Acting) context.Context { return acting.With(ctx, a) }
 
-// ActingOf returns on whose behalf calls are made: the zero Acting where nobody has said so.
+// ActingOf returns the Acting of a context, or the zero value if it has none.
 func ActingOf(ctx context.Context) Acting { return acting.Of(ctx) }
 
-// What the engine asks AWS by.
+// These are the engine's dependencies on AWS and on the mode that it runs in.
 type (
-	// Reports tell the caller of an admitted run what the run log does not hold.
+	// Reports sends the caller of an admitted run the results that the run log does not contain.
 	Reports = scheduler.Reports
 	// Publisher publishes assets.
 	Publisher = executor.Publisher
@@ -74,17 +74,17 @@ type (
 	Macros = resolver.MacroService
 	// Providers chooses the provider of a resource type; *provider.Registry is one.
 	Providers = workingstate.Providers
-	// Facts are what a plan needs to know of AWS, read under the stack's role.
+	// Facts reads what a plan needs to know about an account, under the stack's role.
 	Facts = resolver.Account
 	// Lookups are the optional requests that a plan makes to an account.
 	Lookups = resolver.Lookups
-	// Attributes is what Facts may tell as well: the attributes that Fn::ValueOf reads in the Rules of a template.
+	// Attributes reads the attributes that Fn::ValueOf uses in the Rules of a template.
 	Attributes = resolver.Attributes
 )
 
-// What the planner answers to the state machine.
+// These types are the planner function's responses to the state machine.
 type (
-	// Step is the planner's answer to open and next.
+	// Step is the planner's response to open and next.
 	Step = step.Step
 	// StepKind tells the state machine what to do next.
 	StepKind = step.Kind
@@ -104,20 +104,20 @@ const (
 	StepEnded    = step.Ended
 )
 
-// TemplateKey is the object that holds a template, by its digest.
+// TemplateKey returns the object key of the template with the given digest.
 func TemplateKey(digest string) string { return runstore.TemplateKey(digest) }
 
-// WrittenOnce reports whether what stands under a key stays as it is until it is removed.
+// WrittenOnce reports whether the object with this key never changes until it is deleted.
 func WrittenOnce(key string) bool { return runstore.WrittenOnce(key) }
 
-// DivideParameters divides the values that a stack is given into those that may be stored and those that may not: of
-// NoEcho parameters, and of parameters that the template does not declare.
+// DivideParameters splits a stack's parameter values into those that may be stored and those that are secret. The values of NoEcho
+// parameters are secret, as are those of parameters that the template does not declare.
 func DivideParameters(source []byte, values map[string]string) (plain, secret map[string]string, err error) {
 	return secrets.DivideParameters(source, values)
 }
 
-// SealParameters divides the values that a stack is given: those of NoEcho parameters go into the vault of the
-// root run, and only their handles come back. A plane calls it before it stores a request.
+// SealParameters stores the values of a stack's NoEcho parameters in the vault of the root run. It returns their handles, and the other
+// values as they are. Every mode calls it before it stores a request.
 func (e *Engine) SealParameters(ctx context.Context, root string, source []byte, values map[string]string) (plain, handles map[string]string, err error) {
 	return secrets.SealParameters(ctx, e.Vault, root, source, values)
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ErrEnded: a run has its result, or nothing is left for it to decide, so that it can't be cancelled.
+// ErrEnded means that a run can't be cancelled, because it has its result or has no decision left to make.
 var ErrEnded = errors.New("there is nothing left to cancel")
 
-// Cancel asks a run to end: nothing new is begun, what is in flight is followed to its end, and what was done is
-// saved. It returns as soon as that is durable, and may be repeated; the first one is who has cancelled. The error is
-// runlog.ErrNotFound for a run that nobody knows, and ErrEnded for one whose work has ended.
+// Cancel asks a run to stop. The run starts no new operation, waits for those in progress, and saves their results. Cancel returns as soon
+// as the cancellation is stored. It is idempotent, and the first caller is the one that is recorded. The error is runlog.ErrNotFound for
+// an unknown run, and ErrEnded for a run whose work has ended.
 func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 	h, err := e.runs().Header(ctx, runID)
 	if err != nil {
@@ -41,7 +41,7 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 	return err
 }
 
-// Cancellation returns who has cancelled a run or the deployment that it belongs to, nil when nobody has.
+// Cancellation returns the cancellation of a run or of its deployment, or nil if neither was cancelled.
 func (e *Engine) Cancellation(ctx context.Context, h runlog.Header) (*scheduler.Cancellation, error) {
 	return scheduler.CancellationOf(ctx, e.Objects, h)
 }

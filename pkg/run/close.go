@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Close ends a run whose work is done: outputs, state, exports index, journal, terminal event, header, and
-// last the lock.
+// Close ends a run whose work is done. It writes the outputs, the state, the exports index, the rollback journal, the terminal event and
+// the header, and releases the lock last. It is idempotent.
 func (e *Engine) Close(ctx context.Context, in PlannerInput) (Ended, error) {
 	h, err := e.ownHeader(ctx, in)
 	if err != nil {
@@ -23,15 +23,15 @@ func (e *Engine) Close(ctx context.Context, in PlannerInput) (Ended, error) {
 			return Ended{}, err
 		}
 	}
-	// The end of the run is written after this, and the lock is still the one that was read when that stands.
-	leaving := e.prefetchLock(ctx, h)
+	// Read the lock now, so that the read overlaps with the writes that close the run.
+	unlockCtx := e.prefetchLock(ctx, h)
 	if h, err = e.closeHeader(ctx, h, h.Result); err != nil {
 		return Ended{}, err
 	}
-	return Ended{RunID: h.RunID, Result: string(h.Result)}, e.unlock(leaving, h)
+	return Ended{RunID: h.RunID, Result: string(h.Result)}, e.unlock(unlockCtx, h)
 }
 
-// decideResult finishes the files of a run and says in the header, which is not stored yet, how it has ended.
+// decideResult writes the last files of a run, and stores its result in the header.
 func (e *Engine) decideResult(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if h.Status == runlog.StatusSettling {
 		return h, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
@@ -39,7 +39,7 @@ func (e *Engine) decideResult(ctx context.Context, h runlog.Header) (runlog.Head
 	concluded := h
 	result, err := e.work(h).conclude(ctx, &concluded)
 	if err != nil {
-		// A twin may have closed the run meanwhile, and given up the lock.
+		// A duplicate invocation may have closed the run in the meantime, and released the lock.
 		if now, again := e.runs().Header(ctx, h.RunID); again == nil && now.Result != "" {
 			return now, nil
 		}

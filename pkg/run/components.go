@@ -19,42 +19,42 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// states finds the state of stacks.
+// states returns the bucket that has the state of all stacks.
 func (e *Engine) states() stackstate.Bucket { return stackstate.New(e.States, e.Log) }
 
 // runs reads runs and their executions.
 func (e *Engine) runs() runstore.Runs {
 	l := runstore.Runs{Store: e.Log, Uncached: e.UncachedHeader, Executions: e.Executions, Shared: e.Admission != nil && e.Vault != nil, Vault: e.Vault}
 	if e.Wake != nil {
-		l.Locks = new(e.states()) // who is woken may come before the execution has ended
+		l.Locks = new(e.states()) // a woken run may continue before the execution that woke it has ended
 	}
 	return l
 }
 
-// mover moves the state of other accounts out of the way.
+// mover moves the state of another account's stack away from a key that a stack needs.
 func (e *Engine) mover() stackstate.Mover { return stackstate.Mover{Bucket: e.states(), Log: e.Log} }
 
-// notifier wakes those who wait for stacks.
+// notifier wakes the executions that wait for the runs of stacks.
 func (e *Engine) notifier() scheduler.Notifier {
 	return scheduler.Notifier{Objects: e.Objects, Runs: e.runs(), Wake: e.Wake, Logger: e.logger()}
 }
 
 // waves reads the inputs of waves.
 func (e *Engine) waves() runstore.WaveReader {
-	return runstore.WaveReader{Objects: e.Objects, Cache: &e.inputs}
+	return runstore.WaveReader{Objects: e.Objects, Cache: &e.waveCache}
 }
 
-// events writes the story of a run.
+// events writes the events of runs.
 func (e *Engine) events() runstore.EventWriter {
 	return runstore.EventWriter{Log: e.Log, States: e.states(), Clock: e.Clock, Logger: e.logger(), Beside: e.Beside}
 }
 
-// secrets keeps the secrets of runs.
+// secrets stores and resolves the secrets of runs.
 func (e *Engine) secrets() secrets.Vault {
 	return secrets.Vault{Vault: e.Vault, Secrets: e.Secrets, Resolvers: &e.resolvers}
 }
 
-// providers are those of resources, and the engine's own of nested stacks.
+// providers returns the resource providers, together with the engine's own provider for nested stacks.
 func (e *Engine) providers() Providers {
 	return nested.Among(e.Providers, nested.Provider{
 		Objects: e.Objects, States: e.states(), Runs: e.runs(), Clock: e.Clock, Vault: e.Vault, Fetcher: e.fetcher(),
@@ -70,22 +70,22 @@ func (e *Engine) fetcher() nested.Fetcher {
 	return nested.Fetcher{Objects: e.Objects, Vault: e.Vault, Source: e.Templates}
 }
 
-// live looks at resources in AWS.
-func (e *Engine) live() workingstate.LiveReader {
+// liveReader reads resources from AWS.
+func (e *Engine) liveReader() workingstate.LiveReader {
 	return workingstate.LiveReader{Providers: e.providers()}
 }
 
-// journal is the rollback journal of stacks.
+// journal reads and writes the rollback journals of stacks.
 func (e *Engine) journal() workingstate.Journal {
-	return workingstate.Journal{States: e.states(), Clock: e.Clock, Live: e.live(), Waves: e.waves()}
+	return workingstate.Journal{States: e.states(), Clock: e.Clock, Live: e.liveReader(), Waves: e.waves()}
 }
 
-// macros has macros run.
+// macros runs the macros of templates.
 func (e *Engine) macros() resolver.MacroRunner {
 	return resolver.MacroRunner{Objects: e.Objects, Runs: e.runs(), Clock: e.Clock, Macros: e.Macros, Logger: e.logger()}
 }
 
-// exports knows who imports what.
+// exports checks which stacks import which exports.
 func (e *Engine) exports() resolver.ExportGuard {
 	return resolver.ExportGuard{Objects: e.Objects, States: e.states()}
 }
@@ -96,35 +96,35 @@ func (e *Engine) planner() planner.Planner {
 		Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: e.providers(), Roles: e.Roles,
 		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets()},
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
-		Live:       e.live(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
+		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.secrets(), SettledFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
 		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(),
 	}
 }
 
-// stateWriter saves the records of stacks.
+// stateWriter saves the state of stacks.
 func (e *Engine) stateWriter() scheduler.StateWriter {
-	return scheduler.StateWriter{Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Live: e.live(), Waves: e.waves(), Unsaved: e.Unsaved}
+	return scheduler.StateWriter{Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Live: e.liveReader(), Waves: e.waves(), Unsaved: e.Unsaved}
 }
 
-// closer finishes what runs leave.
+// closer writes the last files of runs and determines their results.
 func (e *Engine) closer() scheduler.Closer {
 	return scheduler.Closer{StateWriter: e.stateWriter(), Sealing: e.secrets(), Journal: e.journal(), Reports: e.Reports}
 }
 
-// executor carries out operations.
+// executor executes operations.
 func (e *Engine) executor() executor.Executor {
 	return executor.Executor{
 		Log: e.Log, States: e.states(), Clock: e.Clock, Providers: e.providers(), Sealing: e.secrets(), Events: e.events(), Logger: e.logger(),
-		Holder: e.Holder, AtWork: cmp.Or(e.Work, &e.own), Waves: e.waves(), HolderAlive: e.Executions.HolderAlive, Assets: e.Assets, Uploads: e.Uploads,
+		Holder: e.Holder, AtWork: cmp.Or(e.Work, &e.ownWork), Waves: e.waves(), HolderAlive: e.Executions.HolderAlive, Assets: e.Assets, Uploads: e.Uploads,
 		Cleaner: e.cleanerOf,
 	}
 }
 
-// memory is what this process remembers of its decisions.
-func (e *Engine) memory() *Memory { return cmp.Or(e.Memory, &e.turns) }
+// memory returns this process's cache of its latest decisions.
+func (e *Engine) memory() *Memory { return cmp.Or(e.Memory, &e.ownMemory) }
 
-// turn begins a decision of a run.
+// turn returns the scheduler's context for one decision of a run.
 func (e *Engine) turn(h runlog.Header, decision int) *scheduler.Turn {
 	t := &scheduler.Turn{
 		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.secrets(),
@@ -135,11 +135,11 @@ func (e *Engine) turn(h runlog.Header, decision int) *scheduler.Turn {
 	} else if e.Together {
 		began := e.Clock.Now()
 		t.Await = func(groups [][]string) {
-			cmp.Or(e.Work, &e.own).Await(h.RunID, groups, clock.Played(e.Clock, e.Clock.Now().Sub(began)))
+			cmp.Or(e.Work, &e.ownWork).Await(h.RunID, groups, clock.Played(e.Clock, e.Clock.Now().Sub(began)))
 		}
 	}
 	if h.Kind == runlog.KindStack {
-		t.Memory = e.memory() // the journal of a deployment has other writers
+		t.Memory = e.memory() // a deployment's journal has other writers, so it can't be cached
 	}
 	return t
 }
@@ -151,9 +151,9 @@ func (e *Engine) logger() *slog.Logger {
 	return slog.New(slog.DiscardHandler)
 }
 
-// linger waits in real time where the clock is scaled: what another process does is not sped up by it, and looking
-// again and again would only fill the run's history.
-func (e *Engine) linger(ctx context.Context, d time.Duration) error {
+// sleepRealTime waits in real time if the engine's clock is scaled, and otherwise returns at once. A scaled clock does not speed up other
+// processes, and polling them faster would only fill the execution's history.
+func (e *Engine) sleepRealTime(ctx context.Context, d time.Duration) error {
 	if e.Outside == nil {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,7 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// deploymentRun is the run of a deployment: over assets, and stacks that have runs of their own.
+// deploymentRun is the run of a deployment. Its operations are assets and stacks, and each stack has a run of its own.
 type deploymentRun struct{ *Engine }
 
 func (e deploymentRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
@@ -33,8 +34,7 @@ func (e deploymentRun) next(ctx context.Context, h runlog.Header, in PlannerInpu
 	return e.decide(ctx, h, in, e.choose)
 }
 
-// makePlan plans a deployment: it checks every stack before anything is touched, and writes the request
-// and header of each stack's own run.
+// makePlan plans a deployment. It checks every stack before anything is changed, and writes the request and header of each stack's run.
 func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
 	if wait, err := e.awaitEarlier(ctx, h, req.After); err != nil || wait > 0 {
 		return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: wait}, err
@@ -49,8 +49,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if req.Options.AssetsOnly {
 		order.Stacks, planned.Stacks = nil, nil
 	}
-	planned.Options.Outline = req.Options.Outline || demandsApproval(req) // an outline tells whether an approved plan is stale
-	// Every stack is looked at before any of them is touched: also a destroy meets damaged records first.
+	planned.Options.Outline = req.Options.Outline || demandsApproval(req) // the outline shows whether an approved plan is stale
+	// Plan every stack before any of them is changed. That way a destroy also finds damaged state first.
 	plans, diags, err := e.planner().All(ctx, planned)
 	if err != nil {
 		return step.Step{}, err
@@ -65,7 +65,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		order.Stacks, cleanups = resolver.OrderByExports(order.Stacks, planner.Exchanges(plans))
 	}
 	if h.Command != runlog.CommandDeploy && !req.Options.AssetsOnly {
-		// Both look at the records of the whole bucket.
+		// Both calls read the state of every stack in the bucket.
 		var both errgroup.Group
 		both.Go(func() (err error) {
 			diags, err = e.exports().GuardDestroy(ctx, req)
@@ -92,8 +92,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	for _, id := range slices.Concat(slices.Collect(maps.Values(cleanups))...) {
 		readers[id] = true
 	}
-	var making errgroup.Group
-	making.SetLimit(abreast)
+	var preparing errgroup.Group
+	preparing.SetLimit(prepareConcurrency)
 	for i, s := range order.Stacks {
 		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle() && s.Displaces == ""
 		id := runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)
@@ -104,11 +104,11 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		if readers[s.ID()] && own.Options.Wait == provider.WaitDefault {
 			own.Options.Wait = provider.WaitFull // its services may use something that a deferred cleanup deletes
 		}
-		making.Go(func() error {
+		preparing.Go(func() error {
 			return e.prepare(ctx, own.Versioned(), plans[i], scheduler.Displacer(order.Stacks, s) != "")
 		})
 	}
-	if err := making.Wait(); err != nil {
+	if err := preparing.Wait(); err != nil {
 		return step.Step{}, err
 	}
 	file := planner.File{Version: runstore.Version, Plan: scheduler.PlanDeployment(order, h.Command, children, cleanups), Limit: slots}
@@ -122,8 +122,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	return e.markOpen(ctx, h, file)
 }
 
-// abreast is how many runs of stacks are prepared at once.
-const abreast = 16
+// prepareConcurrency is how many runs of stacks are prepared at once.
+const prepareConcurrency = 16
 
 // prepare writes the request of a stack's own run and that of its deferred cleanup, and then the run's header. moved says that the
 // deployment moves the stack's state. Its cleanup waits for that, and so uses the new address.
@@ -145,7 +145,7 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 	return err
 }
 
-// openPlan carries out a plan run: it stores the redacted plans and closes. Nothing else is written.
+// openPlan executes a plan run. It stores the redacted plans and closes the run, and changes no stack.
 func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
 	plans, diags, err := e.planner().All(ctx, req)
 	if err != nil {
@@ -175,12 +175,12 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 }
 
 func (e deploymentRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
-	return e.follow(t).Decide(ctx)
+	return e.deploymentTurn(t).Decide(ctx)
 }
 
-// follow is a turn that follows runs which its own has started.
-func (e deploymentRun) follow(t *scheduler.Turn) *scheduler.DeploymentTurn {
-	return &scheduler.DeploymentTurn{Turn: t, NeverStarted: e.neverStarted, Linger: e.linger, Settle: func(ctx context.Context, runID string) error {
+// deploymentTurn extends a turn so that it can track the child runs that its run has started.
+func (e deploymentRun) deploymentTurn(t *scheduler.Turn) *scheduler.DeploymentTurn {
+	return &scheduler.DeploymentTurn{Turn: t, NeverStarted: e.neverStarted, Linger: e.sleepRealTime, Settle: func(ctx context.Context, runID string) error {
 		_, err := e.Settle(ctx, runID)
 		return err
 	}}
@@ -193,8 +193,8 @@ func (e deploymentRun) conclude(ctx context.Context, h *runlog.Header) (runlog.R
 	return e.closer().Deployment(ctx, h)
 }
 
-// settle settles the runs of a dead deployment's stacks that have died with it, and closes it.
-func (e deploymentRun) settle(ctx context.Context, h runlog.Header) (Settled, error) {
+// recoverRun recovers the stack runs that were interrupted together with a deployment, and then closes the deployment.
+func (e deploymentRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, error) {
 	ops, err := e.runs().Journal(ctx, h.RunID)
 	if err != nil {
 		return Settled{}, err
@@ -234,12 +234,12 @@ func (e deploymentRun) settle(ctx context.Context, h runlog.Header) (Settled, er
 	return e.closeRecovered(ctx, h, result)
 }
 
-// abandon closes the stack runs of a deployment that ends before their turn came.
+// abandon closes the stack runs that an ending deployment has not started.
 func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 	var req request.Request
 	err := runstore.Get(ctx, e.Objects, runstore.RequestKey(h.RunID), &req)
 	if runstore.IsAbsent(err) {
-		return nil // an upload that was not admitted
+		return nil // the upload was not admitted
 	}
 	if err != nil {
 		return err
@@ -255,7 +255,7 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 		child, err := e.runs().Header(ctx, id)
 		switch {
 		case errors.Is(err, runlog.ErrNotFound):
-			continue // the deployment has not come that far
+			continue // the deployment ended before it created this run
 		case err != nil:
 			return err
 		case child.Status != runlog.StatusNew:
@@ -272,8 +272,8 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// neverStarted ends a stack's run that has not begun and will not: it fences it, with the reason, and settles it. Should
-// the run have come to life meanwhile nothing happens to it.
+// neverStarted ends a stack's run that has not started and never will. It fences the run, records the reason and recovers it. If the run
+// has started in the meantime, the conditional write fails and the run is left alone.
 func (e deploymentRun) neverStarted(ctx context.Context, h runlog.Header, why *runlog.OpError) error {
 	d := scheduler.NotStartedDiagnostic(h, why)
 	h.Status, h.Epoch = runlog.StatusSettling, h.Epoch+1
@@ -291,3 +291,27 @@ func (e deploymentRun) neverStarted(ctx context.Context, h runlog.Header, why *r
 
 // unlock has nothing to do, because only the runs of stacks hold locks.
 func (e deploymentRun) unlock(context.Context, runlog.Header) error { return nil }
+
+// awaitEarlier makes an inbox's run wait for the run of the previous upload, and recovers that run if it has died. It returns the number
+// of seconds to wait, or 0 if it is this run's turn.
+func (e *Engine) awaitEarlier(ctx context.Context, h runlog.Header, after string) (int, error) {
+	if after == "" {
+		return 0, nil
+	}
+	earlier, err := e.runs().Header(ctx, after)
+	switch {
+	case errors.Is(err, runlog.ErrNotFound):
+		return 0, nil
+	case err != nil:
+		return 0, err
+	case earlier.Status == runlog.StatusClosed:
+		return 0, nil
+	}
+	if ended, wait, err := e.recoverIfDead(ctx, earlier); err != nil || ended || wait > 0 {
+		return wait, err
+	}
+	// The earlier run may wait for days, for an approval. Growing pauses keep this run's history short.
+	waited := e.Clock.Now().Sub(h.CreatedAt)
+	seconds := max(lock.Pause(waited), int(waited.Seconds())/20)
+	return seconds, e.sleepRealTime(ctx, time.Duration(seconds)*time.Second/3)
+}

@@ -28,12 +28,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Engine is everything the functions need. All members that do not say what becomes of their absence must be set.
+// Engine executes the steps of runs. The package comment defines its terms. Objects, Log, States, Clock, Providers, Assets, Facts,
+// Executions and Holder are required. The comments of the other fields say what they enable.
+//
+// An Engine keeps nothing in memory that a run needs to continue. Each step reads the run from Objects and Log, so any process may take
+// the next step, and the steps are idempotent. After a crash the stores have a header, the decisions so far, and an intent for every call
+// to AWS that may have been sent. A retry continues from those, or [Engine.Settle] ends the run from them.
+//
+// An Engine is safe for concurrent use. Don't copy it or change its fields after the first call, because it has caches. Processes
+// coordinate through conditional writes and through the lock of each stack, which a stack's run holds from Open to Close.
+//
+// Each step of the planner reads the run's header. A decision also writes one object and the header, and a wave adds one object with the
+// inputs of its operations. Each operation writes at least its intent and its result to the journal.
 type Engine struct {
-	Objects   objectstore.Store
-	Log       runlog.Store
-	States    *state.Store
-	Clock     clock.Clock
+	// Objects stores the documents of runs, Log their headers, journals and events, and States the state and locks of stacks.
+	Objects objectstore.Store
+	Log     runlog.Store
+	States  *state.Store
+	Clock   clock.Clock
+	// Providers provision resources, Assets publishes assets, and Facts reads what a plan needs to know about an account.
 	Providers Providers
 	Assets    Publisher
 	Facts     Facts
@@ -45,93 +58,95 @@ type Engine struct {
 	CustomCleaner provider.Cleaner
 	// UncachedHeader reads a run's header from the store, past the cache in Log. It is needed only if Log has a cache.
 	UncachedHeader func(ctx context.Context, runID string) (runlog.Header, error)
-	// Roles checks the stacks' roles; nil where stacks have none.
+	// Roles checks that the stacks' roles can be assumed. It is nil where stacks have no roles.
 	Roles acting.Roles
-	// AssetTargets checks that the buckets and repositories of assets exist; nil where publishing creates them.
+	// AssetTargets checks that the buckets and repositories of assets exist. It is nil where publishing creates them.
 	AssetTargets asset.TargetChecker
-	// Macros runs template macros; nil where there is no AWS to run them.
+	// Macros runs template macros. It is nil where there is no AWS to run them.
 	Macros Macros
 	// Templates reads the templates of nested stacks from S3. Without it, they have to be in the cloud assembly.
 	Templates TemplateSource
-	// Judge asks policies; without it a run that has some is refused.
+	// Judge evaluates plan policies. Without it, a run that has policies is refused.
 	Judge plan.Judge
-	// Admission makes runs of uploads, Uploads publishes assets out of them, and Reports tell those who have uploaded
-	// them how it went; nil where nothing is uploaded.
+	// Admission turns uploads into runs, Uploads publishes the assets in them, and Reports sends the results to the callers. All three are
+	// nil where nothing is uploaded.
 	Admission Admission
 	Uploads   UploadPublisher
 	Reports   Reports
 	// TaskReports sends the report of a state command to its caller. It is nil where nothing is uploaded.
 	TaskReports statecmd.Reports
-	// Queries answers the uploads that need no stack's run; nil where there are none.
+	// Queries handles the uploads that need no stack run, such as approvals. It may be nil.
 	Queries Queries
-	// Limit is how many operations the engine's runs may have at once, together. 0 is no limit. Plane is the ARN of the run state
-	// machine, which tells apart the control planes that share a state bucket.
+	// Limit is how many operations all of the engine's runs together may have at once. 0 is no limit. Plane is the ARN of the run state
+	// machine, which distinguishes the control planes that share a state bucket.
 	Limit int
 	Plane string
-	// Executions tells which executions still run.
+	// Executions reports which executions and processes are still running.
 	Executions Executions
 	// Start, when set, starts an execution of the run state machine unless it exists.
 	Start func(ctx context.Context, execution string, input []byte) error
 	// Ending, when set, returns how an execution has ended, or nil if that is not known.
 	Ending func(ctx context.Context, execution string) (*Refusal, error)
-	// Outside, when set, tells and waits real time where Clock is scaled.
+	// Outside is the real clock. It is set only if Clock is scaled.
 	Outside clock.Clock
 	// Holder names this process in leases.
 	Holder string
-	// Work is what engines of one process, with one Holder, have in common; nil where there is but one.
+	// Work tracks the operations in progress. The engines of one process that have the same Holder share it. It is nil if there is only
+	// one.
 	Work *AtWork
-	// Together: one process decides on waves and carries them out. Those who wait for AWS in a wave are told then when another operation
-	// has ended that lets something begin.
+	// Together is true if one process both chooses the waves and executes them. The operations of a wave that are waiting for AWS are then
+	// notified when another operation ends and unblocks further work.
 	Together bool
-	// Wake, when set, ends the task of an execution that waits under a token. Steps are taken in different processes then: the end of a stack
-	// wakes who waits for it so, and the provisioners of a wave tell each other through Objects.
+	// Wake, when set, completes the task of an execution that waits for a task token. It implies that the steps run in different
+	// processes. The end of a stack's run then wakes the execution that waits for it, and the provisioners of a wave notify each other
+	// through Objects.
 	Wake func(ctx context.Context, token string) error
-	// Memory is what such engines remember of their last decisions; nil where there is but one.
+	// Memory caches the latest decisions. The engines of one process share it. It is nil if there is only one.
 	Memory *Memory
+	// Logger may be nil, which discards the log.
 	Logger *slog.Logger
-	// Beside, when set, does what no step has to wait for, in a process that goes on after the step.
+	// Beside, when set, runs work in the background that no step has to wait for. Set it only in a process that outlives the step.
 	Beside func(do func())
-	// Vault keeps NoEcho values for the length of a run. Without it a stack that has some is refused.
+	// Vault stores NoEcho values for the duration of a run. Without it, a stack that has such values is refused.
 	Vault *secret.Vault
 	// Secrets resolves dynamic references. Without it an operation that needs one fails.
 	Secrets secret.Source
-	// History is the number of history events after which a run goes on in a successor execution. 0 means
-	// what the quota of Step Functions allows.
+	// History is the number of history events after which a run continues in a successor execution. 0 means a default that stays within
+	// the quota of Step Functions.
 	History int
-	// Unsaved is how many results the record of a stack may lack while the run goes on; 0 means a quarter of its resources.
+	// Unsaved is how many results may be missing from a stack's saved state during a run. 0 means a quarter of the stack's resources.
 	Unsaved int
-	// StateFormat is the version that the record of a new stack gets; 0 means state.DefaultVersion.
+	// StateFormat is the format version of a new stack's state. 0 means state.DefaultVersion.
 	StateFormat int
-	// NewInstance makes the instance id of a new stack; nil means state.NewInstanceID.
+	// NewInstance generates the instance ID of a new stack. If it is nil, the engine uses state.NewInstanceID.
 	NewInstance func() string
 
-	// Closed is diff.Input.Closed.
+	// Closed is true if the account rejects every value that the schemas forbid, which AWS does not. See diff.Input.Closed.
 	Closed bool
 
 	resolvers secrets.Resolvers
-	inputs    runstore.WaveCache
-	turns     Memory
-	own       AtWork
+	waveCache runstore.WaveCache
+	ownMemory Memory
+	ownWork   AtWork
 }
 
-// Executions tells what has become of an execution and of a process.
+// Executions reports whether executions and processes are still running.
 type Executions interface {
-	// Running reports whether the execution of that name may still be at work. An execution that nobody
-	// knows is not running.
+	// Running reports whether the execution with this name may still be running. An unknown execution is not running.
 	Running(ctx context.Context, name string) (bool, error)
-	// HolderAlive reports whether the process of a lease may still be at work; where that can't be known
-	// it says true, and the lease is waited for.
+	// HolderAlive reports whether the process that holds a lease may still be running. If that can't be known it returns true, and the
+	// engine waits for the lease to expire.
 	HolderAlive(ctx context.Context, holder string) bool
 }
 
-// NewRunID returns a run id in cdkd's form (docs/state-format.md#events): "20261129T213124236Z-9d519276".
+// NewRunID returns a run ID in cdkd's format (docs/state-format.md#events), such as "20261129T213124236Z-9d519276".
 func NewRunID(now time.Time) string {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return state.DeploymentRunID(now, binary.BigEndian.Uint32(b[:]))
 }
 
-// ExecutionName makes the name of a run's execution.
+// ExecutionName returns the name of a run's execution.
 func ExecutionName(subject string, command runlog.Command, runID string) string {
 	return execution.Name(subject, command, runID)
 }
@@ -173,21 +188,21 @@ func (e *Engine) ExecutionOf(ctx context.Context, h runlog.Header) (string, erro
 	return e.runs().Execution(ctx, h)
 }
 
-// Request returns what a run was asked to do.
+// Request returns the stored request of a run.
 func (e *Engine) Request(ctx context.Context, runID string) (request.Request, error) {
 	var req request.Request
 	err := runstore.Get(ctx, e.Objects, runstore.RequestKey(runID), &req)
 	return req, err
 }
 
-// KeepTemplate stores a template under its digest, unless it is there, and returns its key. what names it in an error:
-// "template of stack Web".
+// KeepTemplate stores a template under its digest, unless it exists, and returns its key. what describes the template in an error, for
+// example "template of stack Web".
 func (e *Engine) KeepTemplate(ctx context.Context, body []byte, what string) (string, error) {
 	return runstore.KeepTemplate(ctx, e.Objects, body, what)
 }
 
-// KeepSealed is KeepTemplate for the template of a run: the Defaults of its NoEcho parameters go into the vault of the root run,
-// and only their handles come back.
+// KeepSealed is KeepTemplate for the template of a run. It moves the defaults of NoEcho parameters from the template into the vault of the
+// root run, and returns their handles.
 func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, what string) (key string, defaults map[string]string, err error) {
 	body, defaults, err := secrets.SealDefaults(ctx, e.Vault, root, source)
 	if err != nil {
@@ -197,7 +212,7 @@ func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, wha
 	return key, defaults, err
 }
 
-// PlanViews returns the redacted plans of a plan run, in stack order; of a stack's run, the properties that it changes.
+// PlanViews returns the redacted plans of a plan run, in stack order. For a stack's run it returns the properties that the run changes.
 func (e *Engine) PlanViews(ctx context.Context, runID string) ([]plan.StackView, error) {
 	return planner.Views(ctx, e.Objects, runID)
 }

@@ -23,8 +23,8 @@ import (
 // A waiting run checks its situation after a twentieth of the time that it has waited, within these bounds. That updates its place, and
 // makes up for a lost task token. A week of these checks adds about 4,000 events to the history of its execution.
 const (
-	minLook = 10 * time.Second
-	maxLook = time.Hour
+	minGateCheck = 10 * time.Second
+	maxGateCheck = time.Hour
 )
 
 // resumeAtGate returns the step of a run that must keep waiting or that ends here. It returns nil if the run may be planned.
@@ -130,9 +130,9 @@ func (e *Engine) waitAtGate(ctx context.Context, h runlog.Header, req request.Re
 			return nil, fmt.Errorf("recording what run %s waits for: %w", h.RunID, err)
 		}
 	}
-	pause := min(max(e.Clock.Now().Sub(h.CreatedAt)/20, minLook), maxLook, atMost)
+	pause := min(max(e.Clock.Now().Sub(h.CreatedAt)/20, minGateCheck), maxGateCheck, atMost)
 	s := &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: int(pause/time.Second) + 1, Park: e.Wake != nil}
-	return s, e.linger(ctx, time.Second/4)
+	return s, e.sleepRealTime(ctx, time.Second/4)
 }
 
 // parked is slipway/runs/{id}/parked.json, the task token of a run's latest wait.
@@ -140,8 +140,8 @@ type parked struct {
 	Token string `json:"token"`
 }
 
-// parkAtGate stores the token of a waiting run, and then checks whether the wait is already over. Whoever ends the wait does these two things
-// in the opposite order, so one of the two always wakes the run.
+// parkAtGate stores the token of a waiting run, and then checks whether the wait is already over. A process that ends the wait stores that
+// fact first and reads the token second, so one of the two always wakes the run.
 func (e *Engine) parkAtGate(ctx context.Context, in PlannerInput) error {
 	h, err := e.ownHeader(ctx, in)
 	if err != nil {

@@ -57,8 +57,8 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 	return e.awaitApproval(ctx, h, req, asked)
 }
 
-// approveTask is approvePlans for a task, whose plan is the report of a dry run. No rule can tell whether that is destructive, so every
-// rule with an approval demands it.
+// approveTask is approvePlans for a task, whose plan is the report of a dry run. The engine can't tell whether that is destructive, so
+// every rule with an approval demands it.
 func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.Request) (held *step.Step, seen map[string]string, err error) {
 	if req.OldClient { // it would wait without showing anything
 		held, err = e.refuseAtGate(ctx, *h, diag.Diagnostics{{
@@ -122,9 +122,9 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 		names = append(names, s.Name)
 	}
 	expires, now := asked.Expires.Format(time.RFC3339), e.Clock.Now()
-	switch no := asked.Rejection(); {
-	case no != nil:
-		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{Severity: diag.Error, Summary: "the run was rejected by " + no.Principal, Detail: no.Comment, Next: again}})
+	switch rejection := asked.Rejection(); {
+	case rejection != nil:
+		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{Severity: diag.Error, Summary: "the run was rejected by " + rejection.Principal, Detail: rejection.Comment, Next: again}})
 	case len(names) == 0:
 		return nil, nil
 	case !asked.Pending(now):
@@ -159,7 +159,7 @@ func setReviews(h *runlog.Header, asked approval.Request) {
 	}
 }
 
-// stale gives the reasons why a plan is stale their next step.
+// stale adds the next step to the diagnostics that explain why a plan is stale.
 func stale(why diag.Diagnostics) diag.Diagnostics {
 	for i := range why {
 		why[i].Next = "Nothing was changed. Run the command again: a new plan needs a new approval."

@@ -77,7 +77,7 @@ func (e *Engine) joinQueue(ctx context.Context, h runlog.Header, req request.Req
 func (e *Engine) awaitSlots(ctx context.Context, h runlog.Header, req request.Request, place int) (*step.Step, error) {
 	ev := runstore.RunEvent(h, 0, runlog.Queued)
 	ev.Message = fmt.Sprintf("the control plane is busy, and this run is number %d in its queue", place)
-	return e.waitAtGate(ctx, h, req, runlog.Waiting{Place: place}, ev, maxLook)
+	return e.waitAtGate(ctx, h, req, runlog.Waiting{Place: place}, ev, maxGateCheck)
 }
 
 // leaveQueue frees the slots of a deployment that has ended. If that fails, the next sweep frees them.

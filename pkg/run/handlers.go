@@ -14,15 +14,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The names under which a function's failure reaches the state machine. Its Retry rules repeat Unavailable for a minute and
-// Throttled for hours; the others end the execution and leave the run to the settle machine.
+// These are the error names that the state machine sees when a function fails. Its Retry rules retry Unavailable for a minute and
+// Throttled for hours. The other errors end the execution, and the settle state machine then recovers the run.
 const (
-	ErrorUnavailable = "Slipway.Unavailable" // a store or service failed: the same call may succeed later
+	ErrorUnavailable = "Slipway.Unavailable" // a store or service failed, and the same call may succeed later
 	ErrorThrottled   = "Slipway.Throttled"   // AWS has throttled a request of the function
-	ErrorFenced      = "Slipway.Fenced"      // somebody else is settling this run
-	ErrorLockLost    = "Slipway.LockLost"    // the stack's lock is no longer this run's
-	ErrorBadRequest  = "Slipway.BadRequest"  // the payload is not one of ours
-	ErrorUnreadable  = "Slipway.Unreadable"  // something stored is damaged, or of a newer release
+	ErrorFenced      = "Slipway.Fenced"      // another process is recovering this run
+	ErrorLockLost    = "Slipway.LockLost"    // this run no longer holds the stack's lock
+	ErrorBadRequest  = "Slipway.BadRequest"  // the payload is not valid
+	ErrorUnreadable  = "Slipway.Unreadable"  // a stored document is damaged, or a newer release wrote it
 )
 
 // HandlerError is a function's failure with the name that the state machine sees.
@@ -37,7 +37,8 @@ func (e *HandlerError) Error() string { return e.Err.Error() }
 // Unwrap returns the cause.
 func (e *HandlerError) Unwrap() error { return e.Err }
 
-func named(err error) error {
+// withErrorName wraps an error in a HandlerError with the name that fits it.
+func withErrorName(err error) error {
 	var already *HandlerError
 	switch {
 	case err == nil:
@@ -56,28 +57,27 @@ func named(err error) error {
 	return &HandlerError{Name: ErrorUnavailable, Err: err}
 }
 
-// handlerLife is how long a call of a handler may take, wherever it runs: what Lambda gives a function
-// (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html). A process that was held up for longer
-// writes nothing more: what it has read may have been written, deleted and written anew since, and then no condition
-// on a write would tell.
-const handlerLife = 15 * time.Minute
+// handlerTimeout limits a call of a handler in every mode to Lambda's maximum timeout
+// (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html). A process that was suspended for longer must not write any
+// more. An object that it has read may have been deleted and recreated since, which a conditional write can't detect.
+const handlerTimeout = 15 * time.Minute
 
-// handle decodes a payload, calls fn and encodes its answer.
+// handle decodes a payload, calls fn and encodes its response.
 func handle[In, Out any](ctx context.Context, payload []byte, fn func(context.Context, In) (Out, error)) ([]byte, error) {
 	var in In
 	if err := runstore.Unmarshal(payload, &in); err != nil {
 		return nil, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("reading the payload: %w", err)}
 	}
-	ctx, cancel := context.WithTimeout(ctx, handlerLife)
+	ctx, cancel := context.WithTimeout(ctx, handlerTimeout)
 	defer cancel()
 	out, err := fn(ctx, in)
 	if err != nil {
-		return nil, named(err)
+		return nil, withErrorName(err)
 	}
 	return format.Marshal(out)
 }
 
-// HandlePlanner is the planner function: admit, open, next, await, unstarted and close.
+// HandlePlanner is the planner function. Its actions are admit, open, next, unstarted, await, park and close.
 func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, error) {
 	return handle(ctx, payload, func(ctx context.Context, in PlannerInput) (any, error) {
 		switch in.Action {
@@ -114,12 +114,12 @@ func (e *Engine) HandlePublisher(ctx context.Context, payload []byte) ([]byte, e
 	return handle(ctx, payload, e.Publish)
 }
 
-// HandleJanitor is the janitor function: settle and sweep.
+// HandleJanitor is the janitor function. Its actions are settle and sweep.
 func (e *Engine) HandleJanitor(ctx context.Context, payload []byte) ([]byte, error) {
 	return handle(ctx, payload, func(ctx context.Context, in SettleInput) (any, error) {
 		switch in.Action {
 		case ActionSettle:
-			return e.settleRequested(ctx, in)
+			return e.recoverRequested(ctx, in)
 		case ActionSweep:
 			return e.Sweep(ctx)
 		}

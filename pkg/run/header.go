@@ -11,8 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
@@ -36,7 +34,7 @@ func (e *Engine) ownHeader(ctx context.Context, in PlannerInput) (runlog.Header,
 	return h, err
 }
 
-// markOpen moves the header to OPEN and tells how much there is to do.
+// markOpen sets the header's status to OPEN, and emits the events of the plan.
 func (e *Engine) markOpen(ctx context.Context, h runlog.Header, file planner.File) (step.Step, error) {
 	h.Status, h.Epoch, h.Diagnostics, h.Waiting = runlog.StatusOpen, 1, file.Warnings, nil
 	h.StartedAt = e.Clock.Now().UTC()
@@ -58,7 +56,7 @@ func (e *Engine) markOpen(ctx context.Context, h runlog.Header, file planner.Fil
 	return nextStep(stored), nil
 }
 
-// reportPlan writes the events of a plan: how much there is to do, and its warnings.
+// reportPlan emits the events that describe a plan's operations and warnings.
 func (e *Engine) reportPlan(ctx context.Context, h runlog.Header, file planner.File) {
 	list := file.Display.Outlined(runstore.RunEvent(h, 0, runlog.Planned), file.Plan)
 	for i, d := range file.Warnings {
@@ -70,9 +68,9 @@ func (e *Engine) reportPlan(ctx context.Context, h runlog.Header, file planner.F
 	e.events().Write(ctx, list...)
 }
 
-// refuse closes a run that never touched anything.
+// refuse closes a run as failed before it has changed anything.
 func (e *Engine) refuse(ctx context.Context, h runlog.Header, diags diag.Diagnostics) (step.Step, error) {
-	// An earlier try may have come as far as making the runs of the stacks.
+	// An earlier attempt may already have created the runs of the stacks.
 	if err := e.work(h).abandon(ctx, h); err != nil {
 		return step.Step{}, err
 	}
@@ -80,7 +78,7 @@ func (e *Engine) refuse(ctx context.Context, h runlog.Header, diags diag.Diagnos
 	h.Failure = firstFailure(diags)
 	h, err := e.closeHeader(ctx, h, runlog.ResultFailed)
 	if errors.Is(err, runlog.ErrConflict) {
-		// A twin has opened the run, or somebody settles it.
+		// A duplicate invocation has opened the run, or another process is recovering it.
 		return step.Step{}, fmt.Errorf("refusing run %s: %w", h.RunID, err)
 	}
 	if err != nil {
@@ -89,7 +87,7 @@ func (e *Engine) refuse(ctx context.Context, h runlog.Header, diags diag.Diagnos
 	return e.finishClosed(ctx, h)
 }
 
-// withNext gives every error a next step; many have a better one of their own.
+// withNext adds a default next step to every error that has none.
 func withNext(diags diag.Diagnostics) diag.Diagnostics {
 	out := slices.Clone(diags)
 	for i := range out {
@@ -113,8 +111,8 @@ func firstFailure(diags diag.Diagnostics) *runlog.Failure {
 	return nil
 }
 
-// setResult stores the result in the header. From here on it stands: of two processes that would decide differently
-// one is refused, and takes the other's word.
+// setResult stores the result in the header, which makes it final. If two processes race, the write of one fails, and that process returns
+// the header with the other's result.
 func (e *Engine) setResult(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
 	h.Result, h.Waiting = result, nil
 	h.FinishedAt = e.Clock.Now().UTC()
@@ -136,9 +134,9 @@ func (e *Engine) setResult(ctx context.Context, h runlog.Header, result runlog.R
 	return stored, nil
 }
 
-// closeHeader closes a run with a result, or with the one that it already has. The terminal event is made from the
-// header once its result stands, and the run is CLOSED only after that: whoever finds a run that has a result and
-// is not CLOSED finishes this, and event and header never contradict each other.
+// closeHeader closes a run with the given result, unless the run already has one. It stores the result, writes the terminal event from the
+// header, and only then sets the status to CLOSED. So the event and the header never contradict each other. Any process that finds a run
+// with a result that is not CLOSED completes these steps.
 func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
 	var err error
 	if h.Result == "" {
@@ -147,7 +145,7 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		}
 	}
 	if h.Status == runlog.StatusClosed {
-		return h, nil // all the rest was done before
+		return h, nil // an earlier call has done everything else
 	}
 	var cleaning errgroup.Group
 	defer cleaning.Wait() //nolint:errcheck // its error is looked at before the run is closed
@@ -215,7 +213,8 @@ func (e *Engine) reportEnd(ctx context.Context, h runlog.Header) error {
 	return nil
 }
 
-// finishClosed answers for a run that has its result, and finishes what whoever decided it may have left undone.
+// finishClosed returns the last step of a run that has its result. It completes the closing and releases the lock, in case the process
+// that stored the result has died.
 func (e *Engine) finishClosed(ctx context.Context, h runlog.Header) (step.Step, error) {
 	h, err := e.closeHeader(ctx, h, h.Result)
 	if err != nil {
@@ -227,37 +226,3 @@ func (e *Engine) finishClosed(ctx context.Context, h runlog.Header) (step.Step, 
 	}
 	return step.Step{RunID: h.RunID, Kind: kind, Decision: h.Decision + 1, Epoch: h.Epoch}, e.unlock(ctx, h)
 }
-
-// fence moves a run to SETTLING, so that its own late processes are refused, unless it has its result already.
-func (e *Engine) fence(ctx context.Context, h runlog.Header) (runlog.Header, error) {
-	for range 5 {
-		if h.Status == runlog.StatusSettling || h.Result != "" {
-			return h, nil
-		}
-		h.Status, h.Epoch = runlog.StatusSettling, h.Epoch+1
-		stored, err := e.Log.UpdateHeader(ctx, h)
-		if err == nil {
-			return stored, nil
-		}
-		if !errors.Is(err, runlog.ErrConflict) {
-			return h, fmt.Errorf("fencing run %s: %w", h.RunID, err)
-		}
-		// It is alive, or somebody else settles it.
-		if h, err = e.runs().Header(ctx, h.RunID); err != nil {
-			return h, err
-		}
-	}
-	return h, fmt.Errorf("fencing run %s: %w", h.RunID, runlog.ErrConflict)
-}
-
-// prefetchLock asks at once for what unlock reads, and while the run is closed. The lock is released on condition that it is the one
-// that was read.
-func (e *Engine) prefetchLock(ctx context.Context, h runlog.Header) context.Context {
-	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
-		return ctx
-	}
-	return ahead.Read(ctx, e.Objects, lock.ArrivalKey(h.RunID), e.states().Of(h.State()).LockKey())
-}
-
-// unlock releases the locks that a closed run still holds.
-func (e *Engine) unlock(ctx context.Context, h runlog.Header) error { return e.work(h).unlock(ctx, h) }

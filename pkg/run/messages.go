@@ -19,22 +19,22 @@ const (
 type PlannerInput struct {
 	Action string `json:"action"`
 	RunID  string `json:"runId"`
-	// Command and Upload are what an upload is admitted as (admit).
+	// Command and Upload are the command and the upload to admit (admit).
 	Command runlog.Command `json:"command,omitempty"`
 	Upload  *UploadRef     `json:"upload,omitempty"`
-	// Decision is the number of the decision that is wanted (next).
+	// Decision is the number of the requested decision (next).
 	Decision int `json:"decision,omitempty"`
-	// Last is the output of the state before, and Retries says how often the state machine has repeated this request (next).
-	// The state machine of release 0.2.0 sends neither.
+	// Last is the output of the state machine's previous state, and Retries is how often it has retried this request (next). The state
+	// machine of release 0.2.0 sends neither.
 	Last    *LastStep `json:"last,omitempty"`
 	Retries int       `json:"retries,omitempty"`
-	// Execution is the name of the execution that asks.
+	// Execution is the name of the calling execution.
 	Execution string `json:"execution,omitempty"`
-	// Op, Epoch and Refusal are the stack's operation whose execution could not be started (unstarted).
+	// Op and Epoch identify the stack operation whose execution could not be started, and Refusal is the error (unstarted).
 	Op      string   `json:"op,omitempty"`
 	Epoch   int      `json:"epoch,omitempty"`
 	Refusal *Refusal `json:"refusal,omitempty"`
-	// Token is that of the task that waits for stacks, before Decision (await), or for an approval or the queue (park).
+	// Token is the task token of a wait. The wait is for stacks, before Decision (await), or for an approval or the queue (park).
 	Token string `json:"token,omitempty"`
 }
 
@@ -43,20 +43,34 @@ type LastStep struct {
 	Items []ItemResult `json:"items,omitempty"`
 }
 
+// throttled returns the operations that the state machine has given up on because of throttling.
+func (l *LastStep) throttled() map[string]bool {
+	if l == nil {
+		return nil
+	}
+	ops := map[string]bool{}
+	for _, it := range l.Items {
+		if it.Throttled != "" {
+			ops[it.Throttled] = true
+		}
+	}
+	return ops
+}
+
 // ItemResult is the result of one item of a wave.
 type ItemResult struct {
 	// Throttled is the item's operation if the state machine has given up on it because of throttling.
 	Throttled string `json:"throttled,omitempty"`
 }
 
-// Refusal is an error as Step Functions hands it to whoever has caught it
+// Refusal is an error in the form in which Step Functions passes it to a catcher
 // (https://docs.aws.amazon.com/step-functions/latest/dg/concepts-error-handling.html#error-handling-error-representation).
 type Refusal struct {
 	Error string `json:"Error"`
 	Cause string `json:"Cause,omitempty"`
 }
 
-// Ended is the planner's answer to close.
+// Ended is the planner's response to close.
 type Ended struct {
 	RunID  string `json:"runId"`
 	Result string `json:"result"`
@@ -69,7 +83,7 @@ type ProvisionInput struct {
 	Epoch int    `json:"epoch"`
 	Slice int    `json:"slice"`
 	Op    string `json:"op"`
-	// The rest is for people who read the execution; the operation is read from the wave's input object.
+	// The remaining fields are for people who look at the execution. The provisioner reads the operation from the wave's input object.
 	LogicalID string `json:"logicalId,omitempty"`
 	Type      string `json:"type,omitempty"`
 	Action    string `json:"action,omitempty"`
@@ -83,7 +97,7 @@ type PublishInput struct {
 	Op    string `json:"op"`
 }
 
-// OperationStatus is the answer of the provisioner and the publisher.
+// OperationStatus is the response of the provisioner and the publisher.
 type OperationStatus struct {
 	Op     string `json:"op"`
 	Status string `json:"status"`
@@ -91,25 +105,25 @@ type OperationStatus struct {
 	APIThrottled bool `json:"apiThrottled,omitempty"`
 }
 
-// SettleInput is the payload of the janitor function. A sweep is about no run in particular.
+// SettleInput is the payload of the janitor function. A sweep has no RunID.
 type SettleInput struct {
 	Action    string `json:"action"`
 	RunID     string `json:"runId,omitempty"`
 	Execution string `json:"execution,omitempty"`
-	// Asked is what the settle machine was started with, at its first call.
+	// Asked is the input of the settle state machine. Only its first call has it.
 	Asked *SettleOrder `json:"asked,omitempty"`
 }
 
-// SettleOrder is the input of the settle machine.
+// SettleOrder is the input of the settle state machine, which recovers an interrupted run.
 type SettleOrder struct {
 	RunID string `json:"runId,omitempty"`
-	// Dead is the name of the execution that has died, "" when it is not one execution that has told of itself.
+	// Dead is the name of the execution that has died. It is empty unless the failure of a particular execution started the recovery.
 	Dead string `json:"dead,omitempty"`
-	// Error is what that execution has caught, if anything.
+	// Error is the error that this execution has caught, if any.
 	Error *Refusal `json:"error,omitempty"`
 }
 
-// Settled is the janitor's answer: settled, or how long to wait before asking again.
+// Settled is the janitor's response. Either the run is recovered, or Seconds is how long to wait before the next call.
 type Settled struct {
 	RunID   string `json:"runId"`
 	Settled bool   `json:"settled"`

@@ -16,10 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Open begins a run: for a stack it takes the lock, settles a dead predecessor, loads the state, plans, and
-// writes the immutable plan; for a deployment it plans every stack and prepares their runs. It may be
-// repeated: each step looks for what an earlier try has left. Where it has to wait for a predecessor, or for the
-// macros of a template, it answers WAIT, and is asked again.
+// Open starts a run. For a stack it takes the lock, recovers a dead run that holds it, loads the state, plans, and stores the immutable
+// plan. For a deployment it plans every stack and prepares their runs. Open is idempotent, and continues from what an earlier attempt has
+// stored. If it has to wait, for example for another run or for a template's macros, it returns WAIT and is called again.
 func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
 	h, err := e.ownHeader(ctx, in)
 	if err != nil {
@@ -53,7 +52,7 @@ func (e *Engine) openWithPlan(
 		e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	}
 	if planned {
-		// The plan was made under the lock that this run still has.
+		// An earlier attempt made the plan, under the lock that this run still holds.
 		if err := e.copyReviews(ctx, &h); err != nil {
 			return step.Step{}, err
 		}
@@ -70,16 +69,28 @@ func (e *Engine) openWithPlan(
 	if err := runstore.Get(ctx, e.Objects, runstore.RequestKey(h.RunID), &req); err != nil {
 		return step.Step{}, err
 	}
-	answer, err := makePlan(ctx, h, req)
+	next, err := makePlan(ctx, h, req)
 	if running := resolver.MacroStillRunning(err); running != nil {
 		return e.awaitMacros(ctx, h, running), nil
 	}
 	if format.IsRefused(err) {
 		return e.refuse(ctx, h, diag.From(err))
 	}
-	return answer, err
+	return next, err
 }
 
 func nextStep(h runlog.Header) step.Step {
 	return step.Step{RunID: h.RunID, Kind: step.Next, Decision: h.Decision + 1, Epoch: h.Epoch}
+}
+
+// awaitMacros returns the step of a run that can't plan its stacks until their macros have run.
+func (e *Engine) awaitMacros(ctx context.Context, h runlog.Header, running *resolver.MacroRunning) step.Step {
+	for _, s := range running.Stacks {
+		ev := runstore.RunEvent(h, 0, runlog.RunningMacros)
+		ev.ID = runlog.EventID(0, "macros."+runstore.Digest(runstore.StackID(s))[:8], runlog.RunningMacros, 0)
+		ev.Stack, ev.Account, ev.Region = s.Name, s.Account, s.Region
+		ev.Message = "CloudFormation runs the macros of its template"
+		e.events().Write(ctx, ev)
+	}
+	return step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: max(int(running.Wait.Seconds()), 1)}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Provision carries out one operation of a wave, or goes on with it, for at most the wave's slice. Invoked
-// again it returns the recorded result, or recovers the unfinished call under the same token.
+// Provision starts or continues one operation of a wave, for at most the wave's time slice. A repeated call returns the recorded result,
+// or recovers the unfinished request with the same idempotency token.
 func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationStatus, error) {
 	input, err := e.itemInput(ctx, in.RunID, in.Wave, in.Op)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// stackRun is the run of one stack, over its resources.
+// stackRun is the run of one stack. Its operations are resources.
 type stackRun struct{ *Engine }
 
 func (e stackRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
@@ -55,7 +55,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 		}
 	}
 	ctx = e.states().Of(h.State()).AheadOfPlan(ctx)
-	// The lock may have been taken by a late call, for a run that has ended: whoever ended it did not see the lock.
+	// A late invocation may have taken the lock for a run that has ended. The process that ended the run did not see that lock.
 	now, err := e.runs().Standing(ctx, h.RunID)
 	switch {
 	case err != nil:
@@ -65,14 +65,14 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	case now.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 	}
-	var heading errgroup.Group
-	heading.Go(func() error { return e.Log.SetHead(ctx, h.Stack, h.RunID) })
+	var setHead errgroup.Group
+	setHead.Go(func() error { return e.Log.SetHead(ctx, h.Stack, h.RunID) })
 	file, diags, err := e.planner().Run(ctx, h, req)
 	if err == nil && !diags.HasErrors() {
 		file.Warnings = diags
 		err = runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
 	}
-	if headErr := heading.Wait(); headErr != nil {
+	if headErr := setHead.Wait(); headErr != nil {
 		return step.Step{}, fmt.Errorf("recording the run on stack %s: %w", h.Stack.Name, headErr)
 	}
 	switch {
@@ -84,8 +84,8 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	return e.markOpen(ctx, h, file)
 }
 
-// endUnchanged ends a deploy that has nothing to do and nothing to write, while nobody works on its stack or waits to: that needs no lock.
-// Whatever else it meets is met again, and told, under the lock.
+// endUnchanged ends a deploy that has nothing to do and nothing to write, without taking the lock. It does so only if no other run holds
+// the lock or waits for it. It ignores problems, because the normal path finds and reports them under the lock.
 func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request.Request) (ended bool, err error) {
 	if !req.Stacks[0].Unchanged {
 		return false, nil
@@ -95,13 +95,13 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	if !e.locker().Free(ctx, lock.RunOf(h)) {
 		return false, nil
 	}
-	record, unread := e.states().Of(h.State()).ETag(ctx)
-	file, diags, unplanned := e.planner().Run(e.states().Of(h.State()).AheadOfPlan(ctx), h, req)
-	if errors.Join(unread, unplanned) != nil || diags.HasErrors() || !file.Idle() {
+	etag, readErr := e.states().Of(h.State()).ETag(ctx)
+	file, diags, planErr := e.planner().Run(e.states().Of(h.State()).AheadOfPlan(ctx), h, req)
+	if errors.Join(readErr, planErr) != nil || diags.HasErrors() || !file.Idle() {
 		return false, nil
 	}
 	file.Warnings = diags
-	if h, ended = e.closer().Idle(ctx, h, req, file, record); !ended {
+	if h, ended = e.closer().Idle(ctx, h, req, file, etag); !ended {
 		return false, nil
 	}
 	e.reportPlan(ctx, h, file)
@@ -116,7 +116,7 @@ func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, err
 			return e.executor().CarryOut(ctx, executor.Order{RunID: h.RunID, Wave: wave, Epoch: h.Epoch, In: runlog.StatusOpen}, in)
 		},
 		Nurse: func(ctx context.Context, t *scheduler.Turn, opID string, child runlog.Header) (bool, error) {
-			return deploymentRun(e).follow(t).Nurse(ctx, opID, child)
+			return deploymentRun(e).deploymentTurn(t).Nurse(ctx, opID, child)
 		},
 	}}
 	return s.Decide(t.Request.Stacks[0].Acting(ctx, t.Header.RunID))
@@ -126,17 +126,17 @@ func (e stackRun) conclude(ctx context.Context, h *runlog.Header) (runlog.Result
 	return e.closer().Stack(ctx, h)
 }
 
-// abandon has nothing to do: the run of a stack prepares nothing.
+// abandon has nothing to do, because the run of a stack prepares no other runs.
 func (e stackRun) abandon(context.Context, runlog.Header) error { return nil }
 
-// settle recovers, folds, and closes one stack's run.
-func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) {
+// recoverRun recovers the open operations of a stack's run, merges their results into the state, and closes the run.
+func (e stackRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, error) {
 	lock, err := e.states().Of(h.State()).Attach(ctx, h.Owner)
 	lockLost := errors.Is(err, state.ErrLockLost)
 	switch {
 	case lockLost:
-		// It never had the lock, or somebody forced it: its results still have to be folded, which the
-		// conditional save does safely.
+		// The run never had the lock, or the lock was removed by force. Its results still have to be merged, and the conditional save
+		// makes that safe.
 	case err != nil:
 		return Settled{}, err
 	default:
@@ -147,7 +147,7 @@ func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) 
 	var file planner.File
 	err = runstore.Get(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
 	if runstore.IsAbsent(err) {
-		return e.closeInterrupted(ctx, h) // it died before it had a plan: nothing was touched
+		return e.closeInterrupted(ctx, h) // the run died before it had a plan, so it changed nothing
 	}
 	if err != nil {
 		return Settled{}, err
@@ -172,11 +172,11 @@ func (e stackRun) settle(ctx context.Context, h runlog.Header) (Settled, error) 
 	if closed, s, err := e.closeDead(ctx, h); closed || err != nil {
 		return s, err
 	}
-	return e.foldDead(ctx, h, file, ops, lockLost)
+	return e.mergeDead(ctx, h, file, ops, lockLost)
 }
 
-// closeDead closes a dead run whose work was done, as the run itself would have: it ends with its true result. Without
-// the stack's lock that can't be: somebody else may be at work.
+// closeDead closes a dead run whose work was done, with the result that the run itself would have stored. It does not do so without the
+// stack's lock, because another run may then be working on the stack.
 func (e stackRun) closeDead(ctx context.Context, h runlog.Header) (closed bool, s Settled, err error) {
 	done, err := scheduler.WorkDone(ctx, e.Objects, h)
 	if err != nil || !done {
@@ -193,8 +193,8 @@ func (e stackRun) closeDead(ctx context.Context, h runlog.Header) (closed bool, 
 	return true, s, err
 }
 
-// foldDead folds the results of a dead run and closes it.
-func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op, lockLost bool) (Settled, error) {
+// mergeDead merges the results of a dead run into the state, and closes the run.
+func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op, lockLost bool) (Settled, error) {
 	l, err := workingstate.Load(ctx, e.states().Of(h.State()))
 	if err != nil {
 		return Settled{}, err
@@ -206,13 +206,13 @@ func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planner.Fi
 			return Settled{}, err
 		}
 		if h.AccountPrefix = at.AccountPrefix; h.AccountPrefix {
-			return e.foldDead(ctx, h, file, ops, lockLost)
+			return e.mergeDead(ctx, h, file, ops, lockLost)
 		}
 	}
 	file.Identity.Begin(l)
 	file.BeginAssets(l)
-	// Somebody else may have settled the run meanwhile, and others may have worked on the stack since. What was loaded
-	// before they did can't be saved over it; what was loaded after must not be.
+	// Another process may have recovered the run in the meantime, and later runs may have changed the stack. If the state was loaded
+	// before those changes, the conditional save fails. If it was loaded after them, this check prevents the save.
 	if now, err := e.runs().Standing(ctx, h.RunID); err != nil || now.Result != "" {
 		if err != nil {
 			return Settled{}, err
@@ -244,7 +244,7 @@ func (e stackRun) foldDead(ctx context.Context, h runlog.Header, file planner.Fi
 	return e.closeInterrupted(ctx, h)
 }
 
-// actingFor is the context of calls for a stack's own run, whose request has the role.
+// actingFor returns the context for the AWS calls of a stack's run, with the role from its request.
 func (e stackRun) actingFor(ctx context.Context, h runlog.Header) (context.Context, error) {
 	req, err := e.Request(ctx, h.RunID)
 	if err != nil || len(req.Stacks) != 1 {
@@ -253,7 +253,7 @@ func (e stackRun) actingFor(ctx context.Context, h runlog.Header) (context.Conte
 	return req.Stacks[0].Acting(ctx, h.RunID), nil
 }
 
-// unlock releases the lock of a closed stack run, if it still is this run's, and wakes who waits for the run.
+// unlock releases the lock of a closed stack run if the run still holds it, and wakes the execution that waits for the run.
 func (e stackRun) unlock(ctx context.Context, h runlog.Header) error {
 	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
 		return nil

@@ -16,32 +16,31 @@ import (
 )
 
 const (
-	// sweepMost is how many runs one sweep settles, sweepTime how long after its begin it starts on another one: with
-	// the time that one call of Settle may take it stays within an invocation.
-	sweepMost = 20
-	sweepTime = 5 * time.Minute
-	// sweepEvery is how often the sweep comes round.
+	// sweepMaxRuns is how many runs one sweep recovers, and sweepTime is how long it keeps starting recoveries. sweepTime and the longest
+	// call of Settle together fit into one invocation.
+	sweepMaxRuns = 20
+	sweepTime    = 5 * time.Minute
+	// sweepEvery is the interval between sweeps.
 	sweepEvery = 5 * time.Minute
-	// unstartedGrace is how long a requested run may be without an execution: its caller is about to start that.
+	// unstartedGrace is how long a submitted run may have no execution, because its caller may be about to start one.
 	unstartedGrace = 5 * time.Minute
 )
 
-// Swept is what a sweep has done.
+// Swept is the result of a sweep.
 type Swept struct {
-	// Ended are the runs that were not closed, nor carried on by anybody, and are closed now. The next sweep goes on with
-	// those in Waiting: somebody may still be at work on them.
+	// Ended are the dead runs that the sweep has closed. Waiting are those that a process may still be working on, which the next sweep
+	// continues to recover.
 	Ended   []string `json:"ended,omitempty"`
 	Waiting []string `json:"waiting,omitempty"`
-	// Emptied are the runs whose vault had been left full.
+	// Emptied are the runs whose leftover secrets the sweep has deleted from the vault.
 	Emptied []string `json:"emptied,omitempty"`
 	// Queued is how many runs wait in the queue.
 	Queued int `json:"queued,omitempty"`
 }
 
-// Dead lists the runs that are not closed and that nobody carries on, deployments before the runs of their stacks, then
-// the oldest first. The list that it starts from may lag; each run is looked at again as it stands. Whoever asks
-// settles them: Settle decides again, so nothing happens to one that has come back to life. A run that could not be
-// looked at is left out and part of the error.
+// Dead lists the runs that are not closed and have no running execution. Deployments come before stack runs, and older runs before newer
+// ones. The listing of runs is eventually consistent, so Dead reads each header again. The caller passes the runs to Settle. A run that
+// can't be checked is left out and reported in the error.
 func (e *Engine) Dead(ctx context.Context) ([]runlog.Header, error) {
 	listed, err := e.Log.ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
@@ -50,7 +49,7 @@ func (e *Engine) Dead(ctx context.Context) ([]runlog.Header, error) {
 	var dead []runlog.Header
 	var errs []error
 	for _, h := range listed {
-		// Whether it runs is asked first: an execution that has ended has written all it will write before.
+		// Check the execution before reading the header. An execution that has ended writes nothing more, so the header is then final.
 		running, err := e.runs().Running(ctx, h)
 		if err == nil && running {
 			continue
@@ -60,7 +59,7 @@ func (e *Engine) Dead(ctx context.Context) ([]runlog.Header, error) {
 		}
 		abandoned := false
 		if err == nil {
-			abandoned, err = e.abandonedRuns(ctx, h)
+			abandoned, err = e.isAbandoned(ctx, h)
 		}
 		switch {
 		case err != nil:
@@ -81,17 +80,17 @@ func (e *Engine) Dead(ctx context.Context) ([]runlog.Header, error) {
 	return dead, errors.Join(errs...)
 }
 
-// abandonedRuns decides about a run whose execution does not run.
-func (e *Engine) abandonedRuns(ctx context.Context, h runlog.Header) (bool, error) {
+// isAbandoned reports whether a run whose execution was not running needs to be recovered.
+func (e *Engine) isAbandoned(ctx context.Context, h runlog.Header) (bool, error) {
 	switch {
 	case h.Status == runlog.StatusClosed:
 		return false, nil
 	case h.Status != runlog.StatusNew:
-		// It may have begun after its execution was asked for.
+		// The run may have started since its execution was checked.
 		running, err := e.runs().Running(ctx, h)
 		return err == nil && !running, err
 	case h.Root != "" && h.Root != h.RunID:
-		// The run of a stack: its deployment starts it, or closes it at its own end.
+		// This is a stack's run. Its deployment starts it, or closes it when the deployment ends.
 		root, err := e.runs().Header(ctx, h.Root)
 		if errors.Is(err, runlog.ErrNotFound) {
 			return true, nil
@@ -108,10 +107,12 @@ func (e *Engine) abandonedRuns(ctx context.Context, h runlog.Header) (bool, erro
 	return err == nil && req.Holder != "" && !e.Executions.HolderAlive(ctx, req.Holder), err
 }
 
-// Sweep finds what nobody has told of, because the notices of dead executions are best effort, and settles it: runs that
-// are not closed and that nobody carries on, locks and places in a line that closed runs have left, vaults that were not emptied. It is
-// bounded, may be repeated, and may run beside itself and beside every run. What fails is part of the error, and does
-// not keep it from the rest.
+// Sweep cleans up what no event has reported, because the events about failed executions are best effort. It recovers dead runs, removes
+// the locks and tickets that closed runs have left, and empties leftover vaults. It also checks the uploads of inboxes and prunes the
+// queue.
+//
+// Sweep does a bounded amount of work and is idempotent. It may run concurrently with itself and with any run. If a part fails, Sweep
+// continues with the rest and returns all errors.
 func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 	var out Swept
 	var errs []error
@@ -124,7 +125,7 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 	dead, err := e.Dead(ctx)
 	failed(err)
 	began := e.Clock.Now()
-	for _, h := range turnOf(dead, began) {
+	for _, h := range sweepBatch(dead, began) {
 		if ctx.Err() != nil || e.Clock.Now().Sub(began) > sweepTime {
 			break
 		}
@@ -148,12 +149,12 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 	return out, errors.Join(errs...)
 }
 
-// turnOf chooses the runs of one sweep. Where there are more than it can settle every sweep begins further on, so that
-// runs that can't be settled do not keep the others from their turn.
-func turnOf(dead []runlog.Header, now time.Time) []runlog.Header {
-	if len(dead) <= sweepMost {
+// sweepBatch chooses the runs of one sweep. If there are too many, each sweep starts at a later offset, so that runs which can't be
+// recovered don't starve the others.
+func sweepBatch(dead []runlog.Header, now time.Time) []runlog.Header {
+	if len(dead) <= sweepMaxRuns {
 		return dead
 	}
-	first := int(now.Unix()/int64(sweepEvery.Seconds())*sweepMost) % len(dead)
-	return slices.Concat(dead[first:], dead[:first])[:sweepMost]
+	first := int(now.Unix()/int64(sweepEvery.Seconds())*sweepMaxRuns) % len(dead)
+	return slices.Concat(dead[first:], dead[:first])[:sweepMaxRuns]
 }

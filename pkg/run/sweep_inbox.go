@@ -61,6 +61,6 @@ func (e *Engine) sweepInboxNotice(ctx context.Context, runID string) error {
 	if _, err := e.Log.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
 		return err
 	}
-	_, err = e.settle(ctx, runID, ending)
+	_, err = e.recoverWithCause(ctx, runID, ending)
 	return err
 }

@@ -10,16 +10,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// TaskReport returns what a task that has ended tells its caller.
+// TaskReport returns the report of a task that has ended.
 func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskReport, error) {
 	return statecmd.ReportOf(ctx, e.Objects, runID)
 }
 
-// taskRunner carries out tasks.
+// taskRunner executes tasks.
 func (e *Engine) taskRunner() statecmd.Runner {
 	return statecmd.Runner{
 		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Desk: e.locker(), Mover: e.mover(),
-		Reports: orReleased(e.TaskReports, e.Reports), Linger: e.linger, Close: e.closeHeader,
+		Reports: orReleased(e.TaskReports, e.Reports), Linger: e.sleepRealTime, Close: e.closeHeader,
 	}
 }
 
@@ -49,7 +49,7 @@ func (e taskRun) conclude(ctx context.Context, h *runlog.Header) (runlog.Result,
 	return deploymentRun(e).conclude(ctx, h)
 }
 
-func (e taskRun) settle(ctx context.Context, h runlog.Header) (Settled, error) {
+func (e taskRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, error) {
 	return Settled{RunID: h.RunID, Settled: true}, e.taskRunner().Settle(ctx, h)
 }
 

@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Unstarted notes what the state machine has caught when it started the execution of a stack's run: nobody else learns
-// that. It decides nothing. The last refusal counts; one of an operation that has ended, or of an older epoch, is dropped.
+// Unstarted records the error that the state machine caught when it tried to start the execution of a stack's run. Nothing else sees that
+// error. Unstarted makes no decision. The latest error replaces an earlier one, and an error is ignored if its operation has ended or has
+// another epoch.
 func (e *Engine) Unstarted(ctx context.Context, in PlannerInput) (OperationStatus, error) {
 	var none OperationStatus
 	if in.Op == "" || in.Refusal == nil {
@@ -29,7 +30,7 @@ func (e *Engine) Unstarted(ctx context.Context, in PlannerInput) (OperationStatu
 	stale := op.ChildRun == "" || op.Status.Ended() || op.Epoch != in.Epoch || h.Status != runlog.StatusOpen
 	if !stale && (op.Error == nil || *op.Error != why) {
 		op.Error = &why
-		// A twin of this call has written the same.
+		// A conflict means that a duplicate invocation has written the same error.
 		if op, err = e.Log.PutOp(ctx, in.RunID, runlog.StatusOpen, op); err != nil && !errors.Is(err, runlog.ErrConflict) {
 			return none, fmt.Errorf("recording %s: %w", in.Op, err)
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // work is the part of each step that depends on the kind of the run. It has three implementations: stackRun deploys, destroys or rolls
-// back one stack, deploymentRun publishes assets and starts the runs of stacks, and taskRun carries out a state command.
+// back one stack, deploymentRun publishes assets and starts the runs of stacks, and taskRun executes a state command.
 //
 // The engine has read the run's header and checked its execution before it calls a method. Every method is idempotent.
 type work interface {
@@ -18,8 +18,8 @@ type work interface {
 	next(ctx context.Context, h runlog.Header, in PlannerInput) (step.Step, error)
 	// conclude writes the run's last files and returns its result. It adds counts and problems to the header.
 	conclude(ctx context.Context, h *runlog.Header) (runlog.Result, error)
-	// settle recovers an interrupted run, after its header was fenced.
-	settle(ctx context.Context, h runlog.Header) (Settled, error)
+	// recoverRun recovers an interrupted run, after its header was fenced.
+	recoverRun(ctx context.Context, h runlog.Header) (Settled, error)
 	// abandon closes the runs that this run has created and not started.
 	abandon(ctx context.Context, h runlog.Header) error
 	// unlock releases the locks that a closed run still holds.

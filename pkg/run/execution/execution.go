@@ -1,6 +1,5 @@
-// Package execution is what whoever starts an execution of the run state machine has to know of it: its name and its
-// input. It is apart from package run because the function that starts deployments out of an inbox needs nothing else of
-// the engine, and starts sooner without it.
+// Package execution has the name and the input of an execution of the run state machine. It is separate from package run because the
+// function that starts an inbox's deployments needs nothing else of the engine, and has a shorter cold start without it.
 package execution
 
 import (
@@ -14,28 +13,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// UploadRef points to what a run was asked for with: an object of the uploads bucket. It is all that an execution's
-// input says of it.
+// UploadRef identifies the object in the uploads bucket that requests a run. An execution's input has nothing else about the upload.
 type UploadRef struct {
 	Key string `json:"key"`
-	// Version is the version of the object; "" is the current one.
+	// Version is the object's version ID. It is empty for the current version.
 	Version string `json:"version,omitempty"`
-	// Sequencer orders what was put under the key of an inbox; "" for what waits for nothing.
+	// Sequencer is S3's sequencer, which orders the uploads to one key of an inbox. It is empty if the upload waits for no other.
 	Sequencer string `json:"sequencer,omitempty"`
 }
 
-// Upload is the input of the execution that an upload begins with. It is the same however often that is
-// started.
+// Upload is the input of the execution that is started for an upload. Every attempt to start that execution uses the same input.
 type Upload struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
 	Upload  UploadRef      `json:"upload"`
 }
 
-// Name is the name of the execution: an execution of another name is not admitted.
+// Name returns the name of the execution. The engine does not admit an execution with another name.
 func (x Upload) Name() string { return Name("deployment", x.Command, x.RunID) }
 
-// Input is the execution's input as JSON.
+// Input returns the execution's input as JSON.
 func (x Upload) Input() ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -48,8 +45,8 @@ func (x Upload) Input() ([]byte, error) {
 
 var notNameChar = lazy.Regexp(`[^A-Za-z0-9_-]+`)
 
-// Name makes the name of a run's execution: "{subject}-{command}-{runId}", legal for Step Functions
-// (80 characters of a safe set); a subject that had to be changed is told apart by a hash.
+// Name returns the name of a run's execution, "{subject}-{command}-{runId}". Step Functions allows 80 characters from a limited set. If
+// the subject has to be changed or shortened for that, a hash is added to keep the name unique.
 func Name(subject string, command runlog.Command, runID string) string {
 	tail := "-" + string(command) + "-" + runID
 	safe := notNameChar().ReplaceAllString(subject, "-")

@@ -1,5 +1,5 @@
-// Package request has what a run is asked to do: the document that a caller writes before it starts the execution. How it is
-// carried out is package run's.
+// Package request defines the document that describes what a run has to do. A caller stores it before it starts the execution, and package
+// run executes it.
 package request
 
 import (
@@ -23,49 +23,48 @@ const Version = 1
 // can't recover such a run into the state of another account.
 const AccountsVersion = 2
 
-// Request is what a run is asked to do: slipway/runs/{id}/request.json. The caller writes it once, before it
-// starts the execution; a deployment's Open writes one for each of its stacks.
+// Request describes what a run has to do. It is stored as slipway/runs/{id}/request.json. The caller writes it once, before it starts the
+// execution. A deployment's Open writes another request for each of its stacks.
 type Request struct {
 	Version int    `json:"version"`
 	RunID   string `json:"runId"`
-	// Root is the deployment run that a stack's own run belongs to; empty in the deployment's request.
+	// Root is the deployment that a stack's run belongs to. It is empty in the deployment's own request.
 	Root    string         `json:"root,omitempty"`
 	Command runlog.Command `json:"command"`
-	// Caller is who asked, for the lock and the log: "user@host".
+	// Caller names the requester in the lock and the log, as "user@host".
 	Caller string `json:"caller"`
-	// Region is the caller's own region: the key of the exports index (docs/state-format.md#outputs-and-exports).
+	// Region is the caller's own region, which selects the exports index (docs/state-format.md#outputs-and-exports).
 	Region string `json:"region"`
 	// Stacks are the selected stacks in dependency order. A stack's own run has exactly one.
 	Stacks []Stack `json:"stacks"`
-	// Assets are what the stacks need published.
+	// Assets are the assets to publish for the stacks.
 	Assets    []Asset   `json:"assets,omitempty"`
 	Options   Options   `json:"options"`
 	CreatedAt time.Time `json:"createdAt"`
-	// From is the key of the upload that the request was made of, and Upload the archive that the sources of its assets
-	// are in; their paths are those in the archive. Both are empty for a request that a process has submitted itself.
+	// From is the key of the upload that the request was created from. Upload is the archive with the sources of the assets, whose paths
+	// are relative to it. Both are empty if a process has submitted the request itself.
 	From   string  `json:"from,omitempty"`
 	Upload *Upload `json:"upload,omitempty"`
-	// Images are the digests of the container images that came beside the archive, by the ids of their assets.
+	// Images are the digests of the container images that were uploaded separately from the archive, by asset ID.
 	Images map[string]string `json:"images,omitempty"`
-	// After is the run of what was put under the same key of an inbox before: this one begins when that has ended.
+	// After is the run of the previous upload to the same key of an inbox. This run starts when that one has ended.
 	After string `json:"after,omitempty"`
 	// Of is the command whose plan a plan run computes: deploy or destroy.
 	Of runlog.Command `json:"of,omitempty"`
-	// PlanRun binds the run to a plan that was shown: a stack whose record or template has changed since is
-	// refused.
+	// PlanRun binds the run to a plan that was shown. The run refuses a stack whose state or template has changed since.
 	PlanRun string `json:"planRun,omitempty"`
 	// ShownIn is PlanRun for a run that starts from state which its own deployment may have changed. It limits only what the run deletes.
 	ShownIn string `json:"shownIn,omitempty"`
-	// Again are the nested stacks that run even where their resources stay as they are. A deployment tells the runs of its stacks.
+	// Again lists the nested stacks that run even if their resources are unchanged. A deployment sets it for the runs of its stacks.
 	Again []string `json:"again,omitempty"`
 	// DeferCleanup makes a deploy delete nothing and keep the exports that the template drops. Cleanup marks the second run of the same
 	// stack, which does the rest after the stacks that read from it have been deployed.
 	DeferCleanup bool `json:"deferCleanup,omitempty"`
 	Cleanup      bool `json:"cleanup,omitempty"`
-	// Slots are the holders of the slots that concern several stacks. A deployment tells the runs of its stacks.
+	// Slots are the holders of the slots that concern several stacks. A deployment sets it for the runs of its stacks.
 	Slots []SlotHolder `json:"slots,omitempty"`
-	// Holder is the process that submits the run, where it can be known that it is gone (--local, --direct): a
-	// run whose execution it has not come to start is then closed by the next process.
+	// Holder is the submitting process, in the modes that can detect its exit (--local and --direct). If it exits before it has started
+	// the execution, the next process closes the run.
 	Holder string `json:"holder,omitempty"`
 	// Audit says who requested a deployment, and what for. The runs of its stacks have none.
 	Audit *runlog.Audit `json:"audit,omitempty"`
@@ -90,7 +89,7 @@ type Approval struct {
 	Seconds int `json:"seconds"`
 }
 
-// Missing names the first member that no request can be without and that this one has not, "" when it has all.
+// Missing returns the name of the first required field that is empty, or "" if there is none.
 func (r *Request) Missing() string {
 	switch {
 	case r.RunID == "":
@@ -112,52 +111,53 @@ func (r Request) Versioned() Request {
 // SaltedRoot returns the text from which the IDs of the deployment's other runs are derived.
 func (r Request) SaltedRoot() string { return r.VaultRun() + r.Salt }
 
-// VaultRun is the run whose vault holds the request's secrets.
+// VaultRun returns the run whose vault holds the request's secrets.
 func (r Request) VaultRun() string { return cmp.Or(r.Root, r.RunID) }
 
 // Stack is one stack of a request.
 type Stack struct {
 	runlog.StackRef
 	DisplayName string `json:"displayName"`
-	// AccountPrefix is that of the stack's runlog.StateAddress. Label is "account/region/name" if another stack of the deployment has the
-	// same name. The engine sets both when the request is submitted.
+	// AccountPrefix is copied from the stack's runlog.StateAddress. Label is "account/region/name" if another stack of the deployment has
+	// the same name. The engine sets both when the request is submitted.
 	AccountPrefix bool   `json:"accountPrefix,omitempty"`
 	Label         string `json:"label,omitempty"`
 	// Displaces is the account whose stack uses this stack's state key. The stack's run moves that state away before it plans.
 	Displaces string `json:"displaces,omitempty"`
-	// TemplateKey is the object that holds the template; empty for a destroy.
+	// TemplateKey is the object key of the template. It is empty for a destroy.
 	TemplateKey string            `json:"templateKey,omitempty"`
 	DependsOn   []string          `json:"dependsOn,omitempty"` // IDs of stacks in the request; a caller may give names
-	Assets      []string          `json:"assets,omitempty"`    // Asset ids
+	Assets      []string          `json:"assets,omitempty"`    // asset IDs
 	Parameters  map[string]string `json:"parameters,omitempty"`
 	// AssetNames are the object keys and image tags that the stack's template may refer to, whether or not the run publishes them.
 	// It is nil in the request of an earlier release, and empty for a stack without assets.
 	AssetNames []string `json:"assetNames,omitzero"`
-	// NoEcho are the handles in the run vault under which the values of NoEcho parameters are.
+	// NoEcho has the vault handles of the values of NoEcho parameters.
 	NoEcho map[string]string `json:"noEcho,omitempty"`
-	// Defaults are those under which their Defaults are, which the stored template does not have.
+	// Defaults has the vault handles of their default values, which are removed from the stored template.
 	Defaults              map[string]string `json:"defaults,omitempty"`
 	Tags                  map[string]string `json:"tags,omitempty"`
 	TerminationProtection bool              `json:"terminationProtection,omitempty"`
-	// NotificationARNs are what AWS::NotificationARNs comes to.
+	// NotificationARNs is the value of AWS::NotificationARNs.
 	NotificationARNs []string `json:"notificationArns,omitempty"`
-	// Role is what the calls for the stack are made under; nil for the credentials of the process.
+	// Role is the role for the stack's calls to AWS. If it is nil, they use the credentials of the process.
 	Role *acting.Role `json:"role,omitempty"`
-	// Nested are the templates of the stacks nested in it, by logical ID: what Options.Recursive looks into.
+	// Nested are the templates of the stack's nested stacks, by logical ID.
 	Nested map[string]Nested `json:"nested,omitempty"`
-	// Constructs tells where in the app its resources come from.
+	// Constructs maps the stack's resources to their constructs in the app.
 	Constructs *construct.Tree `json:"constructs,omitempty"`
 
-	// Passed is set for a nested stack: what the stack around it passes to it besides values.
+	// Passed is set only for a nested stack.
 	Passed *Passed `json:"passed,omitempty"`
 
-	// Unchanged: its deployment has found nothing to do. The stack's own run looks again, at first without the lock.
+	// Unchanged is true if the deployment's plan has no change for the stack. The stack's run checks that again, at first without the
+	// lock.
 	Unchanged bool `json:"unchanged,omitempty"`
 	// Approval is nil unless the stack's admission rule demands one.
 	Approval *Approval `json:"approval,omitempty"`
 }
 
-// ID tells the stack from the others of its deployment.
+// ID identifies the stack within its deployment.
 func (s Stack) ID() string { return cmp.Or(s.Label, s.Name) }
 
 // State returns the address of the stack's state.
@@ -171,48 +171,48 @@ type Asset struct {
 	Asset assembly.Asset `json:"asset"`
 }
 
-// Nested is the template of a nested stack, and those of the stacks nested in it.
+// Nested is the template of a nested stack, with the templates of its own nested stacks.
 type Nested struct {
-	// TemplateKey is the object that holds the template.
+	// TemplateKey is the object key of the template.
 	TemplateKey string            `json:"templateKey"`
-	Defaults    map[string]string `json:"defaults,omitempty"` // as Stack has them
+	Defaults    map[string]string `json:"defaults,omitempty"` // see Stack.Defaults
 	Nested      map[string]Nested `json:"nested,omitempty"`   // by logical ID
 	// AssetNames are the object keys and image tags that the template refers to, itself or through its nested stacks.
 	AssetNames []string `json:"assetNames,omitempty"`
 }
 
-// Passed is what a nested stack gets from its parent besides values.
+// Passed is what a nested stack receives from its parent besides parameter values.
 type Passed struct {
-	// Parent is the name of the stack around it, and LogicalID that stack's resource.
+	// Parent is the name of the parent stack, and LogicalID is the nested stack's resource in it.
 	Parent    string `json:"parent,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
-	// Of is the run of the nested stack that this one belongs to: a rollback takes it back, and a deploy brings it to its end, with
-	// what had to wait for the stack around it. "" is a rollback of all that the rollback journal tells, and a deploy of its own.
+	// Of is the earlier run of the nested stack that this run belongs to. A rollback reverts that run. A deploy finishes it, with the
+	// operations that had to wait for the parent. If Of is empty, a rollback reverts the whole rollback journal, and a deploy is an
+	// ordinary one.
 	Of string `json:"of,omitempty"`
-	// Deployment begins the ids of the runs that a rollback of an earlier deployment takes back: all runs of one begin with the same
-	// moment. "" is every one.
+	// Deployment selects the runs that the rollback of an earlier deployment reverts. It is the prefix of their IDs, because all runs of a
+	// deployment have the same timestamp. If it is empty, all runs are selected.
 	Deployment string `json:"deployment,omitempty"`
-	// Deployments takes the place of Deployment while a plan is made, which shows the rollback of several deployments at once.
+	// Deployments replaces Deployment during planning, because a plan shows the rollback of several deployments at once.
 	Deployments []string `json:"-"`
-	// Hold: what an update removes stays until the stack around it has done the rest.
+	// Hold postpones the deletes of an update until the parent has finished its other operations.
 	Hold bool `json:"hold,omitempty"`
-	// Unknown are, while a plan is made, the parameters whose value is not known before the deploy of the parent, or is a secret of
-	// the parent.
+	// Unknown lists, during planning, the parameters whose values are secrets of the parent or are not known until it is deployed.
 	Unknown []string `json:"-"`
-	// Same are those of them that the parent passes as it did before.
+	// Same lists those of the Unknown parameters that the parent passes unchanged.
 	Same []string `json:"-"`
 }
 
-// Upload is the archive that the sources of a request's assets are in, as it was admitted.
+// Upload is the admitted archive that contains the sources of a request's assets.
 type Upload struct {
 	execution.UploadRef
-	// Digest is that of its index; the archive's own, or the one that was computed and is kept with the run.
+	// Digest is the digest of the archive's index.
 	Digest string `json:"digest"`
-	// Computed: the archive came without an index.
+	// Computed is true if the archive had no index. One was then computed, and is stored with the run.
 	Computed bool `json:"computed,omitempty"`
 }
 
-// Set holds the names and regions of the stacks of a request, whatever their accounts.
+// Set returns the names and regions of the request's stacks, without their accounts.
 func (r Request) Set() map[state.Ref]bool {
 	set := map[state.Ref]bool{}
 	for _, s := range r.Stacks {
@@ -221,7 +221,7 @@ func (r Request) Set() map[state.Ref]bool {
 	return set
 }
 
-// Acting is the context of calls for the stack.
+// Acting returns the context for the stack's calls to AWS.
 func (s Stack) Acting(ctx context.Context, runID string) context.Context {
 	a := acting.Acting{RunID: runID, Stack: s.StackRef, AccountPrefix: s.AccountPrefix}
 	if s.Role != nil {

@@ -21,7 +21,7 @@ type SlotHolder struct {
 // SlotChange is what a deployment does to a holder's claim on a slot.
 type SlotChange string
 
-// The changes.
+// These are the values of SlotChange.
 const (
 	// SlotKept means that the holder has the slot before and after the deployment.
 	SlotKept SlotChange = ""
@@ -33,6 +33,6 @@ const (
 	SlotRemoved SlotChange = "removed"
 	// SlotDropped means that an update or a replacement takes the slot from its holder.
 	SlotDropped SlotChange = "dropped"
-	// SlotEmptied means that the slot is emptied whoever else wants it, because its target is deleted or clears the slot itself.
+	// SlotEmptied means that the slot is emptied even if another resource claims it, because its target is deleted or clears the slot.
 	SlotEmptied SlotChange = "emptied"
 )

@@ -4,22 +4,22 @@ import (
 	"encoding/json"
 )
 
-// Task is what a run is asked for whose command works on the records of stacks: drift, an import, an edit.
+// Task is the request of a state command, such as drift, import or an edit of the state.
 type Task struct {
-	// Input is the command's own. It is stored as it is.
+	// Input is the command's own input. It is stored unchanged.
 	Input json.RawMessage `json:"input,omitempty"`
-	// Templates: the templates and parameters of the stacks come along, as for a deploy.
+	// Templates is true if the request includes the stacks' templates and parameters, as that of a deploy does.
 	Templates bool `json:"templates,omitempty"`
 	// DryRun takes no lock and saves nothing.
 	DryRun bool `json:"dryRun,omitempty"`
-	// Seen is that of the report of a dry run: a stack whose state has changed since is refused.
+	// Seen is the TaskReport.Seen of an earlier dry run. The task refuses a stack whose state has changed since.
 	Seen map[string]string `json:"seen,omitempty"`
 }
 
-// TaskReport is what a task tells its caller.
+// TaskReport is the result that a task returns to its caller.
 type TaskReport struct {
-	// Body is the command's own.
+	// Body is the command's own report.
 	Body json.RawMessage `json:"body,omitempty"`
-	// Seen are the ETags of the records as the task has first read them, by "account/region/stack"; "" where there was none.
+	// Seen has the ETag of each state as the task first read it, by "account/region/stack". It is "" for a stack that had no state.
 	Seen map[string]string `json:"seen,omitempty"`
 }

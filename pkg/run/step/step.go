@@ -1,4 +1,4 @@
-// Package step is what the planner function answers to the state machine.
+// Package step defines the planner function's responses to the state machine.
 package step
 
 import "github.com/slipway-cdk/slipway/pkg/construct"
@@ -8,30 +8,30 @@ type Kind string
 
 // The kinds of step.
 const (
-	Open     Kind = "OPEN" // it is admitted: open it
-	Next     Kind = "NEXT" // ask for the next decision
+	Open     Kind = "OPEN" // the run is admitted and has to be opened
+	Next     Kind = "NEXT" // request the next decision
 	Wave     Kind = "WAVE"
 	Wait     Kind = "WAIT"
-	Continue Kind = "CONTINUE" // go on in a successor execution: the history grows long
+	Continue Kind = "CONTINUE" // continue in a successor execution, because the history is long
 	Done     Kind = "DONE"
-	Refused  Kind = "REFUSED" // the run is closed, nothing was touched
-	Ended    Kind = "ENDED"   // the run is closed, all that it was for is done
+	Refused  Kind = "REFUSED" // the run is closed and has changed nothing
+	Ended    Kind = "ENDED"   // the run is closed and has done its work
 )
 
-// Step is the planner's answer to open and next.
+// Step is the planner's response to open and next.
 type Step struct {
 	RunID string `json:"runId"`
 	Kind  Kind   `json:"kind"`
-	// Decision is the number of the decision to ask for next.
+	// Decision is the number of the decision to request next.
 	Decision int `json:"decision"`
-	// Wave, Epoch, Slice and Items belong to a wave; Slice is how many seconds a provisioner may stay.
+	// Wave, Epoch, Slice and Items describe a wave. Slice is how many seconds one invocation of a provisioner may take.
 	Wave  int    `json:"wave,omitempty"`
 	Epoch int    `json:"epoch,omitempty"`
 	Slice int    `json:"slice,omitempty"`
 	Items []Item `json:"items,omitempty"`
 	// Seconds is how long to wait.
 	Seconds int `json:"seconds,omitempty"`
-	// Stacks are runs whose end cuts the wait short.
+	// Stacks lists the stack runs that end the wait early when they finish.
 	Stacks []string `json:"stacks,omitempty"`
 	// Park is true if the run waits for an approval or in the queue. Either can end the wait early.
 	Park bool `json:"park,omitempty"`
@@ -39,21 +39,22 @@ type Step struct {
 	Successor string `json:"successor,omitempty"`
 }
 
-// Item is one operation of a wave as the state machine sees it: what the console shows of a Map item.
+// Item is one operation of a wave as the state machine sees it. The Step Functions console shows it as a Map item.
 type Item struct {
 	Kind      string `json:"kind"`
 	Op        string `json:"op"`
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
 	Action    string `json:"action"`
-	// Execution and ChildRun belong to a stack operation.
+	// Execution and ChildRun are set only for a stack operation.
 	Execution string `json:"execution,omitempty"`
 	ChildRun  string `json:"childRun,omitempty"`
-	// Construct is the end of the path of a resource's construct.
+	// Construct is the end of the resource's construct path.
 	Construct string `json:"construct,omitempty"`
 }
 
-// Of names the construct that an item is about. A wave of the longest names must still fit into a payload, however they are escaped.
+// Of returns the item with its construct path. The path is shortened, so that a full wave fits into a payload even if every character has
+// to be escaped.
 func (it Item) Of(o construct.Origin) Item {
 	it.Construct = construct.Tail(o.ConstructPath, 64)
 	return it

@@ -14,11 +14,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// maxNested is how many nested stacks one stack may contain, in all depths: a few templates that name each other
-// can describe any number. CloudFormation takes 2,500 resources in a hierarchy.
+// maxNested is how many nested stacks one stack may contain at all depths together. It needs a limit because a few templates that refer to
+// each other can describe any number. CloudFormation allows 2,500 resources in a hierarchy.
 const maxNested = 2500
 
-// nestedTemplates stores the templates of the stacks nested in s, in all depths.
+// nestedTemplates stores the templates of the stacks nested in s, at all depths.
 func (d Desk) nestedTemplates(ctx context.Context, root string, asm *assembly.Assembly, s *assembly.Stack, to assetstore.Redirect, assets assetname.Set) (map[string]run.NestedTemplate, error) {
 	w := nestedWalk{desk: d, root: root, asm: asm, stack: s, to: to, assets: assets}
 	return w.store(ctx, s.Name, s.NestedTemplates, nil)
@@ -34,7 +34,7 @@ type nestedWalk struct {
 	count  int
 }
 
-// store stores the given templates and what they name in turn. outer are the paths of the templates around them.
+// store stores the given templates and, recursively, those that they refer to. outer has the paths of the enclosing templates.
 func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]string, outer []string) (map[string]run.NestedTemplate, error) {
 	var out map[string]run.NestedTemplate
 	for _, id := range slices.Sorted(maps.Keys(paths)) {

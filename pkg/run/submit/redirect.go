@@ -43,18 +43,19 @@ func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.
 			known[user{at.Account, at.Region, role}] = own
 		}
 		redirects[i] = assetstore.NewRedirect(s.Assets, at.Account, at.Region, own)
-		led := *s
-		led.Assets = redirects[i].Assets(s.Assets)
-		if led.Template, err = redirects[i].Template(s.Template); err != nil {
+		redirected := *s
+		redirected.Assets = redirects[i].Assets(s.Assets)
+		if redirected.Template, err = redirects[i].Template(s.Template); err != nil {
 			return nil, nil, diag.From(err).InStack(s.Name)
 		}
-		out[i] = &led
+		out[i] = &redirected
 	}
 	return out, redirects, nil
 }
 
-// ownStorage returns Slipway's storage for a stack, or the zero value where there is none. In the account of the state bucket a marker
-// names it. Another account can't write that marker, so its storage has fixed names, and counts if the stack's role can see it.
+// ownStorage returns Slipway's asset storage for a stack, or the zero value if there is none. In the account of the state bucket, a marker
+// object names the storage. Another account can't write that marker, so its storage has well-known names, and is used if the stack's role
+// can see it.
 func (d Desk) ownStorage(ctx context.Context, at runlog.StackRef, role run.Role) (assetstore.Storage, error) {
 	home := d.Account
 	if d.Engine.States != nil {

@@ -1,6 +1,6 @@
-// Package submit turns a submission into a request that the engine can carry out: it names the stacks' places, stores
-// their templates under their digests, and puts what must not be read into the run vault. Every plane does it with
-// this code, wherever the submission comes from: the command line's own process, or an upload that was admitted.
+// Package submit turns a submission into a request that the engine can execute. It resolves the stacks' accounts and regions, stores their
+// templates under their digests, and moves secrets into the run's vault. Every mode uses it, whether the submission comes from the command
+// line's own process or from an admitted upload.
 package submit
 
 import (
@@ -18,36 +18,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Desk takes submissions in for one engine.
+// Desk prepares the requests for one engine.
 type Desk struct {
 	Engine *run.Engine
-	// Account and Region are where environment-agnostic stacks go. Assets that go there keep their ids.
+	// Account and Region are the environment of environment-agnostic stacks. Assets for this environment keep their IDs.
 	Account string
 	Region  string
-	// Holder is the process that submits, where it can be known that it is gone; see run.Request.
+	// Holder is the submitting process, in the modes that can detect its exit. See run.Request.
 	Holder string
-	// Role is what AWS is called under for the stacks; nil: the process's own credentials.
+	// Role is the role for the stacks' calls to AWS. If it is nil, they use the credentials of the process.
 	Role *run.Role
-	// Accounts has the roles that take the place of Role in single accounts. It may be nil.
+	// Accounts has the roles that replace Role in individual accounts. It may be nil.
 	Accounts *Accounts
-	// OwnStorage has assets go to Slipway's own storage, in the accounts and regions that have one.
+	// OwnStorage publishes assets to Slipway's own storage, in the accounts and regions that have it.
 	OwnStorage bool
-	// RunID is the id of the run; "" draws one.
+	// RunID is the ID of the run. If it is empty, a new one is generated.
 	RunID string
-	// CreatedAt is when the run was asked for; zero is now.
+	// CreatedAt is when the run was requested. The zero value means now.
 	CreatedAt time.Time
 }
 
-// Accounts holds the settings of single accounts. Desk has a pointer to it, so that desks remain comparable.
+// Accounts holds the settings of individual accounts. Desk has a pointer to it, so that Desk values remain comparable.
 type Accounts struct {
 	// Roles are the ARNs of roles by account. An empty ARN means no role.
 	Roles map[string]string
-	// ByStack has the roles that an admission policy has chosen, by the ID of the stack. They win over Roles.
+	// ByStack has the roles that an admission policy has chosen, by the ID of the stack. They override Roles.
 	ByStack map[string]*run.Role
 }
 
-// Prepare makes the request of a deployment run over the given stacks, in dependency order. Templates and secrets are
-// stored when it returns; the request itself is not: that is what run.Engine.Submit does. It may be repeated.
+// Prepare builds the request of a deployment of the given stacks, which must be in dependency order. It stores the templates and secrets,
+// but not the request, which run.Engine.Submit stores. It is idempotent.
 func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (run.Request, error) {
 	stacks, redirects, err := d.redirected(ctx, stacks, sub)
 	if err != nil {
@@ -81,7 +81,7 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	return req, nil
 }
 
-// Place is the stack as the run log names it: where an environment-agnostic one goes is filled in.
+// Place returns a stack's account, region and name. An environment-agnostic stack gets d.Account and d.Region.
 func (d Desk) Place(s *assembly.Stack) runlog.StackRef {
 	r := runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
 	if r.Account == "" {
@@ -93,7 +93,7 @@ func (d Desk) Place(s *assembly.Stack) runlog.StackRef {
 	return r
 }
 
-// request describes the stacks of a submission to the engine.
+// request builds the request for the stacks of a submission, without their templates.
 func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Submission) (run.Request, error) {
 	now := d.CreatedAt
 	if now.IsZero() {
@@ -107,7 +107,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 		Version: run.RequestVersion, RunID: id, Command: sub.Command, Of: sub.Of, Caller: sub.Caller,
 		Region: d.Region, Options: sub.Options, PlanRun: sub.PlanRun, CreatedAt: now, Holder: d.Holder,
 	}
-	// Whatever a caller says: in a run that changes something it would make warnings of guards and policies.
+	// Only a plan run may be lenient. In any other run, a caller could use it to turn guards and policies into warnings.
 	req.Options.Lenient = sub.Options.Lenient && sub.Command == runlog.CommandPlan
 	seen := map[string]bool{}
 	for _, s := range stacks {
@@ -131,7 +131,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 			if sub.Options.SkipAssets {
 				break
 			}
-			// One asset goes to every environment whose stacks need it.
+			// An asset is published once to each environment whose stacks need it.
 			id := a.ID
 			if r.Account != d.Account || r.Region != d.Region {
 				id += "." + r.Account + "." + r.Region
@@ -182,8 +182,7 @@ func (d Desk) dependencies(s *assembly.Stack, selected []*assembly.Stack) []stri
 	return all
 }
 
-// Values are the values that a submission has for the parameters of a stack: what the command line says wins over
-// what the app says.
+// Values returns a submission's values for the parameters of a stack. Those from the command line override those from the app.
 func Values(s *assembly.Stack, sub run.Submission) map[string]string {
 	values := maps.Clone(s.Parameters)
 	if values == nil {

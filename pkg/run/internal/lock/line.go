@@ -9,41 +9,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 )
 
-// Runs that wait for the lock of a stack stand in a line: a ticket for each, an object below the stack's own prefix
-// whose key sorts by when the run came. Whoever comes looks at the line first, so nobody overtakes. A ticket counts as
-// long as its run can still use it; that of a run that has ended or died, or whose time is over, is removed by whoever
-// sees it. Where that was a mistake, the run puts it back in the same place at its next look.
-
-// arrival is slipway/runs/{id}/queue.json: when a run began to wait for the lock, and until when it does. It is
-// written once, before the ticket, so that every try finds the same place in the line.
+// arrival is slipway/runs/{id}/queue.json. It records when a run started to wait for the lock, and when it will give up. It is written
+// once, before the ticket, so that every attempt gets the same place in the line.
 type arrival struct {
 	At    time.Time `json:"at"`
 	Until time.Time `json:"until"`
 }
 
-// ticket is one place in the line.
+// ticket is a run's place in the line.
 type ticket struct {
 	RunID string `json:"runId"`
 	arrival
 }
 
-// ArrivalKey is where it is written when a run began to wait.
+// ArrivalKey returns the key of the object that records when a run started to wait.
 func ArrivalKey(runID string) string { return "slipway/runs/" + runID + "/queue.json" }
 
-func (d Locker) ticketKey(r Run, a arrival) string {
-	return fmt.Sprintf("%s%013d~%s.json", d.States.Of(r.Stack).QueuePrefix(), a.At.UnixMilli(), r.ID)
+func (l Locker) ticketKey(r Run, a arrival) string {
+	return fmt.Sprintf("%s%013d~%s.json", l.States.Of(r.Stack).QueuePrefix(), a.At.UnixMilli(), r.ID)
 }
 
-// runOfTicket is the run that a ticket's key names.
+// runOfTicket returns the run ID in a ticket's key.
 func runOfTicket(key string) string {
 	_, id, _ := strings.Cut(key[strings.LastIndex(key, "/")+1:], "~")
 	return strings.TrimSuffix(id, ".json")
 }
 
-// look counts the runs that are ahead in the line for the lock, and removes the tickets that don't count any more. own is the
-// key of this run's ticket, wherever it stands or would stand; "" for a run that has not begun to wait.
-func (d Locker) look(ctx context.Context, r Run) (ahead int, own string, err error) {
-	infos, err := d.Objects.List(ctx, d.States.Of(r.Stack).QueuePrefix())
+// position counts the runs that are ahead in the line, and deletes the tickets that are no longer valid. own is the key that this run's
+// ticket has, or would have if it had not been deleted. It is "" for a run that has not started to wait.
+func (l Locker) position(ctx context.Context, r Run) (ahead int, own string, err error) {
+	infos, err := l.Objects.List(ctx, l.States.Of(r.Stack).QueuePrefix())
 	if err != nil {
 		return 0, "", fmt.Errorf("listing the runs that wait for stack %s: %w", r.Stack.Name, err)
 	}
@@ -53,7 +48,7 @@ func (d Locker) look(ctx context.Context, r Run) (ahead int, own string, err err
 			own = info.Key
 			continue
 		}
-		waits, err := d.waits(ctx, info.Key)
+		waits, err := l.waits(ctx, info.Key)
 		if err != nil {
 			return 0, "", err
 		}
@@ -61,16 +56,16 @@ func (d Locker) look(ctx context.Context, r Run) (ahead int, own string, err err
 			others = append(others, info.Key)
 			continue
 		}
-		if err := runstore.Drop(ctx, d.Objects, info.Key); err != nil {
+		if err := runstore.Drop(ctx, l.Objects, info.Key); err != nil {
 			return 0, "", err
 		}
 	}
 	if own == "" && len(others) > 0 {
 		var a arrival
-		err := runstore.Get(ctx, d.Objects, ArrivalKey(r.ID), &a)
+		err := runstore.Get(ctx, l.Objects, ArrivalKey(r.ID), &a)
 		switch {
 		case err == nil:
-			own = d.ticketKey(r, a)
+			own = l.ticketKey(r, a)
 		case !runstore.IsAbsent(err):
 			return 0, "", err
 		}
@@ -84,8 +79,8 @@ func (d Locker) look(ctx context.Context, r Run) (ahead int, own string, err err
 }
 
 // waits reads a ticket and reports whether its run still waits.
-func (d Locker) waits(ctx context.Context, key string) (bool, error) {
-	obj, err := d.Objects.Get(ctx, key)
+func (l Locker) waits(ctx context.Context, key string) (bool, error) {
+	obj, err := l.Objects.Get(ctx, key)
 	if runstore.IsAbsent(err) {
 		return false, nil
 	}
@@ -93,31 +88,31 @@ func (d Locker) waits(ctx context.Context, key string) (bool, error) {
 		return false, fmt.Errorf("reading %s: %w", key, err)
 	}
 	var t ticket
-	if runstore.Unmarshal(obj.Body, &t) != nil || !d.Clock.Now().Before(t.Until) {
-		return false, nil // its time is over, or it is no ticket
+	if runstore.Unmarshal(obj.Body, &t) != nil || !l.Clock.Now().Before(t.Until) {
+		return false, nil // the ticket has expired or is not valid
 	}
-	return d.Waits(ctx, runOfTicket(key))
+	return l.Waits(ctx, runOfTicket(key))
 }
 
-// arrive puts a run into the line, unless it stands there.
-func (d Locker) arrive(ctx context.Context, r Run) (arrival, error) {
-	at := d.Clock.Now().UTC().Truncate(time.Millisecond)
+// join adds a run to the line. It is idempotent.
+func (l Locker) join(ctx context.Context, r Run) (arrival, error) {
+	at := l.Clock.Now().UTC().Truncate(time.Millisecond)
 	a := arrival{At: at, Until: at.Add(r.Patience)}
-	if err := runstore.PutOnce(ctx, d.Objects, ArrivalKey(r.ID), &a); err != nil {
+	if err := runstore.PutOnce(ctx, l.Objects, ArrivalKey(r.ID), &a); err != nil {
 		return a, err
 	}
-	return a, runstore.PutOnce(ctx, d.Objects, d.ticketKey(r, a), &ticket{RunID: r.ID, arrival: a})
+	return a, runstore.PutOnce(ctx, l.Objects, l.ticketKey(r, a), &ticket{RunID: r.ID, arrival: a})
 }
 
-// Leave gives up a run's place in the line, if it has one.
-func (d Locker) Leave(ctx context.Context, r Run) error {
+// Leave removes a run from the line, if it is in it.
+func (l Locker) Leave(ctx context.Context, r Run) error {
 	var a arrival
-	err := runstore.Get(ctx, d.Objects, ArrivalKey(r.ID), &a)
+	err := runstore.Get(ctx, l.Objects, ArrivalKey(r.ID), &a)
 	if runstore.IsAbsent(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return runstore.Drop(ctx, d.Objects, d.ticketKey(r, a))
+	return runstore.Drop(ctx, l.Objects, l.ticketKey(r, a))
 }

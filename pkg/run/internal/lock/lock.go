@@ -1,5 +1,3 @@
-// Package lock gets a run the lock of its stack: at once, or in the order in which the runs have come. What becomes of a dead run
-// that has the lock, and what a refused one is told, is decided elsewhere; so is how the lock is written (package state).
 package lock
 
 import (
@@ -15,118 +13,122 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Run is who wants the lock of a stack.
+// Run is a run that requests the lock of a stack.
 type Run struct {
 	ID    string
 	Stack runlog.StateAddress
-	// Owner and Operation are what the lock says of the run.
+	// Owner and Operation are written into the lock.
 	Owner, Operation string
-	// Patience is for how long it waits. 0 or less takes a no at once.
+	// Timeout is how long the run waits for the lock. With 0 or less it does not wait.
 	Patience time.Duration
 }
 
-// RunOf is the run of a header, without patience.
+// RunOf returns the Run of a header, with no timeout.
 func RunOf(h runlog.Header) Run {
 	return Run{ID: h.RunID, Stack: h.State(), Owner: h.Owner, Operation: string(h.Command)}
 }
 
-// Locker is where locks are taken.
+// Locker acquires the locks of stacks. It keeps no state in memory, so it is safe for concurrent use.
 type Locker struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
 	Clock   clock.Clock
-	// Waits reports whether a run still waits for the lock of its stack: it is alive, and has no lock and no result.
+	// Waits reports whether a run still waits for the lock of its stack, which means that it is alive and has no lock and no result.
 	Waits func(ctx context.Context, runID string) (bool, error)
-	// Settle ends the run that holds a lock if its execution has died. It reports whether the lock may be tried again, or for
-	// how many seconds the run can't be settled yet.
-	Settle func(ctx context.Context, standing state.StandingLock) (free bool, wait int, err error)
+	// RecoverHolder recovers the run that holds a lock if its execution has died. free means that the caller may try the lock again. wait
+	// is the number of seconds before the recovery can continue.
+	Settle func(ctx context.Context, current state.StandingLock) (free bool, wait int, err error)
 	// Header reads a run from this engine's log.
 	Header func(ctx context.Context, runID string) (runlog.Header, error)
 }
 
-// Result is what has come of a try.
+// Result is the outcome of one attempt to take a lock.
 type Result struct {
-	// Taken: the run has the lock.
+	// Taken is true if the run has the lock.
 	Taken bool
-	// Seconds is how long to wait before the next try. 0 without Taken: the run doesn't get the lock.
+	// Seconds is how long to wait before the next attempt. If it is 0 and Taken is false, the run does not get the lock.
 	Seconds int
-	// Held is the lock that stands in the way, and Ahead how many runs came before. Both are empty where a dead run is being
-	// settled.
+	// Held describes the lock that another run holds, and Ahead is the number of runs that arrived earlier. Both are zero while a dead
+	// holder is being recovered.
 	Held  *state.LockedError
 	Ahead int
-	// Late: the run has waited for as long as it would.
+	// TimedOut is true if the run has waited for its whole timeout.
 	Late bool
 }
 
-// Take takes the lock when it is the run's turn.
-func (d Locker) Take(ctx context.Context, r Run) (Result, error) {
-	ahead, own, err := d.look(ctx, r)
+// Take makes one attempt to take the lock, and does not wait. If the lock is held or other runs are ahead, a run with a timeout joins the
+// line, and the caller tries again after Result.Seconds.
+//
+// Take is idempotent: a run that already holds the lock renews it. It lists the line once, and reads the ticket and the header of every
+// other waiting run.
+func (l Locker) Take(ctx context.Context, r Run) (Result, error) {
+	ahead, own, err := l.position(ctx, r)
 	if err != nil {
 		return Result{}, err
 	}
-	held, wait, err := d.inTurn(ctx, r, ahead)
+	held, wait, err := l.acquireIfFirst(ctx, r, ahead)
 	switch {
 	case err != nil || wait > 0:
 		return Result{Seconds: wait}, err
 	case held == nil && ahead == 0 && own == "":
 		return Result{Taken: true}, nil
 	case held == nil && ahead == 0:
-		return Result{Taken: true}, runstore.Drop(ctx, d.Objects, own)
+		return Result{Taken: true}, runstore.Drop(ctx, l.Objects, own)
 	case held != nil && held.Holder.Owner == r.Owner:
-		// It has the lock since an earlier try, which may have died before it gave up its ticket.
-		return Result{Taken: true}, d.Leave(ctx, r)
+		// An earlier attempt took the lock, and may have died before it deleted its ticket.
+		return Result{Taken: true}, l.Leave(ctx, r)
 	}
-	no := Result{Held: held, Ahead: ahead}
+	result := Result{Held: held, Ahead: ahead}
 	if r.Patience <= 0 {
-		return no, nil
+		return result, nil
 	}
-	a, err := d.arrive(ctx, r)
+	a, err := l.join(ctx, r)
 	if err != nil {
 		return Result{}, err
 	}
-	now := d.Clock.Now()
+	now := l.Clock.Now()
 	if !now.Before(a.Until) {
-		no.Late = true
-		return no, d.Leave(ctx, r)
+		result.Late = true
+		return result, l.Leave(ctx, r)
 	}
-	no.Seconds = Pause(now.Sub(a.At))
-	return no, nil
+	result.Seconds = Pause(now.Sub(a.At))
+	return result, nil
 }
 
-// Free reports whether nobody has the lock, and nobody stands in the line for it. What can't be read is not free.
-func (d Locker) Free(ctx context.Context, r Run) bool {
-	ctx = ahead.Read(ctx, d.Objects, d.States.Of(r.Stack).LockKey())
-	line, err := d.Objects.List(ctx, d.States.Of(r.Stack).QueuePrefix())
-	_, held := d.States.Of(r.Stack).ReadLock(ctx)
+// Free reports whether no run holds the lock or waits for it. It returns false if a read fails.
+func (l Locker) Free(ctx context.Context, r Run) bool {
+	ctx = ahead.Read(ctx, l.Objects, l.States.Of(r.Stack).LockKey())
+	line, err := l.Objects.List(ctx, l.States.Of(r.Stack).QueuePrefix())
+	_, held := l.States.Of(r.Stack).ReadLock(ctx)
 	return err == nil && len(line) == 0 && state.IsNotFound(held)
 }
 
-// inTurn takes the lock where nobody is ahead; else it only looks who has it. held is the lock that stands, nil where this run has
-// taken it or none stands.
-func (d Locker) inTurn(ctx context.Context, r Run, ahead int) (held *state.LockedError, wait int, err error) {
+// acquireIfFirst takes the lock if no run is ahead, and otherwise only reads it. held is the existing lock. It is nil if this call has
+// taken the lock, or if there is none.
+func (l Locker) acquireIfFirst(ctx context.Context, r Run, ahead int) (held *state.LockedError, wait int, err error) {
 	if ahead == 0 {
-		return d.acquire(ctx, r)
+		return l.acquire(ctx, r)
 	}
-	standing, err := d.States.Of(r.Stack).ReadLock(ctx)
+	current, err := l.States.Of(r.Stack).ReadLock(ctx)
 	switch {
 	case state.IsNotFound(err):
 		return nil, 0, nil
 	case err != nil:
 		return nil, 0, err
 	}
-	held = &state.LockedError{Holder: standing.LockInfo, Stack: standing.Stack, Region: standing.Region, Standing: standing, Now: d.Clock.Now()}
-	if standing.Owner == r.Owner {
-		return held, 0, d.renew(ctx, r)
+	held = &state.LockedError{Holder: current.LockInfo, Stack: current.Stack, Region: current.Region, Standing: current, Now: l.Clock.Now()}
+	if current.Owner == r.Owner {
+		return held, 0, l.renew(ctx, r)
 	}
 	return held, 0, nil
 }
 
-// acquire takes the stack's lock for a run. A lock that an earlier run of ours has left is taken over once that run is settled;
-// wait says for how many seconds that can't be. held is the lock when somebody else is at work.
-func (d Locker) acquire(ctx context.Context, r Run) (held *state.LockedError, wait int, err error) {
+// acquire takes the stack's lock. If a dead run of this engine holds it, acquire recovers that run first, and wait is the number of
+// seconds before that recovery can continue. held is the lock if another holder keeps it.
+func (l Locker) acquire(ctx context.Context, r Run) (held *state.LockedError, wait int, err error) {
 	var locked *state.LockedError
 	for range 3 {
-		_, err := d.States.Of(r.Stack).Acquire(ctx, r.Owner, r.Operation)
+		_, err := l.States.Of(r.Stack).Acquire(ctx, r.Owner, r.Operation)
 		if err == nil {
 			return nil, 0, nil
 		}
@@ -134,9 +136,9 @@ func (d Locker) acquire(ctx context.Context, r Run) (held *state.LockedError, wa
 			return nil, 0, err
 		}
 		if locked.Holder.Owner == r.Owner {
-			return nil, 0, d.renew(ctx, r)
+			return nil, 0, l.renew(ctx, r)
 		}
-		free, wait, err := d.Settle(ctx, locked.Standing)
+		free, wait, err := l.Settle(ctx, locked.Standing)
 		if err != nil || wait > 0 {
 			return nil, wait, err
 		}
@@ -147,16 +149,16 @@ func (d Locker) acquire(ctx context.Context, r Run) (held *state.LockedError, wa
 	return locked, 0, nil
 }
 
-// renew goes on with the lock that a run has.
-func (d Locker) renew(ctx context.Context, r Run) error {
-	lock, err := d.States.Of(r.Stack).Attach(ctx, r.Owner)
+// renew extends the lock that a run already holds.
+func (l Locker) renew(ctx context.Context, r Run) error {
+	lock, err := l.States.Of(r.Stack).Attach(ctx, r.Owner)
 	if err != nil {
 		return err
 	}
 	return lock.Renew(ctx)
 }
 
-// Pause is how many seconds pass until the next look at something that others work on: 1, 1, 2, 3, 5, then 10.
+// PollSeconds returns the number of seconds until the next check of a wait. It grows from 1 through 2, 3 and 5 to 10.
 func Pause(waited time.Duration) int {
 	for _, step := range []struct {
 		until   time.Duration

@@ -10,23 +10,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// InTheWay says why a run can't have the lock: who holds it, and how many came before.
-func (desk Locker) InTheWay(ctx context.Context, stack string, no Result) *diag.Diagnostic {
-	holder := desk.holdingRun(ctx, no.Held)
+// Diagnostic explains why a run can't have the lock. It names the holder, and says how many runs are ahead.
+func (l Locker) InTheWay(ctx context.Context, stack string, result Result) *diag.Diagnostic {
+	holder := l.holdingRun(ctx, result.Held)
 	d := &diag.Diagnostic{Severity: diag.Error, Stack: stack, Summary: "stack " + stack + " is locked", Next: "Run the command again when the other run is done, or let it wait with --wait-for-lock 10m."}
 	switch {
 	case holder != "":
-		d.Detail = no.Held.Summary()
-	case no.Held != nil:
-		d.Detail = no.Held.Error()
-	case no.Ahead > 0:
+		d.Detail = result.Held.Summary()
+	case result.Held != nil:
+		d.Detail = result.Held.Error()
+	case result.Ahead > 0:
 		d.Summary = "it is not this run's turn on stack " + stack
 	}
-	if no.Ahead > 0 {
-		d.Detail = strings.TrimPrefix(d.Detail+"; "+others(no.Ahead), "; ")
+	if result.Ahead > 0 {
+		d.Detail = strings.TrimPrefix(d.Detail+"; "+others(result.Ahead), "; ")
 		d.Next = "Run the command again with --wait-for-lock 10m: it takes its place in the line."
 	}
-	if no.Late {
+	if result.Late {
 		d.Summary += ", and the time to wait is over"
 		d.Next = "Run the command again when the other run is done, or give it more time with --wait-for-lock."
 	}
@@ -36,9 +36,9 @@ func (desk Locker) InTheWay(ctx context.Context, stack string, no Result) *diag.
 	return d
 }
 
-// holdingRun returns the run that holds a lock, or its deployment if it has one. The result is "" unless this engine knows that run. It
-// then recovers the run if it dies, so the lock never has to be removed by hand.
-func (desk Locker) holdingRun(ctx context.Context, held *state.LockedError) string {
+// holdingRun returns the run that holds a lock, or its deployment if it has one. The result is "" unless this engine knows that run. The
+// engine recovers a run that it knows if the run dies, so its lock never has to be removed by hand.
+func (l Locker) holdingRun(ctx context.Context, held *state.LockedError) string {
 	if held == nil {
 		return ""
 	}
@@ -46,7 +46,7 @@ func (desk Locker) holdingRun(ctx context.Context, held *state.LockedError) stri
 	if !ours {
 		return ""
 	}
-	h, err := desk.Header(ctx, runID)
+	h, err := l.Header(ctx, runID)
 	if err != nil {
 		return "" // the lock's own message is true of any holder
 	}

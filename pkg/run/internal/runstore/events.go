@@ -1,4 +1,3 @@
-// Package events writes the story of a run: into its log, and beside the record of its stack in the form that cdkd reads.
 package runstore
 
 import (
@@ -12,16 +11,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// EventWriter writes events. They are best effort: the journal, not the story, is what the engine relies on, so a failure is logged and
-// the work goes on.
+// EventWriter writes the events of runs. Events are best effort, because the engine relies only on the journal. So a failure is logged,
+// and the run continues.
 type EventWriter struct {
 	Log    runlog.Store
 	States stackstate.Bucket
 	Clock  clock.Clock
 	Logger *slog.Logger
-	// Beside, when set, does what nobody has to wait for.
+	// Background, when set, runs work that no step has to wait for.
 	Beside func(do func())
-	// Origins, by logical id, complete the events that have none.
+	// Origins, by logical ID, are added to the events that have no origin.
 	Origins map[string]construct.Origin
 }
 
@@ -64,7 +63,7 @@ func (w EventWriter) Operation(ctx context.Context, runID string, in OperationIn
 	w.Write(ctx, ev)
 }
 
-// RunEvent starts an event about a whole run.
+// RunEvent returns an event about a whole run, for the caller to complete.
 func RunEvent(h runlog.Header, wave int, t runlog.EventType) runlog.Event {
 	var audit *runlog.Audit
 	if t == runlog.RunStarted || t == runlog.ApprovalRequested || t == runlog.RunFinished {
@@ -76,7 +75,7 @@ func RunEvent(h runlog.Header, wave int, t runlog.EventType) runlog.Event {
 	}
 }
 
-// TerminalEvent is the terminal event of a run.
+// TerminalEvent returns the last event of a run, which has its result.
 func TerminalEvent(h runlog.Header) runlog.Event {
 	ev := RunEvent(h, runlog.FinalWave, runlog.RunFinished)
 	ev.Version, ev.Time = runlog.EventVersion, h.FinishedAt

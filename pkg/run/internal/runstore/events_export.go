@@ -9,9 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Export writes a closed stack run's events beside the stack's record in cdkd's format (docs/state-format.md#events), so
-// that both tools show the same history. Like the events themselves it is best effort. end is the last of them, which the log may not
-// list yet.
+// Export writes the events of a finished stack run next to the stack's state, in cdkd's format (docs/state-format.md#events), so that both
+// tools show the same history. It is best effort, like the events themselves. end is the terminal event, which the log may not list yet.
 func (w EventWriter) Export(ctx context.Context, h runlog.Header, end runlog.Event) {
 	if h.Kind != runlog.KindStack {
 		return
@@ -35,7 +34,7 @@ func (w EventWriter) export(ctx context.Context, h runlog.Header, events []runlo
 		files, err = w.States.Find(ctx, h.Stack)
 	}
 	if err == nil {
-		err = files.WriteDeployment(ctx, story(h, events), state.DeploymentRun{
+		err = files.WriteDeployment(ctx, cdkdEvents(h, events), state.DeploymentRun{
 			RunID: h.RunID, Command: string(h.Command), Result: cdkdResult(h.Result),
 			StartedAt: state.DeploymentTime(h.StartedAt), FinishedAt: state.DeploymentTime(h.FinishedAt),
 		})
@@ -45,7 +44,7 @@ func (w EventWriter) export(ctx context.Context, h runlog.Header, events []runlo
 	}
 }
 
-// cdkdResult: cdkd knows no PARTIAL; a run that left something behind is FAILED to it.
+// cdkdResult converts a result for cdkd. cdkd has no PARTIAL, so that becomes FAILED.
 func cdkdResult(r runlog.Result) string {
 	if r == runlog.ResultSucceeded {
 		return string(runlog.ResultSucceeded)
@@ -53,8 +52,8 @@ func cdkdResult(r runlog.Result) string {
 	return string(runlog.ResultFailed)
 }
 
-// story translates events. Those that cdkd has no word for are left out.
-func story(h runlog.Header, events []runlog.Event) []state.DeploymentEvent {
+// cdkdEvents converts events to cdkd's format, and omits those that cdkd has no type for.
+func cdkdEvents(h runlog.Header, events []runlog.Event) []state.DeploymentEvent {
 	runlog.InOrder(events)
 	var out []state.DeploymentEvent
 	for _, ev := range events {
@@ -101,4 +100,15 @@ func story(h runlog.Header, events []runlog.Event) []state.DeploymentEvent {
 		out = append(out, d)
 	}
 	return out
+}
+
+// ChangeType returns cdkd's name for an action. cdkd calls a replacement an UPDATE.
+func ChangeType(a plan.Action) string {
+	switch a {
+	case plan.ActionCreate:
+		return state.ChangeCreate
+	case plan.ActionDelete, plan.ActionForget:
+		return state.ChangeDelete
+	}
+	return state.ChangeUpdate
 }

@@ -52,7 +52,7 @@ func TestTheStoryOfARunInCdkdsWords(t *testing.T) {
 		Counts                                           string
 	}
 	var got []word
-	for _, d := range story(runlog.Header{Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "App", Region: "eu-west-1"}}, events) {
+	for _, d := range cdkdEvents(runlog.Header{Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "App", Region: "eu-west-1"}}, events) {
 		w := word{Type: d.EventType, Operation: d.Operation, Physical: d.PhysicalID, Reason: d.Reason, Result: d.Result, Took: d.DurationMs != nil}
 		if d.Error != nil {
 			w.Error = d.Error.Name + " " + d.Error.AWSErrorCode + " " + d.Error.Message

@@ -12,23 +12,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// An event must fit into an item of DynamoDB: what overflows goes where callers can't read it.
+// An event must fit into a DynamoDB item, because a larger one overflows to a place that callers can't read.
 const (
 	outlineBytes = 200 << 10
-	// mostNames bounds the lists of one operation.
-	mostNames = 500
+	// maxNames limits the length of each list of one operation.
+	maxNames = 500
 )
 
-// Display is what plan.json keeps for people to look at. Nothing is decided by it.
+// Display is the part of plan.json that is only shown to people. No decision depends on it.
 type Display struct {
-	// Origins are those of the resources that the run works on, by logical id.
+	// Origins are the origins of the run's resources, by logical ID.
 	Origins map[string]construct.Origin `json:"origins,omitempty"`
 	// Changes are the redacted changes of properties.
 	Changes []diff.Change `json:"changes,omitempty"`
 	PlanRun string        `json:"planRun,omitempty"`
 }
 
-// Outlined gives the event that announces a plan its outline. What does not fit follows in further events.
+// OutlineEvents adds a plan's outline to the event that announces the plan. Operations that don't fit go into further events.
 func (d Display) Outlined(first runlog.Event, p plan.Plan) []runlog.Event {
 	first.Total = len(p.Operations)
 	if first.Total > 0 {
@@ -37,11 +37,11 @@ func (d Display) Outlined(first runlog.Event, p plan.Plan) []runlog.Event {
 	list, outline, size, changed := []runlog.Event{first}, first.Outline, 0, d.changed()
 	for _, op := range p.Operations {
 		after := slices.Concat(op.DependsOn, op.After)
-		told := runlog.PlannedOp{
+		planned := runlog.PlannedOp{
 			ID: op.ID, LogicalID: op.LogicalID, Type: op.Type, Action: string(op.Action), Phase: string(op.Phase),
-			Origin: d.Origins[op.LogicalID], After: after[:min(len(after), mostNames)], Properties: changed[op.ID],
+			Origin: d.Origins[op.LogicalID], After: after[:min(len(after), maxNames)], Properties: changed[op.ID],
 		}
-		encoded, _ := json.Marshal(told) // it is made of texts
+		encoded, _ := json.Marshal(planned) // a struct of strings always encodes
 		if size += len(encoded); size > outlineBytes {
 			outline, size = &runlog.Outline{}, len(encoded)
 			more := first
@@ -49,12 +49,12 @@ func (d Display) Outlined(first runlog.Event, p plan.Plan) []runlog.Event {
 			more.ID = fmt.Sprintf("%s%03d", strings.TrimSuffix(first.ID, "000"), len(list))
 			list = append(list, more)
 		}
-		outline.Operations = append(outline.Operations, told)
+		outline.Operations = append(outline.Operations, planned)
 	}
 	return list
 }
 
-// changed has the names of the properties that change, by logical id. Keys further down may be users' data.
+// changed returns the names of the top-level properties that change, by logical ID. Nested keys may be user data.
 func (d Display) changed() map[string][]string {
 	out := map[string][]string{}
 	for _, c := range d.Changes {
@@ -64,7 +64,7 @@ func (d Display) changed() map[string][]string {
 			names = append(names, construct.Tail(name, 100))
 		}
 		names = slices.Compact(names)
-		out[c.LogicalID] = names[:min(len(names), mostNames)]
+		out[c.LogicalID] = names[:min(len(names), maxNames)]
 	}
 	return out
 }

@@ -1,5 +1,3 @@
-// Package inbox keeps what is put under one key of an inbox in the order in which it was put there. EventBridge tells of uploads
-// in any order, and more than once; the sequencer that S3 gives each of them tells which is the later one.
 package runstore
 
 import (
@@ -13,11 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// newest is slipway/inbox/{hash of the key}.json: the newest upload of a key that was admitted.
-type newest struct {
+// newestUpload is slipway/inbox/{hash of the key}.json. It records the newest admitted upload to one key of an inbox.
+type newestUpload struct {
 	Version int    `json:"version"`
 	Key     string `json:"key"`
-	// Sequencer is the upload's, RunID its run, After the run of the upload before it.
+	// Sequencer is the upload's sequencer, RunID is its run, and After is the run of the previous upload.
 	Sequencer string `json:"sequencer"`
 	RunID     string `json:"runId"`
 	After     string `json:"after,omitempty"`
@@ -28,47 +26,49 @@ func newestKey(key string) string {
 	return "slipway/inbox/" + hex.EncodeToString(sum[:]) + ".json"
 }
 
-// later reports whether a was put after b, by their sequencers: hexadecimal numbers, of which the shorter one is
-// padded with zeros on the left (https://docs.aws.amazon.com/AmazonS3/latest/userguide/notification-content-structure.html).
+// later reports whether sequencer a is later than b. Sequencers are hexadecimal numbers, and the shorter one is padded with zeros on the
+// left (https://docs.aws.amazon.com/AmazonS3/latest/userguide/notification-content-structure.html).
 func later(a, b string) bool {
 	n := max(len(a), len(b))
 	fill := func(s string) string { return strings.Repeat("0", n-len(s)) + strings.ToUpper(s) }
 	return fill(a) > fill(b)
 }
 
-// ClaimInboxUpload gives the run of an upload, which is known by its key and its sequencer, its place behind the one before it, whose run
-// it returns as after. instead is the run of a newer upload, or of this very one, where there is one: then nothing is left to do.
-// It may be repeated.
+// ClaimInboxUpload orders the uploads to one key of an inbox. EventBridge delivers their events in any order and more than once, so the
+// order comes from S3's sequencers.
+//
+// It records the upload as the newest, and returns the run of the previous upload as after. If another run already has this upload or a
+// newer one, it returns that run as instead, and the caller has nothing to do. It is idempotent.
 func ClaimInboxUpload(ctx context.Context, s objectstore.Store, runID, upload, sequencer string) (after, instead string, err error) {
 	key := newestKey(upload)
 	for range 10 {
-		var stands newest
+		var current newestUpload
 		obj, err := s.Get(ctx, key)
 		if err != nil && !IsAbsent(err) {
 			return "", "", fmt.Errorf("reading %s: %w", key, err)
 		}
-		there := err == nil
-		if there {
-			if err := Decode(key, obj.Body, &stands); err != nil {
+		exists := err == nil
+		if exists {
+			if err := Decode(key, obj.Body, &current); err != nil {
 				return "", "", err
 			}
 		}
 		switch {
-		case stands.RunID == runID:
-			return stands.After, "", nil
-		case there && !later(sequencer, stands.Sequencer):
-			return "", stands.RunID, nil
+		case current.RunID == runID:
+			return current.After, "", nil
+		case exists && !later(sequencer, current.Sequencer):
+			return "", current.RunID, nil
 		}
-		next := newest{Version: Version, Key: upload, Sequencer: sequencer, RunID: runID, After: stands.RunID}
+		next := newestUpload{Version: Version, Key: upload, Sequencer: sequencer, RunID: runID, After: current.RunID}
 		body, err := Encode(key, &next)
 		if err != nil {
 			return "", "", err
 		}
-		only := objectstore.Condition{IfNoneMatch: true}
-		if there {
-			only = objectstore.Condition{IfMatch: obj.ETag}
+		condition := objectstore.Condition{IfNoneMatch: true}
+		if exists {
+			condition = objectstore.Condition{IfMatch: obj.ETag}
 		}
-		_, err = s.Put(ctx, key, body, only)
+		_, err = s.Put(ctx, key, body, condition)
 		if err == nil {
 			return next.After, "", nil
 		}

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// The documents of a run, all below slipway/runs/{id}/. Each is written once and never changed.
+// These functions return the keys of a run's documents, which are all below slipway/runs/{id}/. A document is written once and never
+// changed, unless its comment says otherwise.
 
 func RequestKey(runID string) string     { return ofRun(runID, "request.json") }
 func PlanKey(runID string) string        { return ofRun(runID, "plan.json") }
@@ -18,27 +19,27 @@ func DecisionKey(runID string, n int) string {
 	return ofRun(runID, fmt.Sprintf("decisions/%05d.json", n))
 }
 
-// WaveEndKey says when the provisioners of a wave are to return.
+// WaveEndKey returns the key of the document that tells the provisioners of a wave when to return.
 func WaveEndKey(runID string, n int) string {
 	return ofRun(runID, fmt.Sprintf("waves/%05d.end.json", n))
 }
 
-// FetchedKey says which template a deployment has read from a TemplateURL.
+// FetchedKey returns the key of the document that records which template a deployment has read from a TemplateURL.
 func FetchedKey(runID, digest string) string { return ofRun(runID, "fetched/"+digest+".json") }
 
-// ParkedKey has the task token of a run that waits for an approval or in the queue. It is written again for each wait.
+// ParkedKey returns the key of the task token of a run that waits for an approval or in the queue. Each wait overwrites it.
 func ParkedKey(runID string) string { return ofRun(runID, "parked.json") }
 
 // PreviewKey is TaskKey for a dry run that is made for an approval.
 func PreviewKey(runID, name string) string { return ofRun(runID, "previews/"+name+".json") }
 
-// TaskKey says where a task stands. Unlike the others it is written again.
+// TaskKey returns the key of a task's progress. The task overwrites it.
 func TaskKey(runID string) string { return ofRun(runID, "task.json") }
 
 func ofRun(runID, document string) string { return "slipway/runs/" + runID + "/" + document }
 
-// WrittenOnce reports whether what stands under a key stays as it is until it is removed: what a run was asked for and has decided,
-// and templates, whose names are their digests.
+// WrittenOnce reports whether the object with this key never changes until it is deleted. That is true of a run's request, plans, waves
+// and decisions, and of templates, whose keys are their digests.
 func WrittenOnce(key string) bool {
 	_, name, ofRun := strings.Cut(strings.TrimPrefix(key, "slipway/runs/"), "/")
 	if !strings.HasPrefix(key, "slipway/runs/") || !ofRun {
@@ -51,7 +52,8 @@ func WrittenOnce(key string) bool {
 	return strings.HasPrefix(name, "waves/") || strings.HasPrefix(name, "decisions/")
 }
 
+// TemplatePrefix is the prefix of all stored templates.
 const TemplatePrefix = "slipway/templates/"
 
-// TemplateKey is the object that holds a template, by its digest.
+// TemplateKey returns the object key of the template with the given digest.
 func TemplateKey(digest string) string { return TemplatePrefix + digest + ".json" }

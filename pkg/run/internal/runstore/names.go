@@ -1,5 +1,3 @@
-// Package names makes the names by which a repeated step finds what it has made before: of a stack's run, of an execution, of a
-// call to a service.
 package runstore
 
 import (
@@ -13,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Digest hashes its parts, unambiguously joined, to hex.
+// Digest returns the SHA-256 hash of its parts, in hexadecimal. Each part is prefixed with its length, so the boundaries count.
 func Digest(parts ...string) string {
 	h := sha256.New()
 	for _, p := range parts {
@@ -22,13 +20,13 @@ func Digest(parts ...string) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// ChildRunID is the run of one stack of a deployment.
+// ChildRunID returns the ID of the run of one stack of a deployment.
 func ChildRunID(parent, stack string, ref runlog.StackRef) string {
 	stamp, _, _ := strings.Cut(parent, "-")
 	return stamp + "-" + Digest(parent, stack, ref.Account, ref.Region)[:8]
 }
 
-// IdempotencyToken is the client token of one attempt at an operation: the same for every repeat of the attempt.
+// IdempotencyToken returns the client token of one attempt at an operation. Every repeat of that attempt gets the same token.
 func IdempotencyToken(runID, opID, action string, attempt int) string {
 	return "slipway-" + Digest(runID, opID, action, fmt.Sprint(attempt))[:48]
 }
@@ -54,5 +52,5 @@ func subject(h runlog.Header) string {
 	return h.Stack.Name
 }
 
-// StackID tells a stack from all others.
+// StackID returns the string that identifies a stack across accounts and regions.
 func StackID(r runlog.StackRef) string { return r.String() }

@@ -1,5 +1,3 @@
-// Package paces stores the request rates of an account's throttled services, so that all runs of a control plane share them.
-// The rates are only advice. A run that can't read or write them uses its own.
 package runstore
 
 import (
@@ -15,10 +13,10 @@ import (
 )
 
 const (
-	// life is how long a pace stays in force after its last use.
-	life = 5 * time.Minute
-	// tries is how often a change is attempted while other runs change the same object.
-	tries = 3
+	// paceTTL is how long a pace stays in force after its last use.
+	paceTTL = 5 * time.Minute
+	// paceAttempts is how often a change is attempted while other runs change the same object.
+	paceAttempts = 3
 )
 
 // PacesKey returns the key of an account's paces.
@@ -30,7 +28,8 @@ type pacesDocument struct {
 	Paces map[string]plan.Pace `json:"paces"`
 }
 
-// SharedPaces is the paces of an account, as a run in one region sees them.
+// SharedPaces stores the request rates (paces) of an account's throttled services, so that all runs of a control plane share them. It
+// shows them as a run in one region sees them. The rates are only advice, and a run that can't read or write them uses its own.
 type SharedPaces struct {
 	Objects         objectstore.Store
 	Account, Region string
@@ -39,7 +38,7 @@ type SharedPaces struct {
 // Use calls decide with the current paces, by service, and stores what it has changed. decide returns the paces that remain limited.
 // It is called again after a conflict, and its last call counts. Use returns false, without a call, if the paces can't be read.
 func (s SharedPaces) Use(ctx context.Context, now time.Time, decide func(map[string]plan.Pace) map[string]plan.Pace) bool {
-	for try := range tries {
+	for try := range paceAttempts {
 		doc, unchanged, err := s.read(ctx, now)
 		if err != nil {
 			return try > 0
@@ -79,7 +78,7 @@ func (s SharedPaces) read(ctx context.Context, now time.Time) (pacesDocument, ob
 		return doc, objectstore.Condition{IfMatch: obj.ETag}, nil
 	}
 	maps.Copy(doc.Paces, found.Paces)
-	maps.DeleteFunc(doc.Paces, func(_ string, p plan.Pace) bool { return !p.Limited() || now.Sub(p.At) > life })
+	maps.DeleteFunc(doc.Paces, func(_ string, p plan.Pace) bool { return !p.Limited() || now.Sub(p.At) > paceTTL })
 	return doc, objectstore.Condition{IfMatch: obj.ETag}, err
 }
 

@@ -60,7 +60,7 @@ func TestARunWritesOnlyChangesAndGivesUpAfterConflicts(t *testing.T) {
 	if !set(t, s, nil) || writes != 0 {
 		t.Errorf("without throttling there were %d writes", writes)
 	}
-	if !set(t, s, byService{"SNS": {PerSecond: 1, At: now}}) || writes != tries {
+	if !set(t, s, byService{"SNS": {PerSecond: 1, At: now}}) || writes != paceAttempts {
 		t.Errorf("with conflicts there were %d writes", writes)
 	}
 }

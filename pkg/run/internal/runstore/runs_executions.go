@@ -11,20 +11,20 @@ import (
 // belong to a run, and the names that the control plane chooses have a part that callers can't compute. A name need only be secret
 // until its execution has started, because Step Functions never starts a second one under it.
 
-// Named prepares the header of a new run whose execution the engine starts.
-func (l Runs) Named(h runlog.Header) runlog.Header {
-	if h.SecretNames = l.Shared; !l.Shared {
+// WithExecutionName prepares the header of a new run whose execution the engine starts. A secret name is not stored in it yet.
+func (r Runs) Named(h runlog.Header) runlog.Header {
+	if h.SecretNames = r.Shared; !r.Shared {
 		h.Execution = ExecutionName(h, "", 0)
 	}
 	return h
 }
 
 // Secret returns the secret of a deployment, which is a keyed digest of its ID.
-func (l Runs) Secret(ctx context.Context, root string) (string, error) {
-	if l.Vault == nil {
+func (r Runs) Secret(ctx context.Context, root string) (string, error) {
+	if r.Vault == nil {
 		return "", fmt.Errorf("naming the executions of run %s: there is no vault key", root)
 	}
-	secret, err := l.Vault.Sealer.Digest(ctx, "executions", []byte(root))
+	secret, err := r.Vault.Sealer.Digest(ctx, "executions", []byte(root))
 	if err != nil {
 		return "", fmt.Errorf("naming the executions of run %s: %w", root, err)
 	}
@@ -32,32 +32,32 @@ func (l Runs) Secret(ctx context.Context, root string) (string, error) {
 }
 
 // Execution returns the name of a run's first execution.
-func (l Runs) Execution(ctx context.Context, h runlog.Header) (string, error) {
+func (r Runs) Execution(ctx context.Context, h runlog.Header) (string, error) {
 	if h.SecretNames && h.Execution != "" {
 		return h.Execution, nil
 	}
-	return l.Successor(ctx, h, 0)
+	return r.Successor(ctx, h, 0)
 }
 
 // Successor returns the name of the execution in which a run continues after a decision.
-func (l Runs) Successor(ctx context.Context, h runlog.Header, decision int) (string, error) {
-	secret, err := l.secretOf(ctx, h)
+func (r Runs) Successor(ctx context.Context, h runlog.Header, decision int) (string, error) {
+	secret, err := r.secretOf(ctx, h)
 	return ExecutionName(h, secret, decision), err
 }
 
-func (l Runs) secretOf(ctx context.Context, h runlog.Header) (string, error) {
+func (r Runs) secretOf(ctx context.Context, h runlog.Header) (string, error) {
 	if !h.SecretNames {
 		return "", nil
 	}
-	return l.Secret(ctx, h.Root)
+	return r.Secret(ctx, h.Root)
 }
 
 // Owns reports whether an execution is the run's first one or a successor of that. An empty name is a call from outside any execution.
-func (l Runs) Owns(ctx context.Context, h runlog.Header, execution string) (bool, error) {
+func (r Runs) Owns(ctx context.Context, h runlog.Header, execution string) (bool, error) {
 	if execution == "" || execution == h.Execution {
 		return true, nil
 	}
-	secret, err := l.secretOf(ctx, h)
+	secret, err := r.secretOf(ctx, h)
 	if err != nil {
 		return false, err
 	}

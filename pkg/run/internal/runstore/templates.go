@@ -21,7 +21,7 @@ func Template(ctx context.Context, s objectstore.Store, key string) (*template.T
 	return template.Parse(obj.Body)
 }
 
-// TemplateObject reads a stored template. It refuses a request that has none.
+// TemplateObject reads a stored template. It returns a diagnostic for an empty key, which means that the request has no template.
 func TemplateObject(ctx context.Context, s objectstore.Store, key string) (objectstore.Object, error) {
 	if key == "" {
 		return objectstore.Object{}, diag.Diagnostics{{
@@ -31,8 +31,8 @@ func TemplateObject(ctx context.Context, s objectstore.Store, key string) (objec
 	return s.Get(ctx, key)
 }
 
-// KeepTemplate stores a template under its digest, unless it is there, and returns its key. what names it in an error:
-// "template of stack Web".
+// KeepTemplate stores a template under its digest, unless it exists, and returns its key. what describes the template in an error, for
+// example "template of stack Web".
 func KeepTemplate(ctx context.Context, s objectstore.Store, body []byte, what string) (string, error) {
 	key := keyOf(body)
 	_, err := s.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
@@ -42,7 +42,7 @@ func KeepTemplate(ctx context.Context, s objectstore.Store, body []byte, what st
 	return key, nil
 }
 
-// WrittenOut renders an expanded template and names the object that holds it.
+// EncodeTemplate encodes an expanded template, and returns the key to store it under.
 func WrittenOut(t *template.Template) (body []byte, key string, err error) {
 	if body, err = t.Encode(); err != nil {
 		return nil, "", fmt.Errorf("writing out the expanded template: %w", err)

@@ -5,31 +5,31 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// CodeTouched: the operation is an update that has failed, and may have come half-way before it did.
+// MayHaveUpdated reports whether the operation is a failed update that may have changed its resource in part.
 func CodeTouched(op runlog.Op) bool {
 	return op.Status == runlog.OpFailed && op.Action == string(plan.ActionUpdate) && op.Error != nil &&
 		op.Error.Code != CodeUnresolvable && op.Error.Code != CodeNotInvoked && !op.NoEffect && !CodeUnfinished(op)
 }
 
-// CodeUnfinished: the operation is about a nested stack, whose run has failed and has not brought it back to what it was. The stack's
-// own rollback journal says what can be taken back.
+// NestedUnfinished reports whether the operation is a nested stack whose run has failed without restoring its previous state. The nested
+// stack's own rollback journal lists what can be reverted.
 func CodeUnfinished(op runlog.Op) bool {
 	return op.Status == runlog.OpFailed && op.Error != nil && op.Error.Code == CodeStackUnfinished
 }
 
-// CodePostponed reports whether the operation is a delete that AWS will accept only hours later. It does not fail a deploy.
+// Postponed reports whether the operation is a delete that AWS will accept only hours later. It does not fail a deploy.
 func CodePostponed(op runlog.Op) bool {
 	return op.Status == runlog.OpSkipped && op.Reason == ReasonReplicated
 }
 
-// ReasonReplicated is the reason of such an operation.
+// ReasonReplicated is the reason of a postponed delete.
 const ReasonReplicated = "Lambda@Edge still has replicas of the function, and CloudFront takes hours to remove them"
 
-// CodeStackUnfinished marks such an operation.
+// CodeStackUnfinished is the error code of an operation for which NestedUnfinished is true.
 const CodeStackUnfinished = "StackUnfinished"
 
-// CodeUnresolvable marks an operation that was refused before any call.
+// CodeUnresolvable is the error code of an operation that was refused before any call to AWS.
 const CodeUnresolvable = "Unresolvable"
 
-// CodeNotInvoked marks an operation whose function has never run.
+// CodeNotInvoked is the error code of an operation whose function has never run.
 const CodeNotInvoked = "NotInvoked"

@@ -1,4 +1,3 @@
-// Package wave is what a decision hands to the functions that carry it out: the resolved inputs of the operations of one wave.
 package runstore
 
 import (
@@ -20,15 +19,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Wave is waves/{n}.json: what the provisioners of one wave need, and nothing else.
+// Wave is waves/{n}.json. It has the resolved inputs of one wave's operations, which are all that its provisioners need.
 type Wave struct {
 	Wave       int                        `json:"wave"`
-	Operations map[string]json.RawMessage `json:"operations"` // Operation by its id
-	// Awaited are groups of operations, of which each is all that something waits for.
+	Operations map[string]json.RawMessage `json:"operations"` // OperationInput by operation ID
+	// Awaited lists groups of operations. When all operations of one group have ended, another operation can start.
 	Awaited [][]string `json:"awaited,omitempty"`
 }
 
-// Missing implements stored.Complete.
+// Missing implements the interface complete.
 func (w *Wave) Missing() string {
 	if w.Wave == 0 {
 		return "wave"
@@ -36,34 +35,34 @@ func (w *Wave) Missing() string {
 	return ""
 }
 
-// OperationInput is one resolved operation.
+// OperationInput is one operation with its resolved values.
 type OperationInput struct {
 	Operation plan.Operation `json:"operation"`
 	Attempt   int            `json:"attempt"`
 	Account   string         `json:"account"`
 	Region    string         `json:"region"`
 	Stack     string         `json:"stack"`
-	// AccountPrefix is that of the stack's runlog.StateAddress.
+	// AccountPrefix is copied from the stack's runlog.StateAddress.
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
-	// Salt is that of the run's request.
+	// Salt is copied from the run's request.
 	Salt string `json:"salt,omitempty"`
-	// Role is what the calls are made under; nil for the credentials of the process.
+	// Role is the role for the calls to AWS. If it is nil, they use the credentials of the process.
 	Role *acting.Role `json:"role,omitempty"`
 	// Properties are the resolved desired properties.
 	Properties map[string]any `json:"properties,omitempty"`
 	// Schema describes a type that only the account knows.
 	Schema *schema.Type `json:"schema,omitempty"`
-	// Before is the resource's record now; it is absent for a create.
+	// Before is the resource's current entry in the state. It is absent for a create.
 	Before json.RawMessage `json:"before,omitempty"`
-	// Attempted are the properties that a failed update may have left the resource with, in part or altogether.
+	// Attempted are the properties that a failed update may have applied to the resource, in part or in full.
 	Attempted map[string]any `json:"attempted,omitempty"`
 	// Former is the runlog.Op.Former of the update that this operation rolls back.
 	Former json.RawMessage `json:"former,omitempty"`
-	// Secrets tells which of the properties are secret.
+	// Secrets says which of the properties are secret.
 	Secrets *OperationSecrets `json:"secrets,omitempty"`
-	// Mask is where the vault has the values of the run's NoEcho parameters: nothing that comes back may hold one.
+	// Mask is the vault handle of the values of the run's NoEcho parameters. They are redacted from every response.
 	Mask string `json:"mask,omitempty"`
-	// The rest becomes part of the record.
+	// The following fields become part of the resource's entry in the state.
 	Dependencies        []string       `json:"dependencies,omitempty"`
 	DeletionPolicy      string         `json:"deletionPolicy,omitempty"`
 	UpdateReplacePolicy string         `json:"updateReplacePolicy,omitempty"`
@@ -73,49 +72,50 @@ type OperationInput struct {
 	// WantAttributes names the attributes that the template reads of this resource.
 	WantAttributes []string `json:"wantAttributes,omitempty"`
 	NameSuffix     string   `json:"nameSuffix,omitempty"`
-	// NameEnd ends the generated name of the resource that is made, and NameGeneration says which of its names it is.
+	// NameEnd is the end of a new resource's generated name, and NameGeneration counts the resource's generated names.
 	NameEnd        string `json:"nameEnd,omitempty"`
 	NameGeneration int    `json:"nameGeneration,omitempty"`
-	// Format is the version of the stack's record.
+	// Format is the format version of the stack's state.
 	Format int `json:"format,omitempty"`
-	// FinalSnapshot is the name of the snapshot that the deletion of a resource takes first, "" for none.
+	// FinalSnapshot is the name of the snapshot to take before the resource is deleted. It is empty for no snapshot.
 	FinalSnapshot string `json:"finalSnapshot,omitempty"`
-	// NewAccess: a role, policy or key that the resource relies on was made or changed a moment ago.
+	// NewAccess is true if a role, policy or key that the resource relies on was created or changed a moment ago.
 	NewAccess bool `json:"newAccess,omitempty"`
-	// Written is when the latest of what the operation refers to was written by this deployment, zero when nothing of it was.
+	// Written is when this deployment last wrote a resource that the operation refers to. It is zero if it has written none.
 	Written time.Time `json:"written,omitzero"`
-	// Uncounted: the failure before does not count, because what stood in its way has gone since.
+	// Uncounted is true if the previous failure does not count as an attempt, because what blocked the operation is gone.
 	Uncounted bool `json:"uncounted,omitempty"`
-	// Root and Command are the run's, for the events.
+	// Root and Command are copied from the run, for the events.
 	Root    string         `json:"root,omitempty"`
 	Command runlog.Command `json:"command,omitempty"`
-	// Origin is for the events and the record.
+	// Origin goes into the events and the state.
 	Origin construct.Origin `json:"origin,omitzero"`
 
-	// Wait says how far creates and updates are followed.
+	// Wait sets how long creates and updates wait for their resources to stabilize.
 	Wait provider.WaitMode `json:"wait,omitempty"`
-	// UpdatePolicy and CreationPolicy: see provider.Request.
+	// UpdatePolicy and CreationPolicy are passed on in provider.Request.
 	UpdatePolicy   map[string]any `json:"updatePolicy,omitempty"`
 	CreationPolicy map[string]any `json:"creationPolicy,omitempty"`
-	// Signals: see provider.Request.
+	// Signals is passed on in provider.Request.
 	Signals *provider.Signals `json:"signals,omitempty"`
 
-	// repeats: this is not the first time that a process takes the operation up.
+	// Repeats is true if an earlier call for this operation may already have had an effect. The executor sets it.
 	Repeats bool
-	// Sources are the hidden attributes that secret properties are made from: a service may quote one by itself.
+	// Sources are the hidden attributes that secret properties are built from. A service may quote one of them on its own.
 	Sources []any `json:"-"`
 }
 
 // NestedStack is the resource type of nested stacks.
 const NestedStack = "AWS::CloudFormation::Stack"
 
-// Nested reports whether the operation is about a nested stack. Its properties are passed on: what refers to a secret is resolved for the
-// resource that is sent it. A stack that CloudFormation itself keeps, which receives signals, is none.
+// Nested reports whether the operation is a nested stack that Slipway deploys itself. Its properties are passed on with their references
+// to secrets, which are resolved only for the resource that uses them. It returns false for a real CloudFormation stack, such as one that
+// receives signals.
 func (in OperationInput) Nested() bool {
 	return in.Operation.Type == NestedStack && in.Route != provider.RouteCloudControl
 }
 
-// Recordable are the properties as they may be recorded.
+// Recordable returns the properties with their secrets masked, as they may be stored in the state.
 func (in OperationInput) Recordable() map[string]any {
 	if in.Properties == nil {
 		return nil
@@ -123,12 +123,12 @@ func (in OperationInput) Recordable() map[string]any {
 	return secret.Concealed(in.Properties).(map[string]any)
 }
 
-// Creates reports whether the operation makes a new resource: only then is what a failure names its own remnant.
+// Creates reports whether the operation creates a resource. Only then is a resource that its error names a leftover of the operation.
 func (in OperationInput) Creates() bool {
 	return in.Operation.Action == plan.ActionCreate || in.Operation.Action == plan.ActionReplace
 }
 
-// RestoreUndone fills in what an operation sends that takes back an entry of the rollback journal.
+// RestoreUndone fills in the input of an operation that reverts an entry of the rollback journal.
 func (in *OperationInput) RestoreUndone(u plan.Undone) error {
 	if u.Before == nil {
 		return fmt.Errorf("the journal does not have the state of %s from before the run", u.LogicalID)
@@ -150,7 +150,7 @@ func (in OperationInput) State() runlog.StateAddress {
 	return runlog.StateAddress{StackRef: runlog.StackRef{Account: in.Account, Region: in.Region, Name: in.Stack}, AccountPrefix: in.AccountPrefix}
 }
 
-// Acting is the context of the calls for an operation.
+// Acting returns the context for the operation's calls to AWS. InputOf reads the input from it.
 func (in OperationInput) Acting(ctx context.Context, runID string) context.Context {
 	a := acting.Acting{RunID: runID, Stack: in.State().StackRef, AccountPrefix: in.AccountPrefix}
 	if in.Role != nil {
@@ -161,13 +161,13 @@ func (in OperationInput) Acting(ctx context.Context, runID string) context.Conte
 
 type inputKey struct{}
 
-// InputOf returns the operation that calls are made for, its secrets sealed: the zero Operation where there is none.
+// InputOf returns the input of the context's operation, with its secrets still sealed, or the zero value if there is none.
 func InputOf(ctx context.Context) OperationInput {
 	in, _ := ctx.Value(inputKey{}).(OperationInput)
 	return in
 }
 
-// Restore fills in what makes a resource what a record says.
+// Restore fills in the input that restores a resource to an earlier entry in the state.
 func (in *OperationInput) Restore(was *state.Resource) {
 	in.Properties = was.Properties
 	in.Dependencies = was.Dependencies
@@ -178,10 +178,10 @@ func (in *OperationInput) Restore(was *state.Resource) {
 
 // OperationSecrets tells a provisioner which positions of an operation's properties are secret.
 type OperationSecrets struct {
-	// Handle is where the vault has the leaves that handle expressions stand for.
+	// Handle is the vault handle of the values that the properties' handle expressions refer to.
 	Handle string `json:"handle,omitempty"`
-	// Masked are the digests of the places, by path: what the sidecar will hold once the operation is done.
+	// Masked has the digests of the secret values, by path. The sidecar stores them once the operation is done.
 	Masked map[string]string `json:"masked,omitempty"`
-	// Same are the places that are as the record has them: they are no change to the provider.
+	// Same lists the paths whose secret values are unchanged. The provider sees no change there.
 	Same []secret.Path `json:"same,omitempty"`
 }

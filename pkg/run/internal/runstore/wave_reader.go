@@ -10,13 +10,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// WaveReader reads the inputs of waves.
+// WaveReader reads and stores the inputs of waves, through a cache.
 type WaveReader struct {
 	Objects objectstore.Store
 	Cache   *WaveCache
 }
 
-// ErrNotInWave: an operation is not among those of a wave.
+// ErrNotInWave means that a wave does not contain the requested operation.
 var ErrNotInWave = errors.New("the wave has no such operation")
 
 // Operation returns the input of one operation.
@@ -36,7 +36,7 @@ func (r WaveReader) Operation(ctx context.Context, runID string, wave int, opID 
 	return input, nil
 }
 
-// Inputs returns the inputs of a wave. They must not be changed.
+// Inputs returns the inputs of a wave. The caller must not change them, because they are cached.
 func (r WaveReader) Inputs(ctx context.Context, runID string, n int) (Wave, error) {
 	key := WaveKey(runID, n)
 	if w, ok := r.Cache.get(key); ok {
@@ -59,8 +59,8 @@ func (r WaveReader) Inputs(ctx context.Context, runID string, n int) (Wave, erro
 	return w, nil
 }
 
-// Store writes the inputs of a wave, or makes w those that stand already, and keeps them: the items that this process begins at
-// once would else each read all of them.
+// Store writes the inputs of a wave. If they are already stored, it reads those into w. It also caches them, so that the operations which
+// this process then starts don't each read the whole wave.
 func (r WaveReader) Store(ctx context.Context, runID string, n int, w *Wave) error {
 	key := WaveKey(runID, n)
 	if err := PutOnce(ctx, r.Objects, key, w); err != nil {
@@ -70,12 +70,12 @@ func (r WaveReader) Store(ctx context.Context, runID string, n int, w *Wave) err
 	return nil
 }
 
-// WaveCache keeps the wave inputs that this process has seen last. They never change, and a process that carries
-// out many items of a wave would else read all of them for every one.
+// WaveCache caches the inputs of the latest waves, which never change. Without it, a process would read the whole wave for each of its
+// operations. The zero value is ready to use, and safe for concurrent use.
 type WaveCache struct {
 	mu   sync.Mutex
 	last []cachedWave // newest last
-	// decoding is held by the first of the items that come at once.
+	// decoding lets only the first of several concurrent readers decode a wave.
 	decoding sync.Mutex
 }
 
@@ -105,5 +105,5 @@ type cachedWave struct {
 	input Wave
 }
 
-// cachedWaves is how many waves are kept: of a few runs at a time, the present one each.
+// cachedWaves is the size of the cache. It is enough for the current wave of a few concurrent runs.
 const cachedWaves = 4

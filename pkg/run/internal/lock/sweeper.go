@@ -1,5 +1,3 @@
-// Package sweeping removes what closed runs have left: locks, places in the line for one, full vaults. Runs that are not closed are
-// package run's to settle.
 package lock
 
 import (
@@ -18,28 +16,28 @@ import (
 )
 
 const (
-	// sweptLocks is how many of the newest runs a sweep looks at for a lock that was left.
+	// sweptLocks is how many of the newest runs a sweep checks for leftover locks.
 	sweptLocks = 50
-	// sweptFor is how long after its end a run is looked at for them.
+	// sweptFor is how long after its end a run is still checked.
 	sweptFor = 24 * time.Hour
-	// vaultDays is for how many days a sweep comes back to the vaults of the runs of one hour.
+	// vaultDays is the number of days on which the sweeps check the vault of a run.
 	vaultDays = 3
 )
 
-// Sweeper sweeps.
+// Sweeper removes the locks, tickets and vault contents that closed runs have left. Package run recovers the runs that are not closed.
 type Sweeper struct {
 	States stackstate.Bucket
 	Runs   runstore.Runs
 	Clock  clock.Clock
 	Desk   Locker
-	Vault  *secret.Vault // nil where there is none
-	// Unlock frees the lock of a closed run.
+	Vault  *secret.Vault // may be nil
+	// Unlock releases the lock of a closed run.
 	Unlock func(ctx context.Context, h runlog.Header) error
 }
 
-// Locks frees the locks, and the places in the line for one, that runs have left which have closed and died before
-// they could free them. It looks at runs that have ended in the last day, and asks for each stack's lock once: at rest a
-// sweep costs nothing here. What it has not freed in a day's sweeps the next run of the stack finds.
+// Locks removes the locks and tickets of runs that were closed, but died before they could remove them. It checks only the runs that have
+// ended in the last day, and reads each stack's lock once, so an idle control plane pays only for the listing. If a day's sweeps miss a
+// lock, the next run of that stack releases it.
 func (s Sweeper) Locks(ctx context.Context) error {
 	runs, err := s.Runs.ListRuns(ctx, runlog.Filter{Limit: sweptLocks})
 	if err != nil {
@@ -67,13 +65,13 @@ func (s Sweeper) Locks(ctx context.Context) error {
 		}
 	}
 	for _, stack := range stacks {
-		failed(stack, s.lock(ctx, stack, closed))
+		failed(stack, s.releaseLeftover(ctx, stack, closed))
 	}
 	return errors.Join(errs...)
 }
 
-// lock frees the lock of a stack if it is that of a closed run which does not go on to free it itself.
-func (s Sweeper) lock(ctx context.Context, stack runlog.StateAddress, closed map[string]runlog.Header) error {
+// releaseLeftover releases a stack's lock if it belongs to a closed run whose execution has ended.
+func (s Sweeper) releaseLeftover(ctx context.Context, stack runlog.StateAddress, closed map[string]runlog.Header) error {
 	held, err := s.States.Of(stack).ReadLock(ctx)
 	if state.IsNotFound(err) {
 		return nil
@@ -92,9 +90,8 @@ func (s Sweeper) lock(ctx context.Context, stack runlog.StateAddress, closed map
 	return s.Unlock(ctx, h)
 }
 
-// Vaults empties the vaults that runs have left which are closed, or were never requested. A run that was asked for
-// at this hour of a day before is a day old, and the objects of one hour are few: each is looked at by every sweep of
-// the same hour of the next days.
+// Vaults empties the vaults of runs that are closed or were never submitted. Run IDs start with a timestamp, so one listing finds the few
+// vaults of one hour. A sweep checks the previous hour of the day, on each of the last vaultDays days.
 func (s Sweeper) Vaults(ctx context.Context) (emptied []string, err error) {
 	if s.Vault == nil {
 		return nil, nil
@@ -117,8 +114,8 @@ func (s Sweeper) Vaults(ctx context.Context) (emptied []string, err error) {
 				continue
 			}
 			if err != nil && day < vaultDays-1 {
-				// It was never requested, or it is the run of another control plane over the same bucket, or of --direct, which
-				// may be going on: it is given all the time there is.
+				// The run was never submitted, or it belongs to --direct or to another control plane that shares the bucket. It may still
+				// be running, so its vault is kept until the last day.
 				continue
 			}
 			if err := s.Vault.Purge(ctx, root); err != nil {

@@ -1,9 +1,8 @@
-// Package shown is what a plan run leaves: the plans that people look at, and what each was made from.
 package runstore
 
 import "github.com/slipway-cdk/slipway/pkg/plan"
 
-// PlanBinding is what a shown plan was made from: a run bound to the plan refuses another base.
+// PlanBinding records the inputs of a plan that was shown. A run that is bound to the plan is refused if its inputs differ.
 type PlanBinding struct {
 	StateETag   string `json:"stateEtag"`
 	TemplateKey string `json:"templateKey"`
@@ -11,16 +10,16 @@ type PlanBinding struct {
 	Parameters string `json:"parameters,omitempty"`
 	// Journal is the ETag of the rollback journal that a rollback replays.
 	Journal string `json:"journal,omitempty"`
-	// Macros is a digest of what the template's macros were given, Expanded the object that holds what they have made.
+	// Macros is a digest of the input of the template's macros, and Expanded is the object key of their output.
 	Macros   string `json:"macros,omitempty"`
 	Expanded string `json:"expanded,omitempty"`
 }
 
-// PlanViews is view.json of a plan run.
+// PlanViews is the view.json of a plan run. It has the plans that are shown to people, and the inputs of each.
 type PlanViews struct {
 	Views    []plan.StackView       `json:"views"`
-	Bindings map[string]PlanBinding `json:"bindings"` // by names.Stack
-	// Deletions are all that each stack may delete, nested stacks too, by names.Stack. Release 0.2.0 did not store them.
+	Bindings map[string]PlanBinding `json:"bindings"` // by StackID
+	// Deletions lists everything that each stack may delete, including nested stacks, by StackID. Release 0.2.0 did not store it.
 	Deletions map[string][]PlannedDeletion `json:"deletions,omitempty"`
 }
 

@@ -1,5 +1,3 @@
-// Package stored reads and writes the documents of runs: JSON objects with a version, most of them written once and never
-// changed. What is in them, and under which keys they are, their owners know.
 package runstore
 
 import (
@@ -14,18 +12,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// Version is that of every document here. Only a request may have a later one.
+// Version is the format version of every document of a run. Only a request may have a later one.
 const Version = 1
 
-// Complete is a document that has members which its reader relies on: a run must not be taken for one that has nothing to do.
-type Complete interface {
-	// Missing names the first of them that is not there, "" when all are.
+// complete is implemented by documents with required fields. Without the check, a damaged document could look like a run that has nothing
+// to do.
+type complete interface {
+	// Missing returns the name of the first required field that is absent, or "" if there is none.
 	Missing() string
 }
 
 func document() format.Document { return format.Document{Member: "version", Newest: Version} }
 
-// Get reads a document into v. Numbers in untyped members stay json.Number.
+// Get reads a document into v. Numbers in untyped fields are decoded as json.Number.
 func Get(ctx context.Context, s objectstore.Store, key string, v any) error {
 	obj, err := s.Get(ctx, key)
 	if err != nil {
@@ -34,7 +33,7 @@ func Get(ctx context.Context, s objectstore.Store, key string, v any) error {
 	return Decode(key, obj.Body, v)
 }
 
-// Decode reads the body of the document under key into v. One that is newer, damaged or incomplete is refused.
+// Decode decodes the body of the document with this key into v. It refuses a document that is newer, damaged or incomplete.
 func Decode(key string, body []byte, v any) error {
 	kind := document()
 	if _, ok := v.(*request.Request); ok {
@@ -43,7 +42,7 @@ func Decode(key string, body []byte, v any) error {
 	if err := kind.Decode(key, body, v); err != nil {
 		return err
 	}
-	if c, ok := v.(Complete); ok {
+	if c, ok := v.(complete); ok {
 		if missing := c.Missing(); missing != "" {
 			return &format.DamagedError{File: key, Reason: "it has no field " + missing}
 		}
@@ -51,7 +50,7 @@ func Decode(key string, body []byte, v any) error {
 	return nil
 }
 
-// Encode renders a document.
+// Encode returns the JSON of a document, with its version.
 func Encode(key string, v any) ([]byte, error) {
 	body, err := document().Encode(v)
 	if err != nil {
@@ -60,27 +59,27 @@ func Encode(key string, v any) ([]byte, error) {
 	return body, nil
 }
 
-// PutOnce writes a document that is never changed. When one stands already, because this step has been here before or a twin
-// was faster, that one is kept and v becomes what it says.
+// PutOnce writes a document that never changes. If the document exists, because the step is a retry or a duplicate invocation was faster,
+// PutOnce keeps it and reads it into v.
 func PutOnce[T any](ctx context.Context, s objectstore.Store, key string, v *T) error {
 	_, err := PutOrTake(ctx, s, key, v)
 	return err
 }
 
-// PutOrTake is PutOnce, and reports whether one stood already.
-func PutOrTake[T any](ctx context.Context, s objectstore.Store, key string, v *T) (taken bool, err error) {
+// PutOrGet is PutOnce, and also reports whether the document already existed.
+func PutOrTake[T any](ctx context.Context, s objectstore.Store, key string, v *T) (existed bool, err error) {
 	body, err := Encode(key, v)
 	if err != nil {
 		return false, err
 	}
 	_, err = s.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	if errors.Is(err, objectstore.ErrPrecondition) {
-		// Decoding into *v itself would leave whatever the document omits.
-		var stands T
-		if err := Get(ctx, s, key, &stands); err != nil {
+		// Decoding into *v itself would keep the fields that the document omits.
+		var existing T
+		if err := Get(ctx, s, key, &existing); err != nil {
 			return false, err
 		}
-		*v = stands
+		*v = existing
 		return true, nil
 	}
 	if err != nil {
@@ -89,7 +88,7 @@ func PutOrTake[T any](ctx context.Context, s objectstore.Store, key string, v *T
 	return false, nil
 }
 
-// Drop removes a document, whatever it says. Nothing there is success.
+// Delete deletes a document unconditionally. It succeeds if the document does not exist.
 func Drop(ctx context.Context, s objectstore.Store, key string) error {
 	if err := s.Delete(ctx, key, objectstore.Condition{}); err != nil && !IsAbsent(err) {
 		return fmt.Errorf("removing %s: %w", key, err)
@@ -100,7 +99,7 @@ func Drop(ctx context.Context, s objectstore.Store, key string) error {
 // IsAbsent reports whether a document does not exist.
 func IsAbsent(err error) bool { return errors.Is(err, objectstore.ErrNotFound) }
 
-// Unmarshal reads a part of a document. Numbers in untyped members stay json.Number.
+// Unmarshal decodes a part of a document. Numbers in untyped fields are decoded as json.Number.
 func Unmarshal(data []byte, v any) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.UseNumber()

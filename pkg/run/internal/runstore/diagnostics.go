@@ -7,7 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// AsDiagnostics tells what is wrong with a file from a store that could not be read: only the first is for good.
+// AsDiagnostics separates the permanent problems of a file, which it returns as diagnostics, from failures of the store, which it returns
+// as an error that can be retried.
 func AsDiagnostics(err error) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
 	var version *state.VersionError

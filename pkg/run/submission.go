@@ -1,0 +1,28 @@
+package run
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Submission is what a caller chooses for a run. Package submit turns it into a Request.
+type Submission struct {
+	Command runlog.Command
+	Of      runlog.Command // for a plan run, the command to plan
+	Options request.Options
+	PlanRun string
+	Caller  string
+	// Commit is the git commit of the app, where it is known.
+	Commit string
+	// Detach is true if the run has to continue after the submitting process has exited.
+	Detach bool
+	// Parameters are the values of template parameters, by assembly.Stack.ID and parameter name. NoEcho values are in plain text here.
+	// They are moved into the run's vault before anything is stored.
+	Parameters map[string]map[string]string
+}
+
+// Deploys reports whether the submission needs templates. That is true of a deploy, the plan of a deploy, and a task that asks for them.
+func (s Submission) Deploys() bool {
+	return s.Command == runlog.CommandDeploy || s.Command == runlog.CommandPlan && s.Of == runlog.CommandDeploy ||
+		s.Options.Task != nil && s.Options.Task.Templates
+}
