@@ -105,7 +105,7 @@ func (a *adopter) note(o statecmd.OwnedResource, r *state.Resource) {
 	}
 }
 
-// cloudFormation returns the cloudFormation client for the stack of the context, or nil in the sandbox.
+// cloudFormation returns the CloudFormation client for the stack of the context, or nil in the sandbox.
 func cloudFormation(ctx context.Context, s *statecmd.Session) cfn.Service {
 	if s.Planner.CloudFormation == nil {
 		return nil
