@@ -1,4 +1,11 @@
-// Package retry decides whether a failed call is made again, and when. What a service's refusal means, package provider says.
+// Package retry decides whether and when a failed operation is retried. Package provider classifies the errors of AWS into kinds, and this
+// package has a retry policy for each kind that may be temporary.
+//
+// A retry is a new attempt with a new idempotency token (retry.go). A call whose outcome is unknown is instead repeated with the same token
+// (unknown_outcome.go). consistency.go decides whether eventual consistency may explain an error.
+//
+// The functions are deterministic, including their jitter, and make no requests. The scheduler and the executor therefore reach the same
+// result from the same run log entry.
 package retry
 
 import (
@@ -16,90 +23,90 @@ import (
 )
 
 const (
-	// MaxAttempts bounds the attempts at an operation whatever its failures were.
-	MaxAttempts = 120
-	// MaxFreed is the number of attempts from which on a deletion no longer goes ahead of its turn.
-	MaxFreed = 60
-	// MaxHint is the longest wait that a service may ask for. It is well within the time of the run's lock
-	// (state.LockTTL), which every decision renews.
-	MaxHint = 5 * time.Minute
+	// maxAttempts limits the attempts of an operation across all kinds of errors.
+	maxAttempts = 120
+	// maxFreed is the number of attempts after which Freed no longer lets a delete skip its delay.
+	maxFreed = 60
+	// maxHint is the longest delay that a service may request. It is well below the lifetime of the stack's lock (state.LockTTL), which
+	// every decision renews.
+	maxHint = 5 * time.Minute
 )
 
-// StageDeleted marks a replacement whose old half had to go first, and has.
+// StageDeleted is the stage of a replacement that deletes first, once the old resource is deleted.
 const StageDeleted = "deleted"
 
-// ladder is how failures of one kind are tried again.
-type ladder struct {
-	// tries is how many failures of the kind an operation may have: the last one stands.
+// policy says how errors of one kind are retried.
+type policy struct {
+	// tries is the number of errors of this kind at which the operation fails permanently.
 	tries int
-	// pause is how long to wait after the nth of them.
+	// pause returns the delay after the nth error.
 	pause func(op runlog.Op, n int) time.Duration
 }
 
-// ladders are those of the kinds that pass. Each counts its own failures: a service that breaks down once does not end
-// the wait for a role.
-var ladders = map[provider.Kind]ladder{
-	// Decorrelated jitter keeps those that were refused together from coming back together.
+// policies has the policy of each kind of temporary error. Each kind is counted separately, so that a brief outage of a service does not
+// use up the retries that wait for a new role.
+var policies = map[provider.Kind]policy{
+	// Decorrelated jitter keeps requests that were throttled together from being retried together.
 	provider.KindThrottled: {tries: 12, pause: jittered(time.Second, 30*time.Second)},
-	// The same call may succeed at once: 1, 2, 4, 8 seconds.
+	// The same call may succeed soon: retry after 1, 2, 4 and 8 seconds.
 	provider.KindUnavailable: {tries: 5, pause: doubling(time.Second, 8*time.Second)},
 	provider.KindConflict:    {tries: 5, pause: doubling(time.Second, 8*time.Second)},
-	// What IAM is told takes seconds to reach every service, now and then a minute or two, and it may come any moment:
-	// every two seconds for the first half minute, then every three, for about three minutes in all
+	// A change in IAM usually reaches every service within seconds, but sometimes takes a minute or two. Retry every two seconds for the
+	// first 30 seconds and then every three, for about three minutes in total
 	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).
 	provider.KindPropagation: {tries: 65, pause: dense},
-	// A queue's name is free after a minute, a bucket's mostly within a few.
+	// The name of a deleted queue is available again after a minute, and that of a bucket usually within a few minutes.
 	provider.KindRecentlyDeleted: {tries: 12, pause: doubling(5*time.Second, 30*time.Second)},
 }
 
-// inUseLadder is that of a deletion that something still stands in the way of. What uses a resource often goes a while
-// after the call that removed it, as network interfaces do: 5, 10, 20, then 30 seconds.
-var inUseLadder = ladder{tries: 9, pause: doubling(5*time.Second, 30*time.Second)}
+// inUsePolicy is for deleting a resource that is still in use. A dependent resource, such as a network interface, often disappears some
+// time after the call that deleted it. The delays are 5, 10, 20 and then 30 seconds.
+var inUsePolicy = policy{tries: 9, pause: doubling(5*time.Second, 30*time.Second)}
 
-// interfacesLadder is that of what network interfaces are in. Those of a function in a VPC go up to twenty minutes after it,
-// now and then later; the same pauses, for about half an hour.
+// interfacesPolicy is for deleting a resource that contains network interfaces. The interfaces of a Lambda function in a VPC remain for up
+// to twenty minutes after the function is deleted, and sometimes longer. It uses the delays of inUsePolicy for about half an hour.
 // https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html
-var interfacesLadder = ladder{tries: 60, pause: inUseLadder.pause}
+var interfacesPolicy = policy{tries: 60, pause: inUsePolicy.pause}
 
-// addressesLadder is that of an internet gateway. EC2 keeps public addresses mapped for five to ten minutes after their load balancer
-// or task has gone (measured by cdkd, commit 890343e4), and until then the gateway can't be detached. It lasts about a quarter of an hour.
-var addressesLadder = ladder{tries: 32, pause: inUseLadder.pause}
+// addressesPolicy is for deleting an internet gateway. EC2 keeps public addresses mapped for five to ten minutes after their load balancer
+// or task is deleted (measured by cdkd, commit 890343e4), and the gateway can't be detached until then. It retries for about 15 minutes.
+var addressesPolicy = policy{tries: 32, pause: inUsePolicy.pause}
 
-// youngLadder is that of a refusal that may come from something new, in words that Slipway doesn't know: 3, 6, 12, then 20 seconds. It
-// ends, whatever has come between, when what is new is older than newFor. The number of tries only leaves room for that: where the
-// clock is sped up, a try takes less of it.
-var youngLadder = ladder{tries: 24, pause: doubling(3*time.Second, 20*time.Second)}
+// consistencyPolicy is for an error that Slipway does not recognize but that eventual consistency may explain. The delays are 3, 6, 12 and
+// then 20 seconds. The retries end when the write is older than consistencyWindow, whatever other errors occurred in between. The number of
+// tries is only an upper bound, with room for a scaled clock, on which each try uses less of the window.
+var consistencyPolicy = policy{tries: 24, pause: doubling(3*time.Second, 20*time.Second)}
 
-// nameTakenLadder is that of a resource whose old half this operation has deleted: its name is still seen for a while.
-var nameTakenLadder = ladder{tries: 9, pause: doubling(2*time.Second, 15*time.Second)}
+// nameTakenPolicy is for a replacement that has deleted the old resource first. The name may appear to be taken for a while afterwards.
+var nameTakenPolicy = policy{tries: 9, pause: doubling(2*time.Second, 15*time.Second)}
 
-// ladderOf chooses the ladder of a failed operation. ok is false where the failure stands.
-func ladderOf(op runlog.Op) (l ladder, ok bool) {
+// policyOf returns the retry policy of a failed operation. ok is false if the operation has not failed or its error is not retried.
+func policyOf(op runlog.Op) (p policy, ok bool) {
 	switch {
 	case op.Status != runlog.OpFailed || op.Error == nil:
-		return ladder{}, false
-	case InUse(op) && resourcetype.Of(op.Type).HoldsInterfaces:
-		return interfacesLadder, true
-	case InUse(op) && resourcetype.Of(op.Type).HoldsAddresses:
-		return addressesLadder, true
-	case InUse(op):
-		return inUseLadder, true
+		return policy{}, false
+	case inUse(op) && resourcetype.Of(op.Type).HoldsInterfaces:
+		return interfacesPolicy, true
+	case inUse(op) && resourcetype.Of(op.Type).HoldsAddresses:
+		return addressesPolicy, true
+	case inUse(op):
+		return inUsePolicy, true
 	case op.Error.Kind == provider.KindAlreadyExists && op.Stage == StageDeleted:
-		return nameTakenLadder, true
-	case cause(op) == causeYoung:
-		return youngLadder, true
+		return nameTakenPolicy, true
+	case cause(op) == causeConsistency:
+		return consistencyPolicy, true
 	}
-	l, ok = ladders[op.Error.Kind]
-	return l, ok
+	p, ok = policies[op.Error.Kind]
+	return p, ok
 }
 
-// Due reports whether a failed operation is to be tried again.
+// Due reports whether an operation has failed and will be retried. At returns the time of the retry.
 func Due(op runlog.Op) bool {
-	l, ok := ladderOf(op)
-	return ok && Failures(op)[cause(op)] < l.tries && op.Attempt < MaxAttempts
+	p, ok := policyOf(op)
+	return ok && Failures(op)[cause(op)] < p.tries && op.Attempt < maxAttempts
 }
 
-// Failures counts the failures of an operation by cause, that of its last attempt among them.
+// Failures counts the failed attempts of an operation by cause, including the latest attempt.
 func Failures(op runlog.Op) map[provider.Kind]int {
 	if op.Status != runlog.OpFailed || op.Error == nil {
 		return op.Failures
@@ -112,26 +119,26 @@ func Failures(op runlog.Op) map[provider.Kind]int {
 	return out
 }
 
-// causeYoung stands among the kinds for whatever may come from something new: it is one wait, even if the words change on the way.
-const causeYoung provider.Kind = "Young"
+// causeConsistency is the cause of the errors that eventual consistency may explain. They share one count even if their kinds differ.
+const causeConsistency provider.Kind = "Young"
 
-// cause is what a failure counts as.
+// cause returns the kind under which an operation's error is counted.
 func cause(op runlog.Op) provider.Kind {
 	if op.Young && op.Error.Kind != provider.KindPropagation {
-		return causeYoung
+		return causeConsistency
 	}
 	return op.Error.Kind
 }
 
-// InUse reports whether a deletion was refused because something still uses the resource.
-func InUse(op runlog.Op) bool {
+// inUse reports whether a delete has failed because the resource is still in use.
+func inUse(op runlog.Op) bool {
 	return op.Action == string(plan.ActionDelete) && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation
 }
 
-// Freed reports whether a deletion was refused because something still used the resource, and another deletion among ops has ended
-// since, or in the same wave: it may be what stood in the way, so the next attempt need not wait.
+// Freed reports whether a delete failed because the resource was in use, and another delete in ops has succeeded in the same wave or later.
+// That delete may have removed the dependent resource, so the next attempt need not wait.
 func Freed(op runlog.Op, ops map[string]runlog.Op) bool {
-	if op.Status != runlog.OpFailed || !InUse(op) || op.Attempt >= MaxFreed {
+	if op.Status != runlog.OpFailed || !inUse(op) || op.Attempt >= maxFreed {
 		return false
 	}
 	for id, other := range ops {
@@ -142,16 +149,16 @@ func Freed(op runlog.Op, ops map[string]runlog.Op) bool {
 	return false
 }
 
-// At is the earliest moment for the next attempt: what the service has asked for, and at least the pause of the ladder. wall is how
-// long a pause takes on the clock by which due times are told.
+// At returns the earliest time of the next attempt: after the policy's delay, or later if the service has requested that. wall converts a
+// delay to the time that it takes on a scaled clock.
 func At(op runlog.Op, wall func(time.Duration) time.Duration) time.Time {
 	var pause time.Duration
-	if l, ok := ladderOf(op); ok {
-		pause = l.pause(op, Failures(op)[cause(op)])
+	if p, ok := policyOf(op); ok {
+		pause = p.pause(op, Failures(op)[cause(op)])
 	}
 	at := op.FinishedAt.Add(wall(pause))
-	if asked := earlier(op.NotBefore, op.FinishedAt.Add(MaxHint)); asked.After(at) {
-		return asked
+	if requested := earlier(op.NotBefore, op.FinishedAt.Add(maxHint)); requested.After(at) {
+		return requested
 	}
 	return at
 }
@@ -163,12 +170,12 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// doubling pauses for base, twice as long after every further failure, and never for longer than limit.
+// doubling returns an exponential backoff that starts at base and doubles after each error, up to limit.
 func doubling(base, limit time.Duration) func(runlog.Op, int) time.Duration {
 	return func(_ runlog.Op, n int) time.Duration { return min(base<<min(max(n-1, 0), 16), limit) }
 }
 
-// dense pauses for two seconds, from the 16th failure on for three.
+// dense returns a delay of two seconds for the first 15 errors, and three seconds afterwards.
 func dense(_ runlog.Op, n int) time.Duration {
 	if n <= 15 {
 		return 2 * time.Second
@@ -176,9 +183,9 @@ func dense(_ runlog.Op, n int) time.Duration {
 	return 3 * time.Second
 }
 
-// jittered is decorrelated jitter: each pause is somewhere between base and three times the one before, and never
-// longer than limit (https://aws.amazon.com/blogs/architecture/exponential-backoff-and-jitter/). The chance in it is
-// drawn from the token of the attempt, so that a repeated decision is the same one.
+// jittered returns a backoff with decorrelated jitter: each delay is between base and three times the previous one, up to limit
+// (https://aws.amazon.com/blogs/architecture/exponential-backoff-and-jitter/). The randomness is seeded with the attempt's idempotency
+// token, so a repeated decision computes the same delay.
 func jittered(base, limit time.Duration) func(runlog.Op, int) time.Duration {
 	return func(op runlog.Op, n int) time.Duration {
 		pause := base
@@ -189,7 +196,7 @@ func jittered(base, limit time.Duration) func(runlog.Op, int) time.Duration {
 	}
 }
 
-// chance is a number in [0, 1), the same one for the same seed.
+// chance returns a pseudorandom number in [0, 1) that depends only on seed and i.
 func chance(seed string, i int) float64 {
 	sum, err := hex.DecodeString(runstore.Digest(seed, strconv.Itoa(i)))
 	if err != nil {

@@ -30,7 +30,7 @@ func failedOp(action plan.Action, kind provider.Kind, n int) runlog.Op {
 
 // youngOp is an operation that something new may have stood in the way of n times, in several words.
 func youngOp(kind provider.Kind, n int) runlog.Op {
-	op := failedOp(plan.ActionCreate, causeYoung, n)
+	op := failedOp(plan.ActionCreate, causeConsistency, n)
 	op.Young, op.Error.Kind = true, kind
 	return op
 }
@@ -38,12 +38,12 @@ func youngOp(kind provider.Kind, n int) runlog.Op {
 func TestInterfacesOfFunctionsAreWaitedFor(t *testing.T) {
 	for _, typeName := range []string{"AWS::EC2::Subnet", "AWS::EC2::SecurityGroup", "AWS::EC2::VPC"} {
 		var waited time.Duration
-		for n := 1; n < MaxAttempts; n++ {
+		for n := 1; n < maxAttempts; n++ {
 			op := failedOp(plan.ActionDelete, provider.KindDependencyViolation, n)
 			if op.Type = typeName; !Due(op) {
 				break
 			}
-			l, _ := ladderOf(op)
+			l, _ := policyOf(op)
 			waited += l.pause(op, n)
 		}
 		if long := waited > 25*time.Minute && waited < 35*time.Minute; long != (typeName != "AWS::EC2::VPC") {
@@ -116,14 +116,14 @@ func TestFailuresAreCountedByKind(t *testing.T) {
 	if op.Failures[provider.KindUnavailable] != 0 {
 		t.Error("counting has changed the record of the attempt before")
 	}
-	op.Attempt = MaxAttempts
+	op.Attempt = maxAttempts
 	if Due(op) {
 		t.Error("an operation is tried without end")
 	}
 }
 
 func TestWhatTheServiceAsksForIsWaitedForWithinReason(t *testing.T) {
-	for asked, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, 3 * time.Hour: MaxHint} {
+	for asked, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, 3 * time.Hour: maxHint} {
 		op := failedOp(plan.ActionCreate, provider.KindUnavailable, 1)
 		op.NotBefore = failedAt.Add(asked)
 		if got := At(op, real).Sub(failedAt); got != want {
@@ -138,18 +138,18 @@ func TestPausesKeepTheirBounds(t *testing.T) {
 			provider.KindThrottled, provider.KindUnavailable, provider.KindConflict, provider.KindPropagation,
 			provider.KindRecentlyDeleted, provider.KindDependencyViolation,
 		}).Draw(t, "kind")
-		n := rapid.IntRange(1, MaxAttempts).Draw(t, "n")
+		n := rapid.IntRange(1, maxAttempts).Draw(t, "n")
 		op := failedOp(plan.ActionDelete, kind, n)
 		op.Token = rapid.String().Draw(t, "token")
 		op.NotBefore = failedAt.Add(time.Duration(rapid.Int64Range(0, int64(100*time.Hour)).Draw(t, "hint")))
 		pause := At(op, real).Sub(failedAt)
-		if pause < time.Second || pause > MaxHint || pause >= state.LockTTL/2 {
+		if pause < time.Second || pause > maxHint || pause >= state.LockTTL/2 {
 			t.Fatalf("failure %d of kind %s: a pause of %s", n, kind, pause)
 		}
 		if At(op, real).Sub(failedAt) != pause {
 			t.Fatal("the same failure gets two pauses")
 		}
-		l, _ := ladderOf(op)
+		l, _ := policyOf(op)
 		if kind != provider.KindThrottled && l.pause(op, n+1) < l.pause(op, n) {
 			t.Fatalf("the pause after failure %d is shorter than the one before", n+1)
 		}
@@ -158,7 +158,7 @@ func TestPausesKeepTheirBounds(t *testing.T) {
 		for i := range l.tries {
 			all += l.pause(op, i+1)
 		}
-		if l.tries >= MaxAttempts || all > 10*time.Minute {
+		if l.tries >= maxAttempts || all > 10*time.Minute {
 			t.Fatalf("%s: %d failures take %s", kind, l.tries, all)
 		}
 	})
@@ -207,7 +207,7 @@ func TestPausesBetweenTheCallsOfAStepThatIsInDoubt(t *testing.T) {
 	if longest < 5*time.Second {
 		t.Errorf("a service that is too busy is asked again every %s", longest)
 	}
-	for asked, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, 3 * time.Hour: MaxHint} {
+	for asked, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, 3 * time.Hour: maxHint} {
 		if got := pause(0, &provider.Error{Kind: provider.KindUnavailable, RetryAfter: asked}); got != want {
 			t.Errorf("the service asks for %s and gets %s", asked, got)
 		}
@@ -234,7 +234,7 @@ func TestWhatIsNeverDecidedQuotesTheLastAnswer(t *testing.T) {
 }
 
 func TestADeletionGoesAheadOnlySoOften(t *testing.T) {
-	for attempt, want := range map[int]bool{1: true, MaxFreed - 1: true, MaxFreed: false} {
+	for attempt, want := range map[int]bool{1: true, maxFreed - 1: true, maxFreed: false} {
 		op := failedOp(plan.ActionDelete, provider.KindDependencyViolation, attempt)
 		other := runlog.Op{OpID: "B", Action: string(plan.ActionDelete), Status: runlog.OpSucceeded}
 		if got := Freed(op, map[string]runlog.Op{"A": op, "B": other}); got != want {

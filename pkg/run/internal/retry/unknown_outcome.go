@@ -9,12 +9,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MaxDoubts is how often in a row a call may end without anybody knowing what it has done: at pauses of up to half a
-// minute, about nine minutes.
+// MaxUnknownOutcomes is how many consecutive calls may have an unknown outcome before the operation fails. With delays of up to 30 seconds,
+// that takes about nine minutes.
 const MaxDoubts = 20
 
-// Doubt leaves an operation open whose last call has not been decided. It is not another attempt: the same call under
-// the same token is made again, or the same handle is polled, and finds out.
+// UnknownOutcome keeps an operation open after a call whose outcome is unknown, and sets the time of the next call. This is not a new
+// attempt: the executor repeats the call with the same idempotency token, or polls the same handle, to learn the outcome.
 func Doubt(op runlog.Op, cause error, now time.Time, wall func(time.Duration) time.Duration) runlog.Op {
 	op.Doubts++
 	pause := doubling(time.Second, 30*time.Second)
@@ -27,14 +27,14 @@ func Doubt(op runlog.Op, cause error, now time.Time, wall func(time.Duration) ti
 	}
 	wait := pause(op, op.Doubts)
 	if perr != nil {
-		wait = max(wait, min(perr.RetryAfter, MaxHint))
+		wait = max(wait, min(perr.RetryAfter, maxHint))
 	}
 	op.NotBefore = now.Add(wall(wait))
 	return op
 }
 
-// Unresolved is the failure of an operation about which nothing could be learned. It is not tried under another
-// token: what it was to do may have been done.
+// Unresolved returns the error of an operation whose outcome stayed unknown. The error is not retried with a new idempotency token, because
+// the request may have taken effect.
 func Unresolved(perr *provider.Error, doubts int) *provider.Error {
 	failure := *perr
 	failure.Kind = provider.KindTimeout
