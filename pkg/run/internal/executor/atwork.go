@@ -2,17 +2,17 @@ package executor
 
 import "sync"
 
-// AtWork are the operations that a process is working on. Of its own leases it knows whether somebody stands behind
-// them: where an execution is stopped, an invocation that it had begun goes on in the same process. The zero value is
-// ready, and safe for concurrent use.
+// AtWork tracks the operations that this process is executing. Recovery uses it to find out whether a lease of this process is still in
+// use, because an invocation keeps running after its execution was stopped. The zero value is ready to use, and AtWork is safe for
+// concurrent use.
 type AtWork struct {
 	mu  sync.Mutex
-	ops map[[2]string]int // by run and operation: a message may come twice
-	// awaited is, by run, what the wave that was planned here may let begin.
+	ops map[[2]string]int // invocations by run and operation; a message may be delivered twice
+	// awaited has, for each run whose current wave this process has scheduled, the conditions for ending that wave early.
 	awaited map[string]*awaited
 }
 
-// begin notes that an operation is worked on, until end.
+// begin marks an operation as being executed until end is called.
 func (a *AtWork) begin(runID, opID string) (end func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -30,7 +30,7 @@ func (a *AtWork) begin(runID, opID string) (end func()) {
 	}
 }
 
-// On reports whether an operation is worked on.
+// On reports whether this process is executing an operation.
 func (a *AtWork) On(runID, opID string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -12,11 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// readBeforeUpdate reads a resource before its update. drifted are the properties that differ from its baseline: after the update they
-// could not be told from the properties that AWS changes as a side effect. former is what a rollback of the update restores.
+// readBeforeUpdate reads a resource before its update. drifted has the properties that differ from its baseline. After the update, they
+// would be indistinguishable from the properties that AWS changes as a side effect. former has the values that a rollback restores.
 //
-// Both are nil if the read is unnecessary or fails. The update goes ahead either way, and then moves the baseline only for the
-// properties that it writes.
+// Both are nil if the read is unnecessary or fails. The update then still runs, and moves the baseline only for the properties that it
+// writes.
 func readBeforeUpdate(ctx context.Context, p provider.Provider, req provider.Request, before *state.Resource, desired map[string]any) (drifted []string, former json.RawMessage) {
 	if before == nil || before.ObservedProperties == nil || !drift.MayHaveSideEffects(before, desired) {
 		return nil, nil

@@ -20,29 +20,29 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// work makes the provider calls of one operation until it has ended or the slice is over. It returns the
-// operation as it is to be recorded; an error means that nothing is known and the intent stays open.
-func (w Executor) work(ctx context.Context, o Order, input runstore.OperationInput, op runlog.Op, until time.Time) (runlog.Op, error) {
+// callProvider calls the provider until the operation ends or the slice is over. It returns the operation for the caller to record. An
+// error means that the outcome is unknown, and that the operation stays open in the run log.
+func (e Executor) callProvider(ctx context.Context, o Order, input runstore.OperationInput, op runlog.Op, until time.Time) (runlog.Op, error) {
 	req, before, err := requestOf(input, op)
 	if err != nil {
 		return op, err
 	}
-	p, route, err := w.providerOf(input, op, before)
+	p, route, err := e.providerOf(input, op, before)
 	if err != nil {
-		return Failed(op, &provider.Error{Kind: provider.KindUnsupported, Err: err}), nil
+		return failed(op, &provider.Error{Kind: provider.KindUnsupported, Err: err}), nil
 	}
 	if input.FinalSnapshot != "" && !provider.CanSnapshot(op.Type) {
-		return Failed(op, unsupportedSnapshot(op)), nil
+		return failed(op, unsupportedSnapshot(op)), nil
 	}
 	req.Operation = runstore.IdempotencyToken(o.RunID, op.OpID, op.Action, 0)
-	if p, req, err = w.Sealing.Reveal(ctx, p, input, req); err != nil {
+	if p, req, err = e.Sealing.Reveal(ctx, p, input, req); err != nil {
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
 		}
 		if errors.Is(err, secret.ErrVaultUnread) || awscall.Throttled(err) {
-			return op, err // as where any other store fails: what is in flight must not count as failed
+			return op, err // as with any error of a store, an operation in flight must not be marked as failed
 		}
-		return Failed(op, secrets.Unresolvable(err)), nil
+		return failed(op, secrets.Unresolvable(err)), nil
 	}
 	if input.Operation.Action == plan.ActionDelete {
 		req.FinalSnapshot = input.FinalSnapshot
@@ -52,13 +52,13 @@ func (w Executor) work(ctx context.Context, o Order, input runstore.OperationInp
 	if deleting && before == nil {
 		deleting, op.Stage = false, retry.StageDeleted
 	}
-	if req, err = settle(ctx, p, req, input.Operation.Action, before); err != nil {
+	if req, err = readUnsettled(ctx, p, req, input.Operation.Action, before); err != nil {
 		return op, err
 	}
-	req.Release = w.released(o)
+	req.Release = e.released(o)
 	if req.Release != nil && op.Status == runlog.OpRunning {
-		// It may have been taken along in this wave, to be polled when that is due.
-		if left, err := w.rest(ctx, req.Release, op.NotBefore.Sub(w.Clock.Now())); left || err != nil {
+		// The operation may have been included in this wave before its next poll is due.
+		if left, err := e.sleep(ctx, req.Release, op.NotBefore.Sub(e.Clock.Now())); left || err != nil {
 			return op, interrupted(op, err)
 		}
 	}
@@ -75,7 +75,7 @@ func (w Executor) work(ctx context.Context, o Order, input runstore.OperationInp
 		progress, err = start(ctx, p, input.Operation.Action, req)
 		if declined(err) && input.UpdatePolicy == nil && route == provider.RouteSDK && routeOf(input, op) != provider.RouteHandOver {
 			input.Route = provider.RouteHandOver
-			return w.work(ctx, o, input, op, until)
+			return e.callProvider(ctx, o, input, op, until)
 		}
 	}
 	for {
@@ -84,51 +84,51 @@ func (w Executor) work(ctx context.Context, o Order, input runstore.OperationInp
 				return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
 			}
 			if provider.IsUndecided(err) && op.Doubts < retry.MaxDoubts {
-				return retry.Doubt(op, err, w.Clock.Now(), clock.Wall(w.Clock)), nil
+				return retry.Doubt(op, err, e.Clock.Now(), clock.Wall(e.Clock)), nil
 			}
-			return w.fail(ctx, p, req, attempted{
+			return e.fail(ctx, p, req, failedCall{
 				op: op, route: route, before: before, creates: input.Creates() && !deleting,
 				recorded: input.Recordable(), until: until, newAccess: input.NewAccess, written: input.Written,
 			}, err)
 		}
 		op.Doubts, op.Doubt = 0, ""
 		if progress.Done && deleting && progress.Skipped == "" {
-			// The old half is gone: that is recorded before the new one is begun.
+			// Record that the old resource is deleted before creating the replacement.
 			op.Stage, op.Status, op.Handle = retry.StageDeleted, runlog.OpIntent, nil
-			if op, err = w.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
+			if op, err = e.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
 				return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 			}
-			return w.work(ctx, o, input, op, until)
+			return e.callProvider(ctx, o, input, op, until)
 		}
 		if progress.PhysicalID != "" && !deleting {
 			op.PhysicalID = progress.PhysicalID
 		}
 		if progress.Done {
-			return w.succeed(ctx, op, input, route, before, progress)
+			return e.succeed(ctx, op, input, route, before, progress)
 		}
 		if progress.Handle == nil {
-			return Failed(op, &provider.Error{Kind: provider.KindFailed, Message: "the provider gave neither a result nor a handle to poll"}), nil
+			return failed(op, &provider.Error{Kind: provider.KindFailed, Message: "the provider gave neither a result nor a handle to poll"}), nil
 		}
 		op.Status, op.Handle = runlog.OpRunning, progress.Handle
 		if op.AcceptedAt.IsZero() {
-			op.AcceptedAt = w.Clock.Now()
+			op.AcceptedAt = e.Clock.Now()
 		}
-		op.NotBefore = w.Clock.Now().Add(clock.Wall(w.Clock)(progress.RetryAfter))
+		op.NotBefore = e.Clock.Now().Add(clock.Wall(e.Clock)(progress.RetryAfter))
 		if op.NotBefore.After(until) {
 			return op, nil
 		}
-		// The handle is recorded before the wait: a process that dies here can be followed by another one.
-		if op, err = w.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
+		// Record the handle before waiting, so that another process can resume polling if this one dies.
+		if op, err = e.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
 			return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 		}
-		if left, err := w.rest(ctx, req.Release, progress.RetryAfter); left || err != nil {
+		if left, err := e.sleep(ctx, req.Release, progress.RetryAfter); left || err != nil {
 			return op, interrupted(op, err)
 		}
 		progress, err = p.Poll(ctx, stageRequest(req, before, deleting, input.FinalSnapshot), *op.Handle)
 	}
 }
 
-// interrupted names the operation that an error has ended the wait for.
+// interrupted adds the operation's name to an error that interrupted a wait. It returns nil if err is nil.
 func interrupted(op runlog.Op, err error) error {
 	if err == nil {
 		return nil
@@ -136,7 +136,7 @@ func interrupted(op runlog.Op, err error) error {
 	return fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, err)
 }
 
-// stageRequest is the request of the deletion that comes before the creation, or the request itself.
+// stageRequest returns the request that deletes the old resource if deleting is true, and req otherwise.
 func stageRequest(req provider.Request, before *state.Resource, deleting bool, snapshot string) provider.Request {
 	if !deleting {
 		return req
@@ -160,7 +160,7 @@ func start(ctx context.Context, p provider.Provider, action plan.Action, req pro
 	return provider.Progress{}, fmt.Errorf("the provisioner cannot %s a resource", action)
 }
 
-// requestOf builds the provider's request and decodes the record before.
+// requestOf builds the provider's request, and decodes the resource's state entry from before the operation, if there is one.
 func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *state.Resource, error) {
 	req := provider.Request{
 		Registered: in.Schema,
@@ -193,10 +193,9 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 	return req, before, nil
 }
 
-// settle gives an update the live values of the properties of which the record does not know whether AWS has the old or
-// the new one: cdkd marks them after an update that has failed halfway. Where the service does not tell, they are sent as
-// if nothing had been there.
-func settle(ctx context.Context, p provider.Provider, req provider.Request, action plan.Action, before *state.Resource) (provider.Request, error) {
+// readUnsettled puts the live values of the unsettled properties into req.Previous. cdkd marks properties as unsettled after an update that
+// failed partway, when AWS may have either the old or the new value. A property that can't be read is sent as if it were new.
+func readUnsettled(ctx context.Context, p provider.Provider, req provider.Request, action plan.Action, before *state.Resource) (provider.Request, error) {
 	if action != plan.ActionUpdate || before == nil || len(before.UnsettledProperties) == 0 {
 		return req, nil
 	}

@@ -10,22 +10,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// credential is the name of the secret attribute that a provider has answered with, "" when there is none to conceal. One that the
-// record of the same resource has in clear stays so: what reads it has been recorded with its value.
+// credential returns the name of the secret attribute in a provider's response, or "" if there is nothing to redact. A value that the state
+// already has in plain text is not redacted, because the entries of the resources that refer to it contain it too.
 func credential(typeName string, before *state.Resource, p provider.Progress) string {
 	name, _ := provider.SecretAttribute(typeName)
-	told, _ := p.Attributes[name].(string)
-	if name == "" || told == "" || told == secret.Mask || before != nil && before.Attributes[name] == told {
+	value, _ := p.Attributes[name].(string)
+	if name == "" || value == "" || value == secret.Mask || before != nil && before.Attributes[name] == value {
 		return ""
 	}
 	return name
 }
 
-// concealOnly is Sealing.ConcealAttributes for one attribute: the others stay of use to later deploys.
-func (w Executor) concealOnly(name string) func(context.Context, runstore.OperationInput, *provider.Progress) (string, map[string]string, error) {
+// concealOnly is Sealing.ConcealAttributes for a single attribute. The other attributes stay readable for later deploys.
+func (e Executor) concealOnly(name string) func(context.Context, runstore.OperationInput, *provider.Progress) (string, map[string]string, error) {
 	return func(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (string, map[string]string, error) {
 		part := provider.Progress{Attributes: map[string]any{name: p.Attributes[name]}}
-		handle, digests, err := w.Sealing.ConcealAttributes(ctx, input, &part)
+		handle, digests, err := e.Sealing.ConcealAttributes(ctx, input, &part)
 		p.Attributes, p.Observed = maps.Clone(p.Attributes), maps.Clone(p.Observed)
 		delete(p.Observed, name) // Cloud Control's model has the attributes too
 		p.Attributes[name] = secret.Mask

@@ -19,25 +19,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// attempted is a call that has failed.
-type attempted struct {
+// failedCall describes a provider call that has failed.
+type failedCall struct {
 	op    runlog.Op
 	route provider.Route
-	// creates: the call was to make a new resource.
+	// creates is true if the call was meant to create a resource.
 	creates bool
-	// before is the record of the resource before the operation, nil where there was none.
+	// before is the resource's state entry before the operation, or nil if there was none.
 	before *state.Resource
-	// recorded are the properties as they may be recorded.
+	// recorded has the properties in the form that may be saved in the state.
 	recorded map[string]any
 	until    time.Time
-	// newAccess and written: see wave.Operation.
+	// newAccess and written are NewAccess and Written of runstore.OperationInput.
 	newAccess bool
 	written   time.Time
 }
 
-// fail records a failure, after removing what a failed create has left behind. What can't be removed is recorded
-// as a resource of its own, to be cleaned up.
-func (w Executor) fail(ctx context.Context, p provider.Provider, req provider.Request, call attempted, cause error) (runlog.Op, error) {
+// fail returns the operation as failed, after deleting any resource that a failed create has left behind. If that resource can't be
+// deleted, it is recorded in op.After for a later cleanup.
+func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Request, call failedCall, cause error) (runlog.Op, error) {
 	op := call.op
 	var perr *provider.Error
 	if !errors.As(cause, &perr) {
@@ -50,7 +50,7 @@ func (w Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	perr = secrets.RedactQuoted(perr, req.Schema(), req.Properties, req.Previous)
 	op.Young = retry.Young(call.written, op.StartedAt) && provider.MayPass(perr)
 	if perr.Kind == provider.KindPropagation && !call.newAccess && !op.Young {
-		// What it relies on has been there for long: it will not do later either.
+		// Nothing that the operation relies on is new, so eventual consistency is not the cause and a retry would not help.
 		perr.Kind = provider.KindAccessDenied
 	}
 	if perr.Undecided {
@@ -58,13 +58,13 @@ func (w Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	}
 	op.NotBefore = time.Time{}
 	if perr.RetryAfter > 0 {
-		op.NotBefore = w.Clock.Now().Add(clock.Wall(w.Clock)(perr.RetryAfter))
+		op.NotBefore = e.Clock.Now().Add(clock.Wall(e.Clock)(perr.RetryAfter))
 	}
 	if !call.creates {
-		return w.halfway(ctx, p, req, call, Failed(op, perr))
+		return e.recordPartialUpdate(ctx, p, req, call, failed(op, perr))
 	}
 	op.PhysicalID, op.After = "", nil
-	if perr.PhysicalID != "" && w.removeRemnant(ctx, p, req, perr.PhysicalID, call.until) != nil {
+	if perr.PhysicalID != "" && e.removeRemnant(ctx, p, req, perr.PhysicalID, call.until) != nil {
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
 		}
@@ -76,11 +76,11 @@ func (w Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		}
 		op.PhysicalID, op.After = perr.PhysicalID, remnant
 	}
-	return Failed(op, perr), nil
+	return failed(op, perr), nil
 }
 
-// Failed is the operation as it is recorded once it has failed.
-func Failed(op runlog.Op, perr *provider.Error) runlog.Op {
+// failed returns op with the status FAILED and the given error.
+func failed(op runlog.Op, perr *provider.Error) runlog.Op {
 	op.Status, op.Handle, op.NoEffect = runlog.OpFailed, nil, perr.NoEffect
 	message := perr.Message
 	if message == "" && perr.Err != nil {
@@ -90,17 +90,17 @@ func Failed(op runlog.Op, perr *provider.Error) runlog.Op {
 	return op
 }
 
-// removeRemnant deletes what a failed create has left, so that the next attempt does not meet it.
-func (w Executor) removeRemnant(ctx context.Context, p provider.Provider, req provider.Request, physicalID string, until time.Time) error {
+// removeRemnant deletes the resource that a failed create has left behind, so that it does not conflict with the next attempt.
+func (e Executor) removeRemnant(ctx context.Context, p provider.Provider, req provider.Request, physicalID string, until time.Time) error {
 	req.PhysicalID = physicalID
 	req.Previous, req.Properties = req.Properties, nil
 	req.Token += remnantToken
 	progress, err := p.Delete(ctx, req)
 	for err == nil && !progress.Done {
-		if progress.Handle == nil || w.Clock.Now().Add(progress.RetryAfter).After(until) {
+		if progress.Handle == nil || e.Clock.Now().Add(progress.RetryAfter).After(until) {
 			return errRemains
 		}
-		if err = w.Clock.Sleep(ctx, progress.RetryAfter); err == nil {
+		if err = e.Clock.Sleep(ctx, progress.RetryAfter); err == nil {
 			progress, err = p.Poll(ctx, req, *progress.Handle)
 		}
 	}
@@ -110,16 +110,16 @@ func (w Executor) removeRemnant(ctx context.Context, p provider.Provider, req pr
 	return err
 }
 
-// errRemains: a remnant could not be removed in the time that there was.
+// errRemains means that the provider skipped the delete of a remnant, or did not finish it in time.
 var errRemains = errors.New("it still exists")
 
-// halfway notes how far an update has come that has failed for good: services change one property after the other, and
-// leave what they have changed. It asks the service, and what it reports as it was to be is recorded so, in op.After.
-// Without that a deploy that asks for the values from before would find them recorded, and leave the others in place.
+// recordPartialUpdate records how much of an update was applied before its last attempt failed. Services change properties one at a time
+// and do not revert them after an error. It reads the resource, and puts the properties that already have their new values into op.After.
+// Otherwise a deploy of the old template would see no difference from the state, and would leave the new values in place.
 //
-// Where the service can't be asked, the record stays as it was. Properties that hold secrets are left out: their record
-// does not tell what they are.
-func (w Executor) halfway(ctx context.Context, p provider.Provider, req provider.Request, call attempted, op runlog.Op) (runlog.Op, error) {
+// If the resource can't be read, the state stays unchanged. Properties with secrets are skipped, because the state does not have their
+// values.
+func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, req provider.Request, call failedCall, op runlog.Op) (runlog.Op, error) {
 	op.After = nil
 	if call.before == nil || !runstore.CodeTouched(op) || retry.Due(op) {
 		return op, nil

@@ -15,7 +15,7 @@ func TestAFailureTellsWhatTheServiceHasSaid(t *testing.T) {
 	}{
 		{provider.Error{Message: "said", Err: errors.New("wrapped")}, "said"}, {provider.Error{Err: errors.New("wrapped")}, "wrapped"}, {provider.Error{}, ""},
 	} {
-		if got := Failed(runlog.Op{}, &c.err); got.Status != runlog.OpFailed || got.Error.Message != c.want {
+		if got := failed(runlog.Op{}, &c.err); got.Status != runlog.OpFailed || got.Error.Message != c.want {
 			t.Errorf("%+v", got)
 		}
 	}

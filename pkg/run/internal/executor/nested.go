@@ -17,8 +17,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// unfinished records a nested stack that has failed and is not what it was before: as an update, so that the record of the stack around
-// it names it, and the next deploy goes on with it whatever its template says.
+// unfinished records a nested stack that has failed after it made changes. It records the operation as an update with an unsettled
+// property, so that the parent's state lists the nested stack and the next deploy updates it even if its template is unchanged.
 func unfinished(op runlog.Op, input runstore.OperationInput) (runlog.Op, error) {
 	after := &state.Resource{
 		ResourceType: op.Type, Properties: input.Recordable(), Dependencies: input.Dependencies, ProvisionedBy: string(provider.RouteSDK),
@@ -45,9 +45,9 @@ func unfinished(op runlog.Op, input runstore.OperationInput) (runlog.Op, error) 
 	return op, nil
 }
 
-// secretOutputs makes secret attributes of the outputs that a nested stack has recorded as "***". It returns the handle under which the
-// vault has those that are known in this deployment, and the digests of all by path.
-func (w Executor) secretOutputs(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
+// secretOutputs turns the outputs that a nested stack has saved as "***" into secret attributes. It returns the vault's handle for the
+// values that this deployment knows, and the digests of all of them by path.
+func (e Executor) secretOutputs(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
 	var wanted []string
 	for _, attribute := range slices.Sorted(maps.Keys(p.Attributes)) {
 		if secrets.HasMask(p.Attributes[attribute]) {
@@ -55,7 +55,7 @@ func (w Executor) secretOutputs(ctx context.Context, input runstore.OperationInp
 		}
 	}
 	from := nested.StateOf(input.State(), input.Operation.LogicalID)
-	outputs, err := secrets.Relay{States: w.States, Vault: w.Sealing.Vault}.Take(ctx, input.Root, from, wanted...)
+	outputs, err := secrets.Relay{States: e.States, Vault: e.Sealing.Vault}.Take(ctx, input.Root, from, wanted...)
 	if err != nil {
 		return "", nil, err
 	}
@@ -67,7 +67,7 @@ func (w Executor) secretOutputs(ctx context.Context, input runstore.OperationInp
 		}
 	}
 	if len(values) > 0 {
-		handle, err = w.Sealing.Vault.Put(ctx, input.Root, values)
+		handle, err = e.Sealing.Vault.Put(ctx, input.Root, values)
 	}
 	return handle, digests, err
 }

@@ -1,5 +1,3 @@
-// Package operation carries out one operation on one resource or asset: intent, call, result, each recorded before the next. A
-// repeat finds what is recorded, and a call whose answer was lost is made again under its token.
 package executor
 
 import (
@@ -20,7 +18,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Executor carries out operations.
+// Executor executes operations on resources and assets. It keeps no progress in memory, so any process can continue an operation.
+//
+// It takes no lock. Each write to the run log is conditional on the operation's version and on the run's status and epoch, so a process
+// whose run was fenced can't record an intent or a result. A lease in the operation tells recovery how long to wait for such a process.
+//
+// An operation that ends in its first call costs one read and two writes of the run log, plus its events. Each wait for a poll adds one
+// write. An Executor is safe for concurrent use.
 type Executor struct {
 	Log       runlog.Store
 	Clock     clock.Clock
@@ -29,40 +33,43 @@ type Executor struct {
 	States    stackstate.Bucket
 	Events    runstore.EventWriter
 	Logger    *slog.Logger
-	// Holder names this process in leases, and AtWork has what it is working on.
+	// Holder identifies this process in leases, and AtWork tracks the operations that it is executing.
 	Holder string
 	AtWork *AtWork
-	// Waves and HolderAlive are for what dead runs have left: its inputs, and whether the process of a lease may still be at work.
+	// Waves reads the stored inputs of operations. HolderAlive reports whether the process that holds a lease may still be running.
 	Waves       runstore.WaveReader
 	HolderAlive func(ctx context.Context, holder string) bool
-	// Assets publishes assets, and Uploads those that are in an upload; nil where nothing is uploaded.
+	// Assets publishes assets, and Uploads publishes those whose source is in an upload. Uploads is nil if uploads are not supported.
 	Assets  Publisher
 	Uploads UploadPublisher
-	// Cleaner returns what removes the temporary data of a type's provider, or nil.
+	// Cleaner returns the provider.Cleaner that removes a provider's temporary data, or nil if there is none.
 	Cleaner func(typeName string, p provider.Provider) provider.Cleaner
 }
 
-// leaseSlack is added to a slice: the time between a provisioner's last look at the clock and its return.
+// leaseSlack is how much longer a lease lasts than its slice. It covers the time from a provisioner's last check of the clock to its
+// return.
 const leaseSlack = 30 * time.Second
 
-// Order says for which run an operation is carried out, and for how long.
+// Invocation says in which run and wave an operation is executed, and for how long.
 type Order struct {
 	RunID       string
 	Wave, Epoch int
-	// In is the status that the run must have: OPEN for a provisioner, SETTLING for a janitor that recovers what a dead one has
-	// left.
+	// RunStatus is the status that the run must have: OPEN normally, and SETTLING during the recovery of an interrupted run.
 	In runlog.Status
-	// Slice is how long the operation is followed before it is left to another wave.
+	// Slice is how long to poll the operation before leaving it to a later wave.
 	Slice time.Duration
-	// released is closed when those who only wait for AWS are to return; nil is never.
+	// released is closed when an operation that is only waiting for AWS should return. It may be nil.
 	released <-chan struct{}
 }
 
-// CarryOut moves one operation on: intent, call, result.
-func (w Executor) CarryOut(ctx context.Context, o Order, input runstore.OperationInput) (runlog.Op, error) {
+// Execute advances one operation: it records the intent, calls the provider, and records the result. If the slice ends first, it returns an
+// operation that is still in flight. Execute is idempotent, and returns the recorded result of an attempt that has already ended.
+//
+// A provider's failure is reported in the returned operation. An error means that no result was recorded.
+func (e Executor) CarryOut(ctx context.Context, o Order, input runstore.OperationInput) (runlog.Op, error) {
 	ctx = input.Acting(ctx, o.RunID)
-	defer w.AtWork.begin(o.RunID, input.Operation.ID)()
-	op, err := w.Log.Op(ctx, o.RunID, input.Operation.ID)
+	defer e.AtWork.begin(o.RunID, input.Operation.ID)()
+	op, err := e.Log.Op(ctx, o.RunID, input.Operation.ID)
 	switch {
 	case errors.Is(err, runlog.ErrNotFound):
 		op = runlog.Op{}
@@ -73,16 +80,16 @@ func (w Executor) CarryOut(ctx context.Context, o Order, input runstore.Operatio
 	switch {
 	case op.Version == 0:
 	case op.Attempt > input.Attempt || op.Wave > o.Wave:
-		// The message is late: the operation has been taken further in another wave.
+		// This invocation is stale: a later wave or attempt has taken over the operation.
 		return op, nil
 	case op.Attempt == input.Attempt && op.Status.Ended():
-		// Whoever recorded it may have died before telling.
-		w.reportResult(ctx, o.RunID, input, op)
+		// The process that recorded the result may have died before it emitted the event.
+		e.reportResult(ctx, o.RunID, input, op)
 		return op, nil
 	}
-	now := w.Clock.Now()
-	// No call outlives the lease that begins now: whoever recovers the operation after it must not meet one that is still
-	// under way, or that a process makes which was held up.
+	now := e.Clock.Now()
+	// No provider call may outlast the lease. Recovery starts when the lease has expired, and must not race with a call that is still in
+	// progress or that a suspended process makes late.
 	leased, release := context.WithTimeout(ctx, o.Slice+leaseSlack)
 	defer release()
 	fresh := op.Version == 0 || op.Attempt < input.Attempt
@@ -91,15 +98,15 @@ func (w Executor) CarryOut(ctx context.Context, o Order, input runstore.Operatio
 		op = intent(o.RunID, input, op, now)
 	}
 	op.Epoch, op.Wave = o.Epoch, o.Wave
-	op.Lease = runlog.Lease{Holder: w.Holder, Until: now.Add(o.Slice + leaseSlack)}
-	if op, err = w.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
+	op.Lease = runlog.Lease{Holder: e.Holder, Until: now.Add(o.Slice + leaseSlack)}
+	if op, err = e.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
 		return runlog.Op{}, fmt.Errorf("recording the intent of %s: %w", input.Operation.ID, err)
 	}
 	if begins {
-		w.Events.Operation(ctx, o.RunID, input, op, runlog.OpStarted)
+		e.Events.Operation(ctx, o.RunID, input, op, runlog.OpStarted)
 	}
 
-	op, err = w.work(leased, o, input, op, now.Add(clock.Span(w.Clock)(o.Slice)))
+	op, err = e.callProvider(leased, o, input, op, now.Add(clock.Span(e.Clock)(o.Slice)))
 	if err != nil {
 		return runlog.Op{}, err
 	}
@@ -110,16 +117,16 @@ func (w Executor) CarryOut(ctx context.Context, o Order, input runstore.Operatio
 	}
 	op.Lease = runlog.Lease{}
 	if op.Status.Ended() {
-		op.FinishedAt = w.Clock.Now()
+		op.FinishedAt = e.Clock.Now()
 	}
-	recorded, err := w.Log.PutOp(ctx, o.RunID, o.In, op)
+	recorded, err := e.Log.PutOp(ctx, o.RunID, o.In, op)
 	if err != nil {
 		return runlog.Op{}, fmt.Errorf("recording the result of %s: %w", input.Operation.ID, err)
 	}
-	w.reportResult(ctx, o.RunID, input, recorded)
+	e.reportResult(ctx, o.RunID, input, recorded)
 	if recorded.Status.Ended() {
-		w.release(o.RunID, recorded)
-		w.clean(ctx, input, recorded)
+		e.release(o.RunID, recorded)
+		e.clean(ctx, input, recorded)
 	}
 	return recorded, nil
 }
@@ -130,11 +137,11 @@ func mayHaveHadEffect(last runlog.Op, attempt int) bool {
 	return last.Version != 0 && !(last.Status == runlog.OpFailed && last.NoEffect && last.Attempt < attempt)
 }
 
-// clean lets a provider remove what it kept to repeat the steps of an attempt whose result is recorded. What it can't
-// remove is of no further use to anybody, so a failure is only logged.
-func (w Executor) clean(ctx context.Context, input runstore.OperationInput, op runlog.Op) {
-	p, _, err := w.Providers.For(op.Type, input.Route, provider.Given(op.Type, input.Properties))
-	cleaner := w.Cleaner(op.Type, p)
+// clean lets a provider remove the data that it kept to make an attempt idempotent, once the result is recorded. Nothing uses that data
+// afterwards, so an error is only logged.
+func (e Executor) clean(ctx context.Context, input runstore.OperationInput, op runlog.Op) {
+	p, _, err := e.Providers.For(op.Type, input.Route, provider.Given(op.Type, input.Properties))
+	cleaner := e.Cleaner(op.Type, p)
 	if err != nil || cleaner == nil {
 		return
 	}
@@ -150,19 +157,19 @@ func (w Executor) clean(ctx context.Context, input runstore.OperationInput, op r
 			Stack: input.Stack, Region: input.Region, Account: input.Account, LogicalID: op.LogicalID, Type: op.Type, Token: token,
 		})
 		if err != nil {
-			w.Logger.WarnContext(ctx, "the temporary data of an operation could not be removed", "operation", op.OpID, "error", err)
+			e.Logger.WarnContext(ctx, "the temporary data of an operation could not be removed", "operation", op.OpID, "error", err)
 		}
 	}
 }
 
-// The deletions that belong to a creation have tokens of their own, made from its token.
+// The deletes that are part of a create use its idempotency token with one of these suffixes.
 const (
-	oldToken     = "-old"     // of the resource that it replaces
-	remnantToken = "-remnant" // of what it has left when it failed
+	oldToken     = "-old"     // for the resource that it replaces
+	remnantToken = "-remnant" // for what it left behind when it failed
 )
 
-// intent is the record of an attempt that is about to begin. last is the attempt before, if there was one: where
-// that has deleted the old half of a replacement, this one goes on from there.
+// intent returns the run log entry of an attempt that is about to begin. last is the previous attempt, if any. If that attempt has already
+// deleted the old resource of a replacement, the new one continues with the create.
 func intent(runID string, input runstore.OperationInput, last runlog.Op, now time.Time) runlog.Op {
 	planned := input.Operation
 	op := runlog.Op{
@@ -186,17 +193,17 @@ func intent(runID string, input runstore.OperationInput, last runlog.Op, now tim
 }
 
 // reportResult writes the event of an operation that has ended.
-func (w Executor) reportResult(ctx context.Context, runID string, input runstore.OperationInput, op runlog.Op) {
+func (e Executor) reportResult(ctx context.Context, runID string, input runstore.OperationInput, op runlog.Op) {
 	switch op.Status {
 	case runlog.OpSucceeded:
-		w.Events.Operation(ctx, runID, input, op, runlog.OpDone)
+		e.Events.Operation(ctx, runID, input, op, runlog.OpDone)
 	case runlog.OpFailed:
 		if retry.Due(op) {
-			w.Events.Operation(ctx, runID, input, op, runlog.OpRetry)
+			e.Events.Operation(ctx, runID, input, op, runlog.OpRetry)
 		} else {
-			w.Events.Operation(ctx, runID, input, op, runlog.OpFail)
+			e.Events.Operation(ctx, runID, input, op, runlog.OpFail)
 		}
 	case runlog.OpSkipped:
-		w.Events.Operation(ctx, runID, input, op, runlog.OpSkip)
+		e.Events.Operation(ctx, runID, input, op, runlog.OpSkip)
 	}
 }

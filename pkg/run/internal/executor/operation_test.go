@@ -9,7 +9,7 @@ import (
 
 func TestOnlyAFailureWithoutEffectLetsTheNextAttemptStartAfresh(t *testing.T) {
 	first := runlog.Op{Version: 1, Attempt: 1, Status: runlog.OpIntent}
-	rejected := Failed(first, &provider.Error{Kind: provider.KindThrottled, NoEffect: true})
+	rejected := failed(first, &provider.Error{Kind: provider.KindThrottled, NoEffect: true})
 	for _, c := range []struct {
 		name    string
 		last    runlog.Op
@@ -18,7 +18,7 @@ func TestOnlyAFailureWithoutEffectLetsTheNextAttemptStartAfresh(t *testing.T) {
 	}{
 		{"the first attempt", runlog.Op{}, 1, false},
 		{"an interrupted attempt", first, 1, true},
-		{"after a failure with an unknown outcome", Failed(first, &provider.Error{Kind: provider.KindThrottled}), 2, true},
+		{"after a failure with an unknown outcome", failed(first, &provider.Error{Kind: provider.KindThrottled}), 2, true},
 		{"after a failure without effect", rejected, 2, false},
 		{"an interrupted attempt after a failure without effect", runlog.Op{Version: 3, Attempt: 2, Status: runlog.OpIntent}, 2, true},
 	} {

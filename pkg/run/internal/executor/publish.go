@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// publishLease is how long a publisher may take: the longest that a function can run.
+// publishLease is how long publishing an asset may take. It is the maximum timeout of a Lambda function.
 const publishLease = 15 * time.Minute
 
 // Publisher publishes assets.
@@ -28,22 +28,22 @@ type UploadPublisher interface {
 	PublishUpload(ctx context.Context, req request.Request, a assembly.Asset, env asset.Env) (asset.Outcome, error)
 }
 
-// Publish publishes the asset that an operation names. Invoked again it returns the recorded result.
-func (w Executor) Publish(ctx context.Context, o Order, input runstore.OperationInput, req request.Request) (runlog.Op, error) {
+// Publish publishes the asset of an operation. It is idempotent, and returns the recorded result of an attempt that has already ended.
+func (e Executor) Publish(ctx context.Context, o Order, input runstore.OperationInput, req request.Request) (runlog.Op, error) {
 	planned := input.Operation
-	op, err := w.Log.Op(ctx, o.RunID, planned.ID)
+	op, err := e.Log.Op(ctx, o.RunID, planned.ID)
 	if err != nil && !errors.Is(err, runlog.ErrNotFound) {
 		return op, fmt.Errorf("reading the journal of %s: %w", planned.ID, err)
 	}
 	switch {
 	case op.Version == 0:
 	case op.Attempt > input.Attempt || op.Wave > o.Wave:
-		return op, nil // the message is late
+		return op, nil // this invocation is stale
 	case op.Attempt == input.Attempt && op.Status.Ended():
-		w.reportAsset(ctx, o.RunID, input, op)
+		e.reportAsset(ctx, o.RunID, input, op)
 		return op, nil
 	}
-	now, started := w.Clock.Now(), op.StartedAt
+	now, started := e.Clock.Now(), op.StartedAt
 	if started.IsZero() || op.Attempt < input.Attempt {
 		started = now
 	}
@@ -51,48 +51,48 @@ func (w Executor) Publish(ctx context.Context, o Order, input runstore.Operation
 		OpID: planned.ID, Kind: string(plan.KindAsset), Action: string(plan.ActionPublish), LogicalID: planned.LogicalID, Type: planned.Type,
 		Attempt: input.Attempt, Token: runstore.IdempotencyToken(o.RunID, planned.ID, string(plan.ActionPublish), input.Attempt),
 		Epoch: o.Epoch, Wave: o.Wave, Status: runlog.OpIntent, StartedAt: started,
-		Lease: runlog.Lease{Holder: w.Holder, Until: now.Add(publishLease)}, Version: op.Version,
+		Lease: runlog.Lease{Holder: e.Holder, Until: now.Add(publishLease)}, Version: op.Version,
 	}
-	if op, err = w.Log.PutOp(ctx, o.RunID, runlog.StatusOpen, op); err != nil {
+	if op, err = e.Log.PutOp(ctx, o.RunID, runlog.StatusOpen, op); err != nil {
 		return op, fmt.Errorf("recording the intent of %s: %w", planned.ID, err)
 	}
-	w.Events.Operation(ctx, o.RunID, input, op, runlog.AssetStarted)
-	op = w.publishAsset(ctx, req, input, op)
+	e.Events.Operation(ctx, o.RunID, input, op, runlog.AssetStarted)
+	op = e.publishAsset(ctx, req, input, op)
 	if ctx.Err() != nil {
 		return op, fmt.Errorf("publishing %s: %w", op.LogicalID, ctx.Err())
 	}
-	op.Lease, op.FinishedAt = runlog.Lease{}, w.Clock.Now()
-	if op, err = w.Log.PutOp(ctx, o.RunID, runlog.StatusOpen, op); err != nil {
+	op.Lease, op.FinishedAt = runlog.Lease{}, e.Clock.Now()
+	if op, err = e.Log.PutOp(ctx, o.RunID, runlog.StatusOpen, op); err != nil {
 		return op, fmt.Errorf("recording the result of %s: %w", planned.ID, err)
 	}
-	w.reportAsset(ctx, o.RunID, input, op)
+	e.reportAsset(ctx, o.RunID, input, op)
 	return op, nil
 }
 
 // reportAsset writes the event of an asset whose operation has ended.
-func (w Executor) reportAsset(ctx context.Context, runID string, input runstore.OperationInput, op runlog.Op) {
-	told := runlog.AssetPublished
+func (e Executor) reportAsset(ctx context.Context, runID string, input runstore.OperationInput, op runlog.Op) {
+	event := runlog.AssetPublished
 	switch {
 	case op.Status == runlog.OpFailed:
-		told = runlog.AssetFailed
+		event = runlog.AssetFailed
 	case op.Reason != "" && op.Reason != AlreadyThere:
-		told = runlog.AssetSkipped
+		event = runlog.AssetSkipped
 	}
-	w.Events.Operation(ctx, runID, input, op, told)
+	e.Events.Operation(ctx, runID, input, op, event)
 }
 
-// AlreadyThere marks an asset that every destination had already.
+// AlreadyThere is the reason of an asset's operation if every destination already had the asset.
 const AlreadyThere = "already there"
 
-// publishAsset publishes the asset that an operation names; its source is in the request.
-func (w Executor) publishAsset(ctx context.Context, req request.Request, input runstore.OperationInput, op runlog.Op) runlog.Op {
+// publishAsset finds an operation's asset in the request, publishes it, and returns the operation with its result.
+func (e Executor) publishAsset(ctx context.Context, req request.Request, input runstore.OperationInput, op runlog.Op) runlog.Op {
 	for _, a := range req.Assets {
 		if "asset."+a.ID != op.OpID {
 			continue
 		}
-		outcome, err := w.publishFrom(input.Acting(ctx, req.RunID), req, a.Asset, asset.Env{Account: input.Account, Region: input.Region, Build: req.Options.BuildImages})
+		outcome, err := e.publishFrom(input.Acting(ctx, req.RunID), req, a.Asset, asset.Env{Account: input.Account, Region: input.Region, Build: req.Options.BuildImages})
 		if err != nil {
-			return Failed(op, &provider.Error{Kind: provider.KindOf(err), Err: err})
+			return failed(op, &provider.Error{Kind: provider.KindOf(err), Err: err})
 		}
 		op.Status, op.Reason = runlog.OpSucceeded, outcome.Reason
 		if outcome.Status == asset.Present {
@@ -100,16 +100,16 @@ func (w Executor) publishAsset(ctx context.Context, req request.Request, input r
 		}
 		return op
 	}
-	return Failed(op, &provider.Error{Kind: provider.KindInvalid, Message: "the request has no such asset"})
+	return failed(op, &provider.Error{Kind: provider.KindInvalid, Message: "the request has no such asset"})
 }
 
-// publishFrom publishes an asset from wherever its request has its source.
-func (w Executor) publishFrom(ctx context.Context, req request.Request, a assembly.Asset, env asset.Env) (asset.Outcome, error) {
+// publishFrom publishes an asset from the request's upload if it has one, and with Assets otherwise.
+func (e Executor) publishFrom(ctx context.Context, req request.Request, a assembly.Asset, env asset.Env) (asset.Outcome, error) {
 	switch {
 	case req.Upload == nil:
-		return w.Assets.Publish(ctx, a, env)
-	case w.Uploads == nil:
+		return e.Assets.Publish(ctx, a, env)
+	case e.Uploads == nil:
 		return asset.Outcome{}, &provider.Error{Kind: provider.KindInvalid, Message: "its source is in an upload, and nothing here can read uploads"}
 	}
-	return w.Uploads.PublishUpload(ctx, req, a, env)
+	return e.Uploads.PublishUpload(ctx, req, a, env)
 }

@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// settleSlice is how long one call of Settle works on an open operation before it answers.
-	settleSlice = 4 * time.Minute
-	// recoveries is how many operations Settle recovers at a time.
-	recoveries = 20
+	// recoverySlice is how long one call of Recover polls an operation.
+	recoverySlice = 4 * time.Minute
+	// concurrentRecoveries is how many operations Recover executes at once.
+	concurrentRecoveries = 20
 )
 
-// Recover brings every open operation of a dead run to its end, in ops too, several at a time. Where one
-// can't be ended yet it returns how long to wait: somebody may still be working on it, or it is slow.
-func (w Executor) Recover(ctx context.Context, h runlog.Header, ops map[string]runlog.Op) (time.Duration, error) {
+// Recover finishes the open operations of an interrupted run concurrently, and updates them in ops. If an operation is still leased or
+// still in progress, Recover returns how long to wait before the next call.
+func (e Executor) Recover(ctx context.Context, h runlog.Header, ops map[string]runlog.Op) (time.Duration, error) {
 	var open []runlog.Op
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		if op := ops[id]; !op.Status.Ended() {
@@ -31,16 +31,16 @@ func (w Executor) Recover(ctx context.Context, h runlog.Header, ops map[string]r
 	var mu sync.Mutex
 	var wait time.Duration
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(recoveries)
+	g.SetLimit(concurrentRecoveries)
 	for _, op := range open {
-		if left := w.leaseLeft(ctx, h.RunID, op); left > 0 {
+		if left := e.leaseLeft(ctx, h.RunID, op); left > 0 {
 			mu.Lock()
 			wait = max(wait, left)
 			mu.Unlock()
 			continue
 		}
 		g.Go(func() error {
-			op, err := w.recover(ctx, h, op)
+			op, err := e.recover(ctx, h, op)
 			if err != nil {
 				return err
 			}
@@ -48,7 +48,7 @@ func (w Executor) Recover(ctx context.Context, h runlog.Header, ops map[string]r
 			defer mu.Unlock()
 			ops[op.OpID] = op
 			if !op.Status.Ended() {
-				wait = max(wait, op.NotBefore.Sub(w.Clock.Now()), time.Second)
+				wait = max(wait, op.NotBefore.Sub(e.Clock.Now()), time.Second)
 			}
 			return nil
 		})
@@ -57,29 +57,29 @@ func (w Executor) Recover(ctx context.Context, h runlog.Header, ops map[string]r
 	return wait, err
 }
 
-// leaseLeft is how long to wait for whoever may still be working on an operation. Of a lease of its own this process
-// knows whether somebody is, and looks again soon.
-func (w Executor) leaseLeft(ctx context.Context, runID string, op runlog.Op) time.Duration {
-	left := op.Lease.Until.Sub(w.Clock.Now())
+// leaseLeft returns how long to wait for a process that may still be executing an operation. If this process holds the lease, AtWork shows
+// whether it is in use, and the wait is at most a second.
+func (e Executor) leaseLeft(ctx context.Context, runID string, op runlog.Op) time.Duration {
+	left := op.Lease.Until.Sub(e.Clock.Now())
 	switch {
 	case left <= 0:
 		return 0
-	case op.Lease.Holder != w.Holder:
-		if w.HolderAlive(ctx, op.Lease.Holder) {
+	case op.Lease.Holder != e.Holder:
+		if e.HolderAlive(ctx, op.Lease.Holder) {
 			return left
 		}
-	case w.AtWork.On(runID, op.OpID):
+	case e.AtWork.On(runID, op.OpID):
 		return min(left, time.Second)
 	}
 	return 0
 }
 
-// recover carries an open operation of a dead run to its end, under the token it was begun with.
-func (w Executor) recover(ctx context.Context, h runlog.Header, op runlog.Op) (runlog.Op, error) {
-	input, err := w.Waves.Operation(ctx, h.RunID, op.Wave, op.OpID)
+// recover resumes an open operation of an interrupted run with its original input and idempotency token.
+func (e Executor) recover(ctx context.Context, h runlog.Header, op runlog.Op) (runlog.Op, error) {
+	input, err := e.Waves.Operation(ctx, h.RunID, op.Wave, op.OpID)
 	if err != nil {
 		return runlog.Op{}, err
 	}
 	input.Attempt = op.Attempt
-	return w.CarryOut(ctx, Order{RunID: h.RunID, Wave: op.Wave, Epoch: h.Epoch, In: runlog.StatusSettling, Slice: settleSlice}, input)
+	return e.CarryOut(ctx, Order{RunID: h.RunID, Wave: op.Wave, Epoch: h.Epoch, In: runlog.StatusSettling, Slice: recoverySlice}, input)
 }

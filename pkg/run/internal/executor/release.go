@@ -9,22 +9,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A wave ends when all of its operations have returned. Where one process has planned it and carries it out, those that only wait for AWS
-// return once another one has ended that lets something begin; the next wave goes on with them.
+// A wave ends when all of its operations have returned, so a slow operation would delay the dependents of a fast one. To avoid that, the
+// operations that are only waiting for AWS return early once another operation has unblocked a dependent, and the next wave resumes them.
+// This file does that for a wave that one process schedules and executes.
 
-// awaited is what the operations in flight of a run may let begin.
+// awaited has the conditions for ending the current wave of a run early.
 type awaited struct {
-	// groups are the operations that something waits for, each without those that have ended.
+	// groups has, for each waiting operation, its dependencies that have not ended yet.
 	groups []map[string]bool
-	// released is closed when those who wait are to return; told once that is certain.
-	released chan struct{}
-	told     bool
-	// wave is how long it has taken to decide on the wave.
+	// released is closed when the operations that are only waiting should return. releasing is true once that has been scheduled.
+	released  chan struct{}
+	releasing bool
+	// wave is how long it took to schedule the wave.
 	wave time.Duration
 }
 
-// Await notes what may begin when operations of a wave have ended: a group is the operations that one thing waits for. No groups: nothing.
-// decided is how long it has taken to decide on the wave.
+// Await sets the conditions for ending a run's current wave early. Each group has the operations that one waiting operation depends on.
+// With no groups, the wave does not end early. decided is how long it took to schedule the wave.
 func (a *AtWork) Await(runID string, groups [][]string, decided time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -46,7 +47,7 @@ func (a *AtWork) Await(runID string, groups [][]string, decided time.Duration) {
 	a.awaited[runID] = w
 }
 
-// released is closed when operations of the run that only wait are to return; nil is never.
+// released returns the channel that is closed when the run's waiting operations should return, or nil if the wave does not end early.
 func (a *AtWork) released(runID string) <-chan struct{} {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -56,21 +57,21 @@ func (a *AtWork) released(runID string) <-chan struct{} {
 	return nil
 }
 
-// released is closed when an operation that only waits is to return. That is never during recovery, because no other wave follows.
-func (w Executor) released(o Order) <-chan struct{} {
+// released returns the channel that is closed when a waiting operation should return. It is nil during recovery, where no wave follows.
+func (e Executor) released(o Order) <-chan struct{} {
 	if o.In == runlog.StatusSettling {
 		return nil
 	}
-	return cmp.Or(o.released, w.AtWork.released(o.RunID))
+	return cmp.Or(o.released, e.AtWork.released(o.RunID))
 }
 
-// ended takes an operation out of the groups. When that lets something begin, for the first time in the wave, it returns the channel to
-// close, and in how long.
+// ended removes an operation from the groups. The first time in a wave that this empties a group, it returns the channel to close and the
+// delay before closing it.
 func (a *AtWork) ended(runID, opID string) (release chan struct{}, in time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	w := a.awaited[runID]
-	if w == nil || w.told {
+	if w == nil || w.releasing {
 		return nil, 0
 	}
 	free := false
@@ -83,53 +84,54 @@ func (a *AtWork) ended(runID, opID string) (release chan struct{}, in time.Durat
 	if !free {
 		return nil, 0
 	}
-	w.told = true
+	w.releasing = true
 	in = w.wave
 	for key := range a.ops {
 		if key[0] == runID {
-			in += moment
+			in += gracePerOperation
 		}
 	}
 	return w.released, in
 }
 
-// moment is how long each operation that is still at work is given to end as well, beside the time that it takes to decide on another
-// wave: that time is lost, and a wave costs two state transitions for each. It is worth that where few hold back the rest for long.
-const moment = 50 * time.Millisecond
+// gracePerOperation is how long an early end of a wave is delayed for each operation that is still running, in case they end too. The delay
+// also includes the time to schedule a wave. Ending a wave early costs that time again, plus two state transitions for each resumed
+// operation, so it pays only when a few slow operations hold back the rest.
+const gracePerOperation = 50 * time.Millisecond
 
-// release tells of an operation that has ended.
-func (w Executor) release(runID string, op runlog.Op) {
+// release ends the wave early if the end of op has unblocked another operation.
+func (e Executor) release(runID string, op runlog.Op) {
 	if retry.Due(op) {
 		return // another attempt follows
 	}
-	released, in := w.AtWork.ended(runID, op.OpID)
+	released, in := e.AtWork.ended(runID, op.OpID)
 	if released == nil {
 		return
 	}
 	go func() {
-		_ = w.Clock.Sleep(context.Background(), in)
+		_ = e.Clock.Sleep(context.Background(), in)
 		close(released)
 	}()
 }
 
-// rest waits, but no longer than until the wave is to end: then the operation is left to the next one. An operation that has
-// nothing to wait for is never left.
-func (w Executor) rest(ctx context.Context, released <-chan struct{}, pause time.Duration) (left bool, err error) {
+// sleep waits for pause, or until released is closed. In that case left is true, and the operation is left to the next wave. If pause is
+// not positive, left is always false.
+func (e Executor) sleep(ctx context.Context, released <-chan struct{}, pause time.Duration) (left bool, err error) {
 	if pause <= 0 {
 		return false, ctx.Err()
 	}
-	resting, leave := context.WithCancel(ctx)
+	sleeping, leave := context.WithCancel(ctx)
 	defer leave()
 	if released != nil {
 		go func() {
 			select {
 			case <-released:
 				leave()
-			case <-resting.Done():
+			case <-sleeping.Done():
 			}
 		}()
 	}
-	err = w.Clock.Sleep(resting, pause)
+	err = e.Clock.Sleep(sleeping, pause)
 	if err != nil && ctx.Err() == nil {
 		return true, nil
 	}

@@ -19,9 +19,9 @@ func TestWhoWaitsReturnsWhenSomethingCanBegin(t *testing.T) {
 		left   bool
 		after  time.Duration
 	}{
-		{"one lets something begin", [][]string{{"a"}}, []string{"a"}, true, 1200*time.Millisecond + 3*moment},
+		{"one lets something begin", [][]string{{"a"}}, []string{"a"}, true, 1200*time.Millisecond + 3*gracePerOperation},
 		{"both must have ended", [][]string{{"a", "b"}}, []string{"a"}, false, time.Minute},
-		{"both have ended", [][]string{{"a", "b"}}, []string{"b", "a"}, true, 1200*time.Millisecond + 3*moment},
+		{"both have ended", [][]string{{"a", "b"}}, []string{"b", "a"}, true, 1200*time.Millisecond + 3*gracePerOperation},
 		{"nothing waits for them", [][]string{{"slow"}}, []string{"a", "b"}, false, time.Minute},
 		{"nothing waits at all", nil, []string{"a", "b"}, false, time.Minute},
 	} {
@@ -41,7 +41,7 @@ func TestWhoWaitsReturnsWhenSomethingCanBegin(t *testing.T) {
 					}
 				}()
 				began := time.Now()
-				left, err := w.rest(t.Context(), w.AtWork.released("run"), time.Minute)
+				left, err := w.sleep(t.Context(), w.AtWork.released("run"), time.Minute)
 				if took := time.Since(began); err != nil || left != c.left || took != c.after {
 					t.Errorf("left: %v after %s, %v; want %v after %s", left, took, err, c.left, c.after)
 				}
@@ -63,7 +63,7 @@ func TestAPollThatIsDueIsMadeAlthoughTheWaveIsEnding(t *testing.T) {
 		released := make(chan struct{})
 		close(released)
 		for pause, want := range map[time.Duration]bool{-time.Second: false, 0: false, time.Second: true} {
-			if left, err := (Executor{Clock: yieldingClock{}}).rest(t.Context(), released, pause); err != nil || left != want {
+			if left, err := (Executor{Clock: yieldingClock{}}).sleep(t.Context(), released, pause); err != nil || left != want {
 				t.Errorf("with a pause of %s the operation is left: %v, %v; want %v", pause, left, err, want)
 			}
 		}
@@ -76,7 +76,7 @@ func TestRecoveryWaitsAlthoughTheLastWaveOfTheRunHasEnded(t *testing.T) {
 		w.AtWork.Await("run", [][]string{{"fast"}}, 0)
 		w.release("run", runlog.Op{OpID: "fast", Status: runlog.OpSucceeded})
 		for status, want := range map[runlog.Status]bool{runlog.StatusOpen: true, runlog.StatusSettling: false} {
-			if left, err := w.rest(t.Context(), w.released(Order{RunID: "run", In: status}), time.Minute); err != nil || left != want {
+			if left, err := w.sleep(t.Context(), w.released(Order{RunID: "run", In: status}), time.Minute); err != nil || left != want {
 				t.Errorf("in a run that is %s the operation is left: %v, %v; want %v", status, left, err, want)
 			}
 		}

@@ -16,21 +16,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// succeed records what the resource is now, without what its provider calls secret.
-func (w Executor) succeed(ctx context.Context, op runlog.Op, input runstore.OperationInput, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
-	conceal := w.Sealing.ConcealAttributes
+// succeed returns the operation with the resource's new state entry. It moves secret attributes to the vault.
+func (e Executor) succeed(ctx context.Context, op runlog.Op, input runstore.OperationInput, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
+	conceal := e.Sealing.ConcealAttributes
 	if input.Nested() && secrets.HasMask(p.Attributes) {
-		conceal = w.secretOutputs
+		conceal = e.secretOutputs
 	} else if name := credential(op.Type, before, p); name != "" {
-		conceal = w.concealOnly(name)
+		conceal = e.concealOnly(name)
 	} else if !p.NoEcho || p.Skipped != "" {
-		return w.succeeded(ctx, op, input, route, before, p)
+		return e.succeeded(ctx, op, input, route, before, p)
 	}
 	handle, digests, err := conceal(ctx, input, &p)
 	if err != nil {
 		return op, err
 	}
-	if op, err = w.succeeded(ctx, op, input, route, before, p); err != nil || op.Status != runlog.OpSucceeded {
+	if op, err = e.succeeded(ctx, op, input, route, before, p); err != nil || op.Status != runlog.OpSucceeded {
 		return op, err
 	}
 	op.Attributes, op.Masked = handle, maps.Clone(op.Masked)
@@ -41,7 +41,7 @@ func (w Executor) succeed(ctx context.Context, op runlog.Op, input runstore.Oper
 	return op, nil
 }
 
-func (w Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.OperationInput, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
+func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.OperationInput, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
 	op.Handle, op.Error = nil, nil
 	if p.Skipped != "" {
 		op.Status, op.Reason = runlog.OpSkipped, p.Skipped
@@ -49,9 +49,9 @@ func (w Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	}
 	if input.Operation.Action == plan.ActionReplace && op.Stage == "" && before != nil && before.ResourceType == op.Type &&
 		before.PhysicalID == op.PhysicalID && !provider.IsCustom(op.Type) && !provider.Namesakes(op.Type, before.Properties, input.Recordable()) {
-		// Nothing of it may be removed: it is the old half.
+		// The physical ID is that of the old resource, so clear it to keep a cleanup from deleting that resource.
 		op.PhysicalID = ""
-		return Failed(op, &provider.Error{
+		return failed(op, &provider.Error{
 			Kind: provider.KindFailed, Code: "SameResource",
 			Message: "the service returned the existing resource instead of creating a replacement: give it another name",
 		}), nil
@@ -84,7 +84,7 @@ func (w Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 		}
 	}
 	if input.Operation.Type == nested.Type && plan.RoleOf(input.Operation.ID).Undo && len(p.Attributes) == 0 {
-		// No deploy of it has ever come to its outputs: the next one has to.
+		// No deploy of this nested stack has resolved its outputs yet, so the next deploy must update it.
 		after.UnsettledProperties = []string{"TemplateURL"}
 	}
 	after.SetConstructPath(input.Origin.ConstructPath)
@@ -94,7 +94,7 @@ func (w Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 			after.NoEchoAttributeNames = []string{name}
 		}
 	}
-	after.SetResolved(w.Sealing.Plain(ctx, input.Root, input.Role, secret.Where{Account: input.Account, Region: input.Region}, after.Properties))
+	after.SetResolved(e.Sealing.Plain(ctx, input.Root, input.Role, secret.Where{Account: input.Account, Region: input.Region}, after.Properties))
 	recordBaseline(after, before, input, op, p)
 	raw, err := format.Marshal(after)
 	if err != nil {
@@ -107,7 +107,7 @@ func (w Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	return op, nil
 }
 
-// unsupportedSnapshot refuses to delete a recorded resource whose policy asks for a snapshot that there can't be.
+// unsupportedSnapshot returns the error for deleting a resource whose policy requires a snapshot although its type has no snapshots.
 func unsupportedSnapshot(op runlog.Op) *provider.Error {
 	return &provider.Error{
 		Kind: provider.KindUnsupported, Code: "FinalSnapshot",

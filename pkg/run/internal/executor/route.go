@@ -10,17 +10,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// providerOf returns the provider for the next step of an operation, and the route that the state will have. A replacement that deletes
-// first asks twice, because the old resource may have another provider than the new one.
-func (w Executor) providerOf(input runstore.OperationInput, op runlog.Op, before *state.Resource) (provider.Provider, provider.Route, error) {
+// providerOf returns the provider for the next step of an operation, and the route to save in the state. A replacement that deletes first
+// calls it once for each step, because the old resource and the replacement may have different providers.
+func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before *state.Resource) (provider.Provider, provider.Route, error) {
 	if input.Operation.DeleteFirst && op.Stage == "" && before != nil {
 		input.Operation.Action, input.Route, input.Properties = plan.ActionDelete, provider.Route(before.ProvisionedBy), nil
 	}
-	return w.Providers.For(op.Type, routeOf(input, op), provider.Given(op.Type, input.Properties))
+	return e.Providers.For(op.Type, routeOf(input, op), provider.Given(op.Type, input.Properties))
 }
 
-// routeOf is the route that an operation asks for. It is that of the state, with three exceptions. Cloud Control finishes a request that
-// it has begun. Only an SDK provider takes a final snapshot or follows an UpdatePolicy. And the user may prefer Cloud Control.
+// routeOf returns the route that an operation requests. That is the route in the state, with three exceptions: Cloud Control finishes a
+// request that it has begun, only an SDK provider can take a final snapshot or follow a CreationPolicy or UpdatePolicy, and the user may
+// prefer Cloud Control.
 func routeOf(input runstore.OperationInput, op runlog.Op) provider.Route {
 	action := input.Operation.Action
 	begun := op.Status == runlog.OpRunning && op.Handle != nil && op.Handle.Provider == provider.CloudControlHandle

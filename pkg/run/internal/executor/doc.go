@@ -1,0 +1,18 @@
+// Package executor executes one operation on a resource or an asset. Package scheduler chooses the operations and resolves their inputs,
+// and its package comment defines wave, slice and provisioner.
+//
+// An attempt has three steps. The executor records its intent in the run log, with an idempotency token and a lease. It then calls the
+// provider, and polls until the operation ends or the slice is over. Finally it records the result. A crash therefore leaves
+// no entry, an open entry or a result. A repeated invocation returns a recorded result, and resumes an open entry with
+// the same token or handle. The executor does not save the stack's state: the scheduler applies the results to it.
+//
+// # Files
+//
+//   - operation.go: Executor and the three steps. publish.go has the same steps for assets.
+//   - calls.go and route.go: the provider calls, and the choice between an SDK provider and Cloud Control.
+//   - results.go: the state entry after a success, with credential.go for secret attributes and nested.go for nested stacks.
+//   - baseline.go and former.go: the values that are read before an update, for drift detection and for a rollback.
+//   - failures.go: errors, and what a failed create or update leaves behind.
+//   - recovery.go and atwork.go: finishing the open operations of an interrupted run.
+//   - release.go and release_remote.go: ending a wave early, within one process and across processes.
+package executor
