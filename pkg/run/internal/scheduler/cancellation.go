@@ -10,14 +10,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Cancellation is slipway/runs/{id}/cancel.json: who wants a run to end, and since when. It is written once; the
-// run looks at it whenever it decides what to do next, and so do the runs of a deployment's stacks.
+// Cancellation records who has cancelled a run, and when. It is written once, to slipway/runs/{id}/cancel.json. A run checks for it before
+// every decision, and the run of a stack also checks for the cancellation of its deployment.
 type Cancellation struct {
 	By string    `json:"by"`
 	At time.Time `json:"at"`
 }
 
-// Summary is what is said of a run that was cancelled.
+// Summary returns the one-line message for a cancelled run.
 func (c Cancellation) Summary() string {
 	if c.By == "" {
 		return runlog.SummaryCancelled
@@ -25,7 +25,7 @@ func (c Cancellation) Summary() string {
 	return runlog.SummaryCancelled + " by " + c.By
 }
 
-// Failure is how a cancelled run ends.
+// Failure returns the failure that a cancelled run ends with.
 func (c Cancellation) Failure() *runlog.Failure {
 	return &runlog.Failure{
 		Summary: c.Summary(),
@@ -33,7 +33,7 @@ func (c Cancellation) Failure() *runlog.Failure {
 	}
 }
 
-// Refusal is how a run ends that was cancelled before it had begun.
+// Refusal returns the error for a run that was cancelled before it began.
 func (c Cancellation) Refusal(stack string) diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Stack: stack, Summary: c.Summary(), Detail: "it had not begun",
@@ -41,7 +41,7 @@ func (c Cancellation) Refusal(stack string) diag.Diagnostics {
 	}}
 }
 
-// CancelKeys are where a run is cancelled: itself, or with its deployment.
+// CancelKeys returns the keys of the objects that cancel a run: its own and that of its deployment.
 func CancelKeys(h runlog.Header) []string {
 	keys := []string{runstore.CancelKey(h.RunID)}
 	if h.Root != "" && h.Root != h.RunID {
@@ -50,7 +50,7 @@ func CancelKeys(h runlog.Header) []string {
 	return keys
 }
 
-// CancellationOf returns who has cancelled a run or the deployment that it belongs to, nil when nobody has.
+// CancellationOf returns the cancellation of a run or of its deployment, or nil if neither was cancelled.
 func CancellationOf(ctx context.Context, objects objectstore.Store, h runlog.Header) (*Cancellation, error) {
 	for _, key := range CancelKeys(h) {
 		var c Cancellation
@@ -65,5 +65,5 @@ func CancellationOf(ctx context.Context, objects objectstore.Store, h runlog.Hea
 	return nil, nil
 }
 
-// reasonCancelled marks an operation that a cancelled run has not begun.
+// reasonCancelled is the reason of an operation that was skipped because its run was cancelled.
 const reasonCancelled = "the run was cancelled before its turn came"

@@ -1,5 +1,3 @@
-// Package closing finishes what a run leaves when its work is done: outputs, exports, the rollback journal, the files of a stack of
-// which nothing is left; and says how the run has ended. The header and the lock are package run's.
 package scheduler
 
 import (
@@ -20,23 +18,27 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Closer finishes runs.
+// Closer finishes a run that has no operations left. It saves the outputs, updates the exports index and the rollback journal, deletes the
+// files of a stack that no longer exists, and computes the run's result.
+//
+// Closer changes the header only in memory. Package run stores the header and releases the stack's lock afterwards, so a close that was
+// interrupted is repeated from the stored plan and the run log.
 type Closer struct {
 	StateWriter
 	Sealing secrets.Vault
 	Journal workingstate.Journal
-	Reports Reports // nil where nobody is reported to
+	Reports Reports // nil if no caller receives reports
 }
 
-// Reports tell the caller of an admitted run what the run log does not hold. They may be written again.
+// Reports sends the caller of an admitted run the results that the run log does not contain. Its methods must be idempotent.
 type Reports interface {
-	// Planned tells the redacted plans of a plan run.
+	// Planned reports the redacted plans of a plan run.
 	Planned(ctx context.Context, req request.Request, views []plan.StackView) error
-	// Deployed tells the outputs that the template of a stack declares, secrets masked. runID is the stack's own run.
+	// Deployed reports the outputs that a stack's template declares, with secrets redacted. runID is the ID of the stack's own run.
 	Deployed(ctx context.Context, req request.Request, runID string, outputs map[string]any) error
 }
 
-// Stack finishes a stack's files and says how its run has ended.
+// Stack writes the final versions of a stack's files and returns the result of its run. The run must hold the stack's lock.
 func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
 	var req request.Request
 	if err := runstore.Get(ctx, c.Objects, runstore.RequestKey(h.RunID), &req); err != nil {
@@ -51,16 +53,16 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if err != nil {
 		return "", err
 	}
-	l, err := workingstate.Load(ctx, c.States.Of(h.State()))
+	ws, err := workingstate.Load(ctx, c.States.Of(h.State()))
 	if err != nil {
 		return "", err
 	}
-	file.Identity.Begin(l)
-	file.BeginAssets(l)
-	if _, l.JournalETag, err = c.States.Of(h.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) {
+	file.Identity.Begin(ws)
+	file.BeginAssets(ws)
+	if _, ws.JournalETag, err = c.States.Of(h.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) {
 		return "", err
 	}
-	// As in decideStack: what was read was read under the lock.
+	// As in StackTurn.Decide, the renewal proves that the state was read under the lock.
 	if err := lock.Renew(ctx); err != nil {
 		return "", err
 	}
@@ -71,15 +73,15 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if err := file.AddUndone(ops); err != nil {
 		return "", err
 	}
-	cut, err := CutShort(ctx, c.Objects, *h)
+	cut, err := cutShort(ctx, c.Objects, *h)
 	if err != nil {
 		return "", err
 	}
-	if l.StateETag != h.StateETag || cut != nil {
-		if err := c.Fold(ctx, h, file, ops, l); err != nil {
+	if ws.StateETag != h.StateETag || cut != nil {
+		if err := c.Fold(ctx, h, file, ops, ws); err != nil {
 			return "", err
 		}
-		if err := c.Save(ctx, l, *h, file.Interim(l)); err != nil {
+		if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {
 			return "", err
 		}
 	}
@@ -98,28 +100,28 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	case cut != nil && h.Command == runlog.CommandDeploy:
 		err = c.finishCancelled(ctx, *h, file, ops)
 	case h.Command == runlog.CommandDestroy:
-		err = c.finishDestroy(ctx, h, req, file, ops, l)
+		err = c.finishDestroy(ctx, h, req, file, ops, ws)
 	case h.Command == runlog.CommandRollback:
-		result, err = c.finishReplay(ctx, h, req, file, ops, l, result)
+		result, err = c.finishReplay(ctx, h, req, file, ops, ws, result)
 	case result == runlog.ResultFailed:
-		err = c.finishFailure(ctx, h, file, ops, l, rolledBack)
+		err = c.finishFailure(ctx, h, file, ops, ws, rolledBack)
 	default:
-		err = c.finishDeploy(ctx, h, req, file, ops, l)
+		err = c.finishDeploy(ctx, h, req, file, ops, ws)
 	}
 	warnOfOperations(h, ops)
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
-		warnLeftovers(h, l, file, ops)
+		warnLeftovers(h, ws, file, ops)
 	}
 	return result, err
 }
 
-// Deployment adds up the runs of the stacks.
+// Deployment adds up the results of a deployment's stacks and assets, and returns the result of the deployment.
 func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
 	ops, err := c.Runs.Journal(ctx, h.RunID)
 	if err != nil {
 		return "", err
 	}
-	cut, err := CutShort(ctx, c.Objects, *h)
+	cut, err := cutShort(ctx, c.Objects, *h)
 	if err != nil {
 		return "", err
 	}

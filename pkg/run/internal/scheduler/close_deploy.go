@@ -21,9 +21,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// finishDeploy resolves the outputs against the final record and saves everything that a successful deploy
-// leaves.
-func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, l *workingstate.State) error {
+// finishDeploy resolves the outputs against the final state and saves them. It then updates the exports index, reports the outputs and
+// deletes the rollback journal.
+func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
 	t, err := runstore.Template(ctx, c.Objects, file.TemplateKey)
 	if err != nil {
 		return err
@@ -31,59 +31,59 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	if err := file.Facts.Open(ctx, c.Sealing.Vault, h.Root); err != nil {
 		return fmt.Errorf("reading the parameters of run %s: %w", h.RunID, err)
 	}
-	v := file.Facts.Places(c.Sealing, req.Stacks[0], t, l.Masked)
-	in := diff.Input{Record: l.Record, Template: t, Conditions: file.Facts.Conditions, Scope: v.Scope()}
+	v := file.Facts.Places(c.Sealing, req.Stacks[0], t, ws.Masked)
+	in := diff.Input{Record: ws.Record, Template: t, Conditions: file.Facts.Conditions, Scope: v.Scope()}
 	in.Dependencies = template.Dependencies(t, file.Facts.Conditions)
 	set := diff.EvaluateOutputs(in)
-	hidden, err := v.Outputs(ctx, h.Root, set, workingstate.Readable(l.Record), ops)
+	hidden, err := v.Outputs(ctx, h.Root, set, workingstate.Readable(ws.Record), ops)
 	if err != nil {
 		return err
 	}
-	if err := (secrets.Relay{States: c.States, Vault: c.Sealing.Vault}).Give(ctx, h.Root, l, hidden); err != nil {
+	if err := (secrets.Relay{States: c.States, Vault: c.Sealing.Vault}).Give(ctx, h.Root, ws, hidden); err != nil {
 		return err
 	}
 	outputs, warnings := diff.Carry(in, set)
 	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
-	exports := outputExports(set, l.Stands, outputs)
+	exports := outputExports(set, ws.Stands, outputs)
 	dropped := map[string]any{}
 	if req.DeferCleanup {
-		maps.Copy(dropped, l.Record.Exports())
+		maps.Copy(dropped, ws.Record.Exports())
 		maps.DeleteFunc(dropped, func(name string, _ any) bool { return outputs[name] != nil })
 		outputs = maps.Clone(outputs)
 	}
 	for name, value := range dropped {
 		outputs[name], exports[name] = value, true
 	}
-	exported := l.Record.ExportList(exports)
-	if !reflect.DeepEqual(l.Record.Outputs, outputs) || !sameImports(l.Record, file.Facts) || l.Stands == nil ||
-		exported != nil && !slices.Equal(l.Record.ExportNames, exported) {
-		l.Record.Outputs, l.Record.ExportNames = outputs, exported
-		l.Record.DropOutputDetails()
-		l.Record.Imports, l.Record.OutputReads = file.Facts.ImportedFrom, file.Facts.OutputsFrom
-		l.Changed = true
+	exported := ws.Record.ExportList(exports)
+	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || !sameImports(ws.Record, file.Facts) || ws.Stands == nil ||
+		exported != nil && !slices.Equal(ws.Record.ExportNames, exported) {
+		ws.Record.Outputs, ws.Record.ExportNames = outputs, exported
+		ws.Record.DropOutputDetails()
+		ws.Record.Imports, ws.Record.OutputReads = file.Facts.ImportedFrom, file.Facts.OutputsFrom
+		ws.Changed = true
 	}
-	if l.Record.SetResolved(c.Sealing.Plain(ctx, h.Root, req.Stacks[0].Role, secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}, outputs)) {
-		l.Changed = true
+	if ws.Record.SetResolved(c.Sealing.Plain(ctx, h.Root, req.Stacks[0].Role, secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}, outputs)) {
+		ws.Changed = true
 	}
-	file.EndAssets(l, ops)
-	if !maps.EqualFunc(l.Sidecar.InUse, file.InUse, slices.Equal) {
-		l.Sidecar.InUse, l.CleanupChanged = file.InUse, true
+	file.EndAssets(ws, ops)
+	if !maps.EqualFunc(ws.Sidecar.InUse, file.InUse, slices.Equal) {
+		ws.Sidecar.InUse, ws.CleanupChanged = file.InUse, true
 	}
-	if err := c.Save(ctx, l, *h, l.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
+	if err := c.Save(ctx, ws, *h, ws.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
 		return err
 	}
-	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
-	indexed := maps.Clone(l.Record.ResolvedExports())
+	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
+	indexed := maps.Clone(ws.Record.ResolvedExports())
 	maps.DeleteFunc(indexed, func(name string, _ any) bool { return dropped[name] != nil }) // another stack may have taken the name
 	c.indexExports(ctx, h, req, indexed)
 	if req.Stacks[0].Passed != nil {
-		return nil // the stack around it has not succeeded yet, and removes the journals of both when it has
+		return nil // the parent stack deletes both rollback journals once it has succeeded too
 	}
-	c.reportOutputs(ctx, h, req, t, l.Record.Outputs)
-	return c.dropJournal(ctx, h, l)
+	c.reportOutputs(ctx, h, req, t, ws.Record.Outputs)
+	return c.dropJournal(ctx, h, ws)
 }
 
-// indexExports tells the exports index what the stack exports now. The record has it too, so a failure is a warning.
+// indexExports writes the stack's current exports to the exports index. The state also has them, so an error is only a warning.
 func (c Closer) indexExports(ctx context.Context, h *runlog.Header, req request.Request, exports map[string]any) {
 	if err := c.States.Of(h.State()).UpdateExports(ctx, req.Region, exports); err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
@@ -92,7 +92,7 @@ func (c Closer) indexExports(ctx context.Context, h *runlog.Header, req request.
 	}
 }
 
-// reportOutputs tells the caller the outputs that the template declares. The record has more: the names of exports.
+// reportOutputs sends the caller the outputs that the template declares. It omits the export names, which the state lists as outputs too.
 func (c Closer) reportOutputs(ctx context.Context, h *runlog.Header, req request.Request, t *template.Template, all map[string]any) {
 	if c.Reports == nil || req.From == "" {
 		return
@@ -115,7 +115,8 @@ func sameImports(rec *state.Record, f resolver.Facts) bool {
 		(len(rec.OutputReads) == 0 && len(f.OutputsFrom) == 0 || reflect.DeepEqual(rec.OutputReads, f.OutputsFrom))
 }
 
-// outputExports are the names under which outputs are exported, after a deploy that may have kept recorded ones.
+// outputExports returns the export names of a stack after a deploy. If some outputs could not be resolved, it includes the earlier exports
+// whose values were kept.
 func outputExports(set diff.OutputSet, before *state.Record, outputs map[string]any) map[string]bool {
 	exports := map[string]bool{}
 	for name := range set.Exports {

@@ -12,15 +12,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// finishFailure keeps what a failed deploy has left, with the journal that tells how to undo it.
-func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, l *workingstate.State, rolledBack bool) error {
+// finishFailure writes the rollback journal of a failed deploy. If a rollback has reverted the stack's first deploy completely, it deletes
+// the stack's files instead.
+func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State, rolledBack bool) error {
 	reason := state.ReasonNoRollback
 	if rolledBack {
-		clean, err := c.undone(ctx, h, ops)
+		clean, err := c.rollbackComplete(ctx, h, ops)
 		if err != nil || !clean {
 			return err
 		}
-		if err := c.revertOrphans(ctx, h, file, file.Orphans, l); err != nil {
+		if err := c.revertOrphans(ctx, h, file, file.Orphans, ws); err != nil {
 			return err
 		}
 		reason = state.ReasonRollbackClean
@@ -30,12 +31,12 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 		return err
 	}
 	if rolledBack {
-		// What was done has been undone; what failed is kept, as cdkd keeps it (docs/state-format.md#rollback-journal).
+		// The completed operations were reverted. The failed ones stay in the journal, as in cdkd (docs/state-format.md#rollback-journal).
 		seg.Operations = []state.CompletedOperation{}
 	}
-	if rolledBack && file.Initial && l.Empty() {
-		// A first deploy that was undone altogether leaves nothing.
-		return c.forget(ctx, h, l)
+	if rolledBack && file.Initial && ws.Empty() {
+		// A first deploy that was rolled back completely leaves no files.
+		return c.deleteStackFiles(ctx, h, ws)
 	}
 	if len(seg.Operations)+len(seg.FailedOperations) == 0 {
 		return nil
@@ -48,20 +49,21 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 	return c.States.Of(h.State()).AppendSegment(ctx, seg)
 }
 
-// revertOrphans completes a rollback. No operation adopts an orphan, so no operation of the rollback reverts that.
-func (c Closer) revertOrphans(ctx context.Context, h *runlog.Header, file planner.File, fates []workingstate.OrphanDecision, l *workingstate.State) error {
-	if !workingstate.RevertAdoptions(l, fates, c.Clock.Now()) {
+// revertOrphans completes a rollback by reverting the adoption of orphans. An adoption is not an operation, so the rollback's plan has no
+// operation that reverts it.
+func (c Closer) revertOrphans(ctx context.Context, h *runlog.Header, file planner.File, decisions []workingstate.OrphanDecision, ws *workingstate.State) error {
+	if !workingstate.RevertAdoptions(ws, decisions, c.Clock.Now()) {
 		return nil
 	}
-	if err := c.Save(ctx, l, *h, file.Interim(l)); err != nil {
+	if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {
 		return err
 	}
-	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
+	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
 	return nil
 }
 
-// undone reports whether a rollback has undone everything, and warns of what it has not.
-func (c Closer) undone(ctx context.Context, h *runlog.Header, ops map[string]runlog.Op) (bool, error) {
+// rollbackComplete reports whether a rollback has reverted every change. It adds a warning for each of its operations that did not succeed.
+func (c Closer) rollbackComplete(ctx context.Context, h *runlog.Header, ops map[string]runlog.Op) (bool, error) {
 	var undo plan.Plan
 	if err := runstore.Get(ctx, c.Objects, runstore.RollbackKey(h.RunID), &undo); err != nil {
 		return false, err
@@ -79,9 +81,9 @@ func (c Closer) undone(ctx context.Context, h *runlog.Header, ops map[string]run
 	return clean, nil
 }
 
-// finishCancelled leaves the journal of a deploy that was cancelled: what it has done can be undone by a rollback,
-// and is gone on with by the next deploy (docs/state-format.md#rollback-journal). A rollback that was cut short keeps the
-// journal that it began with.
+// finishCancelled writes the rollback journal of a cancelled deploy, so that `slipway rollback` can revert its changes or the next deploy
+// can continue from them (docs/state-format.md#rollback-journal). A deploy that was cancelled during its rollback keeps the journal that it
+// wrote when the rollback began.
 func (c Closer) finishCancelled(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op) error {
 	if plan.Phase(h.Phase) == plan.PhaseRollback {
 		return nil

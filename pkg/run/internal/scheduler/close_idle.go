@@ -14,9 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Idle finishes a deploy without operations, and without the stack's lock, if that writes none of the stack's files. record is the ETag
-// that the record had before it was planned. It returns the header with counts and warnings. Where ok is false, for whatever reason,
-// nothing was done, and the run goes the way of all others.
+// Idle finishes a deploy that has no operations without taking the stack's lock, provided that none of the stack's files has to be written.
+// record is the ETag that the state had before planning. Idle returns the header with its counts and warnings. If ok is false, for any
+// reason, the stack is unchanged and the run must continue in the normal way.
 func (c Closer) Idle(ctx context.Context, h runlog.Header, req request.Request, file planner.File, record string) (_ runlog.Header, ok bool) {
 	ctx = req.Stacks[0].Acting(ctx, h.RunID)
 	files := &readOnly{}
@@ -25,8 +25,8 @@ func (c Closer) Idle(ctx context.Context, h runlog.Header, req request.Request, 
 		return files
 	})
 	c.States, c.Journal.States = states, states
-	l, err := workingstate.Load(ctx, c.States.Of(h.State()))
-	if err != nil || l.StateETag != record || len(l.Cleanup) > 0 {
+	ws, err := workingstate.Load(ctx, c.States.Of(h.State()))
+	if err != nil || ws.StateETag != record || len(ws.Cleanup) > 0 {
 		return h, false
 	}
 	if _, _, err := c.States.Of(h.State()).LoadJournal(ctx); !state.IsNotFound(err) {
@@ -34,14 +34,14 @@ func (c Closer) Idle(ctx context.Context, h runlog.Header, req request.Request, 
 	}
 	h.Diagnostics = slices.Clone(file.Warnings)
 	c.Verdict(&h, file, nil)
-	err = c.finishDeploy(ctx, &h, req, file, nil, l)
-	return h, err == nil && !files.asked.Load()
+	err = c.finishDeploy(ctx, &h, req, file, nil, ws)
+	return h, err == nil && !files.writeAttempted.Load()
 }
 
-// readOnly is a store that refuses to write, and notes that it was asked to.
+// readOnly is a store that rejects writes and records that one was attempted.
 type readOnly struct {
 	objectstore.Store
-	asked atomic.Bool
+	writeAttempted atomic.Bool
 }
 
 var errUnlocked = errors.New("that needs the lock of the stack")
@@ -53,6 +53,6 @@ func (s *readOnly) Put(ctx context.Context, key string, _ []byte, cond objectsto
 
 // Delete implements objectstore.Store.
 func (s *readOnly) Delete(context.Context, string, objectstore.Condition) error {
-	s.asked.Store(true)
+	s.writeAttempted.Store(true)
 	return errUnlocked
 }

@@ -14,12 +14,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// pending writes the rollback journals of nested stacks.
+// pending returns the writer of the rollback journals of nested stacks.
 func (c Closer) pending() planner.Pending {
 	return planner.Pending{Objects: c.Objects, Runs: c.Runs, Journal: c.Journal}
 }
 
-// countNested adds up what the runs of nested stacks have done.
+// countNested adds up the counts of the runs of nested stacks.
 func (c Closer) countNested(ctx context.Context, ops map[string]runlog.Op) (all runlog.Counts, err error) {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		if ops[id].ChildRun == "" {
@@ -37,8 +37,8 @@ func (c Closer) countNested(ctx context.Context, ops map[string]runlog.Op) (all 
 	return all, nil
 }
 
-// dropNested removes the rollback journals of the stacks nested in one that a deploy has completed, in all depths. Where the stack
-// itself has none, they have none either.
+// dropNested deletes the rollback journals of a stack's nested stacks, at every depth. Nested stacks have journals only if their parent has
+// one.
 func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *state.Record) error {
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		if rec.Resources[id].ResourceType != nested.Type {
@@ -69,18 +69,18 @@ func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *st
 	return nil
 }
 
-// restorePublished brings back what the record of a nested stack said of other stacks before the run that was taken back.
-func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, l *workingstate.State) error {
-	if file.Before == nil || l.Stands == nil {
+// restorePublished restores the outputs, exports and imports that a nested stack had before the run that was rolled back.
+func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ws *workingstate.State) error {
+	if file.Before == nil || ws.Stands == nil {
 		return nil
 	}
 	was := file.Before
-	l.Record.Outputs, l.Record.ExportNames = was.Outputs.Outputs, was.Outputs.ExportNames
-	l.Record.Imports, l.Record.OutputReads, l.Changed = was.Reads.Imports, was.Reads.OutputReads, true
-	if err := c.Save(ctx, l, *h, file.Interim(l)); err != nil {
+	ws.Record.Outputs, ws.Record.ExportNames = was.Outputs.Outputs, was.Outputs.ExportNames
+	ws.Record.Imports, ws.Record.OutputReads, ws.Changed = was.Reads.Imports, was.Reads.OutputReads, true
+	if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {
 		return err
 	}
-	h.StateETag, h.SidecarETag = l.StateETag, l.SidecarETag
-	c.indexExports(ctx, h, req, l.Record.ResolvedExports())
+	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
+	c.indexExports(ctx, h, req, ws.Record.ResolvedExports())
 	return nil
 }

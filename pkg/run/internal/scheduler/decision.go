@@ -11,59 +11,60 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// CutShort returns who has cut a run short, nil for one that has come to its own end.
-func CutShort(ctx context.Context, objects objectstore.Store, h runlog.Header) (*Cancellation, error) {
-	last, err := LastDecision(ctx, objects, h)
+// cutShort returns the cancellation that ended a run early, or nil if the run did all of its work.
+func cutShort(ctx context.Context, objects objectstore.Store, h runlog.Header) (*Cancellation, error) {
+	last, err := lastDecision(ctx, objects, h)
 	return last.Cancelled, err
 }
 
-// LastDecision returns the last decision of a run, the zero one where it has made none.
-func LastDecision(ctx context.Context, objects objectstore.Store, h runlog.Header) (last Decision, err error) {
+// lastDecision returns the latest decision of a run, or the zero Decision if there is none.
+func lastDecision(ctx context.Context, objects objectstore.Store, h runlog.Header) (last Decision, err error) {
 	if h.Decision == 0 {
 		return last, nil
 	}
 	return last, runstore.Get(ctx, objects, runstore.DecisionKey(h.RunID, h.Decision), &last)
 }
 
-// WorkDone reports whether all that a run still had to do was to close.
+// WorkDone reports whether a run has no work left except to close.
 func WorkDone(ctx context.Context, objects objectstore.Store, h runlog.Header) (bool, error) {
-	last, err := LastDecision(ctx, objects, h)
+	last, err := lastDecision(ctx, objects, h)
 	return last.Step.Kind == step.Done, err
 }
 
-// Decision is decisions/{n}.json: what Next has decided, and where folding stood.
+// Decision is the stored result of a turn, decisions/{n}.json. It has the step for the state machine, and the values that the next turn
+// needs in addition to the run log.
 type Decision struct {
 	Decision int       `json:"decision"`
 	Step     step.Step `json:"step"`
-	// Folded lists the operations whose results are in the state record, by id and attempt.
+	// Folded lists the operations, by ID and attempt, whose results are in the saved state.
 	Folded []string `json:"folded"`
-	// Pending lists those whose results the next save will put there: whoever decides next has to fold them again.
+	// Pending lists the operations whose results were applied but not saved yet. A turn that reloads the state must apply them again.
 	Pending []string `json:"pending,omitempty"`
-	// History estimates the events of the current execution so far.
+	// History estimates the number of events in the history of the current Step Functions execution.
 	History int        `json:"history"`
 	Phase   plan.Phase `json:"phase"`
-	// Idle counts the waits since something last ended: waits grow with it.
+	// Idle counts the consecutive waits for the runs of stacks. The waits get longer as it grows.
 	Idle int `json:"idle"`
 	// Waves counts the waves so far.
 	Waves int `json:"waves"`
-	// Until is when the wait that was decided is over. A scaled clock waits for less than it shows: what was due
-	// by then is due all the same.
+	// Until is when the wait of this decision ends. A scaled clock sleeps for less than the nominal time, but the next turn still treats
+	// everything that was due by Until as due.
 	Until time.Time `json:"until,omitzero"`
-	// Cancelled is who has cut the run short; it stands in the last decision only.
+	// Cancelled is the cancellation that ended the run early. It is set only in the last decision.
 	Cancelled *Cancellation `json:"cancelled,omitempty"`
-	// Strikes counts, by operation, the waves that left no trace of it.
+	// Strikes counts, for each operation, the waves in which its function recorded no result or its execution did not start.
 	Strikes map[string]int `json:"strikes,omitempty"`
-	// ThrottledWaves counts the waves in a row of which every item was throttled.
+	// ThrottledWaves counts the consecutive waves in which every item was throttled.
 	ThrottledWaves int `json:"throttledWaves,omitempty"`
 	// Round is the current round of polls, on a control plane.
 	Round Round `json:"round,omitzero"`
-	// Held counts the decisions in a row at which the paces have held back everything, on a control plane.
+	// Held counts the consecutive decisions in which pacing held back every operation, on a control plane.
 	Held int `json:"held,omitempty"`
-	// Paces holds back the services that have asked to slow down, by their name in resource types.
+	// Paces has the rate limits for the services that have throttled requests. A key is the service's name as it appears in resource types.
 	Paces map[string]plan.Pace `json:"paces,omitempty"`
 }
 
-// Missing implements stored.Complete.
+// Missing implements runstore.Complete.
 func (d *Decision) Missing() string {
 	if d.Step.Kind == "" {
 		return "step.kind"

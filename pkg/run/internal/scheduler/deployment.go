@@ -1,4 +1,3 @@
-// Package deployment decides what a deployment does next: it has assets published and the runs of its stacks started, and follows those.
 package scheduler
 
 import (
@@ -19,22 +18,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// DeploymentTurn is a turn of a deployment.
+// DeploymentTurn is a turn of a deployment. Its operations publish assets and start the runs of stacks. It takes no lock and writes no
+// state, because each stack's run does that. Every turn reads the header of each stack run in flight and checks its execution.
 type DeploymentTurn struct {
 	*Turn
-	// settle ends the run of a stack whose execution has died, and neverStarted one that could not be started.
+	// RecoverRun recovers the run of a stack whose execution has died. NeverStarted fails a run whose execution could not be started.
 	Settle       func(ctx context.Context, runID string) error
 	NeverStarted func(ctx context.Context, h runlog.Header, why *runlog.OpError) error
-	// linger waits in real time where the clock is scaled.
+	// Linger sleeps in real time, even if the clock is scaled.
 	Linger func(ctx context.Context, d time.Duration) error
 	// followed counts the stack runs in flight.
 	followed int
 }
 
-// Decide chooses the next wave of a deployment's assets and stacks. A stack's run is followed by
-// reading its header, like any slow operation.
+// Decide chooses the next wave of a deployment's assets and stacks. It polls the run of a stack by reading the run's header.
 func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
-	byID := ByID(t.Current())
+	byID := operationsByID(t.Current())
 	if err := t.Strike(ctx, byID); err != nil {
 		return step.Step{}, err
 	}
@@ -60,9 +59,9 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 	}
 	var items []step.Item
 	inputs := map[string]runstore.OperationInput{}
-	for _, id := range slices.Concat(t.begun(next.Start, byID), next.Poll) {
+	for _, id := range slices.Concat(t.limitStacks(next.Start, byID), next.Poll) {
 		planned := byID[id]
-		it := ItemOf(planned)
+		it := waveItem(planned)
 		switch {
 		case planned.Kind != plan.KindStack && t.File.Limit > 0 && len(inputs) >= max(t.File.Limit-t.followed, 1):
 			continue // a later wave publishes it
@@ -88,20 +87,20 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 	}
 	switch {
 	case len(items) > 0:
-		return step.Step{Kind: step.Wave, Wave: t.Number, Slice: int(LongSlice.Seconds()), Items: items}, nil
+		return step.Step{Kind: step.Wave, Wave: t.Number, Slice: int(longSlice.Seconds()), Items: items}, nil
 	case t.followed > 0:
-		answer := t.WaitForStacks()
+		wait := t.WaitForStacks()
 		if t.Last.Idle > 40 && clock.Wall(t.Clock)(time.Second) < 100*time.Millisecond {
-			// A stack's run waits for another process, and an instant clock does not.
-			return answer, t.Linger(ctx, 250*time.Millisecond)
+			// The stack's run may be waiting for another process in real time, while this clock's waits take almost no time.
+			return wait, t.Linger(ctx, 250*time.Millisecond)
 		}
-		return answer, nil
+		return wait, nil
 	}
 	return t.WaitFor(next.Wait), nil
 }
 
-// begun leaves out the stacks that are one too many at once. They are begun when others have ended.
-func (t *DeploymentTurn) begun(start []string, byID map[string]plan.Operation) []string {
+// limitStacks removes from start the stacks that exceed the limit on concurrent stacks. They start when others have ended.
+func (t *DeploymentTurn) limitStacks(start []string, byID map[string]plan.Operation) []string {
 	most, now := cmp.Or(t.Request.Options.Stacks, request.StacksAtOnce), t.followed
 	if t.File.Limit > 0 {
 		most = min(most, t.File.Limit)
@@ -114,8 +113,8 @@ func (t *DeploymentTurn) begun(start []string, byID map[string]plan.Operation) [
 	})
 }
 
-// startStack records that a stack's run is being started, and names its execution. The start itself is the
-// state machine's, by name: a repeat is the same execution.
+// startStack records that a stack's run is starting, and puts the name of its execution into the item. The state machine starts the
+// execution by that name, which makes the start idempotent.
 func (t *DeploymentTurn) startStack(ctx context.Context, planned plan.Operation, it *step.Item) error {
 	child, err := t.Runs.Header(ctx, planned.ChildRun)
 	if errors.Is(err, runlog.ErrNotFound) {
@@ -142,8 +141,8 @@ func (t *DeploymentTurn) startStack(ctx context.Context, planned plan.Operation,
 	return nil
 }
 
-// createCleanup creates the run of a deferred cleanup. It does not exist before its turn, so that a deployment which fails earlier does
-// not list the stack a second time.
+// createCleanup creates the run of a deferred cleanup. The run is created only when it is due, so that a deployment which fails earlier
+// does not list the stack twice.
 func (t *DeploymentTurn) createCleanup(ctx context.Context, runID string) (runlog.Header, error) {
 	var req request.Request
 	if err := runstore.Get(ctx, t.Objects, runstore.RequestKey(runID), &req); err != nil {
@@ -152,7 +151,7 @@ func (t *DeploymentTurn) createCleanup(ctx context.Context, runID string) (runlo
 	return CreateRun(ctx, t.Runs, req, t.Clock.Now())
 }
 
-// CreateRun creates the header of a stack's run from its stored request, unless it exists.
+// CreateRun creates the header of a stack's run from its stored request. It is idempotent.
 func CreateRun(ctx context.Context, log runstore.Runs, req request.Request, now time.Time) (runlog.Header, error) {
 	s := req.Stacks[0]
 	h := runlog.Header{
@@ -166,8 +165,8 @@ func CreateRun(ctx context.Context, log runstore.Runs, req request.Request, now 
 	return h, nil
 }
 
-// followStacks reads the headers of the stack runs in flight and records the ones that have ended. It returns
-// the operations whose execution has to be started again: the start was lost.
+// followStacks reads the headers of the stack runs in flight and records the ones that have ended. It returns the operations whose
+// execution has not started and must be started again.
 func (t *DeploymentTurn) followStacks(ctx context.Context) (again map[string]bool, err error) {
 	again = map[string]bool{}
 	for _, planned := range t.Current().Operations {
@@ -193,7 +192,7 @@ func (t *DeploymentTurn) followStacks(ctx context.Context) (again map[string]boo
 			}
 		}
 		if child.Status == runlog.StatusClosed {
-			// It closes its header before it frees its lock: a deployment is not over while a lock of it stands.
+			// A run closes its header before it releases its lock, and a deployment must not end while one of its stacks is locked.
 			running, err := t.Runs.Running(ctx, child)
 			if err != nil {
 				return nil, err
@@ -206,14 +205,14 @@ func (t *DeploymentTurn) followStacks(ctx context.Context) (again map[string]boo
 			}
 		}
 		t.followed++
-		op.NotBefore = t.Now().Add(time.Hour) // it is polled here, not by an item
+		op.NotBefore = t.Now().Add(time.Hour) // this function polls it, so it needs no item in a wave
 		t.Ops[planned.ID] = op
 	}
 	return again, nil
 }
 
-// Nurse looks after a stack's run that has not closed. It reports whether its execution must be started
-// again; a run whose execution has died, or cannot be started, is settled.
+// CheckChild checks the execution of a stack's run that has not closed, and reports whether it must be started again. It recovers a run
+// whose execution has died, and fails one whose execution can't be started.
 func (t *DeploymentTurn) Nurse(ctx context.Context, opID string, child runlog.Header) (lost bool, err error) {
 	running, err := t.Runs.Running(ctx, child)
 	if err != nil {
@@ -222,7 +221,7 @@ func (t *DeploymentTurn) Nurse(ctx context.Context, opID string, child runlog.He
 	if running {
 		return false, nil
 	}
-	// The execution may have closed the run between the two looks.
+	// The execution may have closed the run after the caller read the header.
 	now, err := t.Runs.Header(ctx, child.RunID)
 	if err != nil || now.Status == runlog.StatusClosed {
 		return false, err
@@ -244,7 +243,7 @@ func (t *DeploymentTurn) Nurse(ctx context.Context, opID string, child runlog.He
 // endStack records the end of a stack's run.
 func (t *DeploymentTurn) endStack(ctx context.Context, op runlog.Op, child runlog.Header) error {
 	op.FinishedAt = t.Clock.Now()
-	op.Status, op.Error = runlog.OpSucceeded, nil // a start that was refused at first
+	op.Status, op.Error = runlog.OpSucceeded, nil // clear the error of an earlier attempt to start it
 	switch child.Result {
 	case runlog.ResultFailed:
 		op.Status = runlog.OpFailed
@@ -267,7 +266,7 @@ func (t *DeploymentTurn) endStack(ctx context.Context, op runlog.Op, child runlo
 	return nil
 }
 
-// environmentOf is the stack that an asset is published for, the first of several: where it goes, and under which role.
+// environmentOf returns the first stack that uses an asset. That stack determines the account, region and role for publishing it.
 func (t *DeploymentTurn) environmentOf(planned plan.Operation) request.Stack {
 	for _, s := range t.Request.Stacks {
 		for _, id := range s.Assets {
@@ -279,8 +278,8 @@ func (t *DeploymentTurn) environmentOf(planned plan.Operation) request.Stack {
 	return request.Stack{}
 }
 
-// startGrace is how long a started execution may be unknown: what Step Functions says of executions is eventually
-// consistent (https://docs.aws.amazon.com/step-functions/latest/apireference/API_DescribeExecution.html).
+// startGrace is how long Step Functions may take to report an execution that has started. DescribeExecution is eventually consistent
+// (https://docs.aws.amazon.com/step-functions/latest/apireference/API_DescribeExecution.html).
 const startGrace = time.Minute
 
 func failureText(f *runlog.Failure) string {

@@ -55,8 +55,8 @@ func Identify(ctx context.Context, states stackstate.Bucket, req request.Request
 	return req.Versioned(), err
 }
 
-// nearest returns the IDs of the stacks that a stack means by a name: the one in its own account and region, else those in its account,
-// else all of that name. A dependency that is no name in the request is returned as it is.
+// nearest returns the IDs of the stacks that a dependency's name refers to. It prefers the stack in the same account and region as from,
+// then those in the same account, and then takes all with that name. A name that matches no stack is returned unchanged.
 func nearest(name string, named []*request.Stack, from runlog.StackRef) []string {
 	for _, near := range []func(*request.Stack) bool{
 		func(s *request.Stack) bool { return s.Account == from.Account && s.Region == from.Region },
@@ -76,8 +76,9 @@ func nearest(name string, named []*request.Stack, from runlog.StackRef) []string
 	return []string{name}
 }
 
-// ShareKeys prepares the stacks whose state key is in use by a stack of another account. occupants has that account for each stack.
-// A deploy moves the occupant away. If the occupant is deployed too, one of the two waits for the other, because they start with one lock.
+// ShareKeys prepares the stacks whose state key is in use by a stack of another account, the occupant. occupants has that account for each
+// stack, or "". A deploy moves the occupant's state to its account's prefix. If the occupant is deployed too, one of the two stacks waits
+// for the other, because both start with the same lock.
 func ShareKeys(stacks []request.Stack, command runlog.Command, occupants []string) []request.Stack {
 	stacks = slices.Clone(stacks)
 	for i, account := range occupants {
@@ -96,7 +97,7 @@ func ShareKeys(stacks []request.Stack, command runlog.Command, occupants []strin
 		switch {
 		case at < 0:
 		case resolver.DependsOn(stacks, stacks[at].ID(), s.ID()):
-			stacks[at].AccountPrefix = true // it has been moved by the time it runs
+			stacks[at].AccountPrefix = true // its state has been moved by the time it runs
 		default:
 			s.DependsOn = append(slices.Clone(s.DependsOn), stacks[at].ID())
 		}

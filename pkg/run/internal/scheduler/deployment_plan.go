@@ -14,7 +14,8 @@ func CleanupRun(root string, stack runlog.StackRef) string {
 	return runstore.ChildRunID(root, stack.Name+plan.OldSuffix, stack)
 }
 
-// PlanDeployment builds the operations of a deployment. cleanups are those of exports.Order.
+// PlanDeployment builds the operations of a deployment. cleanups has, for each stack whose cleanup is deferred, the stacks that must be
+// deployed before that cleanup.
 func PlanDeployment(req request.Request, command runlog.Command, children map[string]string, cleanups map[string][]string) plan.Plan {
 	in := plan.DeploymentInput{Destroy: command == runlog.CommandDestroy, Rollback: command == runlog.CommandRollback}
 	for _, a := range req.Assets {

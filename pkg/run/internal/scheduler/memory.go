@@ -14,20 +14,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// remembered is how many operations the runs have together that a process remembers, beside the one that it has decided last.
-const remembered = 20000
+// maxCachedOps limits the total number of operations in a Memory, not counting those of the most recent run.
+const maxCachedOps = 20000
 
-// Memory keeps what the last decisions of a process have read and made, for the next one of the same run: documents that never change,
-// and the operations, of which only those are read again that may have changed. It is taken out for a decision and put back once that
-// stands, so that nothing is kept of one that has failed, or that another process has made. There are no secrets in it. The zero
-// value is ready, and safe for concurrent use.
+// Memory caches what a turn has read and computed, for the next turn of the same run in the same process. It holds the run's immutable
+// documents and its operations, so the next turn rereads only the operations that may have changed. It contains no secrets.
+//
+// A turn removes its run's entry, and the entry is put back only after the decision is stored. The cache is therefore never used after a
+// turn that failed, or after a decision that another process made.
+//
+// The zero value is ready to use, and Memory is safe for concurrent use.
 type Memory struct {
 	mu   sync.Mutex
-	runs []*past // the latest one last
+	runs []*cachedTurn // the most recent one is last
 }
 
-// past is what a decision has left.
-type past struct {
+// cachedTurn is what one turn passes to the next.
+type cachedTurn struct {
 	runID   string
 	number  int
 	last    Decision
@@ -41,14 +44,14 @@ type past struct {
 	work    any
 }
 
-// take returns what decision n of a run has left, nil where this process has not made it.
-func (m *Memory) take(runID string, n int) *past {
+// take removes the entry of a run. It returns the entry if it is from decision n, and nil otherwise.
+func (m *Memory) take(runID string, n int) *cachedTurn {
 	if m == nil {
 		return nil
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	i := slices.IndexFunc(m.runs, func(p *past) bool { return p.runID == runID })
+	i := slices.IndexFunc(m.runs, func(p *cachedTurn) bool { return p.runID == runID })
 	if i < 0 {
 		return nil
 	}
@@ -60,34 +63,34 @@ func (m *Memory) take(runID string, n int) *past {
 	return p
 }
 
-// Remembers reports whether this process has made decision n of a run, and remembers it.
+// Remembers reports whether this process made decision n of a run and still has it cached.
 func (m *Memory) Remembers(runID string, n int) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.ContainsFunc(m.runs, func(p *past) bool { return p.runID == runID && p.number == n })
+	return slices.ContainsFunc(m.runs, func(p *cachedTurn) bool { return p.runID == runID && p.number == n })
 }
 
-// Keep remembers a turn whose decision stands, as it has made it.
+// Keep caches a turn. Call it only after the turn's own decision has been stored.
 func (m *Memory) Keep(t *Turn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.runs = slices.DeleteFunc(m.runs, func(p *past) bool { return p.runID == t.Header.RunID })
+	m.runs = slices.DeleteFunc(m.runs, func(p *cachedTurn) bool { return p.runID == t.Header.RunID })
 	size := 0
 	for i := len(m.runs) - 1; i >= 0; i-- {
-		if size += len(m.runs[i].ops); size > remembered {
+		if size += len(m.runs[i].ops); size > maxCachedOps {
 			m.runs = slices.Delete(m.runs, 0, i+1)
 			break
 		}
 	}
-	m.runs = append(m.runs, &past{
+	m.runs = append(m.runs, &cachedTurn{
 		runID: t.Header.RunID, number: t.Number, last: t.Decision, request: t.Request, file: t.sealed, undo: t.Undo,
 		ops: t.Ops, states: t.states, open: t.open, ended: t.ended, work: t.Work,
 	})
 }
 
-// resume takes over what the decision before has left, and reads what others may have written since: the operations of its wave, and
-// those that had not ended. Nobody else writes one, unless the run is fenced.
-func (t *Turn) resume(ctx context.Context, p *past) error {
+// resume loads the turn from the cache, and rereads the operations that may have changed since: those of the last wave and those that had
+// not ended. No other operation is written unless the run has been fenced.
+func (t *Turn) resume(ctx context.Context, p *cachedTurn) error {
 	t.Request, t.File, t.Last, t.Undo, t.Ops = p.request, p.file, p.last, p.undo, p.ops
 	t.states, t.ended, t.Work = p.states, p.ended, p.work
 	ids := slices.Clone(p.open)
@@ -108,18 +111,18 @@ func (t *Turn) resume(ctx context.Context, p *past) error {
 	}
 	t.Recent = make([]runlog.Op, 0, len(ids))
 	for _, op := range ops {
-		// What has changed beside is taken as well, so that what was overlooked once is not for good.
-		if _, asked := slices.BinarySearch(ids, op.OpID); asked || op.Version != t.Ops[op.OpID].Version {
+		// Any other operation with a new version is updated too, so that a missed change does not stay missed.
+		if _, requested := slices.BinarySearch(ids, op.OpID); requested || op.Version != t.Ops[op.OpID].Version {
 			t.Ops[op.OpID] = op
 			t.Recent = append(t.Recent, op)
-			t.note(op)
+			t.track(op)
 		}
 	}
 	return nil
 }
 
-// note notes when an operation has ended, or that it may still change.
-func (t *Turn) note(op runlog.Op) {
+// track updates the time at which the latest operation ended, and adds op to the open operations if it may still change.
+func (t *Turn) track(op runlog.Op) {
 	if op.FinishedAt.After(t.ended) {
 		t.ended = op.FinishedAt
 	}
@@ -128,7 +131,7 @@ func (t *Turn) note(op runlog.Op) {
 	}
 }
 
-// Unended are the operations that have begun and not ended, or are to be tried again, in the order of their ids.
+// Unended returns the sorted IDs of the operations that are in flight or will be retried.
 func (t *Turn) Unended() []string {
 	ids := slices.Clone(t.open)
 	slices.Sort(ids)

@@ -30,7 +30,7 @@ func TestAProcessRemembersItsLatestDecisionsUpToASize(t *testing.T) {
 	}
 	keep("a", 1, 1)
 	keep("a", 2, 1)
-	keep("b", 1, remembered-1)
+	keep("b", 1, maxCachedOps-1)
 	keep("c", 1, 1)
 	has("a2b1c1")
 	keep("d", 1, 1)

@@ -15,11 +15,11 @@ const (
 	idleAfter = 30 * time.Second
 	// hostedSlice is the longest slice of a stack's wave on a control plane.
 	hostedSlice = 30 * time.Second
-	// QuickSlice lets a provisioner make its request and return.
-	QuickSlice = time.Second
+	// quickSlice lets a provisioner make its request and return.
+	quickSlice = time.Second
 )
 
-// Round is a round of polls.
+// Round is a round of polls, in which a stack on a control plane polls each of its operations once.
 type Round struct {
 	// From is the first decision that belongs to the round, and At is the earliest time of its polls.
 	From int       `json:"from,omitempty"`
@@ -28,7 +28,7 @@ type Round struct {
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 
-// idle returns for how long no operation of the run has ended.
+// idle returns the time since an operation of the run last ended, or since the run started.
 func (t *Turn) idle() time.Duration {
 	last := t.Header.StartedAt
 	if t.ended.After(last) {
@@ -42,7 +42,7 @@ func (t *Turn) inRounds() bool {
 	return t.Tokens && t.Header.Kind == runlog.KindStack && t.idle() >= idleAfter
 }
 
-// nextRound returns the round of this decision. A new one follows the wave that has finished the last one.
+// nextRound returns the round of this decision. A new round begins after the wave that finished the previous one.
 func (t *Turn) nextRound() Round {
 	last := t.Last.Round
 	switch {
@@ -58,10 +58,11 @@ func (t *Turn) nextRound() Round {
 // stabilizing reports whether AWS has accepted an operation, so that it only needs to be polled.
 func stabilizing(op runlog.Op) bool { return op.Status == runlog.OpRunning && op.Handle != nil }
 
-// SliceOf is Slice for the wave that was chosen. cut says that the wave had no room for all operations that were due.
+// SliceOf returns the slice of the chosen wave: that of Slice, shortened on a control plane. cut is true if the wave had no room for all
+// operations that were due.
 func (t *Turn) SliceOf(next plan.Wave, items int, cut bool) time.Duration {
 	if cut {
-		return QuickSlice
+		return quickSlice
 	}
 	slice := t.Slice(items, len(t.Unended())+len(next.Start)+next.Delayed, next.Waiting)
 	if !t.Tokens {
@@ -72,7 +73,7 @@ func (t *Turn) SliceOf(next plan.Wave, items int, cut bool) time.Duration {
 		onlyPolls = onlyPolls && stabilizing(t.Ops[id])
 	}
 	if onlyPolls {
-		return max(min(slice, idleAfter-t.idle()), QuickSlice)
+		return max(min(slice, idleAfter-t.idle()), quickSlice)
 	}
 	return min(slice, hostedSlice)
 }

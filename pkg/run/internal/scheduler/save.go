@@ -1,4 +1,3 @@
-// Package recording saves the record of a stack for a run, and brings into it what the run has done.
 package scheduler
 
 import (
@@ -20,7 +19,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// StateWriter saves records.
+// StateWriter applies the results of a run's operations to the state of its stack, and saves that state. Saves are conditional on the ETag
+// that was read, so they never overwrite another writer's change. The saved state may lag behind the run log (see Due), and ApplyResults
+// catches up after a crash.
 type StateWriter struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
@@ -28,122 +29,124 @@ type StateWriter struct {
 	Runs    runstore.Runs
 	Live    workingstate.LiveReader
 	Waves   runstore.WaveReader
-	// Unsaved is how many results a record may lack while the run goes on, where that is more than a quarter of its resources.
+	// Unsaved is how many results may remain unsaved during a run, if that is more than a quarter of the stack's resources.
 	Unsaved int
 }
 
-// Save saves what has changed, and looks after a first save whether it was this step's to make.
-func (r StateWriter) Save(ctx context.Context, l *workingstate.State, h runlog.Header, gen state.Generation) error {
-	saved, err := l.Save(ctx, r.States.Of(h.State()), r.Clock.Now(), h.RunID, gen)
+// Save saves the state if it has changed. If the save has created the state file, Save checks that the run was not fenced meanwhile.
+func (w StateWriter) Save(ctx context.Context, ws *workingstate.State, h runlog.Header, gen state.Generation) error {
+	saved, err := ws.Save(ctx, w.States.Of(h.State()), w.Clock.Now(), h.RunID, gen)
 	if err != nil || !saved.First {
 		return err
 	}
-	if l.Claimed {
-		if err := r.States.Of(h.State()).DeleteInstance(ctx); err != nil {
+	if ws.Claimed {
+		if err := w.States.Of(h.State()).DeleteInstance(ctx); err != nil {
 			return err
 		}
 	}
-	return r.checkFirst(ctx, l, h, saved.Stood)
+	return w.checkFirstSave(ctx, ws, h, saved.Stood)
 }
 
-// While a run goes on its record is saved when a quarter of the resources may have changed, or after a minute. What is not in it
-// yet is in the run's journal, from where it is folded if the run ends badly. So all that is written for a run grows with the stack,
-// and not with its square.
+// During a run, the state is saved when a quarter of the resources may have changed, or after a minute. Unsaved results are in the run log,
+// and are applied from there if the run is interrupted. The number of bytes that a run writes is therefore linear in the size of the stack,
+// not quadratic.
 const (
-	share         = 4
-	longestUnsaid = time.Minute
+	unsavedDivisor  = 4
+	maxSaveInterval = time.Minute
 )
 
-// Due reports whether a run that goes on, with so many operations planned, should save the record now. A record that is the stack's first is saved at once: it
-// tells everybody that there is one.
-func (r StateWriter) Due(l *workingstate.State, planned int) bool {
-	if l.Stands == nil || l.StateETag == "" || l.Urgent || len(l.Conflicts) > 0 {
+// Due reports whether a run in progress should save the state now. planned is the number of its operations. A stack's first state is saved
+// immediately, so that other tools see that the stack exists.
+func (w StateWriter) Due(ws *workingstate.State, planned int) bool {
+	if ws.Stands == nil || ws.StateETag == "" || ws.Urgent || len(ws.Conflicts) > 0 {
 		return true
 	}
-	few := max(len(l.Stands.Resources), planned) / share
-	return len(l.Results.Pending) > max(few, r.Unsaved) || r.Clock.Now().Sub(time.UnixMilli(l.Stands.LastModified)) >= longestUnsaid
+	few := max(len(ws.Stands.Resources), planned) / unsavedDivisor
+	return len(ws.Results.Pending) > max(few, w.Unsaved) || w.Clock.Now().Sub(time.UnixMilli(ws.Stands.LastModified)) >= maxSaveInterval
 }
 
-// checkFirst looks, after the first save of a stack's record, whether the run still was this step's own. The condition of
-// that save is only that there is no record, which is true again once others have destroyed the stack: a step that was
-// held up for so long would bring back a record of what is gone.
+// checkFirstSave checks, after a save that created the state file, that the run has not been fenced. The only condition of that save is
+// that no state exists, which is true again after another run has destroyed the stack. A process that was suspended for that long would
+// otherwise bring back a state that lists deleted resources.
 //
-// The same holds for a run that has saved a record before, which others have removed since: what it has seen to exist a
-// moment ago may have gone with it.
+// The same danger exists if this run saved a state earlier and another process has deleted it: resources that the run saw a moment ago may
+// have been deleted with it.
 //
-// Then every resource in it is looked at, and what is gone is taken out again. So is what nobody can read, a custom
-// resource, when others have closed the run over another record than the one that this step has put: they have recorded
-// all that it had made, and that record was removed with it. Not so where a record stood that said the same already. The
-// record is not simply removed: whoever has fenced the step may have relied on it already.
-func (r StateWriter) checkFirst(ctx context.Context, l *workingstate.State, h runlog.Header, stood bool) error {
-	now, err := r.Runs.Standing(ctx, h.RunID)
+// In both cases, checkFirstSave reads every resource and removes the deleted ones from the state. It also removes those that can't be read,
+// such as custom resources, if another process has closed the run with a different state. That state listed everything that the run had
+// created, and it has since been deleted along with those resources. This does not apply if existed is true, which means that the save
+// found an identical state.
+//
+// The state is not simply deleted, because the process that fenced the run may already rely on it.
+func (w StateWriter) checkFirstSave(ctx context.Context, ws *workingstate.State, h runlog.Header, existed bool) error {
+	now, err := w.Runs.Standing(ctx, h.RunID)
 	if err != nil {
 		return err
 	}
 	fenced := now.Status != h.Status || now.Epoch != h.Epoch
-	removed := fenced && !stood && now.Status == runlog.StatusClosed && now.StateETag != l.StateETag
+	removed := fenced && !existed && now.Status == runlog.StatusClosed && now.StateETag != ws.StateETag
 	if !fenced && h.StateETag == "" {
 		return nil
 	}
-	for _, id := range slices.Sorted(maps.Keys(l.Stands.Resources)) {
-		found, err := r.Live.Look(ctx, h.Stack, l.Stands.Resources[id])
+	for _, id := range slices.Sorted(maps.Keys(ws.Stands.Resources)) {
+		found, err := w.Live.Look(ctx, h.Stack, ws.Stands.Resources[id])
 		if err != nil {
 			return err
 		}
 		if !found.Exists || removed && found.Unread {
-			delete(l.Record.Resources, id)
+			delete(ws.Record.Resources, id)
 		}
 	}
-	if len(l.Record.Resources) != len(l.Stands.Resources) {
-		if l.StateETag, err = r.States.Of(h.State()).Save(ctx, l.Record, l.StateETag); err != nil {
+	if len(ws.Record.Resources) != len(ws.Stands.Resources) {
+		if ws.StateETag, err = w.States.Of(h.State()).Save(ctx, ws.Record, ws.StateETag); err != nil {
 			return fmt.Errorf("reverting a part of the state of stack %s: %w", h.Stack.Name, err)
 		}
-		l.Stands = l.Record
-		l.Record = workingstate.CopyRecord(l.Stands, runlog.StackRef{})
+		ws.Stands = ws.Record
+		ws.Record = workingstate.CopyRecord(ws.Stands, runlog.StackRef{})
 	}
 	if !fenced {
 		return nil
 	}
-	if l.Empty() {
-		if err := r.States.Of(h.State()).Delete(ctx, l.StateETag); err != nil {
+	if ws.Empty() {
+		if err := w.States.Of(h.State()).Delete(ctx, ws.StateETag); err != nil {
 			return fmt.Errorf("reverting the state of stack %s: %w", h.Stack.Name, err)
 		}
 	}
 	return fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 }
 
-// Fold folds what a run has done that is not folded yet, once nothing of it is in flight any more: what its last
-// decision did not see, and everything where another tool has written since.
-func (r StateWriter) Fold(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, l *workingstate.State) error {
-	byID := ByID(file.Plan)
+// ApplyResults applies the results that the state does not have yet. No operation may be in flight. These are the results that the last
+// decision had not saved, or all results if another tool has written the state since.
+func (w StateWriter) Fold(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
+	byID := operationsByID(file.Plan)
 	var undo plan.Plan
-	switch err := runstore.Get(ctx, r.Objects, runstore.RollbackKey(h.RunID), &undo); {
+	switch err := runstore.Get(ctx, w.Objects, runstore.RollbackKey(h.RunID), &undo); {
 	case err == nil:
-		maps.Copy(byID, ByID(undo))
+		maps.Copy(byID, operationsByID(undo))
 	case !runstore.IsAbsent(err):
 		return err
 	}
-	last, err := LastDecision(ctx, r.Objects, *h)
+	last, err := lastDecision(ctx, w.Objects, *h)
 	if err != nil {
 		return err
 	}
-	// Where there is no record, the run may have saved one all the same and died before its header told so, and others
-	// may have removed it since.
-	foreign := l.StateETag != h.StateETag || l.StateETag == ""
-	l.Results.Begin(last.Folded)
+	// If no state exists, the run may still have saved one and crashed before it updated its header, and another process may have deleted
+	// that state since.
+	foreign := ws.StateETag != h.StateETag || ws.StateETag == ""
+	ws.Results.Begin(last.Folded)
 	work := workingstate.Work{Ops: ops, ByID: byID, Recent: slices.Collect(maps.Values(ops))}
-	if _, err := l.Fold(ctx, r.Live.LookerOf(h.Stack), work, foreign); err != nil {
+	if _, err := ws.Fold(ctx, w.Live.LookerOf(h.Stack), work, foreign); err != nil {
 		return err
 	}
-	for _, id := range l.Conflicts {
-		h.Diagnostics = append(h.Diagnostics, ConflictWarning(h.Stack.Name, id))
+	for _, id := range ws.Conflicts {
+		h.Diagnostics = append(h.Diagnostics, conflictWarning(h.Stack.Name, id))
 	}
-	l.Conflicts = nil
-	return r.halfway(ctx, *h, ops, l)
+	ws.Conflicts = nil
+	return w.recordPartialUpdates(ctx, *h, ops, ws)
 }
 
-// ConflictWarning warns of a resource whose record somebody else has changed while this run worked on it.
-func ConflictWarning(stack, id string) diag.Diagnostic {
+// conflictWarning returns the warning for a resource whose entry in the state another tool changed during the run.
+func conflictWarning(stack, id string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Stack: stack, LogicalID: id,
 		Summary: "the state of " + id + " was changed by another tool during the run",

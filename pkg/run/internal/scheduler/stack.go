@@ -1,5 +1,3 @@
-// Package stackrun decides what the run of a stack does next: it folds what was done into the record, undoes a failure, ends what
-// needs no call, and resolves the inputs of what does.
 package scheduler
 
 import (
@@ -16,7 +14,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// StackTurn is a turn of a stack's own run.
+// StackTurn is a turn of a stack's run. It applies finished operations to the state, starts a rollback after a failure, completes the
+// operations that need no provider, and resolves the inputs of the others.
+//
+// The run holds the stack's lock from its start, and every turn renews the lock before it writes anything. In addition to what Turn reads,
+// a StackTurn reads the state and the template. If Memory has them, it only checks the ETag of the state.
 type StackTurn struct {
 	*Turn
 	Journal workingstate.Journal
@@ -25,15 +27,14 @@ type StackTurn struct {
 
 	// followed counts the runs of nested stacks in flight.
 	followed int
-	*work
-	// foreign: somebody else has written the record since this run saved it last.
+	*stackCache
+	// foreign is true if another process has written the state since this run last saved it.
 	foreign bool
-	// What this turn has made once and uses again: the resolver over the record as it stands, and the inputs of
-	// ready operations, which nothing in this turn can change any more.
+	// resolves is the resolver for the current state. It is created on first use, and reset when the state changes.
 	resolves *intrinsic.Resolver
-	// dependedOn are the resources that others depend on, once that is asked.
+	// dependedOn has the resources that others depend on. It is computed on first use.
 	dependedOn map[string]bool
-	// places judges what that resolver marks as secret.
+	// places handles the values that the resolver marks as secret.
 	places *secrets.Places
 	inputs map[string]runstore.OperationInput
 }
@@ -48,16 +49,16 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	if err := s.begin(ctx); err != nil {
 		return step.Step{}, err
 	}
-	// The renewal shows that the record was read under the lock. A process that was held up, and comes back when others
-	// have worked on the stack, gets no further; and what it read before their work it can't save over it.
+	// The renewal proves that the state was read under the lock. A process that was suspended while another run worked on the stack stops
+	// here. If it is suspended later, the ETag keeps it from overwriting that run's state.
 	if err := lock.Renew(ctx); err != nil {
 		return step.Step{}, err
 	}
 	if s.Number == 1 {
-		planner.ApplySlotEdits(s.ledger, s.File.Slots)
-		workingstate.ApplyOrphanDecisions(s.ledger, s.File.Orphans)
+		planner.ApplySlotEdits(s.working, s.File.Slots)
+		workingstate.ApplyOrphanDecisions(s.working, s.File.Orphans)
 	}
-	s.foreign = s.ledger.StateETag != s.Header.StateETag
+	s.foreign = s.working.StateETag != s.Header.StateETag
 	if err := s.Strike(ctx, s.byID); err != nil {
 		return step.Step{}, err
 	}
@@ -65,7 +66,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	if err != nil {
 		return step.Step{}, err
 	}
-	next, err := s.settleReady(ctx)
+	next, err := s.advance(ctx)
 	if err != nil {
 		return step.Step{}, err
 	}
@@ -73,22 +74,23 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 		if err := s.beginRollback(ctx); err != nil {
 			return step.Step{}, err
 		}
-		if next, err = s.settleReady(ctx); err != nil {
+		if next, err = s.advance(ctx); err != nil {
 			return step.Step{}, err
 		}
 	}
-	// A resource changes once in each direction, and what was made of the orphans is known now only.
-	turned := s.Number == 1 || s.Undo != nil && s.Last.Phase != plan.PhaseRollback
+	// Always save in the first turn and when a rollback begins. Only the first turn applies the decisions about orphans, and between two
+	// saves a resource may change in only one direction.
+	phaseBegins := s.Number == 1 || s.Undo != nil && s.Last.Phase != plan.PhaseRollback
 	if next.Done && s.Undo == nil && s.Stop == nil {
-		s.File.EndAssets(s.ledger, s.Ops)
+		s.File.EndAssets(s.working, s.Ops)
 	}
-	if next.Done || turned || s.Writer.Due(s.ledger, len(s.byID)) {
-		if err := s.Writer.Save(ctx, s.ledger, s.Header, s.File.Interim(s.ledger)); err != nil {
+	if next.Done || phaseBegins || s.Writer.Due(s.working, len(s.byID)) {
+		if err := s.Writer.Save(ctx, s.working, s.Header, s.File.Interim(s.working)); err != nil {
 			return step.Step{}, err
 		}
 	}
-	s.Decision.Folded, s.Decision.Pending = s.ledger.Results.Recorded, s.ledger.Results.Pending
-	s.Header.StateETag, s.Header.SidecarETag = s.ledger.StateETag, s.ledger.SidecarETag
+	s.Decision.Folded, s.Decision.Pending = s.working.Results.Recorded, s.working.Results.Pending
+	s.Header.StateETag, s.Header.SidecarETag = s.working.StateETag, s.working.SidecarETag
 	s.reportConflicts(ctx)
 	if next.Done {
 		if s.Await != nil {
@@ -109,19 +111,19 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	return s.WaitFor(next.Wait), nil
 }
 
-// settleReady folds, and ends every ready operation that needs no call, until what remains is work for the
-// provisioners or a wait.
-func (s *StackTurn) settleReady(ctx context.Context) (plan.Wave, error) {
+// advance applies finished operations to the state and ends every ready operation that needs no provider. It repeats both until only work
+// for the provisioners or a wait remains, and returns that wave.
+func (s *StackTurn) advance(ctx context.Context) (plan.Wave, error) {
 	for {
 		done := workingstate.Work{Ops: s.Ops, ByID: s.byID, Recent: s.Recent}
-		folded, err := s.ledger.Fold(ctx, s.Writer.Live.LookerOf(s.Header.Stack), done, s.foreign)
+		folded, err := s.working.Fold(ctx, s.Writer.Live.LookerOf(s.Header.Stack), done, s.foreign)
 		if err != nil {
 			return plan.Wave{}, err
 		}
 		s.foreign = false
 		if folded {
 			s.resolves = nil
-			s.notice(s.Recent)
+			s.update(s.Recent)
 			if err := s.refreshAttributes(ctx, s.Recent); err != nil {
 				return plan.Wave{}, err
 			}
@@ -144,7 +146,7 @@ func (s *StackTurn) settleReady(ctx context.Context) (plan.Wave, error) {
 		for _, id := range next.Poll {
 			planned := s.byID[id]
 			if _, err := s.pollInput(ctx, planned); err != nil {
-				if err := s.refuse(ctx, planned, err); err != nil {
+				if err := s.failUnresolvable(ctx, planned, err); err != nil {
 					return plan.Wave{}, err
 				}
 				ended = true
@@ -156,7 +158,8 @@ func (s *StackTurn) settleReady(ctx context.Context) (plan.Wave, error) {
 	}
 }
 
-// dispatch writes the inputs of a wave and shows its items to the state machine. cut says that more was due than it has room for.
+// dispatch stores the inputs of a wave and returns the step that runs it. cut is true if the wave had no room for all operations that were
+// due.
 func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.Item, cut bool) (step.Step, error) {
 	inputs := make(map[string]runstore.OperationInput, len(next.Start)+len(next.Poll))
 	var items []step.Item
@@ -165,7 +168,7 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 			return fmt.Errorf("preparing %s: %w", id, err)
 		}
 		inputs[id] = in
-		items = append(items, ItemOf(in.Operation).Of(in.Origin))
+		items = append(items, waveItem(in.Operation).Of(in.Origin))
 		return nil
 	}
 	for _, id := range next.Start {
@@ -182,7 +185,7 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 	}
 	if s.Await != nil {
 		var may [][]string
-		if !cut && len(items)+len(again) <= plan.MapWidth { // else some of the wave itself has yet to begin
+		if !cut && len(items)+len(again) <= plan.MapWidth { // otherwise part of this wave has to wait for its own start
 			may = plan.Awaited(s.Current(), s.OpStates(), next)
 		}
 		s.Await(may)
@@ -204,15 +207,15 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 	return step.Step{Kind: step.Wave, Wave: s.Number, Slice: int(slice.Seconds()), Items: items}, nil
 }
 
-// reportConflicts warns of resources whose record somebody else has changed while this run worked on them.
+// reportConflicts warns about the resources whose entries in the state another tool changed during the run.
 func (s *StackTurn) reportConflicts(ctx context.Context) {
-	for _, id := range s.ledger.Conflicts {
-		d := ConflictWarning(s.Header.Stack.Name, id)
+	for _, id := range s.working.Conflicts {
+		d := conflictWarning(s.Header.Stack.Name, id)
 		s.Header.Diagnostics = append(s.Header.Diagnostics, d)
 		ev := runstore.RunEvent(s.Header, s.Number, runlog.Warned)
 		ev.ID = runlog.EventID(s.Number, "conflict."+id, runlog.Warned, 0)
 		ev.Wave, ev.LogicalID, ev.Message = s.Number, id, d.Summary
 		s.Events.Write(ctx, ev)
 	}
-	s.ledger.Conflicts = nil
+	s.working.Conflicts = nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// refreshAttributes reads the attributes again that some finished operations have changed, if the template uses them.
+// refreshAttributes rereads the attributes that finished operations have changed on other resources, if the template uses them.
 // CloudFormation reads an attribute when a template uses it, so it sees those changes.
 func (s *StackTurn) refreshAttributes(ctx context.Context, finished []runlog.Op) error {
 	stale := map[string][]string{}
@@ -21,7 +21,7 @@ func (s *StackTurn) refreshAttributes(ctx context.Context, finished []runlog.Op)
 			continue
 		}
 		for _, id := range s.File.Dependencies[op.LogicalID] {
-			if r := s.ledger.Record.Resources[id]; r != nil {
+			if r := s.working.Record.Resources[id]; r != nil {
 				for _, name := range resourcetype.Of(r.ResourceType).AttributesChangedBy[op.Type] {
 					if slices.Contains(s.File.Attributes[id], name) {
 						stale[id] = append(stale[id], name)
@@ -40,7 +40,7 @@ func (s *StackTurn) refreshAttributes(ctx context.Context, finished []runlog.Op)
 
 // refresh puts the live values of some attributes into the state. A resource that can't be read keeps the values that it has.
 func (s *StackTurn) refresh(ctx context.Context, id string, attributes []string) error {
-	r := *s.ledger.Record.Resources[id]
+	r := *s.working.Record.Resources[id]
 	found, err := s.Writer.Live.Read(ctx, s.Header.Stack, &r, provider.Request{WantAttributes: attributes})
 	if provider.Retryable(err) {
 		return fmt.Errorf("reading the attributes of %s: %w", id, err)
@@ -56,7 +56,7 @@ func (s *StackTurn) refresh(ctx context.Context, id string, attributes []string)
 	}
 	if !reflect.DeepEqual(now, r.Attributes) {
 		r.Attributes = now
-		s.ledger.Record.Resources[id], s.ledger.Changed = &r, true
+		s.working.Record.Resources[id], s.working.Changed = &r, true
 		s.readable, s.resolves = nil, nil
 	}
 	return nil

@@ -13,16 +13,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// endInline ends an operation that needs no call: a forgotten resource, changed policies, an update that turns
-// out to change nothing, an old half that was never made. It reports whether it did. An operation whose values
-// can't be resolved fails here, before any call.
+// endInline ends an operation that needs no provider, and reports whether it did. Examples are removing a retained resource from the state,
+// changing only a DeletionPolicy, an update that turns out to change nothing, and deleting the old resource of a replacement that did not
+// happen. An operation whose values can't be resolved fails here, before any request to AWS.
 func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool, error) {
 	current := s.before(planned)
 	if planned.Action == plan.ActionDelete {
 		if s.slotStillHeld(planned, current) {
 			return true, s.end(ctx, planned, workingstate.ReasonUnchanged, current, nil)
 		}
-		if idle, err := s.idle(ctx, planned); err != nil || current != nil && !idle {
+		if idle, err := s.nothingToFinish(ctx, planned); err != nil || current != nil && !idle {
 			return false, err
 		}
 		return true, s.end(ctx, planned, workingstate.ReasonUnchanged, nil, nil)
@@ -32,10 +32,10 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	}
 	in, err := s.input(ctx, planned)
 	if err != nil {
-		return true, s.refuse(ctx, planned, err)
+		return true, s.failUnresolvable(ctx, planned, err)
 	}
 	if current == nil && planned.Action == plan.ActionUpdate {
-		return true, s.refuse(ctx, planned, diag.Diagnostics{{
+		return true, s.failUnresolvable(ctx, planned, diag.Diagnostics{{
 			Severity: diag.Error, LogicalID: planned.LogicalID, Summary: "another tool has removed it from the state during the run",
 			Next: "See what still exists in AWS, then deploy again.",
 		}})
@@ -45,7 +45,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	}
 	switch {
 	case planned.Action == plan.ActionUpdate && in.Operation.Action == plan.ActionReplace:
-		return true, s.refuse(ctx, planned, diag.Diagnostics{{
+		return true, s.failUnresolvable(ctx, planned, diag.Diagnostics{{
 			Severity: diag.Error, LogicalID: planned.LogicalID,
 			Summary: "what it refers to has changed in a way that needs a replacement, which the plan did not foresee",
 			Next:    "Deploy with --no-rollback, and then once more: the second plan will show the replacement.",
@@ -62,7 +62,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	return true, s.end(ctx, planned, reason, current, &after)
 }
 
-// end records an operation that was done without a call.
+// end records the success of an operation that needed no provider.
 func (s *StackTurn) end(ctx context.Context, planned plan.Operation, reason string, before, after *state.Resource) error {
 	op := s.Ended(planned, runlog.OpSucceeded, reason)
 	if err := workingstate.SetRecords(&op, before, after); err != nil {
@@ -80,9 +80,9 @@ func (s *StackTurn) end(ctx context.Context, planned plan.Operation, reason stri
 	return nil
 }
 
-// refuse fails an operation whose properties can't be resolved. A cause that is not about them, a store or a key that
-// could not be reached, is returned: the same step may succeed later.
-func (s *StackTurn) refuse(ctx context.Context, planned plan.Operation, cause error) error {
+// failUnresolvable fails an operation whose properties can't be resolved. If the cause is not a diagnostic, for example because a store or
+// a key was unreachable, it returns the cause instead, so that the turn can be retried.
+func (s *StackTurn) failUnresolvable(ctx context.Context, planned plan.Operation, cause error) error {
 	if _, err := runstore.AsDiagnostics(cause); err != nil {
 		return err
 	}

@@ -23,11 +23,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// before is the record that an operation starts from: the resource's own, or the old half that it removes.
+// before returns the state entry that an operation starts from: the resource's current entry, or the entry of the old resource that it
+// deletes. It returns nil if there is none.
 func (s *StackTurn) before(planned plan.Operation) *state.Resource {
 	if plan.RoleOf(planned.ID).Old && !s.finishes(planned) {
-		for _, old := range s.ledger.Cleanup {
-			// Resources of different types can have one name.
+		for _, old := range s.working.Cleanup {
+			// Resources of different types can have the same physical ID.
 			named := old.Resource.PhysicalID == planned.PhysicalID && old.Resource.ResourceType == planned.Type
 			if planned.PhysicalID == "" && old.LogicalID == planned.LogicalID || named {
 				return old.Resource
@@ -35,15 +36,15 @@ func (s *StackTurn) before(planned plan.Operation) *state.Resource {
 		}
 		return nil
 	}
-	current := s.ledger.Record.Resources[planned.LogicalID]
+	current := s.working.Record.Resources[planned.LogicalID]
 	if s.createdAnother(planned, current) {
 		return nil
 	}
 	return current
 }
 
-// pollInput is the input of an operation that has begun. What is in flight goes on with the very request that
-// began it; a new attempt is resolved anew.
+// pollInput returns the input of an operation that has begun. An attempt in flight keeps the input that it began with, and a new attempt is
+// resolved again.
 func (s *StackTurn) pollInput(ctx context.Context, planned plan.Operation) (runstore.OperationInput, error) {
 	op := s.Ops[planned.ID]
 	if retry.Due(op) {
@@ -69,7 +70,7 @@ func (s *StackTurn) pollInput(ctx context.Context, planned plan.Operation) (runs
 	return in, nil
 }
 
-// input resolves what a provisioner needs for one operation.
+// input returns what a provisioner needs for one operation. It resolves each input once per turn.
 func (s *StackTurn) input(ctx context.Context, planned plan.Operation) (runstore.OperationInput, error) {
 	if in, ok := s.inputs[planned.ID]; ok {
 		return in, nil
@@ -83,10 +84,10 @@ func (s *StackTurn) input(ctx context.Context, planned plan.Operation) (runstore
 
 func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation) (runstore.OperationInput, error) {
 	in := s.About()
-	in.Operation, in.Attempt, in.Format = planned, s.Attempt(planned.ID), s.ledger.Record.Version
+	in.Operation, in.Attempt, in.Format = planned, s.Attempt(planned.ID), s.working.Record.Version
 	in.Schema = s.File.Facts.Types[planned.Type]
 	in.Origin = s.File.Display.Origins[planned.LogicalID]
-	written := s.written(planned)
+	written := s.writesBefore(planned)
 	in.NewAccess, in.Written, in.Uncounted = written.access, written.at, retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)
 	if before != nil {
@@ -109,7 +110,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation) (runsto
 		in.Wait, in.Signals = s.waitInRollback(planned), s.signalsAfterUndo(planned, before)
 		err := s.undoInput(ctx, planned, &in)
 		if err == nil {
-			err = s.rollBack(ctx, &in)
+			err = s.setRollbackPolicy(ctx, &in)
 		}
 		return in, err
 	}
@@ -151,9 +152,9 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation) (runsto
 	}
 	in.WantAttributes, in.Wait = s.File.Attributes[planned.LogicalID], s.waitFor(planned)
 	if !in.Nested() || !nested.RunsAgain(s.Request, s.Header.Stack, planned.LogicalID) {
-		in.Operation = turned(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
+		in.Operation = reassessed(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
 	}
-	if err := follow(resolver, res, &in); err != nil {
+	if err := setResourcePolicy(resolver, res, &in); err != nil {
 		return in, err
 	}
 	if in.Signals, err = s.signalsOf(resolver, res, in, before); err != nil {
@@ -163,11 +164,11 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation) (runsto
 		return in, err
 	}
 	if in.Operation.Action == plan.ActionCreate {
-		nameFor(s.ledger, &in, planned, nil, s.freshSuffix(planned))
+		nameFor(s.working, &in, planned, nil, s.freshSuffix(planned))
 	}
 	if in.Operation.Action == plan.ActionReplace {
 		in.FinalSnapshot = s.finalSnapshot(in.Operation, before, in.UpdateReplacePolicy)
-		nameFor(s.ledger, &in, planned, before, s.freshSuffix(planned))
+		nameFor(s.working, &in, planned, before, s.freshSuffix(planned))
 		if planned.Type != workingstate.TypeOf(before) {
 			in.Route = ""
 		} else if via, wanted := s.Request.Options.RecreateVia[planned.LogicalID]; wanted {
@@ -177,7 +178,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation) (runsto
 	return in, nil
 }
 
-// policyOf is a policy as the record names it, "" for none. The plan has seen to it that it is one.
+// policyOf resolves a DeletionPolicy or an UpdateReplacePolicy, and returns "" if there is none. The planner has already validated it.
 func policyOf(resolver *intrinsic.Resolver, name string, v any) (string, error) {
 	if v == nil {
 		return "", nil
@@ -190,13 +191,13 @@ func policyOf(resolver *intrinsic.Resolver, name string, v any) (string, error) 
 	return text, nil
 }
 
-// resolver resolves against the record as it stands now. A resource that is not in the record is pending.
+// resolver returns a resolver for the current state. It treats a resource that is not in the state as pending.
 func (s *StackTurn) resolver(ctx context.Context) (*intrinsic.Resolver, error) {
 	if s.resolves == nil {
-		s.places = s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.ledger.Masked)
+		s.places = s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.working.Masked)
 		scope := s.places.Scope()
 		var err error
-		if scope.Resources, err = s.places.Open(ctx, s.Header.Root, s.resources(), s.answers()); err != nil {
+		if scope.Resources, err = s.places.Open(ctx, s.Header.Root, s.resources(), s.opsWithSecrets()); err != nil {
 			return nil, err
 		}
 		s.resolves = intrinsic.NewResolver(scope)
@@ -204,13 +205,14 @@ func (s *StackTurn) resolver(ctx context.Context) (*intrinsic.Resolver, error) {
 	return s.resolves, nil
 }
 
-// freshSuffix ends a name that nobody has had, in a stack without an instance id. Repeated, the operation gets it again.
+// freshSuffix returns a new suffix for a generated name, for a stack without an instance ID. The suffix is derived from the run and the
+// operation, so a retry gets the same one.
 func (s *StackTurn) freshSuffix(planned plan.Operation) string {
 	return runstore.IdempotencyToken(s.Header.RunID, planned.ID, "name", 1)[len("slipway-"):][:6]
 }
 
-// finalSnapshot names the snapshot that an operation takes of the resource before it deletes it, "" for none. For a
-// replacement that deletes first it is the template's UpdateReplacePolicy that counts.
+// finalSnapshot returns the name of the snapshot that an operation takes before it deletes a resource, or "" if it takes none. A
+// replacement that deletes first follows the template's UpdateReplacePolicy.
 func (s *StackTurn) finalSnapshot(planned plan.Operation, before *state.Resource, updateReplacePolicy string) string {
 	policy := planned.Policy
 	if planned.Action == plan.ActionReplace {
@@ -223,32 +225,33 @@ func (s *StackTurn) finalSnapshot(planned plan.Operation, before *state.Resource
 	return provider.FinalSnapshotName(before.ResourceType, before.PhysicalID, s.Header.RunID)
 }
 
-// nameFor says which generated name an operation's resource gets, in a stack whose names are made from its instance id.
-// In one that is older, suffix tells the new half of a replacement from the old one, and a resource from one of its
-// logical id that was retained. Any other has the name that old releases of cdkd would give it again at an update.
-func nameFor(l *workingstate.State, in *runstore.OperationInput, planned plan.Operation, replaced *state.Resource, suffix string) {
-	rec := l.Record
+// nameFor sets the suffix of the generated name of an operation's resource. If the stack has an instance ID, the suffix is derived from it.
+//
+// An older stack has no instance ID. There, suffix distinguishes a replacement from the old resource, and a new resource from a retained
+// one with the same logical ID. Other resources get no suffix, so that old releases of cdkd compute the same name when they update them.
+func nameFor(ws *workingstate.State, in *runstore.OperationInput, planned plan.Operation, replaced *state.Resource, suffix string) {
+	rec := ws.Record
 	orphan := slices.IndexFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == planned.LogicalID })
 	if rec.StackInstanceID == "" {
-		if replaced != nil || orphan >= 0 || slices.Contains(l.Sidecar.Retained, planned.LogicalID) {
+		if replaced != nil || orphan >= 0 || slices.Contains(ws.Sidecar.Retained, planned.LogicalID) {
 			in.NameSuffix = suffix
 		}
 		return
 	}
-	if l.Stands != nil && rec.Resources[planned.LogicalID] == nil {
-		rec.Retire(planned.LogicalID, l.Stands.Resources[planned.LogicalID]) // it has left a moment ago
+	if ws.Stands != nil && rec.Resources[planned.LogicalID] == nil {
+		rec.Retire(planned.LogicalID, ws.Stands.Resources[planned.LogicalID]) // it was removed after the last save
 	}
 	if orphan >= 0 {
-		rec.Retire(planned.LogicalID, rec.Orphans[orphan].Resource) // earlier releases did not note its generation
+		rec.Retire(planned.LogicalID, rec.Orphans[orphan].Resource) // earlier releases did not record its generation
 	}
 	in.NameGeneration = rec.NextGeneration(planned.LogicalID, replaced)
 	in.NameEnd = state.NameSuffix(rec.StackInstanceID, planned.LogicalID, in.NameGeneration)
 }
 
-// turned is what an operation on a standing resource really is, now that its properties are known: ActionRecord
-// when nothing differs, an update where a replacement was only possible, or the other way round. What was
-// planned without doubt stays what it is.
-func turned(t *schema.Type, planned plan.Operation, before *state.Resource, props map[string]any) plan.Operation {
+// reassessed returns the operation on an existing resource with the action that it needs, now that its properties are resolved. The action
+// becomes ActionRecord if nothing differs, an update if a speculative replacement is unnecessary, and a replacement if an update is not
+// enough. A replacement that the plan was certain about stays one.
+func reassessed(t *schema.Type, planned plan.Operation, before *state.Resource, props map[string]any) plan.Operation {
 	if before == nil || planned.Action != plan.ActionUpdate && planned.Action != plan.ActionReplace {
 		return planned
 	}

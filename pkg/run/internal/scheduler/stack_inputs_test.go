@@ -74,7 +74,7 @@ func TestWhatAnOperationTurnsOutToBe(t *testing.T) {
 		{"an undo of what would be a replacement", undo, before, fifo, plan.ActionUpdate, false},
 		{"an undo by a replacement", with(undo, func(op *plan.Operation) { op.Action = plan.ActionReplace }), before, same, plan.ActionReplace, false},
 	} {
-		if got := turned(provider.Request{Type: c.planned.Type}.Schema(), c.planned, c.before, c.properties); got.Action != c.action || got.DeleteFirst != c.deleteFirst {
+		if got := reassessed(provider.Request{Type: c.planned.Type}.Schema(), c.planned, c.before, c.properties); got.Action != c.action || got.DeleteFirst != c.deleteFirst {
 			t.Errorf("%s: %s, delete first: %v", c.name, got.Action, got.DeleteFirst)
 		}
 	}

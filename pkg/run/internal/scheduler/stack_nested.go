@@ -15,16 +15,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Nested is what the runs of nested stacks need besides what every turn has.
+// Nested has the functions that a StackTurn needs for the runs of nested stacks.
 type Nested struct {
-	// CarryOut moves an operation on a nested stack on. It never waits: what it calls are stores.
+	// Execute advances an operation on a nested stack. It only reads and writes stores, and never waits for the nested stack.
 	CarryOut func(ctx context.Context, h runlog.Header, wave int, in runstore.OperationInput) (runlog.Op, error)
-	// Nurse looks after the run of a nested stack that has not closed. It reports whether its execution must be started again.
+	// CheckChild checks the run of a nested stack that has not closed, like DeploymentTurn.CheckChild.
 	Nurse func(ctx context.Context, t *Turn, opID string, child runlog.Header) (lost bool, err error)
 }
 
-// followNested looks at the runs of nested stacks that are in flight, and ends the operations of those that have closed. It returns
-// those whose execution is to be started: that was not seen to happen.
+// followNested checks the runs of nested stacks that are in flight, and ends the operations of those that have closed. It returns items for
+// the runs whose execution has not started and must be started again.
 func (s *StackTurn) followNested(ctx context.Context) (again []step.Item, err error) {
 	for _, id := range s.Unended() {
 		op := s.Ops[id]
@@ -33,8 +33,8 @@ func (s *StackTurn) followNested(ctx context.Context) (again []step.Item, err er
 		}
 		h, err := s.Runs.Header(ctx, op.ChildRun)
 		if errors.Is(err, runlog.ErrNotFound) {
-			// Whoever began the operation has not come as far as making its run.
-			if op, err = s.carryOut(ctx, op.Wave, id); err != nil || op.Status.Ended() {
+			// The turn that began the operation stopped before it created the run.
+			if op, err = s.execute(ctx, op.Wave, id); err != nil || op.Status.Ended() {
 				return nil, err
 			}
 			h, err = s.Runs.Header(ctx, op.ChildRun)
@@ -43,7 +43,7 @@ func (s *StackTurn) followNested(ctx context.Context) (again []step.Item, err er
 			return nil, err
 		}
 		if s.Stop != nil && h.Result == "" {
-			// A run looks for its own cancellation and its deployment's, and not for that of the run around it.
+			// A run checks for its own cancellation and its deployment's, but not for its parent stack's, so that one is passed on.
 			if err := runstore.PutOnce(ctx, s.Objects, runstore.CancelKey(h.RunID), s.Stop); err != nil {
 				return nil, err
 			}
@@ -53,7 +53,7 @@ func (s *StackTurn) followNested(ctx context.Context) (again []step.Item, err er
 			return nil, err
 		}
 		if h.Status == runlog.StatusClosed && !running {
-			if op, err = s.carryOut(ctx, op.Wave, id); err != nil {
+			if op, err = s.execute(ctx, op.Wave, id); err != nil {
 				return nil, err
 			}
 			if op.Status.Ended() {
@@ -74,14 +74,14 @@ func (s *StackTurn) followNested(ctx context.Context) (again []step.Item, err er
 		}
 		s.followed++
 		op = s.Ops[id]
-		op.NotBefore = s.Now().Add(time.Hour) // it is followed here, not by an item
+		op.NotBefore = s.Now().Add(time.Hour) // this function polls it, so it needs no item in a wave
 		s.Ops[id] = op
 	}
 	return again, nil
 }
 
-// startNested begins the operations on nested stacks among the items of a wave, whose inputs are stored, and has their executions
-// started.
+// startNested begins the operations on nested stacks in a wave, and turns their items into items that start executions. The inputs of the
+// wave must be stored already.
 func (s *StackTurn) startNested(ctx context.Context, items []step.Item) ([]step.Item, error) {
 	for i, it := range items {
 		if it.Type != nested.Type {
@@ -94,7 +94,7 @@ func (s *StackTurn) startNested(ctx context.Context, items []step.Item) ([]step.
 		if !in.Nested() {
 			continue
 		}
-		op, err := s.carryOut(ctx, s.Number, it.Op)
+		op, err := s.execute(ctx, s.Number, it.Op)
 		if err != nil {
 			return nil, err
 		}
@@ -114,14 +114,14 @@ func (s *StackTurn) startNested(ctx context.Context, items []step.Item) ([]step.
 	return slices.DeleteFunc(items, func(it step.Item) bool { return it.Op == "" }), nil
 }
 
-// finishes reports whether an operation has done what an update of a nested stack, which still stands, has held back.
+// finishes reports whether an operation runs the deferred cleanup of an updated nested stack that is still in the state.
 func (s *StackTurn) finishes(planned plan.Operation) bool {
-	r := s.ledger.Record.Resources[planned.LogicalID]
+	r := s.working.Record.Resources[planned.LogicalID]
 	return nested.Finishes(planned) && r != nil && r.ResourceType == planned.Type && r.PhysicalID == planned.PhysicalID
 }
 
-// idle reports whether an operation is there to finish a nested stack of which nothing is left to do.
-func (s *StackTurn) idle(ctx context.Context, planned plan.Operation) (bool, error) {
+// nothingToFinish reports whether an operation is the deferred cleanup of a nested stack that has nothing left to clean up.
+func (s *StackTurn) nothingToFinish(ctx context.Context, planned plan.Operation) (bool, error) {
 	if !s.finishes(planned) {
 		return false, nil
 	}
@@ -139,15 +139,15 @@ func (s *StackTurn) idle(ctx context.Context, planned plan.Operation) (bool, err
 	return !more, err
 }
 
-// itemOf has the execution of a nested stack's run started.
+// itemOf returns the item that starts the execution of a nested stack's run.
 func (s *StackTurn) itemOf(ctx context.Context, id string, child runlog.Header) (it step.Item, err error) {
-	it = ItemOf(s.byID[id])
+	it = waveItem(s.byID[id])
 	it.Kind, it.ChildRun = string(plan.KindStack), child.RunID
 	it.Execution, err = s.Runs.Execution(ctx, child)
 	return it, err
 }
 
-func (s *StackTurn) carryOut(ctx context.Context, wave int, id string) (runlog.Op, error) {
+func (s *StackTurn) execute(ctx context.Context, wave int, id string) (runlog.Op, error) {
 	in, err := s.Waves.Operation(ctx, s.Header.RunID, wave, id)
 	if err != nil {
 		return runlog.Op{}, err
@@ -160,12 +160,13 @@ func (s *StackTurn) carryOut(ctx context.Context, wave int, id string) (runlog.O
 	return op, nil
 }
 
-// waitForNested is a decision to wait while runs of nested stacks are in flight, which may end at any time.
+// waitForNested returns a wait for the runs of nested stacks, which may end at any time. If another operation is due sooner, the wait ends
+// then.
 func (s *StackTurn) waitForNested(due time.Duration) step.Step {
-	answer := s.WaitForStacks()
-	if due < time.Duration(answer.Seconds)*time.Second {
+	wait := s.WaitForStacks()
+	if due < time.Duration(wait.Seconds)*time.Second {
 		s.Decision.Idle = s.Last.Idle
 		return s.WaitFor(due)
 	}
-	return answer
+	return wait
 }

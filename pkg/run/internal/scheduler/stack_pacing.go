@@ -16,11 +16,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// longestHold is the longest wait, in seconds, of a run whose tokens other runs keep taking.
+// longestHold is the longest wait, in seconds, of a run that gets no rate limit tokens because other runs take them.
 const longestHold = 15
 
-// pace holds back what would meet a service that has asked to slow down, and what the request's width has no room for. cut says that
-// the width has left something out. On a control plane all runs of an account share the paces. Otherwise they are part of the decision.
+// pace removes from a wave the operations that exceed the rate limit of a throttled service, or the request's width. cut is true if the
+// width has excluded any. On a control plane, all runs in an account and region share the rate limits. Otherwise the limits are stored in
+// the decision.
 func (s *StackTurn) pace(ctx context.Context, due plan.Wave) (next plan.Wave, cut bool) {
 	var left []string
 	now := s.Now()
@@ -28,7 +29,7 @@ func (s *StackTurn) pace(ctx context.Context, due plan.Wave) (next plan.Wave, cu
 		learned := s.learn(before)
 		next, s.Decision.Paces = s.paced(due, learned, now)
 		if next, left = s.narrow(next); len(left) > 0 {
-			// What was left out uses no tokens.
+			// The excluded operations use no tokens.
 			next, s.Decision.Paces = s.paced(next, learned, now)
 		}
 		return s.Decision.Paces
@@ -39,14 +40,14 @@ func (s *StackTurn) pace(ctx context.Context, due plan.Wave) (next plan.Wave, cu
 	}
 	s.Decision.Round.Unfinished = s.unfinishedRound(due, left)
 	if s.Tokens && len(due.Start)+len(due.Poll) > 0 && len(next.Start)+len(next.Poll) == 0 {
-		// Many runs may wait for the same token, and each look is an invocation of the planner.
+		// Back off, because many runs may be waiting for the same token and each check invokes the planner function.
 		s.Decision.Held = s.Last.Held + 1
 		next.Wait = max(next.Wait, clock.Wall(s.Clock)(time.Duration(min(s.Decision.Held, longestHold))*time.Second))
 	}
 	return next, len(left) > 0
 }
 
-// paced applies paces to a wave, and returns what is left of both.
+// paced applies rate limits to a wave. It returns the operations that may run, and the limits with their remaining tokens.
 func (s *StackTurn) paced(next plan.Wave, by map[string]plan.Pace, now time.Time) (plan.Wave, map[string]plan.Pace) {
 	return next.Paced(by,
 		func(id string) string { return pace.Service(s.byID[id].Type) },
@@ -57,7 +58,7 @@ func (s *StackTurn) paced(next plan.Wave, by map[string]plan.Pace, now time.Time
 		now)
 }
 
-// learn adjusts paces to what has ended since the last decision.
+// learn adjusts the rate limits to the operations that have succeeded or were throttled since the last decision.
 func (s *StackTurn) learn(before map[string]plan.Pace) map[string]plan.Pace {
 	throttled, taken := map[string]int{}, map[string]int{}
 	known := map[string]bool{}
@@ -66,7 +67,7 @@ func (s *StackTurn) learn(before map[string]plan.Pace) map[string]plan.Pace {
 	}
 	began := s.Now()
 	for _, op := range s.Recent {
-		// What the last wave has ended, or left because its service was too busy.
+		// Count the operations that ended in the last wave, and those that it left open because of throttling.
 		busy := op.Doubts > 0 && op.Doubt == provider.KindThrottled && op.Wave == s.Number-1
 		if op.Kind != string(plan.KindResource) || !busy && (!op.Status.Ended() || known[workingstate.AttemptKey(op)]) {
 			continue

@@ -16,8 +16,8 @@ var throttledAt = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
 func turnAt(n int, ops map[string]runlog.Op) *StackTurn {
 	return &StackTurn{
-		Turn: &Turn{Clock: clock.NewFake(throttledAt), Number: n, Ops: ops, Recent: slices.Collect(maps.Values(ops))},
-		work: &work{byID: map[string]plan.Operation{"A": {ID: "A", Type: "AWS::SNS::Topic"}, "B": {ID: "B", Type: "AWS::SQS::Queue"}}},
+		Turn:       &Turn{Clock: clock.NewFake(throttledAt), Number: n, Ops: ops, Recent: slices.Collect(maps.Values(ops))},
+		stackCache: &stackCache{byID: map[string]plan.Operation{"A": {ID: "A", Type: "AWS::SNS::Topic"}, "B": {ID: "B", Type: "AWS::SQS::Queue"}}},
 	}
 }
 

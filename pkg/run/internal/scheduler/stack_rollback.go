@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// beginRollback turns the run around: from here its waves undo what it has done, in reverse order. The
-// rollback journal is written first, so that a run that dies in the middle can be replayed.
+// beginRollback switches the run to the rollback phase, whose waves revert its changes in reverse order. It writes the rollback journal
+// first, so that `slipway rollback` can finish the work if the run dies.
 func (s *StackTurn) beginRollback(ctx context.Context) error {
 	done := map[string]plan.Outcome{}
 	for id, op := range s.Ops {
@@ -35,14 +35,14 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 		return err
 	}
 	s.Undo = &undo
-	s.turnAround(undo)
+	s.switchToRollback(undo)
 	s.Decision.Phase = plan.PhaseRollback
 	s.Events.Write(ctx, s.File.Display.Outlined(runstore.RunEvent(s.Header, s.Number, runlog.RollbackStarted), undo)...)
 	s.reportIrreversible(ctx, undo.Irreversible)
 	return nil
 }
 
-// reportIrreversible says what the rollback will leave as it is.
+// reportIrreversible warns about each change that the rollback can't revert.
 func (s *StackTurn) reportIrreversible(ctx context.Context, list []plan.Irreversible) {
 	for _, i := range list {
 		d := workingstate.LeftAsItIs(i)
@@ -55,15 +55,15 @@ func (s *StackTurn) reportIrreversible(ctx context.Context, list []plan.Irrevers
 	}
 }
 
-// undoInput fills in what an undo operation sends: the properties of the record as it was before the run. Where the
-// update that it undoes has failed, nobody knows how far that came: it starts from what was attempted.
+// undoInput fills in the input of a rollback operation with the properties that the resource had before the run. If the update to revert
+// has failed, it may have been applied in part, so the rollback starts from the properties that were attempted.
 func (s *StackTurn) undoInput(ctx context.Context, planned plan.Operation, in *runstore.OperationInput) error {
 	if planned.Action == plan.ActionCreate {
-		nameFor(s.ledger, in, planned, nil, s.freshSuffix(planned))
+		nameFor(s.working, in, planned, nil, s.freshSuffix(planned))
 	}
 	if entry, ok := s.File.Undone(planned); ok {
 		if s.File.Of != "" {
-			return s.takeBack(ctx, entry, in)
+			return s.nestedUndoInput(ctx, entry, in)
 		}
 		return in.RestoreUndone(entry)
 	}
@@ -101,13 +101,13 @@ func (s *StackTurn) createdAnother(planned plan.Operation, current *state.Resour
 	return err != nil || created != nil && !workingstate.SameResource(created, current)
 }
 
-// mayRollBack reports whether a failure of this run is to be undone.
+// mayRollBack reports whether this run has a failure that it should roll back.
 func (s *StackTurn) mayRollBack() bool {
 	return s.Header.Command == runlog.CommandDeploy && s.Undo == nil && !s.Request.Options.NoRollback && s.forwardFailed()
 }
 
-// forwardFailed reports whether an operation of the forward phase has failed: a cleanup that fails is not
-// undone, it leaves something behind.
+// forwardFailed reports whether an operation of the forward phase has failed. A failure during cleanup causes no rollback and only leaves a
+// resource behind.
 func (s *StackTurn) forwardFailed() bool {
 	for id, op := range s.Ops {
 		if op.Status == runlog.OpFailed && s.byID[id].Phase == plan.PhaseForward {

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// restoreSecrets fills in the secrets of an operation that undoes another one.
+// restoreSecrets fills in the secrets of an operation that reverts another one.
 func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *runstore.OperationInput) error {
 	prefix := in.Operation.LogicalID + "."
 	if !slices.ContainsFunc(slices.Sorted(maps.Keys(s.File.Masked)), func(key string) bool { return strings.HasPrefix(key, prefix) }) {
@@ -27,9 +27,9 @@ func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *ru
 	return secrets.RestoreForRollback(in, forward, s.File.Masked, undone.Status == runlog.OpSucceeded)
 }
 
-// takeBack fills in an operation that takes back what another run of this deployment has done to a nested stack: the secrets that it was
-// sent are still known.
-func (s *StackTurn) takeBack(ctx context.Context, entry plan.Undone, in *runstore.OperationInput) error {
+// nestedUndoInput fills in the input of an operation that reverts what another run of this deployment did to a nested stack. The secrets in
+// that run's inputs are still available.
+func (s *StackTurn) nestedUndoInput(ctx context.Context, entry plan.Undone, in *runstore.OperationInput) error {
 	if entry.Before == nil {
 		return fmt.Errorf("run %s does not have the earlier state of %s", s.File.Of, entry.LogicalID)
 	}
@@ -49,10 +49,10 @@ func (s *StackTurn) takeBack(ctx context.Context, entry plan.Undone, in *runstor
 	return secrets.RestoreForRollback(in, forward, s.File.Masked, op.Status == runlog.OpSucceeded)
 }
 
-// answers are the operations that were answered with secret attributes.
-func (s *StackTurn) answers() map[string]runlog.Op {
+// opsWithSecrets returns the operations whose responses had secret attributes.
+func (s *StackTurn) opsWithSecrets() map[string]runlog.Op {
 	ops := map[string]runlog.Op{}
-	for id := range s.secretive {
+	for id := range s.withSecrets {
 		ops[id] = s.Ops[id]
 	}
 	return ops

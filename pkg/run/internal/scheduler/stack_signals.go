@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// signalsOf returns what the signal receiver has to answer after a create or an update, or nil if the receiver is not involved.
+// signalsOf returns what the signal receiver has to serve after a create or an update, or nil if the receiver is not involved.
 func (s *StackTurn) signalsOf(resolver *intrinsic.Resolver, res *template.Resource, in runstore.OperationInput, before *state.Resource) (*provider.Signals, error) {
 	use := s.File.Signals[res.LogicalID]
 	if !use.Served() {
@@ -22,17 +22,17 @@ func (s *StackTurn) signalsOf(resolver *intrinsic.Resolver, res *template.Resour
 	if err != nil {
 		return nil, err
 	}
-	wanted := &provider.Signals{Metadata: metadata, KeepReceiver: s.ledger.Record.SignalReceiver != ""}
+	wanted := &provider.Signals{Metadata: metadata, KeepReceiver: s.working.Record.SignalReceiver != ""}
 	if policy, _ := resourcepolicy.SignalsOf(in.CreationPolicy); use.Signal { // the plan has checked the policy
 		wanted.Count, wanted.Timeout = policy.Count, policy.Timeout
 	}
 	return wanted, nil
 }
 
-// signalsAfterUndo returns the same for a delete or a step of a rollback, which take it from the state.
+// signalsAfterUndo is signalsOf for a delete or a rollback operation. It takes the metadata from the state.
 func (s *StackTurn) signalsAfterUndo(planned plan.Operation, before *state.Resource) *provider.Signals {
 	role := plan.RoleOf(planned.ID)
-	if role.Old && (role.Undo || s.ledger.Record.Resources[planned.LogicalID] != nil) {
+	if role.Old && (role.Undo || s.working.Record.Resources[planned.LogicalID] != nil) {
 		return nil // the receiver serves the other resource of the same logical ID
 	}
 	var restored *state.Resource
@@ -44,7 +44,8 @@ func (s *StackTurn) signalsAfterUndo(planned plan.Operation, before *state.Resou
 	return s.recordedSignals(restored, before)
 }
 
-// recordedSignals returns the signals of the resource that is to exist, which may be nil, in place of those of the current one.
+// recordedSignals returns the signals that replace the metadata of current with that of wanted. Either may be nil. It returns nil if
+// neither has metadata.
 func (s *StackTurn) recordedSignals(wanted, current *state.Resource) *provider.Signals {
 	metadata := func(r *state.Resource) (text string) {
 		if r != nil {
@@ -55,5 +56,5 @@ func (s *StackTurn) recordedSignals(wanted, current *state.Resource) *provider.S
 	if metadata(wanted) == "" && metadata(current) == "" {
 		return nil
 	}
-	return &provider.Signals{Metadata: metadata(wanted), KeepReceiver: s.ledger.Record.SignalReceiver != ""}
+	return &provider.Signals{Metadata: metadata(wanted), KeepReceiver: s.working.Record.SignalReceiver != ""}
 }

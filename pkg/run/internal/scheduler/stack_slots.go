@@ -15,7 +15,7 @@ func (s *StackTurn) slotStillHeld(planned plan.Operation, deleted *state.Resourc
 	if undone, _ := s.File.Undone(planned); undone.Action == plan.ActionCreate && slices.Contains(s.File.SlotsHeld, planned.LogicalID) {
 		return deleted != nil
 	}
-	return deleted != nil && planner.SlotStillHeld(s.Header.Stack.Region, s.ledger.Record, deleted, func(id string) bool {
+	return deleted != nil && planner.SlotStillHeld(s.Header.Stack.Region, s.working.Record, deleted, func(id string) bool {
 		if planned.Phase == plan.PhaseRollback {
 			id += plan.UndoSuffix
 		}
@@ -23,13 +23,13 @@ func (s *StackTurn) slotStillHeld(planned plan.Operation, deleted *state.Resourc
 	})
 }
 
-// joinSlot ends a create without a call if the stack already has an identical resource, such as a security group rule. It reports
-// whether it did.
+// joinSlot ends a create without calling a provider if the stack already has an identical resource, such as a security group rule. It
+// reports whether it did.
 func (s *StackTurn) joinSlot(ctx context.Context, planned plan.Operation, in runstore.OperationInput) (bool, error) {
 	if planned.Action != plan.ActionCreate || in.Secrets != nil {
 		return false, nil
 	}
-	entry := planner.JoinSlot(s.Header.Stack.Region, s.ledger.Record, planned.Type, in.Recordable())
+	entry := planner.JoinSlot(s.Header.Stack.Region, s.working.Record, planned.Type, in.Recordable())
 	if entry == nil {
 		return false, nil
 	}

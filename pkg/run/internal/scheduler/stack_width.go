@@ -32,8 +32,8 @@ func (s *StackTurn) narrow(next plan.Wave) (_ plan.Wave, left []string) {
 	return next, left
 }
 
-// unfinishedRound reports whether the round of polls needs another wave. due is what the plan has offered, and left is what narrow
-// has left out.
+// unfinishedRound reports whether the round of polls needs another wave. due has the operations that were due, and left has those that
+// narrow excluded.
 func (s *StackTurn) unfinishedRound(due plan.Wave, left []string) bool {
 	return s.Tokens && (len(due.Start)+len(due.Poll) == plan.MaxItems || slices.ContainsFunc(left, func(id string) bool {
 		op, begun := s.Ops[id]

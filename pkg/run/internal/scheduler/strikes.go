@@ -10,12 +10,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MaxStrikes is how often an operation may be sent to a function that ends without a word about it.
-const MaxStrikes = 5
+// maxStrikes is how many times an operation may be sent to a function that records no result for it.
+const maxStrikes = 5
 
-// Strike counts the operations of the last wave whose function has not come to its end: it could not be invoked,
-// or died on the way. One that does so time after time is given up: it would keep the run going for ever. An operation
-// that was throttled, or was not in the wave, keeps the count that it had.
+// Strike counts a strike against each operation of the last wave whose function could not be invoked or crashed. It fails an operation
+// after maxStrikes strikes, because the run would otherwise never end. An operation that was throttled, or was not in the wave, keeps its
+// count.
 func (t *Turn) Strike(ctx context.Context, byID map[string]plan.Operation) error {
 	for id, n := range t.Last.Strikes {
 		if op := t.Ops[id]; op.ChildRun == "" && !op.Status.Ended() {
@@ -35,7 +35,7 @@ func (t *Turn) Strike(ctx context.Context, byID map[string]plan.Operation) error
 		}
 		n := t.Last.Strikes[item.Op] + 1
 		t.Decision.Strikes[item.Op] = n
-		if n < MaxStrikes {
+		if n < maxStrikes {
 			continue
 		}
 		if !known {
@@ -48,12 +48,12 @@ func (t *Turn) Strike(ctx context.Context, byID map[string]plan.Operation) error
 	return nil
 }
 
-// struck: the last wave has left the operation neither ended nor in the provider's hands.
+// struck reports whether an unfinished operation's function never wrote it in the last wave, or did not release its lease.
 func (t *Turn) struck(op runlog.Op) bool {
 	return !op.Status.Ended() && (op.Wave < t.Number-1 || op.Lease.Holder != "")
 }
 
-// giveUp fails an operation that no function brings to its end.
+// giveUp fails an operation that has reached maxStrikes.
 func (t *Turn) giveUp(ctx context.Context, op runlog.Op, times int, begun bool) error {
 	op.Status, op.FinishedAt, op.Lease = runlog.OpFailed, t.Clock.Now(), runlog.Lease{}
 	op.Error = &runlog.OpError{

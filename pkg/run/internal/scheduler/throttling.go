@@ -19,8 +19,8 @@ const (
 	warnAfter = 5
 )
 
-// BackOff returns for how many seconds the next wave waits. That is 0 unless every item of the last wave was throttled, and then it
-// doubles with each such wave, up to 30.
+// BackOff returns how many seconds the next wave waits. That is 0 unless every item of the last wave was throttled. The wait doubles with
+// each such wave, up to 30 seconds.
 func (t *Turn) BackOff(ctx context.Context) int {
 	last := t.Last.Step
 	if last.Kind != step.Wave || slices.ContainsFunc(last.Items, func(it step.Item) bool { return !t.Throttled[it.Op] }) {
@@ -36,8 +36,8 @@ func (t *Turn) BackOff(ctx context.Context) int {
 	return min(1<<min(t.Decision.ThrottledWaves, 5), int(maxWait/time.Second))
 }
 
-// forgiveStart keeps a throttled start of a stack's execution from being counted. Package deployment adds a strike for every start
-// that has left no execution, so this takes one away first.
+// forgiveStart keeps a throttled start of a stack's execution from being counted. DeploymentTurn.CheckChild adds a strike for every start
+// that left no execution, so forgiveStart subtracts one first.
 func (t *Turn) forgiveStart(item step.Item) {
 	if item.Kind != string(plan.KindStack) || !t.Throttled[item.Op] || t.Clock.Now().Sub(t.Ops[item.Op].StartedAt) >= startPatience {
 		return

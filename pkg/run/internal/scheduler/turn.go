@@ -1,5 +1,3 @@
-// Package turn is what one decision of a run starts from and is made of: what deployments and stacks have in common. Which work is
-// due package plan says, and the decision is stored by package run.
 package scheduler
 
 import (
@@ -23,7 +21,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Turn is what a decision starts from: all that a run is and has done, as it stands.
+// Turn computes one decision of a run. It has the parts that StackTurn and DeploymentTurn share. The caller sets the stores, Header and
+// Number, calls Load and then Decide on one of those types, and stores Decision.
+//
+// A turn may be repeated after a crash, or run twice at once after a duplicate invocation. Its writes make that safe: an operation is
+// written on condition of its version and the run's epoch, and the inputs of a wave are written only once.
+//
+// Load reads the request, the plan, the previous decision, any cancellation and all operations of the run. With Memory, it rereads only the
+// cancellation and the operations that may have changed. A Turn is not safe for concurrent use.
 type Turn struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
@@ -34,40 +39,41 @@ type Turn struct {
 	Sealing secrets.Vault
 
 	Header   runlog.Header
-	Number   int // the decision that is made
+	Number   int // the number of this decision, starting at 1
 	Last     Decision
 	Request  request.Request
 	File     planner.File
 	Ops      map[string]runlog.Op
 	Decision Decision
-	// Undo is the plan that undoes this run, once it is rolling back.
+	// Undo is the plan of the rollback. It is nil until the run rolls back.
 	Undo *plan.Plan
 	// Stop says who cancelled the run. No new operation starts once it is set.
 	Stop *Cancellation
-	// Await tells the provisioners what may begin when operations of the wave have ended: groups of
-	// which each is what one thing waits for. nil where they are not told. Those in other processes find it with their inputs, as Awaited.
+	// Await lets the provisioners end a wave early. Each group has the operations that one waiting operation depends on. Await is nil if
+	// waves don't end early. Awaited has the groups to store with the wave's inputs, for provisioners in other processes.
 	Await   func(groups [][]string)
 	Awaited [][]string
-	// Tokens: who waits for stacks does so under a task token.
+	// Tokens is true if the run waits for stacks with a Step Functions task token, as it does on a control plane.
 	Tokens bool
-	// Throttled are the operations of the last wave that the state machine has given up on because of throttling.
+	// Throttled has the operations of the last wave that the state machine gave up on because of throttling.
 	Throttled map[string]bool
 
-	// Memory, when set, is where the decision before may be remembered.
+	// Memory is the cache that may have the previous turn. It may be nil.
 	Memory *Memory
-	// Work is what the kind of run wants to have again at the next decision, nil where this process has not made the one before.
+	// Work is data that a StackTurn caches for the next turn. It is nil unless this process ran the previous turn.
 	Work any
-	// Recent are the operations that may have changed since the decision before.
+	// Recent has the operations that may have changed since the previous decision.
 	Recent []runlog.Op
-	// states is where they all stand, open are those that have not ended, and sealed is File as it is stored: without the secrets that a turn opens.
+	// states caches the result of OpStates. open has the IDs of the operations that may still change. sealed is File as it is stored,
+	// without the secrets that Load reads.
 	states map[string]plan.OpState
 	open   []string
 	sealed planner.File
-	// ended is when the latest of them has ended.
+	// ended is when an operation last ended.
 	ended time.Time
 }
 
-// Load reads what the run was asked for, has planned, decided and done.
+// Load reads the run's request, plan, previous decision, operations and cancellation, and initializes Decision.
 func (t *Turn) Load(ctx context.Context) error {
 	load := t.read
 	if past := t.Memory.take(t.Header.RunID, t.Number-1); past != nil {
@@ -91,7 +97,7 @@ func (t *Turn) Load(ctx context.Context) error {
 	return nil
 }
 
-// read reads all of it from the store.
+// read loads the turn from the stores, without the cache.
 func (t *Turn) read(ctx context.Context) error {
 	if err := runstore.Get(ctx, t.Objects, runstore.RequestKey(t.Header.RunID), &t.Request); err != nil {
 		return err
@@ -115,7 +121,7 @@ func (t *Turn) read(ctx context.Context) error {
 	t.Recent = make([]runlog.Op, 0, len(t.Ops))
 	for _, op := range t.Ops {
 		t.Recent = append(t.Recent, op)
-		t.note(op)
+		t.track(op)
 	}
 	if t.Last.Phase == plan.PhaseRollback {
 		t.Undo = new(plan.Plan)
@@ -124,7 +130,7 @@ func (t *Turn) read(ctx context.Context) error {
 	return nil
 }
 
-// Current is the plan that is being carried out: the run's own, or the one that undoes it.
+// Current returns the plan that is being executed: the run's own, or that of its rollback.
 func (t *Turn) Current() plan.Plan {
 	if t.Undo != nil {
 		return *t.Undo
@@ -132,7 +138,7 @@ func (t *Turn) Current() plan.Plan {
 	return t.File.Plan
 }
 
-// OpStates tells the wave chooser where every operation stands.
+// OpStates returns the status of every operation that has begun, in the form that plan.Next needs.
 func (t *Turn) OpStates() map[string]plan.OpState {
 	if t.states == nil || t.Memory == nil {
 		t.states = make(map[string]plan.OpState, len(t.Ops))
@@ -144,7 +150,7 @@ func (t *Turn) OpStates() map[string]plan.OpState {
 	for _, op := range t.Recent {
 		t.states[op.OpID] = t.stateOf(t.Ops[op.OpID])
 	}
-	for _, id := range t.open { // what is tried again, and when, depends on others
+	for _, id := range t.open { // the time of a retry depends on other operations
 		t.states[id] = t.stateOf(t.Ops[id])
 	}
 	return t.states
@@ -177,7 +183,7 @@ func (t *Turn) stateOf(op runlog.Op) plan.OpState {
 	return plan.OpState{Status: plan.StatusRunning, NotBefore: op.NotBefore, Patient: patient}
 }
 
-// Attempt is the number of the attempt that an operation is at, or is due to begin.
+// Attempt returns the number of an operation's current attempt, or of its next one if a retry is due.
 func (t *Turn) Attempt(id string) int {
 	op, ok := t.Ops[id]
 	switch {
@@ -189,7 +195,7 @@ func (t *Turn) Attempt(id string) int {
 	return op.Attempt
 }
 
-// Put stores an operation record that the planner itself writes.
+// Put writes an operation to the run log and adds it to the turn.
 func (t *Turn) Put(ctx context.Context, op runlog.Op) error {
 	op.Epoch, op.Wave = t.Header.Epoch, t.Number
 	stored, err := t.Runs.PutOp(ctx, t.Header.RunID, runlog.StatusOpen, op)
@@ -200,17 +206,18 @@ func (t *Turn) Put(ctx context.Context, op runlog.Op) error {
 	return nil
 }
 
-// Take takes over an operation that was written for this turn.
+// Take adds to the turn an operation that is already in the run log.
 func (t *Turn) Take(op runlog.Op) {
 	t.Ops[op.OpID] = op
 	t.Recent = append(t.Recent, op)
-	t.note(op)
+	t.track(op)
 }
 
-// Again has the next decision look at an operation, also if it has ended: this one has folded what it will.
+// Again makes the next turn reread an operation even if it has ended. It is for an operation that ends after this turn has applied its
+// results.
 func (t *Turn) Again(id string) { t.open = append(t.open, id) }
 
-// Ended builds the record of an operation that the planner ends itself, without a call.
+// Ended builds the run log entry of an operation that the scheduler ends itself, without a provider.
 func (t *Turn) Ended(planned plan.Operation, status runlog.OpStatus, reason string) runlog.Op {
 	now, attempt := t.Clock.Now(), t.Attempt(planned.ID)
 	return runlog.Op{
@@ -222,7 +229,7 @@ func (t *Turn) Ended(planned plan.Operation, status runlog.OpStatus, reason stri
 	}
 }
 
-// About is the part of an operation's input that events need.
+// About returns an operation input with only the fields that describe the run, which are those that events need.
 func (t *Turn) About() runstore.OperationInput {
 	in := runstore.OperationInput{
 		Stack: t.Header.Stack.Name, Region: t.Header.Stack.Region, Account: t.Header.Stack.Account, AccountPrefix: t.Header.AccountPrefix,
@@ -234,7 +241,7 @@ func (t *Turn) About() runstore.OperationInput {
 	return in
 }
 
-// Skip records operations that will not run, and says so.
+// Skip records the operations in next.Skip as skipped, and emits an event for each.
 func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Operation) error {
 	for _, id := range next.Skip {
 		planned, reason := byID[id], "something it depends on was not done"
@@ -255,9 +262,9 @@ func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Op
 	return nil
 }
 
-// Held tells, once a run has nothing more to do, whether its cancellation has kept something back: an operation that
-// was not begun, one that was to be tried again, or the rollback of a failure. Where it has not, it came too late, and
-// the run ends as if nobody had cancelled it. It only looks at what is recorded, so a repeated decision finds the same.
+// Held reports whether the cancellation of a finished run prevented any work: an operation, a retry, or the rollback of a failure. If it
+// did not, it came too late, and the run ends as if it had not been cancelled. Held uses only stored data, so a repeated turn gets the same
+// result.
 func (t *Turn) Held(mayRollBack bool) bool {
 	if t.Stop == nil {
 		return false
@@ -271,8 +278,8 @@ func (t *Turn) Held(mayRollBack bool) bool {
 	return mayRollBack
 }
 
-// ByID are the operations of a plan by their ids.
-func ByID(p plan.Plan) map[string]plan.Operation {
+// operationsByID indexes the operations of a plan by ID.
+func operationsByID(p plan.Plan) map[string]plan.Operation {
 	byID := make(map[string]plan.Operation, len(p.Operations))
 	for _, op := range p.Operations {
 		byID[op.ID] = op
@@ -280,16 +287,16 @@ func ByID(p plan.Plan) map[string]plan.Operation {
 	return byID
 }
 
-// ItemOf shows an operation to the state machine.
-func ItemOf(op plan.Operation) step.Item {
+// waveItem returns the item that represents an operation in the state machine.
+func waveItem(op plan.Operation) step.Item {
 	return step.Item{Kind: string(op.Kind), Op: op.ID, LogicalID: op.LogicalID, Type: op.Type, Action: string(op.Action)}
 }
 
-// WriteWave stores the inputs of a wave and returns the items that have one. Where a twin was faster its inputs
-// stand, and what is not among them has to wait for the next wave.
+// WriteWave stores the inputs of a wave, and returns the items that can run. If a duplicate invocation has stored the wave first, its
+// inputs are kept, and an item that has no input among them waits for the next wave.
 func (t *Turn) WriteWave(ctx context.Context, inputs map[string]runstore.OperationInput, items []step.Item) ([]step.Item, error) {
 	if len(inputs) == 0 {
-		return items, nil // stacks, whose runs have requests of their own
+		return items, nil // the items are stacks, whose runs have their own requests
 	}
 	w := runstore.Wave{Wave: t.Number, Awaited: t.Awaited, Operations: make(map[string]json.RawMessage, len(inputs))}
 	for id, in := range inputs {

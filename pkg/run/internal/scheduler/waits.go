@@ -10,20 +10,20 @@ import (
 )
 
 const (
-	// The slices of a wave: short while other work could be unblocked, long when nothing else can start.
+	// shortSlice is the slice of a wave while other operations are waiting for its results.
 	shortSlice = 5 * time.Second
-	// LongSlice is how long provisioners may stay at most.
-	LongSlice = 5 * time.Minute
-	// maxWait is the longest wait between two looks at operations in flight. A run that is cancelled meanwhile notices
-	// it then.
+	// longSlice is the longest slice of a wave.
+	longSlice = 5 * time.Minute
+	// maxWait is the longest wait between two polls of the operations in flight. It also bounds how long a waiting run takes to notice a
+	// cancellation.
 	maxWait = 30 * time.Second
 )
 
-// Ahead is how long before its next poll an operation is taken along in a wave, where that does not hold the wave back.
+// Ahead returns how long before its next poll an operation may be included in a wave, provided that it does not delay the wave.
 func (t *Turn) Ahead() time.Duration { return clock.Span(t.Clock)(shortSlice) }
 
-// WaitFor is a decision to wait until the next poll or attempt is due. Nothing can happen before: everything in
-// flight is polled by the waves that this decides.
+// WaitFor returns a step that waits until the next poll or attempt is due in d, but at most maxWait. Nothing can change earlier, because
+// only this run's waves poll its operations.
 func (t *Turn) WaitFor(d time.Duration) step.Step {
 	second := max(clock.Wall(t.Clock)(time.Second), 1)
 	seconds := max(1, int(min((d+second-1)/second, maxWait/time.Second)))
@@ -31,7 +31,7 @@ func (t *Turn) WaitFor(d time.Duration) step.Step {
 	return step.Step{Kind: step.Wait, Seconds: seconds}
 }
 
-// Now is the time, and at least the end of the wait that has just been.
+// Now returns the current time, or the end of the previous wait if that is later.
 func (t *Turn) Now() time.Time {
 	if now := t.Clock.Now(); now.After(t.Last.Until) {
 		return now
@@ -39,9 +39,11 @@ func (t *Turn) Now() time.Time {
 	return t.Last.Until
 }
 
-// WaitForStacks is a decision to wait for the runs of stacks, which may end at any time: 1, 1, 2, 3, then 5 seconds, and later a
-// twentieth of the time that has been waited, up to a minute. Where their end wakes who waits, that one looks less
-// often: at a quarter of the time, and up to two minutes if it is a deployment, which has no lock to renew and no cancellation to pass on.
+// WaitForStacks returns a step that waits for the runs of stacks, which may end at any time. Consecutive waits last 1, 1, 2, 3 and 5
+// seconds, and later a twentieth of the time waited so far, up to a minute.
+//
+// If the end of a stack's run wakes the waiting run, the waits grow to a quarter of the time waited. A deployment then waits up to two
+// minutes, because it has no lock to renew and no cancellation to pass on.
 func (t *Turn) WaitForStacks() step.Step {
 	part, longest := 20, 60
 	if t.Await != nil {
@@ -70,13 +72,14 @@ func (t *Turn) WaitForStacks() step.Step {
 	return wait
 }
 
-// Slice is how long the provisioners of a wave may stay: long when nothing but they can unblock what waits. Else
-// they come back soon, so that what ends early is followed up; but the longer nothing has ended, the less often
-// it pays to look. A twentieth of that time costs at most 5 %. A wave of several turns of the Map gets less per
-// item, so that the whole stays well within the time of the lock.
+// Slice returns how long the provisioners of a wave may keep polling. The slice is long if an early return could not start anything.
+// Otherwise it is short, so that the dependents of a fast operation start soon. It grows to a twentieth of the time since an operation last
+// ended, which adds at most 5% to that time.
+//
+// If the Map state needs several batches for the wave, each item gets less time, so that the wave ends well before the lock expires.
 func (t *Turn) Slice(items, inFlight, waiting int) time.Duration {
-	turns := (items + plan.MapWidth - 1) / plan.MapWidth
-	most := max(LongSlice/time.Duration(max(turns, 1)), shortSlice)
+	batches := (items + plan.MapWidth - 1) / plan.MapWidth
+	most := max(longSlice/time.Duration(max(batches, 1)), shortSlice)
 	if waiting == 0 || items == 1 && inFlight <= 1 {
 		return most
 	}

@@ -12,17 +12,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// written is what this deployment has written of the things that an operation relies on.
-type written struct {
-	// access: there is a role, policy or key among it.
+// recentWrites describes what this deployment has written among the resources that an operation relies on. AWS is eventually consistent, so
+// these writes determine which errors are retried and how long an operation that runs code is delayed.
+type recentWrites struct {
+	// access is true if the writes include an IAM or KMS resource.
 	access bool
-	// at is when the latest of it was, zero when there is nothing.
+	// at is the time of the latest write, or zero if there is none.
 	at time.Time
-	// policy is when the latest IAM policy among it was written.
+	// policy is the time of the latest write of an IAM policy.
 	policy time.Time
 }
 
-func (w *written) add(more written) {
+func (w *recentWrites) add(more recentWrites) {
 	w.access = w.access || more.access
 	if more.at.After(w.at) {
 		w.at = more.at
@@ -37,10 +38,10 @@ func (s *StackTurn) NotBefore(planned plan.Operation) time.Time {
 	if !planned.RunsCode() {
 		return time.Time{}
 	}
-	return s.behind(planned.ID).policy.Add(clock.Wall(s.Clock)(plan.PolicyDelay))
+	return s.accessWrites(planned.ID).policy.Add(clock.Wall(s.Clock)(plan.PolicyDelay))
 }
 
-// policyWritten returns when an operation has changed the permissions of a role, or the zero time if it has not.
+// policyWritten returns when an operation changed the permissions of a role, or the zero time if it did not.
 func policyWritten(planned plan.Operation, op runlog.Op) time.Time {
 	permissions := func(raw json.RawMessage) (kept [5]any) {
 		if r, _ := workingstate.DecodeResource(raw); r != nil {
@@ -56,48 +57,49 @@ func policyWritten(planned plan.Operation, op runlog.Op) time.Time {
 	return op.FinishedAt
 }
 
-// written finds what an operation refers to, and whatever of IAM or KMS is behind that or is attached to it (a policy to a role). What a
-// stack that this one depends on, or is nested in, has written is not known here: it was before this run began.
-func (s *StackTurn) written(planned plan.Operation) written {
-	var w written
+// writesBefore returns the writes to an operation's direct dependencies, together with those that accessWrites finds. The writes of a stack
+// that this one depends on or is nested in are unknown here. They are assumed to include IAM, and to date from the start of this run.
+func (s *StackTurn) writesBefore(planned plan.Operation) recentWrites {
+	var w recentWrites
 	if s.Header.Root != s.Header.RunID && len(s.Request.Stacks) > 0 && (len(s.Request.Stacks[0].DependsOn) > 0 || s.Request.Stacks[0].Passed != nil) {
-		w = written{access: true, at: s.Header.StartedAt}
+		w = recentWrites{access: true, at: s.Header.StartedAt}
 	}
-	w.add(s.behind(planned.ID))
+	w.add(s.accessWrites(planned.ID))
 	for _, d := range s.byID[planned.ID].DependsOn {
 		if op := s.Ops[d]; op.Kind == string(plan.KindResource) && changed(op) {
-			w.add(written{at: op.FinishedAt})
+			w.add(recentWrites{at: op.FinishedAt})
 		}
 	}
 	if planned.Action == plan.ActionDelete {
-		w.at = time.Time{} // what it follows are other deletions
+		w.at = time.Time{} // a delete depends only on other deletes
 	}
 	return w
 }
 
-// behind finds what this run has written of IAM or KMS behind an operation. It is found once for all that comes after.
-func (s *StackTurn) behind(id string) written {
+// accessWrites returns this run's writes to the IAM and KMS resources that an operation depends on, directly or indirectly, and to those
+// attached to them, such as a role's policy. The result is cached for each operation.
+func (s *StackTurn) accessWrites(id string) recentWrites {
 	if w, known := s.access[id]; known {
 		return w
 	}
 	if s.access == nil {
-		s.access = map[string]written{}
+		s.access = map[string]recentWrites{}
 	}
-	s.access[id] = written{} // a circle ends here
-	var w written
+	s.access[id] = recentWrites{} // this ends the recursion in a cycle
+	var w recentWrites
 	for _, d := range s.byID[id].DependsOn {
 		for _, writer := range append([]string{d}, s.attached[d]...) {
 			if op := s.Ops[writer]; grantsAccess(op.Type) && changed(op) {
-				w.add(written{access: true, at: op.FinishedAt, policy: policyWritten(s.byID[writer], op)})
+				w.add(recentWrites{access: true, at: op.FinishedAt, policy: policyWritten(s.byID[writer], op)})
 			}
 		}
-		w.add(s.behind(d))
+		w.add(s.accessWrites(d))
 	}
 	s.access[id] = w
 	return w
 }
 
-// attachedTo has, for each operation on something that grants access, those that depend on it and do so as well.
+// attachedTo maps each operation on an IAM or KMS resource to the operations on such resources that depend on it.
 func attachedTo(byID map[string]plan.Operation) map[string][]string {
 	attached := map[string][]string{}
 	for id, op := range byID {
@@ -113,7 +115,7 @@ func attachedTo(byID map[string]plan.Operation) map[string][]string {
 	return attached
 }
 
-// changed reports whether an operation has written something.
+// changed reports whether an operation has succeeded and changed a resource.
 func changed(op runlog.Op) bool {
 	return op.Status == runlog.OpSucceeded && op.Reason != workingstate.ReasonUnchanged && op.Action != string(plan.ActionRecord)
 }

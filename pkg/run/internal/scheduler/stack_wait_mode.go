@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// waitFor is the run's wait mode, but --no-wait applies to a resource that is unusable early only if nothing depends on it.
+// waitFor returns the wait mode of an operation, which is normally that of the run. For a type that is unusable until it has stabilized,
+// --no-wait applies only if nothing depends on the resource or reads its attributes.
 func (s *StackTurn) waitFor(planned plan.Operation) provider.WaitMode {
 	mode := s.Request.Options.Wait
 	if planned.Await {
@@ -36,17 +37,18 @@ func (s *StackTurn) waitFor(planned plan.Operation) provider.WaitMode {
 	return mode
 }
 
-// waitInRollback waits for a service or a distribution if the rollback deletes something that it has used since its update.
+// waitInRollback returns the wait mode of a rollback operation. It waits fully for a resource such as a service or a distribution if the
+// rollback deletes something that the resource has used since its update.
 func (s *StackTurn) waitInRollback(planned plan.Operation) provider.WaitMode {
 	if resourcetype.Of(planned.Type).ServesOldConfiguration &&
-		planner.WorthWaiting(planner.DeletesInUse(s.ledger.Record, planned.LogicalID, s.Current().Operations)) {
+		planner.WorthWaiting(planner.DeletesInUse(s.working.Record, planned.LogicalID, s.Current().Operations)) {
 		return provider.WaitFull
 	}
 	return provider.WaitDefault
 }
 
-// follow gives an operation the members of its resource's policies that its provider follows.
-func follow(resolver *intrinsic.Resolver, res *template.Resource, in *runstore.OperationInput) (err error) {
+// setResourcePolicy gives an operation the fields of its resource's CreationPolicy or UpdatePolicy that the provider supports.
+func setResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, in *runstore.OperationInput) (err error) {
 	switch {
 	case in.Creates():
 		in.CreationPolicy, _, err = planner.Followed(resolver, res, "CreationPolicy", res.CreationPolicy)
@@ -56,8 +58,9 @@ func follow(resolver *intrinsic.Resolver, res *template.Resource, in *runstore.O
 	return err
 }
 
-// rollBack has the instances that an update has launched replaced again, by the policy of the run's template. An alias goes back at once.
-func (s *StackTurn) rollBack(ctx context.Context, in *runstore.OperationInput) error {
+// setRollbackPolicy gives the rollback of an Auto Scaling group the UpdatePolicy of the run's template, so that the instances which the
+// update launched are replaced again. A Lambda alias gets no policy, and is switched back immediately.
+func (s *StackTurn) setRollbackPolicy(ctx context.Context, in *runstore.OperationInput) error {
 	if s.tmpl == nil || in.Operation.Type != resourcepolicy.Group || in.Operation.Action != plan.ActionUpdate {
 		return nil
 	}
@@ -69,5 +72,5 @@ func (s *StackTurn) rollBack(ctx context.Context, in *runstore.OperationInput) e
 	if err != nil {
 		return err
 	}
-	return follow(resolver, res, in)
+	return setResourcePolicy(resolver, res, in)
 }

@@ -25,7 +25,7 @@ func TestAStackThatDependsOnAnotherReliesOnWhatThatMayHaveMade(t *testing.T) {
 		s := turnAt(1, nil)
 		s.Header, s.Request.Stacks = c.header, c.stacks
 		s.Header.StartedAt = throttledAt
-		if got := s.written(s.byID["A"]); got.access != c.want || got.at.Equal(throttledAt) != c.want {
+		if got := s.writesBefore(s.byID["A"]); got.access != c.want || got.at.Equal(throttledAt) != c.want {
 			t.Errorf("%s: %+v", c.name, got)
 		}
 	}
@@ -36,10 +36,10 @@ func TestAPolicyThatIsAttachedLateIsNewToWhatFollows(t *testing.T) {
 		"Role": {Type: "AWS::IAM::Role"}, "Policy": {Type: "AWS::IAM::Policy", DependsOn: []string{"Role"}}, "F": {DependsOn: []string{"Role"}},
 	}
 	s := turnAt(5, map[string]runlog.Op{})
-	s.work = &work{byID: byID, attached: attachedTo(byID), ledger: &workingstate.State{Record: &state.Record{}}}
-	before := s.behind("F")
+	s.stackCache = &stackCache{byID: byID, attached: attachedTo(byID), working: &workingstate.State{Record: &state.Record{}}}
+	before := s.accessWrites("F")
 	s.Ops["Policy"] = runlog.Op{OpID: "Policy", Type: "AWS::IAM::Policy", Status: runlog.OpSucceeded}
-	if s.notice([]runlog.Op{s.Ops["Policy"]}); before.access || !s.behind("F").access {
-		t.Errorf("%+v, then %+v", before, s.behind("F"))
+	if s.update([]runlog.Op{s.Ops["Policy"]}); before.access || !s.accessWrites("F").access {
+		t.Errorf("%+v, then %+v", before, s.accessWrites("F"))
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Verdict counts what was done and says how the run has ended. A forward operation that failed fails a
-// deploy; a deletion that failed leaves something behind, which makes it PARTIAL.
+// Verdict sets the counts and the first failure in h, and returns the run's result. A failure in the forward phase makes the result FAILED.
+// A failure in another phase, such as a delete during cleanup, leaves a resource behind and makes it PARTIAL.
 func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runlog.Op) runlog.Result {
 	result := runlog.ResultSucceeded
 	var first runlog.Op
@@ -74,7 +74,7 @@ func partOfUnfinishedReplacement(planned plan.Operation, replacements map[string
 	return old && replacements[id] && ops[id].Status != runlog.OpSucceeded && ops[planned.ID].Status != runlog.OpFailed
 }
 
-// postponed returns the deletes that AWS will accept later, and the operations that have to come after them.
+// postponed returns the deletes that AWS will only accept later, and the operations that depend on them.
 func postponed(file planner.File, ops map[string]runlog.Op) map[string]bool {
 	var ids []string
 	for id, op := range ops {
@@ -111,7 +111,7 @@ func verb(a plan.Action) string {
 
 func count(c *runlog.Counts, planned plan.Operation, op runlog.Op) {
 	if plan.RoleOf(planned.ID).Old {
-		return // part of its replacement
+		return // it is counted with its replacement
 	}
 	if op.Reason == workingstate.ReasonUnchanged {
 		c.Unchanged++
@@ -129,7 +129,7 @@ func count(c *runlog.Counts, planned plan.Operation, op runlog.Op) {
 	}
 }
 
-// warnOfOperations reports the warnings of providers, and the deletes that AWS has postponed.
+// warnOfOperations adds the warnings of providers to h, and a warning for each delete that AWS has postponed.
 func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		switch op := ops[id]; {
@@ -144,9 +144,9 @@ func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
 	}
 }
 
-// warnLeftovers reports the resources that still exist and await the next run's cleanup.
-func warnLeftovers(h *runlog.Header, l *workingstate.State, file planner.File, ops map[string]runlog.Op) {
-	for _, old := range l.Cleanup {
+// warnLeftovers adds a warning for each resource that still exists and waits for the next run's cleanup.
+func warnLeftovers(h *runlog.Header, ws *workingstate.State, file planner.File, ops map[string]runlog.Op) {
+	for _, old := range ws.Cleanup {
 		if file.InUse[old.LogicalID] != nil || runstore.CodePostponed(ops[old.LogicalID+plan.OldSuffix]) {
 			continue // it was left on purpose
 		}

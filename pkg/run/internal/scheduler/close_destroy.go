@@ -1,0 +1,163 @@
+package scheduler
+
+import (
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// finishDestroy removes a destroyed stack's files and exports. It does nothing while the stack still has resources.
+func (c Closer) finishDestroy(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
+	if len(ws.Record.Resources) > 0 || len(ws.Cleanup) > 0 {
+		return nil
+	}
+	kept, err := c.retained(file, ops)
+	if err != nil {
+		return err
+	}
+	c.reportDestroyed(ctx, h, ws, kept)
+	if err := c.finishEmptyStack(ctx, h, ws); err != nil {
+		return err
+	}
+	c.indexExports(ctx, h, req, nil)
+	return nil
+}
+
+// finishReplay removes the reverted operations from the rollback journal. If they were those of the stack's first deploy and the stack is
+// now empty, it deletes the state too.
+func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State, result runlog.Result) (runlog.Result, error) {
+	if len(file.Plan.Irreversible) > 0 && result == runlog.ResultSucceeded {
+		result = runlog.ResultPartial
+	}
+	if result == runlog.ResultSucceeded {
+		if err := c.revertOrphans(ctx, h, file, file.Reverted, ws); err != nil {
+			return result, err
+		}
+		if err := c.restorePublished(ctx, h, req, file, ws); err != nil {
+			return result, err
+		}
+	}
+	left, err := c.Journal.Pop(ctx, h.State(), file.Replay, ops)
+	if err != nil || left > 0 || !file.Replay.Initial || !ws.Empty() {
+		return result, err
+	}
+	if err := c.deleteStackFiles(ctx, h, ws); err != nil {
+		return result, err
+	}
+	c.indexExports(ctx, h, req, nil)
+	return result, nil
+}
+
+// finishEmptyStack deletes the files of a stack that has no resources. If the stack has orphans, it keeps a state that lists them.
+func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if ws.Empty() {
+		return c.deleteStackFiles(ctx, h, ws)
+	}
+	if len(ws.Record.Outputs) != 0 || len(ws.Record.Imports) != 0 || len(ws.Record.OutputReads) != 0 {
+		ws.Record.Outputs, ws.Record.Imports, ws.Record.OutputReads, ws.Changed = map[string]any{}, nil, nil, true
+	}
+	gen := state.Generation{Account: h.Stack.Account}
+	if ws.Generation != nil {
+		gen = *ws.Generation
+	}
+	if err := c.Save(ctx, ws, *h, gen); err != nil {
+		return err
+	}
+	h.StateETag, h.SidecarETag = ws.StateETag, ws.SidecarETag
+	return c.dropJournal(ctx, h, ws)
+}
+
+// deleteStackFiles deletes the state, the sidecar and the rollback journal of an empty stack.
+func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if err := ws.SaveRetainedAssets(ctx, c.States.Of(h.State())); err != nil {
+		return err
+	}
+	if err := c.deleteInstanceFiles(ctx, ws, h.State()); err != nil {
+		return err
+	}
+	if ws.Stands != nil {
+		if err := c.States.Of(h.State()).Delete(ctx, ws.StateETag); err != nil {
+			return err
+		}
+	}
+	if ws.SidecarETag != "" {
+		if err := c.States.Of(h.State()).DeleteSidecar(ctx, ws.SidecarETag); err != nil {
+			return err
+		}
+	}
+	return c.dropJournal(ctx, h, ws)
+}
+
+// deleteInstanceFiles deletes the token and instance files that cdkd stores next to a state. It runs before the state is deleted.
+func (c Closer) deleteInstanceFiles(ctx context.Context, ws *workingstate.State, ref runlog.StateAddress) error {
+	if ws.Stands == nil {
+		return nil
+	}
+	var both errgroup.Group
+	both.Go(func() error { return c.States.Of(ref).DeleteTokens(ctx) })
+	if ws.Stands.StackInstanceID != "" {
+		both.Go(func() error { return c.States.Of(ref).DeleteInstance(ctx) })
+	}
+	return both.Wait()
+}
+
+// dropJournal deletes the rollback journal that existed when the close began. The delete is conditional on the ETag, so it never removes
+// the journal of a later run.
+func (c Closer) dropJournal(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if ws.JournalETag == "" {
+		return nil
+	}
+	if err := c.dropNested(ctx, h.State(), ws.Record); err != nil {
+		return err
+	}
+	return c.States.Of(h.State()).DeleteJournal(ctx, ws.JournalETag)
+}
+
+// retained returns the resources that a destroy has retained.
+func (c Closer) retained(file planner.File, ops map[string]runlog.Op) ([]state.Retained, error) {
+	var kept []state.Retained
+	for _, planned := range file.Plan.Operations {
+		op := ops[planned.ID]
+		if planned.Action != plan.ActionForget || op.Status != runlog.OpSucceeded {
+			continue
+		}
+		was, err := workingstate.DecodeResource(op.Before)
+		if err != nil {
+			return nil, err
+		}
+		if was != nil {
+			kept = append(kept, state.Retained{
+				LogicalID: planned.LogicalID, ResourceType: was.ResourceType, PhysicalID: was.PhysicalID, KeptAt: c.Clock.Now().UnixMilli(),
+				AssetsRecorded: true,
+			})
+		}
+	}
+	return kept, nil
+}
+
+// reportDestroyed updates cdkd's files after a destroy: it frees the stack's name and lists the retained resources. cdkd uses both only to
+// check names, so an error is only a warning.
+func (c Closer) reportDestroyed(ctx context.Context, h *runlog.Header, ws *workingstate.State, kept []state.Retained) {
+	if ws.Stands == nil {
+		return
+	}
+	problems := []error{c.States.Of(h.State()).Unregister(ctx)}
+	if ws.Stands.StackInstanceID != "" {
+		problems = append(problems, c.States.Of(h.State()).KeepRetained(ctx, kept))
+	}
+	for _, err := range problems {
+		if err != nil {
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+				Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the stack could not be removed from cdkd's files", Detail: err.Error(),
+			})
+		}
+	}
+}

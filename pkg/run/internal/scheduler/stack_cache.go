@@ -1,0 +1,102 @@
+package scheduler
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// stackCache is what a StackTurn passes to the next one in the same process: the state, the template, and indexes of the operations. With
+// it, the cost of a turn depends on what has changed and not on the size of the stack. It contains no secrets.
+type stackCache struct {
+	working *workingstate.State
+	tmpl    *template.Template // nil for a destroy
+	byID    map[string]plan.Operation
+	// order is the dependency order of the current plan.
+	order *plan.Order
+	// readable is the state in the form that intrinsic functions read. It is nil if it must be rebuilt.
+	readable map[string]intrinsic.Resource
+	// withSecrets has the operations whose responses had secret attributes.
+	withSecrets map[string]bool
+	// access caches the results of accessWrites, and attached is the result of attachedTo.
+	access   map[string]recentWrites
+	attached map[string][]string
+}
+
+// begin reuses the cache of the previous turn if this process ran that turn and the state's ETag is unchanged. Otherwise it reads the state
+// and the template.
+func (s *StackTurn) begin(ctx context.Context) error {
+	if cached, ok := s.Work.(*stackCache); ok {
+		etag, err := s.States.Of(s.Header.State()).ETag(ctx)
+		if err != nil {
+			return err
+		}
+		if etag == cached.working.StateETag {
+			s.stackCache = cached
+			return nil
+		}
+	}
+	s.stackCache = &stackCache{byID: operationsByID(s.File.Plan), order: plan.NewOrder(s.Current()), withSecrets: map[string]bool{}}
+	s.Work = s.stackCache
+	if s.Undo != nil {
+		maps.Copy(s.byID, operationsByID(*s.Undo))
+	}
+	s.attached = attachedTo(s.byID)
+	var err error
+	if s.working, err = workingstate.Load(ctx, s.States.Of(s.Header.State())); err != nil {
+		return err
+	}
+	s.File.Identity.Begin(s.working)
+	s.File.BeginAssets(s.working)
+	s.working.Results.Begin(s.Last.Folded)
+	s.Recent = slices.Collect(maps.Values(s.Ops))
+	s.update(s.Recent)
+	if s.File.TemplateKey != "" {
+		s.tmpl, err = runstore.Template(ctx, s.Objects, s.File.TemplateKey)
+	}
+	return err
+}
+
+// switchToRollback makes the rollback's plan the current one.
+func (c *stackCache) switchToRollback(undo plan.Plan) {
+	maps.Copy(c.byID, operationsByID(undo))
+	c.order, c.attached, c.access = plan.NewOrder(undo), attachedTo(c.byID), nil
+}
+
+// update brings the cache up to date after the results of some operations were applied to the state.
+func (c *stackCache) update(recent []runlog.Op) {
+	changed := map[string]intrinsic.Resource{}
+	for _, op := range recent {
+		if op.Attributes != "" {
+			c.withSecrets[op.OpID] = true
+		}
+		// An operation's dependencies end before it begins, but a policy that is attached to one of them may end at any time.
+		if grantsAccess(op.Type) && slices.ContainsFunc(c.byID[op.OpID].DependsOn, func(d string) bool { return len(c.attached[d]) > 0 }) {
+			c.access = nil
+		}
+		delete(c.readable, op.LogicalID)
+		if r := c.working.Record.Resources[op.LogicalID]; r != nil {
+			changed[op.LogicalID] = diff.Readable(r)
+		}
+	}
+	if c.readable != nil {
+		maps.Copy(c.readable, secrets.WithoutMasked(changed, c.working.Masked))
+	}
+}
+
+// resources returns the state in the form that intrinsic functions read. The caller must not modify the map.
+func (c *stackCache) resources() map[string]intrinsic.Resource {
+	if c.readable == nil {
+		c.readable = secrets.WithoutMasked(workingstate.Readable(c.working.Record), c.working.Masked)
+	}
+	return c.readable
+}
