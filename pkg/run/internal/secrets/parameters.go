@@ -14,37 +14,37 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// KeptPrefix begins the name of a parameter that has no value in this run, among what an unknown value
-// waits for.
+// KeptPrefix marks a parameter that has no value in this run. It precedes the parameter's name in the Refs of an intrinsic.Unknown.
 const KeptPrefix = "parameter:"
 
-// NoEcho is what a run knows of a stack's NoEcho parameters, and of the secrets that it reads of other stacks. The values
-// themselves are only in memory and in the run vault.
+// NoEcho is what a run knows about a stack's NoEcho parameters, and about the secrets that the stack reads from other stacks. It may be
+// stored, because the values themselves are only in memory and in the run vault.
 type NoEcho struct {
-	// Handle is where the vault has the bound values, by name.
+	// Handle identifies the vault entry that has the values, by name.
 	Handle string `json:"handle,omitempty"`
-	// Kept are the parameters that were given no value now and had one before: what derives from them stays.
+	// Kept lists the secrets that had a value in an earlier deploy and have none in this run. The properties that derive from them stay
+	// unchanged.
 	Kept []string `json:"kept,omitempty"`
-	// Digests are keyed digests of every value, kept ones included; Recorded those that the sidecar will hold:
-	// of values that were given, now or before, and did not come from a Default.
+	// Digests has a keyed digest of every value, including the kept ones. Recorded has the digests that will be saved in the sidecar: those
+	// of the values that were given, now or earlier, and did not come from a Default.
 	Digests  map[string]string `json:"digests,omitempty"`
 	Recorded map[string]string `json:"recorded,omitempty"`
-	// Conditions are the conditions that depend on them, as the sidecar will hold them.
+	// Conditions has the conditions that depend on NoEcho parameters, as they will be saved in the sidecar.
 	Conditions map[string]RecordedCondition `json:"conditions,omitempty"`
 }
 
+// Keeps reports whether a parameter is kept, which means that this run does not have its value.
 func (n NoEcho) Keeps(parameter string) bool { return slices.Contains(n.Kept, parameter) }
 
-// RecordedCondition is the outcome of a condition that depends on a NoEcho parameter: what a later deploy without
-// the value goes by. Basis is a digest of everything else that the condition depends on.
+// RecordedCondition is the result of a condition that depends on a NoEcho parameter. A later deploy that is not given the parameter reuses
+// the result. Basis is a digest of everything else that the condition depends on.
 type RecordedCondition struct {
 	Value bool   `json:"value"`
 	Basis string `json:"basis"`
 }
 
-// DivideParameters divides the values that a stack is given into those that may be stored and those that may not: of
-// NoEcho parameters, and of parameters that the template does not declare. The planner refuses the latter; until then
-// they may be secrets.
+// DivideParameters splits a stack's parameter values into those that may be stored and those that are secret. The value of a parameter that
+// the template does not declare counts as secret: the planner will reject it, but it must not be stored until then.
 func DivideParameters(source []byte, values map[string]string) (plain, secret map[string]string, err error) {
 	if len(values) == 0 {
 		return nil, nil, nil
@@ -66,8 +66,8 @@ func DivideParameters(source []byte, values map[string]string) (plain, secret ma
 	return plain, secret, nil
 }
 
-// SealParameters divides the values that a stack is given: those of NoEcho parameters go into the vault of the
-// root run, and only their handles come back. A plane calls it before it stores a request.
+// SealParameters puts the secret parameter values into the vault of the root run. It returns the other values, and the handles of the
+// secret ones. It must be called before a request is stored.
 func SealParameters(ctx context.Context, vault *secret.Vault, root string, source []byte, values map[string]string) (plain, handles map[string]string, err error) {
 	plain, hidden, err := DivideParameters(source, values)
 	if err != nil || len(hidden) == 0 {
@@ -85,9 +85,9 @@ func SealParameters(ctx context.Context, vault *secret.Vault, root string, sourc
 	return plain, handles, nil
 }
 
-// SealDefaults takes the Defaults of NoEcho parameters out of a template, so that it may be stored, and puts them into the
-// vault of the root run. That of an SSM parameter stays: it is a name. The rest of the template need not be right: the plan
-// refuses it, and people read there what is wrong.
+// SealDefaults moves the Defaults of NoEcho parameters from a template into the vault of the root run, so that the template may be stored.
+// The Default of a parameter of an SSM type stays, because it is only a name. SealDefaults does not validate the template. The planner
+// does, and reports the problems with the plan.
 func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source []byte) (body []byte, handles map[string]string, err error) {
 	var sections, declared map[string]json.RawMessage
 	if !bytes.Contains(source, []byte(`"NoEcho"`)) || json.Unmarshal(source, &sections) != nil || json.Unmarshal(sections["Parameters"], &declared) != nil {
@@ -108,7 +108,7 @@ func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source 
 			return nil, nil, ErrNoVault
 		}
 		if _, ok := scalar.Text(p["Default"]); !ok {
-			p["Default"] = secret.Masked(p["Default"]) // it is refused for what it is
+			p["Default"] = secret.Masked(p["Default"]) // the planner rejects a Default that is not a scalar
 		} else {
 			if handles == nil {
 				handles = map[string]string{}

@@ -1,5 +1,3 @@
-// Package sensitive tells whether a place that derives from secrets has the value that was recorded: the record holds "***" there,
-// and the sidecar a keyed digest. It refuses what would need a secret that the run does not have.
 package secrets
 
 import (
@@ -16,51 +14,54 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Places judges the places that an intrinsic.Resolver has marked as secret.
+// Places decides whether the secret places of one stack have changed, and rejects the changes that need a secret which the run does not
+// have. An intrinsic.Resolver finds the places, and returns an intrinsic.Mark for each.
 //
-// A record holds "***" there, so comparing values says nothing. Instead the sidecar keeps, for every place, a keyed
-// digest of all that its value is a function of: the expression with everything resolved that is no secret, and the
-// digests of the parameters' values. A place whose digest is the same has the same value, whether or not this run
-// knows it.
+// The state has "***" at such a place, so the values can't be compared. Instead, the sidecar has a keyed digest of everything that the
+// value depends on: the expression, with all parts resolved that are not secret, and the digests of the secrets. If the digest is the same
+// then so is the value, whether or not this run knows it.
+//
+// Places is not safe for concurrent use, because RevealAttributes changes it.
 type Places struct {
 	Vault    Vault
 	Stack    request.Stack
 	Template *template.Template
 	NoEcho   NoEcho
 	Types    schema.Registered
-	// Unmarked is the scope of the template, without resources and without marks for secrets.
+	// Unmarked is the template's scope. It has no resources, and does not mark secrets.
 	Unmarked intrinsic.Scope
-	Masked   map[string]string // the sidecar's digests, by sealing.PlaceKey
-	// Answered are the secret attributes whose values this run has, by name, and the resources that will answer with theirs.
+	Masked   map[string]string // the sidecar's digests, by PlaceKey
+	// Available has the secret attributes whose values this run has, as "LogicalID.Attribute". While a stack is planned, it has the logical
+	// IDs of the resources that will return their secret attributes during the run.
 	Answered map[string]bool
 }
 
-// Scope is the scope that the template's values are resolved in, without resources. It marks what is secret.
-func (v *Places) Scope() *intrinsic.Scope {
-	scope := new(v.Unmarked)
-	if v.hasSecrets() {
-		scope.Secret = v.isSecret
+// Scope returns the scope in which the template's values are resolved. It marks secrets, and has no resources yet.
+func (pl *Places) Scope() *intrinsic.Scope {
+	scope := new(pl.Unmarked)
+	if pl.hasSecrets() {
+		scope.Secret = pl.isSecret
 	}
 	return scope
 }
 
-// Digest is the digest of a place, "" while something that it needs does not exist yet.
-func (v *Places) Digest(ctx context.Context, id string, m intrinsic.Mark) (string, error) {
+// Digest returns the digest of a place. It returns "" while the value depends on something that does not exist yet.
+func (pl *Places) Digest(ctx context.Context, id string, m intrinsic.Mark) (string, error) {
 	if len(m.Waits) > 0 {
 		return "", nil
 	}
 	values := make([]string, len(m.Secrets))
 	for i, name := range m.Secrets {
-		if values[i] = v.digestOf(name); values[i] == "" {
+		if values[i] = pl.digestOf(name); values[i] == "" {
 			return "", nil
 		}
 	}
-	return v.Vault.Digest(ctx, v.Stack.StackRef, PlaceKey(id, m.Path), []any{m.Origin, m.Secrets, values})
+	return pl.Vault.Digest(ctx, pl.Stack.StackRef, PlaceKey(id, m.Path), []any{m.Origin, m.Secrets, values})
 }
 
-// Unchanged reports whether a place has the value that was recorded, and how that is recorded.
-func (v *Places) Unchanged(ctx context.Context, id string, m intrinsic.Mark, before *state.Resource) (recorded any, same bool, err error) {
-	was, ok := v.Masked[PlaceKey(id, m.Path)]
+// Unchanged reports whether a place has the value that it was last deployed with. It also returns what the state has there.
+func (pl *Places) Unchanged(ctx context.Context, id string, m intrinsic.Mark, before *state.Resource) (recorded any, same bool, err error) {
+	was, ok := pl.Masked[PlaceKey(id, m.Path)]
 	if !ok || before == nil {
 		return nil, false, nil
 	}
@@ -69,7 +70,7 @@ func (v *Places) Unchanged(ctx context.Context, id string, m intrinsic.Mark, bef
 		return nil, false, nil
 	}
 	was, id = workingstate.DigestOf(id, was)
-	digest, err := v.Digest(ctx, id, m)
+	digest, err := pl.Digest(ctx, id, m)
 	return recorded, err == nil && digest != "" && digest == was, err
 }
 
@@ -78,10 +79,12 @@ func known(leaf any) bool {
 	return !unknown
 }
 
-// Conceal prepares the resolved properties of an operation. It returns the properties as they are compared with
-// the record, and fills in what the provisioner will be sent: the marked places still in clear, to be sealed
-// before they are stored.
-func (v *Places) Conceal(ctx context.Context, in *runstore.OperationInput, properties map[string]any, marks []intrinsic.Mark, before *state.Resource, resolve func(v any, path string) (any, error)) (compared map[string]any, err error) {
+// Conceal prepares the resolved properties of an operation. It sets the properties and secrets of in, which the provider will be sent. The
+// secret values in there are wrapped in secret.Hidden, and Vault.Seal must replace them before in is stored.
+//
+// It returns the properties for the comparison with the state, in which each unchanged place has its stored value. It fails if a place has
+// changed and needs a secret that the run does not have.
+func (pl *Places) Conceal(ctx context.Context, in *runstore.OperationInput, properties map[string]any, marks []intrinsic.Mark, before *state.Resource, resolve func(v any, path string) (any, error)) (compared map[string]any, err error) {
 	in.Properties, compared = properties, properties
 	secrets := &runstore.OperationSecrets{Masked: map[string]string{}}
 	for _, m := range marks {
@@ -89,7 +92,7 @@ func (v *Places) Conceal(ctx context.Context, in *runstore.OperationInput, prope
 		if m.Past || !there {
 			continue
 		}
-		recorded, same, err := v.Unchanged(ctx, in.Operation.LogicalID, m, before)
+		recorded, same, err := pl.Unchanged(ctx, in.Operation.LogicalID, m, before)
 		if err != nil {
 			return nil, err
 		}
@@ -97,17 +100,17 @@ func (v *Places) Conceal(ctx context.Context, in *runstore.OperationInput, prope
 			compared = secret.ReplaceIn(compared, m.Path, recorded)
 			secrets.Same = append(secrets.Same, m.Path)
 		}
-		if !slices.ContainsFunc(m.Secrets, v.keeps) {
+		if !slices.ContainsFunc(m.Secrets, pl.keeps) {
 			in.Properties = secret.ReplaceIn(in.Properties, m.Path, secret.Hide(value, known))
-			if err := v.sources(in, m, resolve); err != nil {
+			if err := pl.sources(in, m, resolve); err != nil {
 				return nil, err
 			}
 		} else if same {
 			in.Properties = secret.ReplaceIn(in.Properties, m.Path, recorded)
 		} else {
-			return nil, v.Missing(outdated(in.Operation.LogicalID, m)...)
+			return nil, pl.Missing(outdated(in.Operation.LogicalID, m)...)
 		}
-		if secrets.Masked[secret.Path(m.Path).Key()], err = v.Digest(ctx, in.Operation.LogicalID, m); err != nil {
+		if secrets.Masked[secret.Path(m.Path).Key()], err = pl.Digest(ctx, in.Operation.LogicalID, m); err != nil {
 			return nil, err
 		}
 	}
@@ -117,10 +120,10 @@ func (v *Places) Conceal(ctx context.Context, in *runstore.OperationInput, prope
 	return compared, nil
 }
 
-// sources notes the secret attributes that a place is made from: a service may quote them, too.
-func (v *Places) sources(in *runstore.OperationInput, m intrinsic.Mark, resolve func(v any, path string) (any, error)) error {
+// sources adds the secret attributes that a place derives from to in, because a service may quote them too.
+func (pl *Places) sources(in *runstore.OperationInput, m intrinsic.Mark, resolve func(v any, path string) (any, error)) error {
 	for _, name := range m.Secrets {
-		if !v.isAttribute(name) {
+		if !pl.isAttribute(name) {
 			continue
 		}
 		source, err := resolve(map[string]any{"Fn::GetAtt": name}, "Properties")
@@ -132,17 +135,17 @@ func (v *Places) sources(in *runstore.OperationInput, m intrinsic.Mark, resolve 
 	return nil
 }
 
-func (v *Places) hasSecrets() bool {
-	for _, p := range v.Template.Parameters {
+func (pl *Places) hasSecrets() bool {
+	for _, p := range pl.Template.Parameters {
 		if p.NoEcho {
 			return true
 		}
 	}
-	return len(v.NoEcho.Digests) > 0 || v.hasSecretAttributes()
+	return len(pl.NoEcho.Digests) > 0 || pl.hasSecretAttributes()
 }
 
-func (v *Places) isNoEcho(name string) bool {
-	p := v.Template.Parameters[name]
-	_, held := v.NoEcho.Digests[name]
+func (pl *Places) isNoEcho(name string) bool {
+	p := pl.Template.Parameters[name]
+	_, held := pl.NoEcho.Digests[name]
 	return held || p != nil && p.NoEcho
 }

@@ -16,62 +16,63 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Responders are the custom resources whose handler a plan asks, the nested stacks that it runs, and the resources that will tell their credential.
+// Responders returns the resources that are certain to return their secret attributes during a run with these changes: custom resources
+// whose handler is invoked, nested stacks that are deployed, and resources that return a credential.
 func Responders(changes []diff.Change) map[string]bool {
-	asked := map[string]bool{}
+	responders := map[string]bool{}
 	for _, c := range changes {
 		switch c.Action {
 		case diff.ActionCreate, diff.ActionUpdate, diff.ActionReplace:
 			credential, once := provider.SecretAttribute(c.Type)
-			tells := credential != "" && (!once || c.Action != diff.ActionUpdate)
-			asked[c.LogicalID] = !c.Speculative && (tells || provider.IsCustom(c.Type) || c.Type == runstore.NestedStack)
+			returnsCredential := credential != "" && (!once || c.Action != diff.ActionUpdate)
+			responders[c.LogicalID] = !c.Speculative && (returnsCredential || provider.IsCustom(c.Type) || c.Type == runstore.NestedStack)
 		}
 	}
-	return asked
+	return responders
 }
 
-func (v *Places) isAttribute(name string) bool {
+func (pl *Places) isAttribute(name string) bool {
 	id, attribute, ok := strings.Cut(name, ".")
 	if !ok {
 		return false
 	}
-	_, secret := v.Masked[AttributeKey(id, attribute)]
+	_, secret := pl.Masked[AttributeKey(id, attribute)]
 	return secret
 }
 
-func (v *Places) isNestedOutput(name string) bool {
+func (pl *Places) isNestedOutput(name string) bool {
 	id, _, _ := strings.Cut(name, ".")
-	r := v.Template.Resources[id]
+	r := pl.Template.Resources[id]
 	return r != nil && r.Type == runstore.NestedStack
 }
 
-// Open returns the resources with the secret attributes that some operations of the run were answered with, in memory only, and notes
-// these as Answered.
-func (v *Places) Open(ctx context.Context, root string, concealed map[string]intrinsic.Resource, ops map[string]runlog.Op) (map[string]intrinsic.Resource, error) {
+// RevealAttributes returns the resources with the secret attributes that the run's operations have received, and sets Available to those
+// attributes. The result is in clear text and must not be stored.
+func (pl *Places) Open(ctx context.Context, root string, concealed map[string]intrinsic.Resource, ops map[string]runlog.Op) (map[string]intrinsic.Resource, error) {
 	if len(ops) == 0 {
 		return concealed, nil
 	}
 	resources := maps.Clone(concealed)
-	v.Answered = map[string]bool{}
+	pl.Answered = map[string]bool{}
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		r, recorded := resources[op.LogicalID]
 		if op.Attributes == "" || !recorded || r.PhysicalID != op.PhysicalID {
 			continue
 		}
-		if v.Vault.Vault == nil {
+		if pl.Vault.Vault == nil {
 			return nil, ErrNoVault
 		}
 		var attributes map[string]any
-		// A run may be settled after its deployment has ended: then they are not known any more.
-		if err := v.Vault.Vault.Get(ctx, root, op.Attributes, &attributes); err != nil && !errors.Is(err, secret.ErrNotInVault) {
+		// A run may be recovered after its deployment has ended and the vault was purged. The attributes are unknown then.
+		if err := pl.Vault.Vault.Get(ctx, root, op.Attributes, &attributes); err != nil && !errors.Is(err, secret.ErrNotInVault) {
 			return nil, fmt.Errorf("reading the attributes of %s: %w", op.LogicalID, err)
 		}
 		r.Attributes = maps.Clone(r.Attributes)
 		for attribute, value := range attributes {
-			// Only what is known to be secret is taken: nothing else would be concealed.
-			if name := op.LogicalID + "." + attribute; v.isAttribute(name) {
-				r.Attributes[attribute], v.Answered[name] = value, true
+			// Only an attribute that has a digest is revealed. Any other would not be marked as secret, and so would not be redacted.
+			if name := op.LogicalID + "." + attribute; pl.isAttribute(name) {
+				r.Attributes[attribute], pl.Answered[name] = value, true
 			}
 		}
 		resources[op.LogicalID] = r
@@ -79,8 +80,8 @@ func (v *Places) Open(ctx context.Context, root string, concealed map[string]int
 	return resources, nil
 }
 
-func (v *Places) hasSecretAttributes() bool {
-	for key := range v.Masked {
+func (pl *Places) hasSecretAttributes() bool {
+	for key := range pl.Masked {
 		if _, path, _ := strings.Cut(key, "."); strings.HasPrefix(path, "@") {
 			return true
 		}
@@ -88,24 +89,25 @@ func (v *Places) hasSecretAttributes() bool {
 	return false
 }
 
-// isSecret reports whether what a name stands for (secret.NameOf) is.
-func (v *Places) isSecret(name string) bool { return v.isNoEcho(name) || v.isAttribute(name) }
+// isSecret reports whether a parameter or an attribute is secret. The name has the form that secret.NameOf returns.
+func (pl *Places) isSecret(name string) bool { return pl.isNoEcho(name) || pl.isAttribute(name) }
 
-// digestOf is the digest of a secret's value.
-func (v *Places) digestOf(name string) string {
-	if v.isAttribute(name) {
+// digestOf returns the digest of a secret's value.
+func (pl *Places) digestOf(name string) string {
+	if pl.isAttribute(name) {
 		id, attribute, _ := strings.Cut(name, ".")
-		return v.Masked[AttributeKey(id, attribute)]
+		return pl.Masked[AttributeKey(id, attribute)]
 	}
-	return v.NoEcho.Digests[name]
+	return pl.NoEcho.Digests[name]
 }
 
-// secretPrefix begins the name of an attribute that the record holds as "***", among what an unknown value waits for.
+// secretPrefix marks an attribute that the state has as "***". It precedes the attribute's name in the Refs of an intrinsic.Unknown.
 const secretPrefix = "secret:"
 
-// WithoutMasked makes unknown what the record holds as "***" of resources with secret properties: a service may have
-// echoed one in an attribute. "***" itself must not be sent to anybody: an attribute that is nothing else is unknown
-// too where no digest tells of it.
+// WithoutMasked replaces redacted values with intrinsic.Unknown, so that "***" is never sent to AWS. It changes resources in place.
+//
+// In a resource that has digests, it replaces every value that contains "***", because a service may have echoed a secret in an attribute.
+// In other resources it does so for the attributes, or the observed properties, if one of them is exactly "***".
 func WithoutMasked(resources map[string]intrinsic.Resource, masked map[string]string) map[string]intrinsic.Resource {
 	for id, r := range resources {
 		for _, from := range []*map[string]any{&r.Attributes, &r.Observed} {

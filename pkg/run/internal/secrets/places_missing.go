@@ -15,18 +15,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Need says that the value of a secret has to be written to a resource, and why.
+// Need says that the value of a secret must be written to a resource, and why.
 type Need struct{ Secret, LogicalID, Path, Why string }
 
-// Needs lists, sorted, the secrets that a change must write.
-func (v *Places) Needs(c diff.Change, marks []intrinsic.Mark, before *state.Resource) []Need {
+// Needs returns the secrets that a change must write, sorted by name.
+func (pl *Places) Needs(c diff.Change, marks []intrinsic.Mark, before *state.Resource) []Need {
 	if c.Action == diff.ActionDelete || c.Action == diff.ActionNone {
 		return nil
 	}
 	var needs []Need
 	for _, m := range marks {
 		for _, name := range m.Secrets {
-			if reason := v.mustWrite(c, before, m.Path); reason != "" {
+			if reason := pl.mustWrite(c, before, m.Path); reason != "" {
 				needs = append(needs, Need{Secret: name, LogicalID: c.LogicalID, Why: strings.Join(m.Path, ".") + " has to be written: " + reason})
 			}
 		}
@@ -35,26 +35,26 @@ func (v *Places) Needs(c diff.Change, marks []intrinsic.Mark, before *state.Reso
 	return slices.CompactFunc(needs, func(a, b Need) bool { return a.Secret == b.Secret })
 }
 
-// Outdated lists the secrets that an update which may come to nothing must write for certain: their place is new, or what it is made
-// from has changed.
-func (v *Places) Outdated(ctx context.Context, id string, marks []intrinsic.Mark) (needs []Need, err error) {
+// Outdated returns the secrets that a speculative update is certain to write, because their place is new or its digest has changed.
+func (pl *Places) Outdated(ctx context.Context, id string, marks []intrinsic.Mark) (needs []Need, err error) {
 	for _, m := range marks {
-		was, recorded := v.Masked[PlaceKey(id, m.Path)]
+		was, recorded := pl.Masked[PlaceKey(id, m.Path)]
 		was, of := workingstate.DigestOf(id, was)
-		digest, err := v.Digest(ctx, of, m)
+		digest, err := pl.Digest(ctx, of, m)
 		if err != nil {
 			return nil, err
 		}
-		if digest != "" && digest != was || !recorded && v.fromStacks(m) {
+		if digest != "" && digest != was || !recorded && pl.fromStacks(m) {
 			needs = append(needs, outdated(id, m)...)
 		}
 	}
 	return needs, nil
 }
 
-// fromStacks reports whether all secrets of a place are outputs of other stacks. Unlike a handler, a stack can be asked for certain.
-func (v *Places) fromStacks(m intrinsic.Mark) bool {
-	return !slices.ContainsFunc(m.Secrets, func(name string) bool { return !intrinsic.Foreign(name) && !v.isNestedOutput(name) })
+// fromStacks reports whether all secrets of a place are outputs of other stacks. Unlike the response of a custom resource's handler, an
+// output is known to be secret in advance.
+func (pl *Places) fromStacks(m intrinsic.Mark) bool {
+	return !slices.ContainsFunc(m.Secrets, func(name string) bool { return !intrinsic.Foreign(name) && !pl.isNestedOutput(name) })
 }
 
 func outdated(id string, m intrinsic.Mark) []Need {
@@ -65,12 +65,12 @@ func outdated(id string, m intrinsic.Mark) []Need {
 	return needs
 }
 
-// Missing refuses the needs of values that are kept, and so not known: it names the secret.
-func (v *Places) Missing(needs ...Need) diag.Diagnostics {
+// Missing returns an error for each need whose secret this run does not have. The error names the secret.
+func (pl *Places) Missing(needs ...Need) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, n := range needs {
-		if v.keeps(n.Secret) {
-			d := v.needed(n.Secret, n.Why)
+		if pl.keeps(n.Secret) {
+			d := pl.needed(n.Secret, n.Why)
 			d.LogicalID, d.Path = n.LogicalID, n.Path
 			diags = append(diags, d)
 		}
@@ -78,8 +78,8 @@ func (v *Places) Missing(needs ...Need) diag.Diagnostics {
 	return diags
 }
 
-// mustWrite says why a change writes what is at a path, "" when it does not.
-func (v *Places) mustWrite(c diff.Change, before *state.Resource, path secret.Path) string {
+// mustWrite returns the reason why a change writes the value at a path, or "" if it does not write it.
+func (pl *Places) mustWrite(c diff.Change, before *state.Resource, path secret.Path) string {
 	switch c.Action {
 	case diff.ActionCreate:
 		return "the resource is created"
@@ -91,12 +91,11 @@ func (v *Places) mustWrite(c diff.Change, before *state.Resource, path secret.Pa
 			return top + " changes"
 		}
 	}
-	// Only Cloud Control is sent what has changed, and what it can't read back: all other providers are sent
-	// everything.
+	// Cloud Control is sent only the changed and the write-only properties. All other providers are sent every property.
 	if before != nil && before.ProvisionedBy != string(provider.RouteCloudControl) {
 		return "an update of " + c.Type + " sends all properties"
 	}
-	if t, ok := v.Types.Lookup(c.Type); ok {
+	if t, ok := pl.Types.Lookup(c.Type); ok {
 		for _, p := range t.WriteOnly {
 			if top, _, _ := strings.Cut(strings.TrimPrefix(p, "/"), "/"); len(path) == 0 || top == path[0] {
 				return "AWS never gives it back, so an update sends it again"
@@ -106,8 +105,8 @@ func (v *Places) mustWrite(c diff.Change, before *state.Resource, path secret.Pa
 	return ""
 }
 
-// MissingAtTurn is missing for an operation whose turn has come: what the plan could not tell yet.
-func (v *Places) MissingAtTurn(op plan.Operation, marks []intrinsic.Mark, before *state.Resource, compared map[string]any) diag.Diagnostics {
+// MissingAtStart is Missing for an operation that is about to start. It checks the changes that were unknown during planning.
+func (pl *Places) MissingAtTurn(op plan.Operation, marks []intrinsic.Mark, before *state.Resource, compared map[string]any) diag.Diagnostics {
 	if len(marks) == 0 {
 		return nil
 	}
@@ -118,34 +117,34 @@ func (v *Places) MissingAtTurn(op plan.Operation, marks []intrinsic.Mark, before
 	case plan.ActionReplace:
 		c.Action = diff.ActionReplace
 	case plan.ActionUpdate:
-		t, _ := v.Types.Lookup(op.Type)
+		t, _ := pl.Types.Lookup(op.Type)
 		c.Action, c.Changes = diff.Reassess(t, op.Type, before.Properties, compared)
 	default:
 		return nil
 	}
-	return v.Missing(v.Needs(c, marks, before)...)
+	return pl.Missing(pl.Needs(c, marks, before)...)
 }
 
-// needed is the refusal of what would need a secret that this run does not have.
-func (v *Places) needed(name, why string) diag.Diagnostic {
+// needed returns the error for a change that needs a secret which this run does not have.
+func (pl *Places) needed(name, why string) diag.Diagnostic {
 	if intrinsic.Foreign(name) {
 		return NotRelayed(name, why)
 	}
-	if v.isNestedOutput(name) {
+	if pl.isNestedOutput(name) {
 		return diag.Diagnostic{
 			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
 			Detail: "it is derived from a secret that the nested stack does not have in this deployment, and " + why,
 			Next:   "Change the source of the secret too, so that it is read again.",
 		}
 	}
-	if v.isAttribute(name) {
+	if pl.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
 		d := diag.Diagnostic{
 			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
 			Detail: "the handler of " + id + " returned it with NoEcho, so it was not kept, and " + why,
 			Next:   "Change a property of " + id + " too, so that its handler is invoked again.",
 		}
-		if r := v.Template.Resources[id]; r != nil && !provider.IsCustom(r.Type) {
+		if r := pl.Template.Resources[id]; r != nil && !provider.IsCustom(r.Type) {
 			d.Detail, d.Next = "it is a credential, so it was not kept, and "+why, "Change a property of "+id+" too, so that it is read again."
 			if _, once := provider.SecretAttribute(r.Type); once {
 				d.Next = "Raise the Serial of " + id + ": AWS returns the secret only for a new key."
@@ -160,16 +159,16 @@ func (v *Places) needed(name, why string) diag.Diagnostic {
 	}
 }
 
-// keeps reports whether the value of a secret is not known in this run.
-func (v *Places) keeps(name string) bool {
-	if v.isAttribute(name) {
+// keeps reports whether this run lacks the value of a secret.
+func (pl *Places) keeps(name string) bool {
+	if pl.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
-		return !v.Answered[id] && !v.Answered[name]
+		return !pl.Answered[id] && !pl.Answered[name]
 	}
-	return v.NoEcho.Keeps(name)
+	return pl.NoEcho.Keeps(name)
 }
 
-// SecretWaits refuses a value that needs one which is not kept.
+// SecretWaits returns an error if an unknown value depends on a secret that this run does not have. waits are the value's Refs.
 func SecretWaits(waits []string) error {
 	for _, wait := range waits {
 		if name, ok := strings.CutPrefix(wait, secretPrefix); ok {
@@ -182,7 +181,7 @@ func SecretWaits(waits []string) error {
 	return nil
 }
 
-// NotRelayed is the refusal of what needs a secret of another stack that this deployment does not have.
+// NotRelayed returns the error for a secret output of another stack whose value this deployment does not have.
 func NotRelayed(name, why string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Error, Summary: "the " + strings.Replace(name, ":", " ", 1) + " is derived from a NoEcho value, so it was not kept",

@@ -11,14 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// inReferences takes the resolved leaf where there was a dynamic reference, and the one that is there elsewhere.
-func inReferences(expression, resolved, standing any) any {
+// inReferences copies current, and takes the leaf from resolved wherever expression has a dynamic reference.
+func inReferences(expression, resolved, current any) any {
 	switch x := expression.(type) {
 	case map[string]any:
 		r, okR := resolved.(map[string]any)
-		s, okS := standing.(map[string]any)
+		s, okS := current.(map[string]any)
 		if !okR || !okS {
-			return standing
+			return current
 		}
 		out := make(map[string]any, len(s))
 		for k, v := range s {
@@ -27,9 +27,9 @@ func inReferences(expression, resolved, standing any) any {
 		return out
 	case []any:
 		r, okR := resolved.([]any)
-		s, okS := standing.([]any)
+		s, okS := current.([]any)
 		if !okR || !okS || len(r) != len(x) || len(s) != len(x) {
-			return standing
+			return current
 		}
 		out := make([]any, len(x))
 		for i := range x {
@@ -40,12 +40,13 @@ func inReferences(expression, resolved, standing any) any {
 	if secret.HasReference(expression) {
 		return resolved
 	}
-	return standing
+	return current
 }
 
-// seen tells what was last read of a property, nil where nothing was. A property that can't be changed has the value that it
-// had, and a custom resource gets all properties with every update: there the value now stands for the one before.
-func seen(in runstore.OperationInput, t *schema.Type) func(property string, now any) any {
+// lastObserved returns a function that looks up the value that was last read for a property, or nil if none was. For two kinds of property
+// the function returns the desired value instead: a create-only property can't have changed, and a custom resource is sent all properties
+// with every update anyway.
+func lastObserved(in runstore.OperationInput, t *schema.Type) func(property string, now any) any {
 	var before state.Resource
 	if len(in.Before) > 0 && runstore.Unmarshal(in.Before, &before) != nil {
 		before.ObservedProperties = nil
@@ -58,47 +59,47 @@ func seen(in runstore.OperationInput, t *schema.Type) func(property string, now 
 	}
 }
 
-// sentBefore are the recorded properties with what their dynamic references came to when they were sent, for a provider that
-// sends what has changed. It is what was read of them since. Where that is a secret, or can't be read, the text of the reference
-// stays, which is no value: the property is sent anew.
-func sentBefore(recorded, expressions, resolved map[string]any, seen func(property string, now any) any) map[string]any {
+// sentBefore returns the stored properties with the values that their dynamic references had when they were sent. A provider that sends
+// only changes compares with these. The values come from the observed properties. If a value is secret or can't be read, the reference
+// stays unresolved. It then differs from the desired value, so the property is sent again.
+func sentBefore(recorded, expressions, resolved map[string]any, observed func(property string, now any) any) map[string]any {
 	out := make(map[string]any, len(recorded))
 	for k, v := range recorded {
 		out[k] = v
 		if secret.HasReference(v) {
-			out[k] = asSeen(v, expressions[k], seen(k, resolved[k]))
+			out[k] = asObserved(v, expressions[k], observed(k, resolved[k]))
 		}
 	}
 	return out
 }
 
-// asSeen replaces the dynamic references that the desired value has at the same place by what was seen there.
-func asSeen(recorded, expression, seen any) any {
+// asObserved replaces each dynamic reference in recorded with the observed value, if expression has the same reference at that position.
+func asObserved(recorded, expression, observed any) any {
 	switch was := recorded.(type) {
 	case map[string]any:
 		x, okX := expression.(map[string]any)
-		s, okS := seen.(map[string]any)
+		s, okS := observed.(map[string]any)
 		if !okX || !okS {
 			return recorded
 		}
 		out := make(map[string]any, len(was))
 		for k, v := range was {
-			out[k] = asSeen(v, x[k], s[k])
+			out[k] = asObserved(v, x[k], s[k])
 		}
 		return out
 	case []any:
 		x, okX := expression.([]any)
-		s, okS := seen.([]any)
+		s, okS := observed.([]any)
 		if !okX || !okS || len(x) != len(was) || len(s) != len(was) {
 			return recorded
 		}
 		out := make([]any, len(was))
 		for i := range was {
-			out[i] = asSeen(was[i], x[i], s[i])
+			out[i] = asObserved(was[i], x[i], s[i])
 		}
 		return out
 	case string:
-		text, ok := seen.(string)
+		text, ok := observed.(string)
 		if ok && expression == recorded && secret.HasReference(was) && !secret.HasReference(text) && !strings.Contains(text, secret.Mask) {
 			return text
 		}

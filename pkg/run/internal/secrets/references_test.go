@@ -60,7 +60,7 @@ func TestWhatAReferenceCameToIsWhatWasSeenThere(t *testing.T) {
 		{"a list that grows", []any{reference}, []any{reference, "b"}, []any{"value"}, []any{reference}},
 		{"a list that is seen longer", []any{reference}, []any{reference}, []any{"value", "b"}, []any{reference}},
 	} {
-		if d := cmp.Diff(c.out, asSeen(c.recorded, c.expression, c.seen)); d != "" {
+		if d := cmp.Diff(c.out, asObserved(c.recorded, c.expression, c.seen)); d != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, d)
 		}
 	}
@@ -76,7 +76,7 @@ func TestWhatWasSentBeforeAnUpdate(t *testing.T) {
 		"AWS::Athena::WorkGroup": {"Name": "new", "Description": "old", "Plain": "p"}, // its name can't be changed
 		"Custom::Thing":          {"Name": "new", "Description": "new", "Plain": "p"},
 	} {
-		got := sentBefore(recorded, recorded, object{"Name": "new", "Description": "new", "Plain": "p"}, seen(runstore.OperationInput{Before: before}, provider.Request{Type: typeName}.Schema()))
+		got := sentBefore(recorded, recorded, object{"Name": "new", "Description": "new", "Plain": "p"}, lastObserved(runstore.OperationInput{Before: before}, provider.Request{Type: typeName}.Schema()))
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("%s (-want +got):\n%s", typeName, d)
 		}

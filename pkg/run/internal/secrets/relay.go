@@ -1,6 +1,3 @@
-// Package relay hands the secret outputs of a stack to the stacks that read them. The record has "***". The sidecar has a keyed digest of
-// what the output is made from, by which a reader knows in any later deployment whether it has changed. The value is in the vault of the
-// deployment that has worked it out, under that digest, and ends with it.
 package secrets
 
 import (
@@ -17,26 +14,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Output is a secret output.
+// Output is a stack output that derives from a secret.
 type Output struct {
-	// Digest is "" while something that the output is made from does not exist.
+	// Digest is "" while the output depends on something that does not exist yet.
 	Digest string
-	// Value is nil where it is not known.
+	// Value is nil if it is not known.
 	Value any
-	// From names the secrets of its own stack that it is made from.
+	// From names the secrets of the output's own stack that it derives from.
 	From []string
 }
 
-// Outputs are those of one stack, by their keys in its record.
+// Outputs are the secret outputs of one stack, by their keys in its state.
 type Outputs map[string]Output
 
-// OutputsPlace stands for a logical id where the sidecar has the digests of outputs. No resource can have it.
-const OutputsPlace = ":outputs"
+// outputsPlace takes the place of a logical ID in the sidecar's keys for the digests of outputs. It is not a valid logical ID.
+const outputsPlace = ":outputs"
 
-// OutputDigest is the digest of an output among those of a sidecar, "" for none.
-func OutputDigest(masked map[string]string, name string) string { return masked[OutputsPlace+"."+name] }
+// OutputDigest returns an output's digest from the digests of a sidecar, or "" if it has none.
+func OutputDigest(masked map[string]string, name string) string { return masked[outputsPlace+"."+name] }
 
-// HasMask reports whether a recorded value, or a part of it, stands for a secret.
+// HasMask reports whether a stored value, or any leaf of it, is "***".
 func HasMask(v any) bool {
 	found := false
 	secret.Leaves(v, func(leaf any) any {
@@ -46,14 +43,18 @@ func HasMask(v any) bool {
 	return found
 }
 
-// Relay passes secret outputs on within a deployment.
+// Relay passes secret outputs from a stack to the stacks that read them.
+//
+// The producer's state has "***" for such an output. Its sidecar has a keyed digest of what the output derives from, so a reader can see in
+// any later deployment whether the output has changed. The value is in the vault of the deployment that computed it, under a handle that is
+// derived from the digest. It is deleted when that deployment ends.
 type Relay struct {
 	States stackstate.Bucket
-	Vault  *secret.Vault // nil where there is none
+	Vault  *secret.Vault // nil if no vault is configured
 }
 
-// Give puts the values into the vault of a deployment, and the digests into a ledger that is yet to be saved.
-func (r Relay) Give(ctx context.Context, root string, l *workingstate.State, outputs Outputs) error {
+// Publish puts the values into the deployment's vault and the digests into the working state, which the caller must save.
+func (r Relay) Give(ctx context.Context, root string, ws *workingstate.State, outputs Outputs) error {
 	digests := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(outputs)) {
 		o := outputs[name]
@@ -68,22 +69,23 @@ func (r Relay) Give(ctx context.Context, root string, l *workingstate.State, out
 			return fmt.Errorf("passing the output %s on: %w", name, err)
 		}
 	}
-	l.Mask(OutputsPlace, digests)
+	ws.Mask(outputsPlace, digests)
 	return nil
 }
 
-// Take returns what a deployment can know of some outputs of a stack. Those without a digest are left out.
+// Read returns the wanted outputs of a stack, with their values if the deployment's vault has them. It leaves out the outputs that have no
+// digest.
 func (r Relay) Take(ctx context.Context, root string, from runlog.StateAddress, wanted ...string) (Outputs, error) {
 	outputs := Outputs{}
 	if r.Vault == nil || len(wanted) == 0 {
 		return outputs, nil
 	}
-	l, err := workingstate.Load(ctx, r.States.Of(from))
+	ws, err := workingstate.Load(ctx, r.States.Of(from))
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range wanted {
-		o := Output{Digest: OutputDigest(l.Masked, name)}
+		o := Output{Digest: OutputDigest(ws.Masked, name)}
 		if o.Digest == "" {
 			continue
 		}

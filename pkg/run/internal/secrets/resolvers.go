@@ -7,7 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Resolvers are the secret.Resolver of each root run that a process works on. The zero value is ready.
+// Resolvers caches a secret.Resolver for each root run and role that the process works on. The zero value is ready to use, and it is safe
+// for concurrent use.
 type Resolvers struct{ byRun sync.Map }
 
 type resolverKey struct {
@@ -15,10 +16,10 @@ type resolverKey struct {
 	role acting.Role
 }
 
-// of is the resolver of a run, which asks for each secret once. A process that has come to another run forgets
-// the ones before, all but a few that may go on beside it.
+// of returns the resolver of a run, which reads each secret once. When it adds a resolver it evicts others, but keeps a few because their
+// runs may still be active.
 //
-// Stacks of different roles do not share one: what the one role may read, the other may not.
+// Stacks with different roles do not share a resolver, because one role may be allowed to read a secret that the other is not.
 func (r *Resolvers) of(source secret.Source, root string, role *acting.Role) *secret.Resolver {
 	key := resolverKey{root: root}
 	if role != nil {
@@ -37,7 +38,7 @@ func (r *Resolvers) of(source secret.Source, root string, role *acting.Role) *se
 	return found.(*secret.Resolver)
 }
 
-// Forget lets go of the secrets of a run that has ended.
+// Forget drops the cached secrets of a run that has ended.
 func (r *Resolvers) Forget(root string) {
 	r.byRun.Range(func(key, _ any) bool {
 		if key.(resolverKey).root == root {

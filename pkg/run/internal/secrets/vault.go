@@ -1,4 +1,3 @@
-// Package sealing keeps what is secret of a run in the run's vault, gives it to providers alone, and masks what they give back.
 package secrets
 
 import (
@@ -16,21 +15,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Vault holds the secrets of runs.
+// Vault moves secrets between a run's operations and the run vault, and resolves dynamic references. It adds the engine's rules to
+// secret.Vault, which encrypts and stores the values. Each entry belongs to a root run, so all stacks of a deployment can read it.
 type Vault struct {
-	Vault *secret.Vault // nil where there is none
-	// Secrets resolves dynamic references, and Resolvers remember what they have come to.
+	Vault *secret.Vault // nil if no vault is configured
+	// Secrets reads the values of dynamic references, and Resolvers caches them.
 	Secrets   secret.Source
 	Resolvers *Resolvers
 }
 
-// ErrNoVault: a NoEcho value can't be kept from being stored.
+// ErrNoVault is the error for a NoEcho value in an engine that has no vault to store it in.
 var ErrNoVault = diag.Diagnostics{{
 	Severity: diag.Error, Path: "Parameters", Summary: "there is no run vault here, and a NoEcho parameter needs one",
 	Next: "Configure the run vault, or use a dynamic reference instead of the parameter.",
 }}
 
-// Digest makes a keyed digest of a value of one stack.
+// Digest returns a keyed digest of a value. It includes the stack and the label what, so equal values in different places have different
+// digests.
 func (vault Vault) Digest(ctx context.Context, s runlog.StackRef, what string, v any) (string, error) {
 	body, err := format.Marshal(v)
 	if err != nil {
@@ -43,13 +44,13 @@ func (vault Vault) Digest(ctx context.Context, s runlog.StackRef, what string, v
 	return digest, nil
 }
 
-// sealed is what the vault holds for one operation.
+// sealed is the vault entry of one operation.
 type sealed struct {
 	Leaves []any `json:"leaves"`
 }
 
-// Seal replaces the concealed leaves of an operation's properties by handle expressions. What it returns may be
-// stored.
+// Seal moves the secret.Hidden leaves of an operation's properties into one vault entry, and replaces them with handle expressions. The
+// input that it returns may be stored.
 func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationInput) (runstore.OperationInput, error) {
 	if in.Secrets == nil {
 		return in, nil
@@ -62,7 +63,7 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 		return leaf
 	}
 	secret.Leaves(in.Properties, collect)
-	// No handle expression names these. They are opened with the others, and masked like them.
+	// No handle expression refers to the sources. They are in the entry so that responses that quote them are redacted too.
 	secret.Leaves(in.Sources, collect)
 	if len(content.Leaves) == 0 {
 		return in, nil
@@ -85,8 +86,8 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 	return in, nil
 }
 
-// ConcealAttributes takes the secret attributes out of a step's progress before it is recorded. It returns the handle
-// under which the vault has them, and their digests by path.
+// ConcealAttributes moves the attributes of a provider's response into the vault before the response is stored. It leaves "***" in p, and
+// drops the observed properties. It returns the handle of the vault entry, and the attributes' digests by path.
 func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (handle string, digests map[string]string, err error) {
 	ref := runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}
 	digests = map[string]string{}
@@ -112,11 +113,11 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.Operati
 	return handle, digests, nil
 }
 
-// PlaceKey is a place's key in the sidecar: "LogicalID.Path", the path's own dots escaped.
+// PlaceKey returns the key of a place's digest in the sidecar: "LogicalID.Path", with the dots inside path segments escaped.
 func PlaceKey(id string, p secret.Path) string { return id + "." + p.Key() }
 
-// AttributePath is the place of a secret attribute among the digests of its resource.
+// AttributePath returns the path under which a secret attribute's digest is stored. The "@" distinguishes it from a property.
 func AttributePath(attribute string) secret.Path { return secret.Path{"@" + attribute} }
 
-// AttributeKey is that place's key in the sidecar.
+// AttributeKey returns the key of a secret attribute's digest in the sidecar.
 func AttributeKey(id, attribute string) string { return PlaceKey(id, AttributePath(attribute)) }

@@ -1,4 +1,3 @@
-// Package quote keeps the values of properties out of messages: services quote what they were sent.
 package secrets
 
 import (
@@ -13,12 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// shortestQuote is the length from which on a value is looked for in messages: shorter ones are words of any text.
+// shortestQuote is the minimum length of a value that is redacted in messages. A shorter value could be an ordinary word.
 const shortestQuote = 6
 
-// RedactQuoted masks what a service's message quotes of the properties that it was sent: events, headers and logs
-// hold no property value, secret or not. What a message is about stays readable: names and identifiers, which
-// events tell anyway, references to other resources, and values that are one of a fixed set.
+// RedactQuoted redacts the property values that a service's error message quotes from the request. Events, run headers and logs must not
+// contain property values, whether or not they are secret. To keep the message useful, it leaves names and identifiers, which events show
+// anyway, references to other resources, and enum values.
 func RedactQuoted(perr *provider.Error, t *schema.Type, properties ...map[string]any) *provider.Error {
 	message := perr.Message
 	if message == "" && perr.Err != nil {
@@ -26,9 +25,9 @@ func RedactQuoted(perr *provider.Error, t *schema.Type, properties ...map[string
 	}
 	var values []string
 	for _, p := range properties {
-		values = quotable(values, t, nil, p)
+		values = appendPrivate(values, t, nil, p)
 	}
-	// The longest first: a shorter one may be a part of it.
+	// Redact the longest value first, because a shorter one may be a part of it.
 	slices.SortFunc(values, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 	for _, v := range slices.Compact(values) {
 		message = maskWord(message, v)
@@ -38,27 +37,27 @@ func RedactQuoted(perr *provider.Error, t *schema.Type, properties ...map[string
 	return &masked
 }
 
-// quotable collects the texts in a value that a message must not quote.
-func quotable(values []string, t *schema.Type, path []string, v any) []string {
+// appendPrivate appends the strings in v that a message must not quote.
+func appendPrivate(values []string, t *schema.Type, path []string, v any) []string {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, inner := range v {
-			values = quotable(values, t, append(slices.Clip(path), key), inner)
+			values = appendPrivate(values, t, append(slices.Clip(path), key), inner)
 		}
 	case []any:
 		for _, inner := range v {
-			values = quotable(values, t, append(slices.Clip(path), "*"), inner)
+			values = appendPrivate(values, t, append(slices.Clip(path), "*"), inner)
 		}
 	case string:
-		if utf8.RuneCountInString(v) >= shortestQuote && !tellable(t, path, v) {
+		if utf8.RuneCountInString(v) >= shortestQuote && !isPublic(t, path, v) {
 			values = append(values, v)
 		}
 	}
 	return values
 }
 
-// tellable reports whether the text at a path may be told.
-func tellable(t *schema.Type, path []string, text string) bool {
+// isPublic reports whether a message may quote the string at a path.
+func isPublic(t *schema.Type, path []string, text string) bool {
 	if strings.HasPrefix(text, "arn:") {
 		return true
 	}
@@ -77,7 +76,7 @@ func tellable(t *schema.Type, path []string, text string) bool {
 	return p != nil && (p.RelationType != "" || slices.Contains(p.Enum, text))
 }
 
-// maskWord masks a text in a message where it stands for itself, not inside a longer word.
+// maskWord redacts text in a message, except where it is a part of a longer word.
 func maskWord(message, text string) string {
 	var b strings.Builder
 	for {

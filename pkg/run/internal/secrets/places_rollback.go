@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// RestoreForRollback gives an operation that undoes another one the secrets that its old properties hold as "***": those that
-// the undone operation was sent. An earlier value, where the run has changed it, is not known to anybody.
+// RestoreForRollback fills in the secrets of a rollback operation, whose properties come from the state and so have "***". It uses the
+// values that the forward operation was sent. If the run has changed a secret, the earlier value is not stored anywhere and can't be
+// restored. old has the sidecar's digests from before the run.
 func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationInput, old map[string]string, succeeded bool) error {
 	prefix := in.Operation.LogicalID + "."
 	for _, key := range slices.Sorted(maps.Keys(old)) {

@@ -9,55 +9,56 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// masking masks what a provider gives back: by position, where the request had a secret, and by value.
-type masking struct {
+// redactingProvider wraps a provider and redacts its responses and errors. It redacts by position, where the request had a secret, and by
+// value, wherever the text of a secret appears.
+type redactingProvider struct {
 	provider.Provider
 	redactor    *secret.Redactor
 	expressions map[string]any
 	named       map[string]string
-	// hide are the top-level members of what is read back that are masked altogether.
+	// hide names the top-level properties and attributes that are redacted completely when they are read back.
 	hide map[string]bool
 }
 
 // Create implements provider.Provider.
-func (m masking) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+func (m redactingProvider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Create(ctx, req)
 	return m.progress(progress), m.failure(err)
 }
 
 // Update implements provider.Provider.
-func (m masking) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+func (m redactingProvider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Update(ctx, req)
 	return m.progress(progress), m.failure(err)
 }
 
 // Delete implements provider.Provider.
-func (m masking) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+func (m redactingProvider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Delete(ctx, req)
 	return m.progress(progress), m.failure(err)
 }
 
 // Poll implements provider.Provider.
-func (m masking) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+func (m redactingProvider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	progress, err := m.Provider.Poll(ctx, req, h)
 	return m.progress(progress), m.failure(err)
 }
 
 // Read implements provider.Provider.
-func (m masking) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
+func (m redactingProvider) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
 	snapshot, err := m.Provider.Read(ctx, req)
 	snapshot.Properties, snapshot.Attributes = m.read(snapshot.Properties), m.read(snapshot.Attributes)
 	return snapshot, m.failure(err)
 }
 
-func (m masking) progress(p provider.Progress) provider.Progress {
+func (m redactingProvider) progress(p provider.Progress) provider.Progress {
 	p.Attributes, p.Effective, p.Observed = m.read(p.Attributes), m.object(p.Effective), m.read(p.Observed)
 	p.Skipped = m.redactor.Text(p.Skipped)
 	return p
 }
 
-// read masks what was read back.
-func (m masking) read(v map[string]any) map[string]any {
+// read redacts properties or attributes that the provider has read from AWS.
+func (m redactingProvider) read(v map[string]any) map[string]any {
 	out := m.object(v)
 	for name := range m.hide {
 		if value, ok := out[name]; ok {
@@ -67,15 +68,15 @@ func (m masking) read(v map[string]any) map[string]any {
 	return out
 }
 
-func (m masking) object(v map[string]any) map[string]any {
+func (m redactingProvider) object(v map[string]any) map[string]any {
 	if v == nil {
 		return nil
 	}
 	return m.redactor.Object(m.position(m.expressions, v).(map[string]any))
 }
 
-// secretReference reports whether a text has a dynamic reference to a secret, which then stands for it.
-func (m masking) secretReference(text string) bool {
+// secretReference reports whether a string contains a dynamic reference to a secret. Such a string is stored in place of the secret.
+func (m redactingProvider) secretReference(text string) bool {
 	for _, reference := range m.named {
 		if strings.Contains(text, reference) {
 			return true
@@ -84,13 +85,13 @@ func (m masking) secretReference(text string) bool {
 	return false
 }
 
-// position masks what stands where the request had a handle or a dynamic reference to a secret.
-func (m masking) position(expression, v any) any {
+// position redacts the parts of v at which the request had a handle, "***" or a dynamic reference to a secret.
+func (m redactingProvider) position(expression, v any) any {
 	if _, _, ok := secret.ParseHandle(expression); ok {
 		return secret.Masked(v)
 	}
 	if expression == secret.Mask {
-		return secret.Masked(v) // a value that is kept
+		return secret.Masked(v) // a value from an earlier deploy, which this run does not have
 	}
 	if text, ok := expression.(string); ok && m.secretReference(text) {
 		return text
@@ -120,8 +121,8 @@ func (m masking) position(expression, v any) any {
 	return v
 }
 
-// failure masks an error by its texts. What it wraps could be printed, so that is left out.
-func (m masking) failure(err error) error {
+// failure redacts the message of an error. It drops the wrapped error, which could otherwise be printed with the secret in it.
+func (m redactingProvider) failure(err error) error {
 	if err == nil {
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Plain lists what the references to plain SSM parameters among properties come to in a run, which asks for each once.
+// Plain resolves the dynamic references in properties that name SSM parameters which are not secret. A run reads each parameter once.
 func (vault Vault) Plain(ctx context.Context, root string, role *acting.Role, in secret.Where, properties map[string]any) []state.Resolved {
 	if !secret.HasReference(properties) {
 		return nil
@@ -22,7 +22,7 @@ func (vault Vault) Plain(ctx context.Context, root string, role *acting.Role, in
 	return PlainReferences(ctx, vault.Resolvers.of(vault.Secrets, root, role), in, properties)
 }
 
-// PlainReferences lists what a resolver makes of them.
+// PlainReferences is Vault.Plain with a given resolver.
 func PlainReferences(ctx context.Context, resolver *secret.Resolver, in secret.Where, properties map[string]any) []state.Resolved {
 	return PlainReferencesWith(properties, func(_ secret.Path, ref intrinsic.DynamicReference) (string, bool) {
 		resolved, err := resolver.Resolve(ctx, in, ref.Text)
@@ -31,15 +31,15 @@ func PlainReferences(ctx context.Context, resolver *secret.Resolver, in secret.W
 	})
 }
 
-// PlainReferencesWith is Plain with the values that a function knows. Other references stay as they are. The list ends before it would
-// be larger than one value may be: such properties are refused where they are sent.
+// PlainReferencesWith is Vault.Plain with a function that looks up the values. Other references stay unresolved. The list is cut off at the
+// size limit of a single value, because properties that large are rejected when they are sent.
 func PlainReferencesWith(properties map[string]any, value func(secret.Path, intrinsic.DynamicReference) (string, bool)) (found []state.Resolved) {
 	var size budget.Size
 	EachText(properties, nil, func(at secret.Path, text string) {
 		if !size.Fits() || !strings.Contains(text, "{{resolve:ssm:") {
 			return
 		}
-		refs, _ := intrinsic.DynamicReferences(text, "") // malformed ones are refused where they are sent
+		refs, _ := intrinsic.DynamicReferences(text, "") // malformed references are rejected when they are sent
 		var pairs []string
 		for _, ref := range refs {
 			if ref.Service != "ssm" {
@@ -59,7 +59,7 @@ func PlainReferencesWith(properties map[string]any, value func(secret.Path, intr
 	return found
 }
 
-// EachText visits the texts in a value, in order. The path is only good during the visit.
+// EachText visits the strings in a value, with keys in sorted order. The path is only valid during the call of visit.
 func EachText(v any, at secret.Path, visit func(secret.Path, string)) {
 	switch v := v.(type) {
 	case map[string]any:

@@ -14,9 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// InClear warns of NoEcho values that the state has in clear text, and that the deploy leaves there because it does not write their
-// resources. That happens when NoEcho is added to a parameter that is already deployed.
-func (v *Places) InClear(result diff.Result, rec *state.Record) (diags diag.Diagnostics) {
+// WarnClearText warns about NoEcho values that the state has in clear text, and that the deploy leaves there because it does not write
+// their resources. That happens when NoEcho is added to a parameter that is already deployed.
+func (pl *Places) InClear(result diff.Result, rec *state.Record) (diags diag.Diagnostics) {
 	if rec == nil {
 		return nil
 	}
@@ -28,15 +28,15 @@ func (v *Places) InClear(result diff.Result, rec *state.Record) (diags diag.Diag
 		}
 		for _, m := range result.Secrets[id] {
 			recorded, _ := secret.At(r.Properties, m.Path)
-			i := slices.IndexFunc(m.Secrets, func(name string) bool { return v.Template.Parameters[name] != nil })
-			if i < 0 || v.Masked[PlaceKey(id, m.Path)] != "" || !readable(recorded) {
+			i := slices.IndexFunc(m.Secrets, func(name string) bool { return pl.Template.Parameters[name] != nil })
+			if i < 0 || pl.Masked[PlaceKey(id, m.Path)] != "" || !readable(recorded) {
 				continue
 			}
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."),
 				Summary: "the state has the value of NoEcho parameter " + m.Secrets[i] + " in clear text",
 				Detail:  "the value was stored before it was treated as a secret, and this deploy does not update the resource",
-				Next: "Run `slipway scrub " + state.OutermostStack(v.Stack.Name) + "` with the same parameters. " +
+				Next: "Run `slipway scrub " + state.OutermostStack(pl.Stack.Name) + "` with the same parameters. " +
 					"Then change the secret, because earlier versions of the state still have it.",
 			})
 		}
@@ -55,20 +55,20 @@ func readable(recorded any) bool {
 	return some && !masked && !secret.HasReference(recorded)
 }
 
-// Echoed refuses a change that reads the Value of an SSM parameter which is made from a secret. The state stores "***" for that
+// CheckSSMValueReads rejects a change that reads the Value of an SSM parameter which derives from a secret. The state stores "***" for that
 // attribute, so the change would fail in the middle of the deploy.
-func (v *Places) Echoed(result diff.Result, references map[string][]template.Reference) (diags diag.Diagnostics) {
+func (pl *Places) Echoed(result diff.Result, references map[string][]template.Reference) (diags diag.Diagnostics) {
 	const attribute = "Value"
 	written := writtenBy(result.Changes)
 	for _, id := range slices.Sorted(maps.Keys(written)) {
 		for _, ref := range references[id] {
-			target := v.Template.Resources[ref.Target]
+			target := pl.Template.Resources[ref.Target]
 			if target == nil || target.Type != resourcetype.SSMParameter || ref.Attribute != attribute || !strings.HasPrefix(ref.Path, "Properties") {
 				continue
 			}
 			marks := result.Secrets[ref.Target]
 			i := slices.IndexFunc(marks, func(m intrinsic.Mark) bool { return slices.Equal(m.Path, []string{attribute}) })
-			if i < 0 || !written[ref.Target] && v.Masked[PlaceKey(ref.Target, marks[i].Path)] == "" {
+			if i < 0 || !written[ref.Target] && pl.Masked[PlaceKey(ref.Target, marks[i].Path)] == "" {
 				continue
 			}
 			source := strings.Join(marks[i].Secrets, ", ")

@@ -16,12 +16,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// codeDynamicReference marks an operation whose dynamic references could not be resolved.
+// codeDynamicReference is the error code of an operation whose secrets could not be resolved.
 const codeDynamicReference = "DynamicReference"
 
-// Reveal puts the secrets of an operation into its request: what the vault has for it, and what its dynamic
-// references come to. It returns the provider to call instead of p, which masks everything that comes back. From
-// here on the request is in clear: it is for the provider alone.
+// Reveal puts an operation's secrets into its request: the values that the vault has for its handles, and the values of its dynamic
+// references. The returned request is in clear text, and must only be passed to the returned provider. That provider wraps p and redacts
+// everything that p returns.
 func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runstore.OperationInput, req provider.Request) (provider.Provider, provider.Request, error) {
 	open := opener{vault: vault.Vault, root: input.Root, contents: map[string]sealed{}}
 	known, err := open.parameters(ctx, input.Mask)
@@ -51,7 +51,7 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 		named = resolved.Secrets
 		req.Properties = inReferences(expressions, resolved.Value, req.Properties).(map[string]any)
 		if req.Previous != nil {
-			req.Previous = sentBefore(req.Previous, expressions, resolved.Value.(map[string]any), seen(input, req.Schema()))
+			req.Previous = sentBefore(req.Previous, expressions, resolved.Value.(map[string]any), lastObserved(input, req.Schema()))
 		}
 	}
 	redactor := secret.NewRedactor(append(known, open.values()...), named)
@@ -59,14 +59,14 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 	if redactor.Empty() && len(hide) == 0 {
 		return p, req, nil
 	}
-	return masking{Provider: p, redactor: redactor, expressions: expressions, named: named, hide: hide}, req, nil
+	return redactingProvider{Provider: p, redactor: redactor, expressions: expressions, named: named, hide: hide}, req, nil
 }
 
-// echoes names the properties and attributes in which a service may give back a secret that can't be found by its
-// text: because this run does not have it, or because it is too short to tell anything by.
+// echoes returns the properties and attributes in which a service may return a secret that can't be redacted by value, because this run
+// does not have the secret or because it is too short to search for.
 func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool {
 	hide := map[string]bool{}
-	if input.Secrets == nil || input.Nested() { // which masks its outputs itself
+	if input.Secrets == nil || input.Nested() { // a nested stack redacts its own outputs
 		return hide
 	}
 	for _, key := range slices.Sorted(maps.Keys(input.Secrets.Masked)) {
@@ -87,7 +87,7 @@ func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool
 	if len(input.Before) == 0 || runstore.Unmarshal(input.Before, &before) != nil {
 		return hide
 	}
-	// What was masked then may be given back again.
+	// A secret that was redacted in the previous state may be returned again.
 	for _, values := range []map[string]any{before.Attributes, before.ObservedProperties} {
 		for name, value := range values {
 			secret.Leaves(value, func(leaf any) any {
@@ -101,7 +101,7 @@ func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool
 	return hide
 }
 
-// opener replaces handle expressions by what the vault has under them.
+// opener replaces handle expressions with their values. It reads each handle from the vault once.
 type opener struct {
 	vault    *secret.Vault
 	root     string
@@ -145,7 +145,7 @@ func (o opener) content(ctx context.Context, handle string) (sealed, error) {
 	return content, nil
 }
 
-// parameters are the values of the run's NoEcho parameters.
+// parameters returns the values of the run's NoEcho parameters.
 func (o opener) parameters(ctx context.Context, handle string) ([]any, error) {
 	if handle == "" {
 		return nil, nil
@@ -164,7 +164,7 @@ func (o opener) parameters(ctx context.Context, handle string) ([]any, error) {
 	return values, nil
 }
 
-// values are all the secrets that were opened.
+// values returns all the secrets that the opener has read.
 func (o opener) values() []any {
 	var all []any
 	for _, handle := range slices.Sorted(maps.Keys(o.contents)) {
@@ -173,8 +173,8 @@ func (o opener) values() []any {
 	return all
 }
 
-// Unresolvable is the failure of an operation whose secrets can't be had. What the vault does not have is lost;
-// a service that did not answer may do so later.
+// Unresolvable converts an error of Vault.Reveal into the operation's error. A secret that is missing from the vault is lost, so that error
+// is permanent. A service that was unavailable may respond to a retry.
 func Unresolvable(err error) *provider.Error {
 	kind := provider.KindInvalid
 	switch {

@@ -13,7 +13,7 @@ import (
 func TestWhatAProviderGivesBackIsMaskedByItsPosition(t *testing.T) {
 	handle := secret.Handle("0123456789abcdef0123456789abcdef", 0)
 	named := map[string]string{"marker-value": reference}
-	m := masking{
+	m := redactingProvider{
 		redactor: secret.NewRedactor([]any{"marker-sealed"}, named), named: named, hide: map[string]bool{"Whole": true, "Absent": true},
 		expressions: object{
 			"Sealed": handle, "Kept": secret.Mask, "Referred": "x " + reference, "Plain": "plain",
@@ -40,7 +40,7 @@ func TestWhatAProviderGivesBackIsMaskedByItsPosition(t *testing.T) {
 }
 
 func TestAFailureIsMaskedAndWrapsNothing(t *testing.T) {
-	m := masking{redactor: secret.NewRedactor([]any{"marker-sealed"}, nil)}
+	m := redactingProvider{redactor: secret.NewRedactor([]any{"marker-sealed"}, nil)}
 	cause := errors.New("marker-sealed is bad")
 	for _, c := range []struct {
 		err  error

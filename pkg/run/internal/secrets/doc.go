@@ -1,0 +1,49 @@
+// Package secrets keeps secret values out of everything that a run stores or reports, and gives them in clear text only to providers.
+// The primitives for encryption, handles and redaction are in pkg/secret. This package decides when the engine uses them.
+// docs/secrets.md describes what users see.
+//
+// # Terms
+//
+//   - A secret is the value of a NoEcho parameter, a secret attribute, or an output of another stack that derives from either. A secret
+//     attribute is a custom resource's NoEcho response, a credential such as an access key, or a secret output of a nested stack.
+//   - The run vault stores encrypted values for one root run and the runs below it. A handle identifies an entry, and a handle expression
+//     takes the place of a secret in an operation's stored input.
+//   - A place is a position in a resource's properties or in an output whose value derives from a secret.
+//   - A digest is a keyed hash. It shows whether a value has changed, and does not reveal the value.
+//   - A secret is kept if an earlier deploy had its value and this run does not. Its places keep the values that they have in AWS.
+//   - To redact, or mask, a value is to replace it with "***".
+//
+// # The life of a secret
+//
+//  1. Submission. Before a request and its template are stored, [SealParameters] and [SealDefaults] move the NoEcho values into the
+//     vault. The request has only their handles.
+//  2. Planning. Package resolver reads the values into memory and computes their digests ([NoEcho]). [Places] compares the digest of
+//     each place with the one in the sidecar to find out what has changed. If a change must write a kept secret, [Places.Missing]
+//     rejects the plan and names the secret.
+//  3. Scheduling. When an operation is ready, [Places.Conceal] marks the secret values in its properties, and [Vault.Seal] replaces them
+//     with handle expressions. The wave's input can then be stored.
+//  4. Execution. [Vault.Reveal] puts the values into the provider's request, and wraps the provider so that its responses and errors
+//     are redacted. [RedactQuoted] also removes ordinary property values from error messages.
+//  5. Results. [Vault.ConcealAttributes] moves the secret attributes of a response into the vault, and [Places.RevealAttributes] reads
+//     them back for later operations. The state gets "***" for each place and secret attribute, and the sidecar gets its digest.
+//  6. Other stacks. [Relay] passes secret outputs through the vault to the other stacks of the deployment.
+//  7. Rollback. [RestoreForRollback] reuses the values that the forward operation was sent. An earlier value can't be restored.
+//  8. The end. When the root run ends, the engine purges its vault and calls [Resolvers.Forget]. Only "***" and the digests remain.
+//  9. Later reads. Commands such as drift have no vault entry, so a [Redactor] redacts a live resource at the positions where its state
+//     has secrets.
+//
+// A dynamic reference ({{resolve:…}}) takes a shorter path, and its value never enters the vault. The operation's input and the state
+// have the text of the reference. [Vault.Reveal] resolves it just before the request, and a secret value in the response is replaced with
+// the reference again. Only the values of SSM parameters that are not secret may be stored ([Vault.Plain]).
+//
+// # Files
+//
+//   - parameters.go: NoEcho parameters and their Defaults.
+//   - vault.go: digests, and sealing an operation's input and attributes.
+//   - reveal.go, redact_provider.go, redact_quotes.go: the provider's request in clear text, and the redaction of what it returns.
+//   - places.go: whether a place has changed. The places_*.go files cover attributes, outputs, missing secrets, rollbacks, moved
+//     resources and two checks of a plan.
+//   - relay.go: secret outputs between stacks.
+//   - references.go, references_plain.go, resolvers.go: dynamic references and their cache.
+//   - redactor.go, redactor_reveal.go: reading and updating a live resource outside of a deploy.
+package secrets
