@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// conditions evaluates the conditions, in memory with the values in clear. One that depends on a value which is
-// kept comes out as it did when the value was given.
+// conditions evaluates the template's conditions, with the NoEcho values in clear text. A condition that depends on a kept parameter has
+// the result that was recorded when the parameter was last given.
 func (p *parameters) conditions(ctx context.Context, f *Facts) (map[string]bool, diag.Diagnostics, error) {
 	t, recorded, kept := p.t, p.recordedConditions(), slices.Concat(p.kept, p.same)
 	secretBases := map[string]string{} // condition → digest of its basis
@@ -72,15 +72,15 @@ func (p *parameters) conditions(ctx context.Context, f *Facts) (map[string]bool,
 }
 
 func (p *parameters) recordedConditions() (recorded map[string]secrets.RecordedCondition) {
-	if p.gen == nil || json.Unmarshal(p.gen.Extra[conditionsMember], &recorded) != nil {
+	if p.gen == nil || json.Unmarshal(p.gen.Extra[conditionsKey], &recorded) != nil {
 		return nil
 	}
 	return recorded
 }
 
-// standingConditions are those of a nested stack that come out as recorded: its parent passes the same secrets, and nothing else has
-// changed that they depend on.
-func (p *parameters) standingConditions(ctx context.Context, f *Facts) (standing []string, err error) {
+// unchangedConditions returns the conditions of a nested stack that keep their recorded result, because the parent passes the same secrets
+// and nothing else that they depend on has changed.
+func (p *parameters) unchangedConditions(ctx context.Context, f *Facts) (unchanged []string, err error) {
 	if len(p.same) == 0 {
 		return nil, nil
 	}
@@ -95,13 +95,13 @@ func (p *parameters) standingConditions(ctx context.Context, f *Facts) (standing
 			return nil, err
 		}
 		if basis == recorded[name].Basis && !slices.ContainsFunc(used, open) {
-			standing = append(standing, name)
+			unchanged = append(unchanged, name)
 		}
 	}
-	return standing, nil
+	return unchanged, nil
 }
 
-// usedBy lists, sorted, the parameters that a condition depends on, through other conditions too.
+// usedBy returns the parameters that a condition depends on, directly or through other conditions, sorted by name.
 func (p *parameters) usedBy(condition string, seen map[string]bool) []string {
 	if seen[condition] {
 		return nil
@@ -141,7 +141,8 @@ func conditionsIn(v any) []string {
 	return out
 }
 
-// basis digests what a condition depends on besides NoEcho values: the expressions, other parameters, mappings.
+// basis returns a digest of what a condition depends on other than NoEcho values: its expressions, the other parameters, the mappings and
+// the pseudo parameters.
 func (p *parameters) basis(ctx context.Context, name string, used []string, f *Facts) (string, error) {
 	seen := map[string]bool{}
 	p.usedBy(name, seen)
@@ -155,27 +156,27 @@ func (p *parameters) basis(ctx context.Context, name string, used []string, f *F
 			values[parameter] = v
 		}
 	}
-	return p.e.Sealing.Digest(ctx, p.s.StackRef, "condition."+name, []any{expressions, values, p.t.Mappings, f.Pseudo})
+	return p.gatherer.Sealing.Digest(ctx, p.s.StackRef, "condition."+name, []any{expressions, values, p.t.Mappings, f.Pseudo})
 }
 
-// undecided says why a template can't be read without a parameter that is not known: its value decides which
-// resources there are, what becomes of them, or which other stack a value comes from. Everywhere else what is made
-// from it is merely not known, and this is "". The standing conditions need no value.
-func (p *parameters) undecided(standing ...string) string {
+// undecided returns the reason why the template can't be planned while a parameter is unknown. That is so if the parameter decides which
+// resources exist, what their policies are, or which stack a value comes from. Otherwise the parameter only makes some values unknown, and
+// undecided returns "". The unchanged conditions need no value.
+func (p *parameters) undecided(unchanged ...string) string {
 	if len(p.unknown) == 0 {
 		return ""
 	}
-	what, parameter := p.firstUnknown(standing)
+	what, parameter := p.firstUnknown(unchanged)
 	if parameter == "" {
 		return ""
 	}
 	return what + " needs the parameter " + parameter + ", which is known after the deploy of " + p.awaited[parameter]
 }
 
-func (p *parameters) firstUnknown(standing []string) (what, parameter string) {
+func (p *parameters) firstUnknown(unchanged []string) (what, parameter string) {
 	for _, condition := range slices.Sorted(maps.Keys(p.t.Conditions)) {
 		for _, name := range p.usedBy(condition, map[string]bool{}) {
-			if slices.Contains(p.unknown, name) && !slices.Contains(standing, condition) {
+			if slices.Contains(p.unknown, name) && !slices.Contains(unchanged, condition) {
 				return "the condition " + condition, name
 			}
 		}

@@ -18,15 +18,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// EarlierStacks is what the stacks of a deployment that come earlier in it will publish: values that are known
-// already, and names whose value a deploy decides.
+// EarlierStacks collects what the stacks that have been planned so far in a deployment will publish: exports, outputs, SSM parameters and
+// secrets. Each value is either known from the plan, or pending until its stack is deployed. Later stacks are planned against these values
+// instead of the current state.
+//
+// It is not safe for concurrent use. The methods that look up a single value accept a nil receiver, which has no values.
 type EarlierStacks struct {
 	exports map[string]PlannedExport   // by exportKey
 	outputs map[string]plannedOutput   // by outputKey
-	written map[string]Written         // what others read by its name, by NameOf
+	written map[string]Written         // SSM parameters and secrets, by NameOf
 	secrets map[string]Promised        // by secretKey
 	claims  map[string]diag.Diagnostic // by exportKey
-	custom  map[string]bool            // names.Stack of a stack that calls a custom resource
+	custom  map[string]bool            // by runstore.StackID: whether the stack invokes a custom resource
 }
 
 // PlannedExport is what a deployment does with an export name in one account and region. The zero value means nothing.
@@ -47,7 +50,7 @@ type plannedOutput struct {
 	pending bool
 }
 
-// NoEarlierStacks is what the first stack of a deployment finds.
+// NoEarlierStacks returns an empty EarlierStacks, for the first stack of a deployment.
 func NoEarlierStacks() *EarlierStacks {
 	return &EarlierStacks{
 		exports: map[string]PlannedExport{}, outputs: map[string]plannedOutput{},
@@ -61,51 +64,53 @@ func exportKey(in runlog.StackRef, name string) string { return NameOf(in, "expo
 func outputKey(of runlog.StackRef, output string) string { return NameOf(of, of.Name, output) }
 
 // Export returns what the deployment does with an export name in the account and region of a stack.
-func (pub *EarlierStacks) Export(in runlog.StackRef, name string) PlannedExport {
-	if pub == nil {
+func (e *EarlierStacks) Export(in runlog.StackRef, name string) PlannedExport {
+	if e == nil {
 		return PlannedExport{}
 	}
-	return pub.exports[exportKey(in, name)]
+	return e.exports[exportKey(in, name)]
 }
 
-// Claim records that a stack takes an export name which a later stack of the deployment still has, and the refusal if that one keeps it.
-func (pub *EarlierStacks) Claim(in runlog.StackRef, name string, refusal diag.Diagnostic) {
-	pub.claims[exportKey(in, name)] = refusal
+// Claim records that a stack takes an export name which a later stack of the deployment still has. rejection is the error to report if that
+// stack keeps the name.
+func (e *EarlierStacks) Claim(in runlog.StackRef, name string, rejection diag.Diagnostic) {
+	e.claims[exportKey(in, name)] = rejection
 }
 
-// OpenClaims returns the refusals for the names that no stack has given up.
-func (pub *EarlierStacks) OpenClaims() (refusals diag.Diagnostics) {
-	for _, key := range slices.Sorted(maps.Keys(pub.claims)) {
-		refusals = append(refusals, pub.claims[key])
+// OpenClaims returns the errors for the claimed names that no stack has given up.
+func (e *EarlierStacks) OpenClaims() (rejections diag.Diagnostics) {
+	for _, key := range slices.Sorted(maps.Keys(e.claims)) {
+		rejections = append(rejections, e.claims[key])
 	}
-	return refusals
+	return rejections
 }
 
-// ssmParameter is what an earlier stack of the deployment makes of an SSM parameter that a stack reads.
-func (pub *EarlierStacks) ssmParameter(s request.Stack, name string) (Written, bool) {
-	if pub == nil {
+// ssmParameter returns what an earlier stack of the deployment writes to an SSM parameter in the account and region of s.
+func (e *EarlierStacks) ssmParameter(s request.Stack, name string) (Written, bool) {
+	if e == nil {
 		return Written{}, false
 	}
-	w, ok := pub.written[NameOf(s.StackRef, resourcetype.SSMParameter, name)]
+	w, ok := e.written[NameOf(s.StackRef, resourcetype.SSMParameter, name)]
 	return w, ok
 }
 
-// mayWrite names an earlier stack that a stack depends on and whose deploy calls a custom resource: that may make any parameter.
-func (pub *EarlierStacks) mayWrite(req request.Request, s request.Stack) string {
-	if pub == nil {
+// mayWrite returns the ID of an earlier stack that s depends on and that invokes a custom resource, or "". A custom resource may create any
+// SSM parameter.
+func (e *EarlierStacks) mayWrite(req request.Request, s request.Stack) string {
+	if e == nil {
 		return ""
 	}
 	for _, other := range req.Stacks {
-		if pub.custom[runstore.StackID(other.StackRef)] && other.ID() != s.ID() && DependsOn(req.Stacks, s.ID(), other.ID()) {
+		if e.custom[runstore.StackID(other.StackRef)] && other.ID() != s.ID() && DependsOn(req.Stacks, s.ID(), other.ID()) {
 			return other.ID()
 		}
 	}
 	return ""
 }
 
-// ReferredTo names the earlier stacks that write what the dynamic references of a stack name.
-func (pub *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[string]any) []string {
-	if pub == nil || len(pub.written) == 0 {
+// ReferredTo returns the IDs of the earlier stacks that write the SSM parameters and secrets in a stack's dynamic references.
+func (e *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[string]any) []string {
+	if e == nil || len(e.written) == 0 {
 		return nil
 	}
 	var by []string
@@ -113,13 +118,13 @@ func (pub *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[str
 		if !secret.HasReference(desired[id]) {
 			continue
 		}
-		refs, _ := intrinsic.DynamicReferences(desired[id], "") // malformed ones are refused where they are resolved
+		refs, _ := intrinsic.DynamicReferences(desired[id], "") // malformed references are rejected when they are resolved
 		for _, ref := range refs {
 			typeName := resourcetype.SSMParameter
 			if ref.Service == "secretsmanager" {
 				typeName = resourcetype.Secret
 			}
-			if w, ok := pub.written[NameOf(s.StackRef, typeName, ref.Name)]; ok {
+			if w, ok := e.written[NameOf(s.StackRef, typeName, ref.Name)]; ok {
 				by = append(by, w.By)
 			}
 		}
@@ -127,32 +132,33 @@ func (pub *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[str
 	return by
 }
 
-// Add notes what a planned stack publishes.
-func (pub *EarlierStacks) Add(s request.Stack, outputs diff.OutputSet, writes map[string]Written, changes []diff.Change) {
+// Add records what a planned stack will publish.
+func (e *EarlierStacks) Add(s request.Stack, outputs diff.OutputSet, writes map[string]Written, changes []diff.Change) {
 	for name, v := range outputs.Values {
-		pub.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), value: v}
+		e.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), value: v}
 	}
 	for _, name := range outputs.Unknown {
-		pub.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), pending: true}
+		e.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), pending: true}
 	}
 	for _, c := range outputs.Changes {
 		if c.Kind != "remove" {
 			continue
 		}
 		key := exportKey(s.StackRef, c.Name)
-		if delete(pub.claims, key); pub.exports[key].Owner == nil && !pub.exports[key].pending {
-			pub.exports[key] = PlannedExport{Gone: true}
+		if delete(e.claims, key); e.exports[key].Owner == nil && !e.exports[key].pending {
+			e.exports[key] = PlannedExport{Gone: true}
 		}
 	}
 	for name := range outputs.Exports {
 		v, known := outputs.Values[name]
-		pub.exports[exportKey(s.StackRef, name)] = PlannedExport{Owner: &s, value: v, known: known, pending: !known}
+		e.exports[exportKey(s.StackRef, name)] = PlannedExport{Owner: &s, value: v, known: known, pending: !known}
 	}
-	maps.Copy(pub.written, writes)
-	pub.custom[runstore.StackID(s.StackRef)] = callsCustom(changes)
+	maps.Copy(e.written, writes)
+	e.custom[runstore.StackID(s.StackRef)] = callsCustom(changes)
 }
 
-// Presume marks everything that a stack's template publishes as pending.
+// MarkPending marks everything that a stack's template publishes as pending. It replaces EarlierStacks.Add for a stack that has no plan. It
+// does nothing if the template can't be read.
 func (g Gatherer) Presume(ctx context.Context, s request.Stack, earlier *EarlierStacks) {
 	if s.TemplateKey == "" {
 		return
@@ -186,23 +192,23 @@ func (g Gatherer) Presume(ctx context.Context, s request.Stack, earlier *Earlier
 	}
 }
 
-// Written is what a deploy makes of a value that others read by its name: an SSM parameter, or a secret.
+// Written describes what a deploy writes to an SSM parameter or a secret, which other stacks read by name.
 type Written struct {
-	// By is the ID of the stack that the deploy of a deployment's other stacks waits for, where they read the value.
+	// By is the ID of the stack that writes the value. The stacks that read it must be deployed after that one.
 	By string
-	// text is the new value of a parameter; known is false where the deploy decides it, and for whatever is a secret.
+	// Text is the new value of a parameter. Known is false if the value is a secret, or is only known after the deploy.
 	Text  string
 	Known bool
-	// gone: there is no such name after the deploy.
+	// Gone is true if the name does not exist after the deploy.
 	Gone bool
 }
 
-// NameOf names a value in an account and region.
+// NameOf returns a map key for a named value in the account and region of a stack.
 func NameOf(ref runlog.StackRef, typeName, name string) string {
 	return strings.Join([]string{ref.Account, state.Region(ref.Region), typeName, name}, "|")
 }
 
-// callsCustom reports whether changes call a custom resource.
+// callsCustom reports whether the changes create, update or replace a custom resource.
 func callsCustom(changes []diff.Change) bool {
 	return slices.ContainsFunc(changes, func(c diff.Change) bool {
 		return provider.IsCustom(c.Type) && (c.Action == diff.ActionCreate || c.Action == diff.ActionUpdate || c.Action == diff.ActionReplace)

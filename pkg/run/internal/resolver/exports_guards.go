@@ -1,5 +1,3 @@
-// Package exports keeps the values that stacks import from each other: what may go or change, and in which order stacks are deployed
-// and destroyed for it.
 package resolver
 
 import (
@@ -21,18 +19,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ExportGuard knows who imports what.
+// ExportGuard protects the exports that other stacks import, and keeps export names unique. It finds importers and owners in the state
+// bucket.
 type ExportGuard struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
 }
 
-// Guard refuses to take away an export that another stack has imported at its last deploy, and to change its value
-// (docs/state-format.md#outputs-and-exports;
-// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/using-cfn-stack-exports.html): the importer would hold a
-// value that nobody stands for. One that is deployed together with the stack is not in the way: its new template is
-// checked against what will be exported, and Order says when each is deployed. Guard returns those importers. Where a plan is only
-// looked at, the refusal is a warning.
+// Guard rejects a plan that removes or changes an export which another stack imported in its last deploy, because the importer would be
+// left with a stale value (docs/state-format.md#outputs-and-exports;
+// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/using-cfn-stack-exports.html). If the plan is only displayed, the error is
+// a warning.
+//
+// An importer in the same deployment does not block the change, and Guard returns it in together. Its new template is checked against the
+// new exports, and OrderByExports decides when it is deployed.
 func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.Stack, outputs diff.OutputSet, moved map[string]bool) (together []Importer, _ diag.Diagnostics, _ error) {
 	going, changing := removedExports(outputs), changedExports(outputs, moved)
 	importers, unread, err := g.importersOf(ctx, s, slices.Concat(going, changing))
@@ -93,8 +93,8 @@ func removedExports(outputs diff.OutputSet) []string {
 	return names
 }
 
-// changedExports are the exports whose value is sure to change: it is known to be another one, or it comes from one of the
-// outputs that refer to a resource which is replaced.
+// changedExports returns the exports whose value is certain to change: the new value is known and differs, or the output refers to a
+// resource that is replaced.
 func changedExports(outputs diff.OutputSet, moved map[string]bool) []string {
 	var names []string
 	for _, c := range outputs.Changes {
@@ -105,7 +105,7 @@ func changedExports(outputs diff.OutputSet, moved map[string]bool) []string {
 	return names
 }
 
-// MovedOutputs are the outputs that refer to a resource which is sure to be replaced.
+// MovedOutputs returns the outputs that refer to a resource which is certain to be replaced.
 func MovedOutputs(t *template.Template, changes []diff.Change) map[string]bool {
 	replaced, moved := map[string]bool{}, map[string]bool{}
 	for _, c := range changes {
@@ -119,7 +119,7 @@ func MovedOutputs(t *template.Template, changes []diff.Change) map[string]bool {
 	return moved
 }
 
-// deployedTogether holds the stacks of the whole deployment that a stack's own run belongs to.
+// deployedTogether returns the stacks of the whole deployment that a run belongs to.
 func (g ExportGuard) deployedTogether(ctx context.Context, req request.Request) ([]request.Stack, error) {
 	if req.Root == "" || req.Root == req.RunID {
 		return req.Stacks, nil
@@ -138,9 +138,9 @@ func (g ExportGuard) importersOf(ctx context.Context, s request.Stack, exports [
 	return g.States.Of(s.State()).FindImporters(ctx, exports)
 }
 
-// GuardOwners refuses an export whose name another stack of the account and region has taken: its importers would get this
-// stack's value at their next deploy. A stack that gives the name up in the same deployment is not in the way. If that stack has
-// not been planned yet, the refusal is left with earlier, and holds unless the plan drops the export.
+// GuardOwners rejects an export whose name another stack in the account and region already has, because that stack's importers would get
+// this stack's value in their next deploy. A stack that gives the name up in the same deployment does not block the export. If that stack
+// has not been planned yet, the error is stored in earlier as a claim, and is reported unless its plan drops the export.
 func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s request.Stack, before *state.Record, outputs diff.OutputSet, earlier *EarlierStacks) (diag.Diagnostics, error) {
 	own := map[string]any{}
 	if before != nil {
@@ -175,27 +175,27 @@ func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s req
 		} else if planned.Gone {
 			taken = false
 		}
-		if !taken || together && earlier == nil { // the deployment's plan has seen that the owner gives it up
+		if !taken || together && earlier == nil { // the deployment's plan has checked that the owner gives it up
 			continue
 		}
-		refusal := diag.Diagnostic{
+		rejection := diag.Diagnostic{
 			Severity: severity, Path: "Outputs." + outputs.Sources[name] + ".Export.Name",
 			Summary: name + " is already exported by stack " + owner.Stack + " (" + owner.Region + ")",
 			Detail:  "a name is exported once in an account and region",
 			Next:    "Give this export another name, or take it out of that stack and deploy both together.",
 		}
 		if together {
-			refusal.Stack = s.Name
-			earlier.Claim(s.StackRef, name, refusal)
+			rejection.Stack = s.Name
+			earlier.Claim(s.StackRef, name, rejection)
 		} else {
-			diags = append(diags, refusal)
+			diags = append(diags, rejection)
 		}
 	}
 	return diags, nil
 }
 
-// GuardDestroy refuses to destroy a stack whose exports a stack outside of this destroy still imports
-// (docs/state-format.md#outputs-and-exports). It has nothing to say of other commands.
+// GuardDestroy rejects the destroy of a stack whose exports are still imported by a stack that is not destroyed with it
+// (docs/state-format.md#outputs-and-exports). It returns nothing for other commands.
 func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request) (diag.Diagnostics, error) {
 	if req.Command != runlog.CommandDestroy && req.Of != runlog.CommandDestroy {
 		return nil, nil
@@ -220,8 +220,8 @@ func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request) (dia
 	return diags, nil
 }
 
-// warnUnread tells of which stacks it isn't known whether they import from this one. That is no reason to keep it: nobody
-// could destroy anything while one record of the bucket is damaged, or written by a newer cdkd.
+// warnUnread warns about the stacks whose state can't be read, and which may therefore import from s. This is not an error, because one
+// state that is damaged or was written by a newer cdkd would otherwise block every destroy in the bucket.
 func warnUnread(s request.Stack, unread []state.Unread) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, u := range unread {

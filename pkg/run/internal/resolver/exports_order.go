@@ -9,7 +9,7 @@ import (
 
 // Importer is a stack of the deployment that uses something which another one changes or deletes.
 type Importer struct {
-	// ID is that of the outermost stack.
+	// ID is the ID of the importer's outermost stack.
 	ID string
 	// LosesExport is true if it imports an export that is dropped. UsesLeftover is true if it still has the ID of a resource that
 	// awaits deletion.
@@ -25,9 +25,10 @@ type ExportExchange struct {
 	Retires bool
 }
 
-// OrderByExports adds to the order of a deploy what references require, whether the app says so or not. A stack comes after those that it reads
-// from, and before one whose export it stops importing. Where the importer has to come later, the producer's cleanup waits for it
-// instead: cleanups lists, by the producer's ID, the stacks that have to be deployed before its cleanup.
+// OrderByExports adds the dependencies that references between stacks require, whether or not the app declares them. A stack is deployed
+// after the stacks that it reads from, and before a stack that drops an export which it stops importing. If the importer has to be deployed
+// later, the producer's cleanup waits for it instead. cleanups lists, by the producer's ID, the stacks that must be deployed before its
+// cleanup.
 func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []request.Stack, cleanups map[string][]string) {
 	stacks = slices.Clone(stacks)
 	after := func(k int, id string) bool {
@@ -63,12 +64,11 @@ func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []r
 	return stacks, cleanups
 }
 
-// ImportersFirst adds to the order of a destroy that what imports from a stack goes before it, whether the app
-// says so or not.
+// ImportersFirst adds dependencies so that an importer is destroyed before its producer, whether or not the app declares them.
 func (g ExportGuard) ImportersFirst(ctx context.Context, stacks []request.Stack) ([]request.Stack, error) {
 	stacks = slices.Clone(stacks)
 	for _, producer := range stacks {
-		importers, _, err := g.States.Of(producer.State()).FindImporters(ctx, nil) // checkDestroy has told of unread ones
+		importers, _, err := g.States.Of(producer.State()).FindImporters(ctx, nil) // GuardDestroy has warned about unreadable states
 		if err != nil {
 			return nil, err
 		}

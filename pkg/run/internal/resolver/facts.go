@@ -1,5 +1,3 @@
-// Package facts gathers everything outside of a stack's record that its template's values depend on: parameters, conditions,
-// exports and outputs of other stacks, zones. What earlier stacks of the same deployment will publish counts, too.
 package resolver
 
 import (
@@ -26,7 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Gatherer gathers facts.
+// Gatherer gathers the Facts of a stack from its request, the state bucket and the account. It only reads, and keeps no state between
+// calls. It sends a request to the account only for a value that the template uses.
 type Gatherer struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
@@ -37,7 +36,7 @@ type Gatherer struct {
 
 // Lookups are the optional requests that a plan makes to an account. Each field may be nil.
 type Lookups struct {
-	// Attributes serves Fn::ValueOf. Without it, the rules that use that function are not checked.
+	// Attributes serves Fn::ValueOf. Without it, an assertion that needs that function is an error.
 	Attributes Attributes
 	// TypeSchemas describes the types that are registered in the account. Without it, such a type is unknown.
 	TypeSchemas Registry
@@ -49,7 +48,7 @@ type Lookups struct {
 	Roles Roles
 }
 
-// Account are what a plan needs to know of AWS, read under the stack's role.
+// Account makes the requests to AWS that every plan may need. It uses the stack's role.
 type Account interface {
 	// Zones returns the names of a region's available availability zones, sorted.
 	Zones(ctx context.Context, account, region string) ([]string, error)
@@ -57,21 +56,23 @@ type Account interface {
 	SSMParameter(ctx context.Context, account, region, name string) (string, error)
 }
 
-// Attributes is what Set may tell as well: the attributes that Fn::ValueOf reads in the Rules of a template.
+// Attributes reads the attributes for Fn::ValueOf in the Rules of a template.
 type Attributes interface {
-	// Attribute returns one of a VPC, a subnet or a security group, as intrinsic.RuleAttribute names type and attribute. A tag
-	// that is not there is "". Where nothing can be known of the id, known is false, and what depends on it is not checked.
+	// Attribute returns an attribute of a VPC, a subnet or a security group. typeName and name are those of intrinsic.RuleAttribute. A
+	// missing tag is "". If nothing can be found out about the ID, known is false, and the rules that depend on it are not checked.
 	Attribute(ctx context.Context, account, region, typeName, id, name string) (value string, known bool, err error)
 }
 
-// Inventory is what an Account may tell as well, for imports and rehearsals.
+// Inventory lists the resources of an account, for imports and rehearsals.
 type Inventory interface {
-	// Identifiers lists the resources of a type. Diagnostics say that it can't be listed.
+	// Identifiers lists the resources of a type. An error of type diag.Diagnostics means that the type can't be listed.
 	Identifiers(ctx context.Context, account, region, typeName string) ([]string, error)
 }
 
-// Facts is everything outside the record that a template's values depend on, fetched once when a run opens:
-// every later step of the run resolves against the same facts.
+// Facts is everything outside a stack's own state that its template's values depend on. A run gathers the facts once, when it is planned,
+// and stores them with its plan, so that every later step resolves the template against the same values.
+//
+// The stored form has no NoEcho values. Seal puts those into the run vault, and Open reads them back.
 type Facts struct {
 	Parameters map[string]any   `json:"parameters,omitempty"`
 	NoEcho     secrets.NoEcho   `json:"noEcho,omitzero"`
@@ -87,27 +88,29 @@ type Facts struct {
 	// Types are the resource types that only the registry of the account describes.
 	Types schema.Registered `json:"types,omitempty"`
 
-	// clear are the bound values of the NoEcho parameters; given the texts of the others, as they were given.
+	// clear has the values of the NoEcho parameters and of the secrets from other stacks. Given has the other parameters, as the strings
+	// that were given.
 	clear map[string]any
 	Given map[string]string
-	// unknown are the parameters whose value the deploy of another stack decides, and undecided says why the template can't be
-	// read without one of them. They only exist while a plan is shown.
+	// unknown lists the parameters whose value depends on the deploy of another stack. Undecided is the reason why the template can't be
+	// planned without one of them. Both are only set in a plan that is displayed and not executed.
 	unknown   []string
 	Undecided string
-	// reads are the earlier stacks of the deployment that values come from.
+	// Reads lists the IDs of the earlier stacks of the deployment that values come from.
 	Reads []string
-	// outside are the values, none of them a secret, that come from other stacks and SSM parameters as they are now.
+	// outside has the current values that were read from other stacks and from SSM parameters. None of them is in clear text if it is
+	// secret.
 	outside []any
 	// producers are the outputs in other stacks' state that values come from, by their intrinsic.Foreign names.
 	producers map[string]producer
 
-	// pendingImports and pendingOutputs are known after another stack of the same deployment has run. They
-	// only exist while a plan is shown.
+	// pendingImports and pendingOutputs are the values that are unknown until another stack of the deployment has been deployed. They are
+	// only set in a plan that is displayed and not executed.
 	pendingImports map[string]bool
 	pendingOutputs map[string]bool
 }
 
-// Scope builds the resolver's scope, without resources.
+// Scope returns the scope for an intrinsic.Resolver. It has no resources yet.
 func (f Facts) Scope(t *template.Template) *intrinsic.Scope {
 	return &intrinsic.Scope{
 		Template: t, Parameters: f.values(), Conditions: f.Conditions, Pseudo: f.Pseudo,
@@ -117,12 +120,12 @@ func (f Facts) Scope(t *template.Template) *intrinsic.Scope {
 	}
 }
 
-// Places returns the judge of the secret places in a stack's template. masked has the digests of the stack's sidecar.
+// Places returns the secrets.Places of a stack's template. masked has the digests from the stack's sidecar.
 func (f Facts) Places(vault secrets.Vault, s request.Stack, t *template.Template, masked map[string]string) *secrets.Places {
 	return &secrets.Places{Vault: vault, Stack: s, Template: t, NoEcho: f.NoEcho, Types: f.Types, Unmarked: *f.Scope(t), Masked: masked}
 }
 
-// values are the parameters as expressions see them: a kept value is not known, nor one that is not passed yet.
+// values returns the parameters as expressions see them. A parameter that is kept or has no value yet is an intrinsic.Unknown.
 func (f Facts) values() map[string]any {
 	if len(f.clear)+len(f.NoEcho.Kept)+len(f.unknown) == 0 {
 		return f.Parameters
@@ -148,7 +151,7 @@ func (f *Facts) Seal(ctx context.Context, vault *secret.Vault, root string) erro
 	return err
 }
 
-// Open reads them back.
+// Open reads the values that Seal has stored back from the vault.
 func (f *Facts) Open(ctx context.Context, vault *secret.Vault, root string) error {
 	if f.NoEcho.Handle == "" {
 		return nil
@@ -159,8 +162,8 @@ func (f *Facts) Open(ctx context.Context, vault *secret.Vault, root string) erro
 	return vault.Get(ctx, root, f.NoEcho.Handle, &f.clear)
 }
 
-// ParameterDigest tells two sets of values apart, for the binding of a run to its plan. What is read from SSM parameters or
-// other stacks is none of them: another stack of the deployment may write it in between.
+// ParameterDigest returns a digest of the parameter values, which binds a run to its plan. It leaves out the values that are read from SSM
+// parameters and other stacks, because another stack of the deployment may write them between the plan and the run.
 func (f Facts) ParameterDigest(t *template.Template) (string, error) {
 	digests := maps.Clone(f.NoEcho.Digests)
 	maps.DeleteFunc(digests, func(name, _ string) bool {
@@ -181,31 +184,30 @@ func (f Facts) ParameterDigest(t *template.Template) (string, error) {
 	return runstore.Digest(string(body)), nil
 }
 
-// OutsideDigest tells whether something has changed that the stack reads and its deployment does not write.
+// OutsideDigest returns a digest of the values that the stack reads and that its deployment does not write.
 func (f Facts) OutsideDigest() string {
 	return runstore.Digest(fmt.Sprintf("%q %q", f.outside, f.Zones))
 }
 
-// Generation is what the sidecar will say of the parameters of the records that the run saves.
+// Generation returns what the sidecar will store about the parameters of each state that the run saves.
 func (f Facts) Generation(given map[string]string) state.Generation {
 	gen := state.Generation{Account: f.Pseudo.AccountID, Parameters: given, NoEcho: f.NoEcho.Recorded}
 	if len(f.NoEcho.Conditions) > 0 {
 		if raw, err := format.Marshal(f.NoEcho.Conditions); err == nil {
-			gen.Extra = map[string]json.RawMessage{conditionsMember: raw}
+			gen.Extra = map[string]json.RawMessage{conditionsKey: raw}
 		}
 	}
 	return gen
 }
 
-// Gather fetches the facts of one stack. It returns the template with its loops and computed names written
-// out, which everything after it works on. l holds what is deployed of it. An error is a failure of a
-// store.
-func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Stack, t *template.Template, l *workingstate.State, pseudo intrinsic.Pseudo, earlier *EarlierStacks) (Facts, *template.Template, diag.Diagnostics, error) {
+// Gather fetches the facts of one stack, whose current state is ws. It also returns the template with its loops and computed names
+// expanded, which all later steps must use. Problems with the template or its parameters are diagnostics. An error is a failure of a store.
+func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Stack, t *template.Template, ws *workingstate.State, pseudo intrinsic.Pseudo, earlier *EarlierStacks) (Facts, *template.Template, diag.Diagnostics, error) {
 	pseudo.NotificationARNs = s.NotificationARNs
-	former := l.Record.Former()
+	former := ws.Record.Former()
 	pseudo.StackName, pseudo.StackID = cmp.Or(former.StackName, pseudo.StackName), cmp.Or(former.StackID, pseudo.StackID)
 	f := Facts{Pseudo: pseudo}
-	params, err := g.parameters(ctx, req.VaultRun(), s, t, l.Generation)
+	params, err := g.parameters(ctx, req.VaultRun(), s, t, ws.Generation)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
 		return f, nil, diags, err
@@ -240,7 +242,7 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 		}
 		f.Zones[region] = zones
 	}
-	if more, err = g.fetchReferences(ctx, req, s, needs, earlier, deployed{l, t}, &f); err != nil {
+	if more, err = g.fetchReferences(ctx, req, s, needs, earlier, deployed{ws, t}, &f); err != nil {
 		return f, nil, nil, err
 	}
 	diags = append(diags, more...)
@@ -252,10 +254,9 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 	return f, t, append(diags, more...), nil
 }
 
-// PseudoOf gives the pseudo parameters of a stack: one that cdkd has deployed keeps the stack id that its names
-// were made from.
+// PseudoOf returns the pseudo parameters of a stack. A stack that cdkd has deployed keeps the stack ID that its names were derived from.
 func PseudoOf(s request.Stack, rec *state.Record) intrinsic.Pseudo {
-	// What is named after a nested stack must have a name that services take.
+	// A resource may be named after a nested stack, and services don't accept "~" in a name.
 	legal := strings.ReplaceAll(s.Name, "~", "-")
 	p := intrinsic.PseudoFor(s.Account, s.Region, legal)
 	if rec == nil {
@@ -272,11 +273,11 @@ func PseudoOf(s request.Stack, rec *state.Record) intrinsic.Pseudo {
 	return p.WithRecordedStackID(recorded...)
 }
 
-// namedAfter reports whether something in a nested stack is named after it as cdkd calls it.
+// namedAfter reports whether a resource of a nested stack uses the name that cdkd gives the stack.
 func namedAfter(rec *state.Record, name string) bool {
 	for _, r := range rec.Resources {
 		if r.ResourceType == runstore.NestedStack {
-			continue // its own id is made from that
+			continue // the ID of a nested stack always contains that name
 		}
 		text, err := format.Marshal([]any{r.PhysicalID, r.Properties})
 		if err == nil && strings.Contains(string(text), name) {
@@ -286,5 +287,5 @@ func namedAfter(rec *state.Record, name string) bool {
 	return false
 }
 
-// conditionsMember is the member of a generation that holds them.
-const conditionsMember = "noEchoConditions"
+// conditionsKey is the key in state.Generation.Extra for the conditions that depend on NoEcho parameters.
+const conditionsKey = "noEchoConditions"

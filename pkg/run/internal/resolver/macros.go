@@ -1,15 +1,3 @@
-// Package macros has the macros of templates run by AWS, once for a deployment.
-//
-// They take from seconds to ten minutes, and nobody waits for them in a process: the first look starts them, and every later one
-// asks how far they are.
-//
-// They run once for the same template, parameters and stack of a deployment. The runs of its stacks take what its own
-// planning has found, and a deploy that is bound to a shown plan takes the template that was shown: macros may answer
-// differently every time.
-//
-// Nothing that they make is forgotten: an attempt is an object below the deployment's run before its first call, and
-// names the transient stack. Whoever has the result deletes the stack; whoever closes the deployment deletes all that
-// its attempts may have left, also where a process has died, or was late.
 package resolver
 
 import (
@@ -29,34 +17,44 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MacroRunner runs macros.
+// MacroRunner has CloudFormation expand the macros of a template, by creating a change set for a transient stack.
+//
+// An expansion takes from seconds to ten minutes, and no process waits for it. The first call of Source starts it, and each later call
+// polls it. All progress is in the object store, so any process can continue it.
+//
+// A macro may return a different result each time, so a deployment expands each combination of stack, template and parameters once. The
+// runs of its stacks reuse the result of its planning, and a deploy that is bound to a displayed plan reuses that plan's template.
+//
+// Each attempt is stored below the deployment's run, with the name of its transient stack, before the first request to AWS. The process
+// that gets the result deletes the stack. When the deployment closes, Discard deletes the stacks of all attempts, in case a process has
+// crashed or was late.
 type MacroRunner struct {
 	Objects objectstore.Store
 	Runs    runstore.Runs
 	Clock   clock.Clock
-	// Macros runs them in AWS; nil where there is no AWS to run them.
+	// Macros runs the macros in AWS. It is nil if there is no AWS endpoint that can run them.
 	Macros MacroService
 	Logger *slog.Logger
 }
 
-// MacroService runs the macros of a template in AWS, for the stack that the context acts for; *macro.Expander does for one
-// account and region. See there for errors.
+// MacroService runs the macros of a template in AWS, for the stack in the context. *macro.Expander implements it for one account and
+// region, and documents the errors.
 type MacroService interface {
 	Start(ctx context.Context, req macro.Request, h macro.Handle) (macro.Progress, error)
 	Poll(ctx context.Context, req macro.Request, h macro.Handle) (macro.Progress, error)
 	Discard(ctx context.Context, h macro.Handle) error
 }
 
-// attempt is slipway/runs/{root}/macros/{inputs}/{n}.json: an attempt to run the macros of a template, and on whose
-// behalf.
+// attempt is stored as slipway/runs/{root}/macros/{inputs}/{n}.json. It describes one attempt to expand a template, and has the stack and
+// role that are needed to delete its transient stack.
 type attempt struct {
 	Handle macro.Handle    `json:"handle"`
 	Stack  runlog.StackRef `json:"stack"`
 	Role   *acting.Role    `json:"role,omitempty"`
 }
 
-// result is slipway/runs/{root}/macros/{inputs}/result.json: the object that holds the expanded template, or why
-// there is none.
+// result is stored as slipway/runs/{root}/macros/{inputs}/result.json. It has the key of the expanded template, or the reasons why the
+// expansion failed.
 type result struct {
 	TemplateKey string           `json:"templateKey,omitempty"`
 	Problems    diag.Diagnostics `json:"problems,omitempty"`
@@ -74,7 +72,7 @@ func resultKey(root, inputs string) string {
 	return prefix(root) + inputs + "/" + resultName
 }
 
-// MacroRunning is why a stack can't be planned yet.
+// MacroRunning is the error for stacks that can't be planned yet because their macros are running. The caller tries again after Wait.
 type MacroRunning struct {
 	Stacks []runlog.StackRef
 	Wait   time.Duration
@@ -85,15 +83,15 @@ func (m *MacroRunning) Error() string {
 	return fmt.Sprintf("the macros of %d stacks are running", len(m.Stacks))
 }
 
-// MacroStillRunning returns what an error says of macros that run, nil where it is another one.
+// MacroStillRunning returns the *MacroRunning in err's chain, or nil if there is none.
 func MacroStillRunning(err error) *MacroRunning {
 	var running *MacroRunning
 	errors.As(err, &running)
 	return running
 }
 
-// Discard deletes what the attempts of a deployment may have left, before it closes. A stack that can't be deleted
-// holds no resources, and keeps no run from closing.
+// Discard deletes the transient stacks that a deployment's attempts may have left. It is called before the deployment closes. A stack that
+// can't be deleted has no resources, so that failure is only logged.
 func (r MacroRunner) Discard(ctx context.Context, root string) error {
 	if r.Macros == nil {
 		return nil

@@ -21,17 +21,17 @@ import (
 
 // expansion is one template to expand.
 type expansion struct {
-	e      MacroRunner
+	runner MacroRunner
 	root   string
 	acting acting.Acting
 	req    macro.Request
 	inputs string
 }
 
-// newExpansion describes the expansion of a stack's template. gen is what an earlier deploy has left, nil for nothing;
-// ctx acts for the stack.
+// newExpansion describes the expansion of a stack's template. gen has the parameters of the last deploy, and may be nil. ctx must carry the
+// stack and its role.
 func (r MacroRunner) newExpansion(ctx context.Context, req request.Request, s request.Stack, body []byte, gen *state.Generation) (expansion, error) {
-	x := expansion{e: r, root: req.VaultRun(), acting: acting.Of(ctx), req: macro.Request{Stack: s.Name, Body: body, Key: s.TemplateKey, Parameters: s.Parameters}}
+	x := expansion{runner: r, root: req.VaultRun(), acting: acting.Of(ctx), req: macro.Request{Stack: s.Name, Body: body, Key: s.TemplateKey, Parameters: s.Parameters}}
 	if gen != nil && s.Passed == nil {
 		x.req.Kept = gen.Parameters
 	}
@@ -48,8 +48,8 @@ func (r MacroRunner) newExpansion(ctx context.Context, req request.Request, s re
 	return x, nil
 }
 
-// run returns the key of the expanded template. While the macros run the error is macrosRunning; diag.Diagnostics say
-// why there is no such template; warnings what could not be cleaned up.
+// run advances the expansion, and returns the key of the expanded template. The error is a *MacroRunning while the macros run, and
+// diag.Diagnostics if the expansion has failed. The warnings name the transient stacks that could not be deleted.
 func (x expansion) run(ctx context.Context) (key string, warnings diag.Diagnostics, err error) {
 	if r, err := x.result(ctx); err != nil || r != nil {
 		return x.take(r, nil, err)
@@ -60,12 +60,12 @@ func (x expansion) run(ctx context.Context) (key string, warnings diag.Diagnosti
 	}
 	p := macro.Progress{Status: macro.Absent}
 	if !fresh {
-		if p, err = x.e.Macros.Poll(ctx, x.req, attempt.Handle); err != nil {
+		if p, err = x.runner.Macros.Poll(ctx, x.req, attempt.Handle); err != nil {
 			return x.fail(ctx, attempt, err)
 		}
 	}
 	if p.Status == macro.Refused {
-		if err := x.e.Macros.Discard(ctx, attempt.Handle); err != nil {
+		if err := x.runner.Macros.Discard(ctx, attempt.Handle); err != nil {
 			warnings = diag.Diagnostics{macro.Left(x.req.Stack, attempt.Handle, err)}
 		}
 		if attempt, _, err = x.attempt(ctx, attempt.Handle.Attempt+1, attempt.Handle.Started); err != nil {
@@ -76,7 +76,7 @@ func (x expansion) run(ctx context.Context) (key string, warnings diag.Diagnosti
 	switch p.Status {
 	case macro.Done:
 		var r result
-		if r.TemplateKey, err = runstore.KeepTemplate(ctx, x.e.Objects, p.Body, "expanded template of stack "+x.req.Stack); err != nil {
+		if r.TemplateKey, err = runstore.KeepTemplate(ctx, x.runner.Objects, p.Body, "expanded template of stack "+x.req.Stack); err != nil {
 			return "", nil, err
 		}
 		return x.conclude(ctx, attempt, r)
@@ -86,13 +86,14 @@ func (x expansion) run(ctx context.Context) (key string, warnings diag.Diagnosti
 	return "", nil, x.wait(p)
 }
 
-// start asks for the change set of an attempt. One that is missing may have been deleted by a twin that has the result:
-// it is looked for before, so that the macros are not run again, and after, so that what was made then does not stay.
+// start creates the change set of an attempt. The change set may be missing because a concurrent process has got the result and deleted it.
+// So start checks for a result before the request, to avoid running the macros again, and after it, to delete a stack that it has created
+// needlessly.
 func (x expansion) start(ctx context.Context, attempt attempt, warnings diag.Diagnostics) (string, diag.Diagnostics, error) {
 	if r, err := x.result(ctx); err != nil || r != nil {
 		return x.take(r, warnings, err)
 	}
-	p, err := x.e.Macros.Start(ctx, x.req, attempt.Handle)
+	p, err := x.runner.Macros.Start(ctx, x.req, attempt.Handle)
 	if err != nil {
 		return x.fail(ctx, attempt, err)
 	}
@@ -100,14 +101,14 @@ func (x expansion) start(ctx context.Context, attempt attempt, warnings diag.Dia
 	if err != nil {
 		return "", warnings, err
 	}
-	h, err := x.e.Runs.Header(ctx, x.root)
+	h, err := x.runner.Runs.Header(ctx, x.root)
 	switch {
 	case err != nil:
 		return "", warnings, err
 	case r == nil && h.Result == "":
 		return "", warnings, x.wait(p)
 	}
-	if err := x.e.Macros.Discard(ctx, attempt.Handle); err != nil {
+	if err := x.runner.Macros.Discard(ctx, attempt.Handle); err != nil {
 		warnings = append(warnings, macro.Left(x.req.Stack, attempt.Handle, err))
 	}
 	if r == nil {
@@ -116,7 +117,7 @@ func (x expansion) start(ctx context.Context, attempt attempt, warnings diag.Dia
 	return x.take(r, warnings, nil)
 }
 
-// fail ends an expansion with diag.Diagnostics; any other error leaves it to the next look.
+// fail stores diag.Diagnostics as the expansion's result. It returns any other error without storing it, so the next call tries again.
 func (x expansion) fail(ctx context.Context, attempt attempt, err error) (string, diag.Diagnostics, error) {
 	problems, err := runstore.AsDiagnostics(err)
 	if err != nil {
@@ -125,13 +126,13 @@ func (x expansion) fail(ctx context.Context, attempt attempt, err error) (string
 	return x.conclude(ctx, attempt, result{Problems: problems})
 }
 
-// conclude stores a result, or takes the one that stands, and deletes the transient stack.
+// conclude stores a result, or uses the one that is already stored, and deletes the transient stack.
 func (x expansion) conclude(ctx context.Context, attempt attempt, r result) (string, diag.Diagnostics, error) {
-	if err := runstore.PutOnce(ctx, x.e.Objects, resultKey(x.root, x.inputs), &r); err != nil {
+	if err := runstore.PutOnce(ctx, x.runner.Objects, resultKey(x.root, x.inputs), &r); err != nil {
 		return "", nil, err
 	}
 	var warnings diag.Diagnostics
-	if err := x.e.Macros.Discard(ctx, attempt.Handle); err != nil {
+	if err := x.runner.Macros.Discard(ctx, attempt.Handle); err != nil {
 		warnings = append(warnings, macro.Left(x.req.Stack, attempt.Handle, err))
 	}
 	return x.take(&r, warnings, nil)
@@ -151,24 +152,24 @@ func (x expansion) wait(p macro.Progress) error {
 	return &MacroRunning{Stacks: []runlog.StackRef{x.acting.Stack}, Wait: p.Wait}
 }
 
-// result returns what the expansion has come to, nil while it has not.
+// result returns the stored result of the expansion, or nil if it has not ended.
 func (x expansion) result(ctx context.Context) (*result, error) {
 	var r result
-	err := runstore.Get(ctx, x.e.Objects, resultKey(x.root, x.inputs), &r)
+	err := runstore.Get(ctx, x.runner.Objects, resultKey(x.root, x.inputs), &r)
 	if runstore.IsAbsent(err) {
 		return nil, nil
 	}
 	return &r, err
 }
 
-// latest returns the last attempt; fresh says that this process has just made it, the first.
+// latest returns the last attempt. If there is none it creates the first, and fresh reports whether this process created it.
 func (x expansion) latest(ctx context.Context) (last attempt, fresh bool, err error) {
 	for n := 1; ; n++ {
 		var a attempt
-		err := runstore.Get(ctx, x.e.Objects, attemptKey(x.root, x.inputs, n), &a)
+		err := runstore.Get(ctx, x.runner.Objects, attemptKey(x.root, x.inputs, n), &a)
 		switch {
 		case runstore.IsAbsent(err) && n == 1:
-			return x.attempt(ctx, 1, x.e.Clock.Now().UTC())
+			return x.attempt(ctx, 1, x.runner.Clock.Now().UTC())
 		case runstore.IsAbsent(err):
 			return last, false, nil
 		case err != nil:
@@ -178,7 +179,8 @@ func (x expansion) latest(ctx context.Context) (last attempt, fresh bool, err er
 	}
 }
 
-// attempt records an attempt before its first call. Of two processes one does; fresh tells whether it was this one.
+// attempt stores an attempt before its first request. If two processes race, one conditional write wins and both get that attempt. fresh
+// reports whether this process won.
 func (x expansion) attempt(ctx context.Context, n int, started time.Time) (a attempt, fresh bool, err error) {
 	a = attempt{Handle: macro.NewHandle(runstore.Digest(x.root, x.inputs), n, started), Stack: x.acting.Stack}
 	if x.acting.Role != (acting.Role{}) {
@@ -189,9 +191,9 @@ func (x expansion) attempt(ctx context.Context, n int, started time.Time) (a att
 		return a, false, fmt.Errorf("encoding an attempt at the macros of stack %s: %w", x.req.Stack, err)
 	}
 	key := attemptKey(x.root, x.inputs, n)
-	_, err = x.e.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
+	_, err = x.runner.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	if errors.Is(err, objectstore.ErrPrecondition) {
-		return a, false, runstore.Get(ctx, x.e.Objects, key, &a)
+		return a, false, runstore.Get(ctx, x.runner.Objects, key, &a)
 	}
 	if err != nil {
 		return a, false, fmt.Errorf("writing %s: %w", key, err)
@@ -199,14 +201,14 @@ func (x expansion) attempt(ctx context.Context, n int, started time.Time) (a att
 	return a, true, nil
 }
 
-// shown returns the key of the expanded template that a run is bound to: the plan that it was shown was made from it.
-// "" where there is none, or other inputs now.
-func (x expansion) shown(ctx context.Context, req request.Request, s request.Stack) (string, error) {
+// bound returns the key of the expanded template of the plan that a run is bound to. It returns "" if there is no such plan, or if the
+// inputs of the macros have changed since.
+func (x expansion) bound(ctx context.Context, req request.Request, s request.Stack) (string, error) {
 	if req.PlanRun == "" {
 		return "", nil
 	}
 	var views runstore.PlanViews
-	err := runstore.Get(ctx, x.e.Objects, runstore.ViewsKey(req.PlanRun), &views)
+	err := runstore.Get(ctx, x.runner.Objects, runstore.ViewsKey(req.PlanRun), &views)
 	if err != nil {
 		if runstore.IsAbsent(err) {
 			return "", nil

@@ -15,15 +15,14 @@ import (
 // source is the template that a stack is deployed from.
 type source struct {
 	T *template.Template
-	// macros is a digest of what its macros were given, and expanded the object that holds what they have made; both
-	// "" where there are none.
+	// Macros is a digest of the inputs of the template's macros, and Expanded is the object key of their result. Both are "" if the
+	// template has no macros.
 	Macros, Expanded string
 	Warnings         diag.Diagnostics
 }
 
-// Source reads the template that a stack is to be deployed from, with its macros run: macrosRunning is the error
-// as long as they are not done. Where no AWS endpoint could run them the template is refused. gen is what an earlier
-// deploy has left, nil for nothing.
+// Source reads the template that a stack is deployed from, and expands its macros. It returns a *MacroRunning until they are done, and
+// rejects the template if there is no AWS endpoint that can run them. gen has the parameters of the last deploy, and may be nil.
 func (r MacroRunner) Source(ctx context.Context, req request.Request, s request.Stack, gen *state.Generation) (source, error) {
 	obj, err := runstore.TemplateObject(ctx, r.Objects, s.TemplateKey)
 	if err != nil {
@@ -45,7 +44,7 @@ func (r MacroRunner) Source(ctx context.Context, req request.Request, s request.
 		return source{}, err
 	}
 	src := source{Macros: x.inputs}
-	if src.Expanded, err = x.shown(ctx, req, s); err != nil {
+	if src.Expanded, err = x.bound(ctx, req, s); err != nil {
 		return source{}, err
 	}
 	if src.Expanded != "" {
@@ -53,7 +52,7 @@ func (r MacroRunner) Source(ctx context.Context, req request.Request, s request.
 		if !runstore.IsAbsent(err) {
 			return src, err
 		}
-		// It was expired: whether the macros make the same again the binding tells.
+		// The expanded template has expired. Expand it again: the run's binding to its plan detects a different result.
 	}
 	if src.Expanded, src.Warnings, err = x.run(ctx); err != nil {
 		return source{}, err

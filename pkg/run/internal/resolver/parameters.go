@@ -15,30 +15,30 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// parameters binds the parameters of one stack: what it is given, else what an earlier deploy was given, else the
-// Default. gen is what the sidecar knows of the standing record, nil when nothing.
+// parameters binds the parameters of one stack. Each gets the value that is given now, or else the value of the last deploy, or else its
+// Default. gen is what the sidecar has about the current state, and may be nil.
 type parameters struct {
-	e   Gatherer
-	s   request.Stack
-	t   *template.Template
-	gen *state.Generation
-	// texts are the values as they were given; kept the NoEcho parameters whose value stays.
+	gatherer Gatherer
+	s        request.Stack
+	t        *template.Template
+	gen      *state.Generation
+	// texts has the values as they were given. kept lists the NoEcho parameters that keep the value of an earlier deploy.
 	texts map[string]string
 	kept  []string
-	// defaults are the Defaults that the stored template lacks, because they are secret.
+	// defaults has the Defaults that were removed from the stored template because they are secret.
 	defaults map[string]any
-	// unknown are those that have no value yet; awaited tells, for each, after whose deploy it has one. unpassed are those of
-	// them that have no text either: a nested stack's.
+	// unknown lists the parameters that have no value yet, and awaited says for each which deploy will provide it. unpassed lists those of
+	// them that have no text either, because the parent of a nested stack has not passed one yet.
 	unknown, unpassed []string
 	awaited           map[string]string
-	// same are the unpassed secrets that have the value of the last deploy. They are compared as kept ones are, but are never missing:
-	// the parent has to supply them.
+	// same lists the unpassed secrets that have the value of the last deploy. They are compared like kept parameters, but are never
+	// reported as missing, because the parent has to supply them.
 	same []string
 }
 
-// parameters finds where the value of every parameter comes from.
+// parameters collects the values of a stack's parameters from the request, the vault and the last deploy.
 func (g Gatherer) parameters(ctx context.Context, root string, s request.Stack, t *template.Template, gen *state.Generation) (*parameters, error) {
-	p := &parameters{e: g, s: s, t: t, gen: gen, texts: maps.Clone(s.Parameters), defaults: map[string]any{}}
+	p := &parameters{gatherer: g, s: s, t: t, gen: gen, texts: maps.Clone(s.Parameters), defaults: map[string]any{}}
 	if p.texts == nil {
 		p.texts = map[string]string{}
 	}
@@ -84,8 +84,8 @@ func (g Gatherer) parameters(ctx context.Context, root string, s request.Stack, 
 	return p, nil
 }
 
-// take binds the parameters of a nested stack to what its parent passes. A name that the template does not declare
-// stays among the texts, where it is refused.
+// take binds the parameters of a nested stack that its parent can't pass yet. A name that the template does not declare is added to texts,
+// so that bind rejects it.
 func (p *parameters) take(from *request.Passed) {
 	for _, name := range from.Unknown {
 		if p.t.Parameters[name] == nil {
@@ -94,7 +94,7 @@ func (p *parameters) take(from *request.Passed) {
 		}
 		p.wait(name, "its parent")
 		p.unpassed = append(p.unpassed, name)
-		// What an SSM parameter holds may change under one name.
+		// The value of an SSM parameter may change even if its name is the same.
 		if _, ssm := p.t.Parameters[name].SSMType(); !ssm && p.gen != nil && p.gen.NoEcho[name] != "" && slices.Contains(from.Same, name) {
 			p.same = append(p.same, name)
 		}
@@ -109,7 +109,7 @@ func (p *parameters) valid(name, text string) bool {
 	return !diags.HasErrors()
 }
 
-// bindable is the template with all Defaults, and without the parameters whose value is not known.
+// bindable returns the template with its secret Defaults restored, and without the parameters whose value is not known.
 func (p *parameters) bindable() *template.Template {
 	if len(p.kept)+len(p.unpassed)+len(p.defaults) == 0 {
 		return p.t
@@ -128,22 +128,22 @@ func (p *parameters) bindable() *template.Template {
 	return &t
 }
 
-// needed lists the SSM parameters whose values bind will want.
+// needed lists the SSM parameters whose values bind needs.
 func (p *parameters) needed() []string { return template.SSMParameters(p.bindable(), p.texts) }
 
-// await notes that an SSM parameter has its value after the deploy of another stack, and with it every parameter that names it.
+// await marks every parameter that reads an SSM parameter as unknown until another stack has been deployed.
 func (p *parameters) await(ssmName, stack string) {
 	for _, name := range p.naming(ssmName) {
 		p.wait(name, "stack "+stack)
 	}
 }
 
-// hides reports whether the value of an SSM parameter is that of a NoEcho parameter.
+// hides reports whether a NoEcho parameter reads an SSM parameter.
 func (p *parameters) hides(ssmName string) bool {
 	return slices.ContainsFunc(p.naming(ssmName), func(name string) bool { return p.t.Parameters[name].NoEcho })
 }
 
-// naming are the parameters that take the value of an SSM parameter.
+// naming returns the template's parameters that read an SSM parameter.
 func (p *parameters) naming(ssmName string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.t.Parameters)), func(name string) bool {
 		declared := p.t.Parameters[name]
@@ -163,7 +163,7 @@ func (p *parameters) wait(name, forWhom string) {
 	p.unknown, p.awaited[name] = append(p.unknown, name), forWhom
 }
 
-// bind fills in the facts: parameters, conditions, and what is to be remembered of both.
+// bind sets the parameters, the conditions and their digests in f. It also expands the template's loops and checks its Rules.
 func (p *parameters) bind(ctx context.Context, f *Facts, ssm map[string]any) (diag.Diagnostics, error) {
 	bound, diags := p.bindable().BindParameters(p.texts, ssm)
 	if diags = append(diags, p.t.ZonesElsewhere(p.s.Region, bound)...); diags.HasErrors() {
@@ -188,11 +188,11 @@ func (p *parameters) bind(ctx context.Context, f *Facts, ssm map[string]any) (di
 	if err := p.digests(ctx, f); err != nil {
 		return nil, err
 	}
-	standing, err := p.standingConditions(ctx, f)
+	unchanged, err := p.unchangedConditions(ctx, f)
 	if err != nil {
 		return nil, err
 	}
-	if f.Undecided = p.undecided(standing...); f.Undecided != "" {
+	if f.Undecided = p.undecided(unchanged...); f.Undecided != "" {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: f.Undecided}}, nil
 	}
 	expanded, more := intrinsic.Expand(p.t, f.values(), f.Pseudo)
@@ -200,7 +200,7 @@ func (p *parameters) bind(ctx context.Context, f *Facts, ssm map[string]any) (di
 		return diags, nil
 	}
 	if expanded.Unexpanded || expanded != p.t {
-		// What a loop makes is validated as if it had been written out.
+		// The result of a loop is validated as if it had been written out.
 		if diags = append(diags, template.Validate(expanded)...); diags.HasErrors() {
 			return diags, nil
 		}
@@ -214,24 +214,24 @@ func (p *parameters) bind(ctx context.Context, f *Facts, ssm map[string]any) (di
 		return diags, nil
 	}
 	f.Conditions = conditions
-	attributes, more := p.e.ruleAttributes(ctx, p.s, p.t, f.values())
+	attributes, more := p.gatherer.ruleAttributes(ctx, p.s, p.t, f.values())
 	if diags = append(diags, more...); diags.HasErrors() {
 		return diags, nil
 	}
 	return append(diags, intrinsic.CheckRules(p.t, f.values(), f.Pseudo, attributes)...), nil
 }
 
-// digests makes the keyed digests of the NoEcho values.
+// digests computes the keyed digests of the NoEcho values.
 func (p *parameters) digests(ctx context.Context, f *Facts) error {
 	if len(f.clear)+len(p.kept)+len(p.same) == 0 {
 		return nil
 	}
-	if p.e.Sealing.Vault == nil {
+	if p.gatherer.Sealing.Vault == nil {
 		return secrets.ErrNoVault
 	}
 	f.NoEcho = secrets.NoEcho{Kept: p.kept, Digests: map[string]string{}, Recorded: map[string]string{}}
 	for name, v := range f.clear {
-		digest, err := p.e.Sealing.Digest(ctx, p.s.StackRef, "parameter."+name, v)
+		digest, err := p.gatherer.Sealing.Digest(ctx, p.s.StackRef, "parameter."+name, v)
 		if err != nil {
 			return err
 		}

@@ -78,7 +78,7 @@ func TestWhatTheSidecarSaysOfParameters(t *testing.T) {
 		t.Errorf("%+v", gen)
 	}
 	gen = Facts{NoEcho: secrets.NoEcho{Conditions: map[string]secrets.RecordedCondition{"C": {Value: true, Basis: "b"}}}}.Generation(given)
-	if got := string(gen.Extra[conditionsMember]); got != `{"C":{"value":true,"basis":"b"}}` {
+	if got := string(gen.Extra[conditionsKey]); got != `{"C":{"value":true,"basis":"b"}}` {
 		t.Errorf("conditions %s", got)
 	}
 }

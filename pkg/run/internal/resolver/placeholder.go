@@ -1,5 +1,3 @@
-// Package placeholder recovers a value from the properties that were made from it. The caller resolves a template with a Matcher's
-// marker in place of the value, and hands the result to the Matcher together with the stored properties.
 package resolver
 
 import (
@@ -20,29 +18,31 @@ const (
 	anyText  = whole + 1
 )
 
-// AnyValue is a placeholder for a value that is not known. It matches any text.
-const AnyValue = string(anyText)
+// anyValue is a placeholder for a value that is not known. It matches any text.
+const anyValue = string(anyText)
 
-// Matcher recovers one value, which the template may split at a delimiter.
-type Matcher struct {
+// matcher recovers one value from the stored properties that were derived from it. The template may split the value at a delimiter. The
+// caller resolves the template with the matcher's Marker in place of the value, and passes the result to Match together with the stored
+// properties.
+type matcher struct {
 	delimiter, marker string
 	found             map[rune]string
 }
 
-// NewMatcher returns a Matcher for a delimiter.
-func NewMatcher(delimiter string) *Matcher {
+// newMatcher returns a Matcher for a delimiter.
+func newMatcher(delimiter string) *matcher {
 	parts := make([]string, maxParts)
 	for i := range parts {
 		parts[i] = string(firstPart + rune(i))
 	}
-	return &Matcher{delimiter: delimiter, marker: strings.Join(parts, delimiter), found: map[rune]string{}}
+	return &matcher{delimiter: delimiter, marker: strings.Join(parts, delimiter), found: map[rune]string{}}
 }
 
 // Marker returns the text to use in place of the value: a placeholder for each part, joined by the delimiter.
-func (m *Matcher) Marker() string { return m.marker }
+func (m *matcher) Marker() string { return m.marker }
 
 // Match records what a stored value has in the places of the placeholders. The first text for a placeholder counts.
-func (m *Matcher) Match(resolved, stored any) {
+func (m *matcher) Match(resolved, stored any) {
 	pairs(resolved, stored, func(pattern, text string) {
 		found, _ := match(strings.ReplaceAll(pattern, m.marker, string(whole)), text)
 		maps.Copy(found, m.found)
@@ -51,7 +51,7 @@ func (m *Matcher) Match(resolved, stored any) {
 }
 
 // Value returns the value. If only some of its parts were found, the others are empty.
-func (m *Matcher) Value() (value string, ok bool) {
+func (m *matcher) Value() (value string, ok bool) {
 	if value, ok = m.found[whole]; ok || len(m.found) == 0 {
 		return value, ok
 	}
@@ -62,8 +62,8 @@ func (m *Matcher) Value() (value string, ok bool) {
 	return strings.Join(parts, m.delimiter), true
 }
 
-// MatchesStored reports whether a resolved value agrees with a stored one wherever both are known.
-func MatchesStored(resolved, stored any) bool {
+// matchesStored reports whether a resolved value agrees with a stored one wherever both are known.
+func matchesStored(resolved, stored any) bool {
 	fits := true
 	pairs(resolved, stored, func(pattern, text string) {
 		_, ok := match(pattern, text)

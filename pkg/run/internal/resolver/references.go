@@ -12,18 +12,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// references finds what one stack reads of others: first what its deployment is about to publish, then what is in state, and last
-// what CloudFormation's stacks have. Exports are visible in one account and region. Outputs are visible in one account, or to a role of it.
+// references looks up the values that one stack reads from others. It tries what the deployment is about to publish, then the state bucket,
+// and last CloudFormation. An export is visible in one account and region. An output is visible in one account, and to whoever can assume a
+// role of that account.
 type references struct {
 	Gatherer
 	req      request.Request
 	stack    request.Stack
 	earlier  *EarlierStacks
 	deployed deployed
-	set      *Facts
+	facts    *Facts
 	warnings *diag.Diagnostics
-	// asked are the answers of other accounts and of CloudFormation, by whose they are.
-	asked map[intrinsic.StackOutput]answer
+	// responses caches the responses of other accounts and of CloudFormation. The keys have no Output.
+	responses map[intrinsic.StackOutput]externalResponse
 }
 
 // fetchReferences finds the values of Fn::ImportValue and Fn::GetStackOutput.
@@ -34,7 +35,7 @@ func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s re
 	f.Imports, f.pendingImports = map[string]any{}, map[string]bool{}
 	f.StackOutputs, f.pendingOutputs = map[string]any{}, map[string]bool{}
 	f.producers = map[string]producer{}
-	r := references{Gatherer: g, req: req, stack: s, earlier: earlier, deployed: was, set: f, warnings: new(diag.Diagnostics), asked: map[intrinsic.StackOutput]answer{}}
+	r := references{Gatherer: g, req: req, stack: s, earlier: earlier, deployed: was, facts: f, warnings: new(diag.Diagnostics), responses: map[intrinsic.StackOutput]externalResponse{}}
 	var diags diag.Diagnostics
 	note := func(err error) error {
 		if err == nil {
@@ -57,9 +58,9 @@ func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s re
 	return append(diags, *r.warnings...), nil
 }
 
-// export finds the value of an export. Only one that is in state is kept from changing while it is imported.
+// export looks up the value of an export. Only an export from the state bucket is protected from changes while it is imported.
 func (r references) export(ctx context.Context, name string) error {
-	f, planned := r.set, r.earlier.Export(r.stack.StackRef, name)
+	f, planned := r.facts, r.earlier.Export(r.stack.StackRef, name)
 	if planned.Owner != nil {
 		f.Reads = append(f.Reads, planned.Owner.ID())
 	}
@@ -81,7 +82,7 @@ func (r references) export(ctx context.Context, name string) error {
 	found, at, err := r.States.Of(r.stack.State()).LookupExport(ctx, name)
 	switch {
 	case state.IsNotFound(err):
-		if f.Imports[name], err = r.beyond(ctx, intrinsic.StackOutput{Region: r.stack.Region, Output: name}, missing); err != nil {
+		if f.Imports[name], err = r.external(ctx, intrinsic.StackOutput{Region: r.stack.Region, Output: name}, missing); err != nil {
 			return r.keepImport(ctx, name, err)
 		}
 	case err != nil:
@@ -100,34 +101,34 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	if err != nil {
 		return err
 	}
-	f, of := r.set, runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
+	f, of := r.facts, runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
 	planned, together := r.earlier.outputs[outputKey(of, o.Output)]
 	v := planned.value
 	if together {
 		// The deployment may be about to create the role. The stack's own run assumes it.
 		f.Reads = append(f.Reads, planned.by)
 		if _, hidden := r.earlier.Promised(of, OutputName(o.Stack, o.Region, o.Output)); hidden && o.RoleARN != "" {
-			return staysHome(o)
+			return crossAccountSecretError(o)
 		}
 		if planned.pending {
 			f.pendingOutputs[o.Key()] = true
 			return nil
 		}
 	} else {
-		if v, err = r.standing(ctx, o, of); err != nil {
+		if v, err = r.currentOutput(ctx, o, of); err != nil {
 			return err
 		}
 		f.outside = append(f.outside, v)
 	}
 	if o.RoleARN != "" && isSecret(v) {
-		return staysHome(o)
+		return crossAccountSecretError(o)
 	}
 	f.StackOutputs[o.Key()] = r.anchored(v, o.Region)
 	return nil
 }
 
-// standing is the value that an output has now.
-func (r references) standing(ctx context.Context, o intrinsic.StackOutput, of runlog.StackRef) (any, error) {
+// currentOutput returns the value that an output has now.
+func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, of runlog.StackRef) (any, error) {
 	missing := diag.Diagnostic{
 		Severity: diag.Error, Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
 		Detail: "the template reads it with Fn::GetStackOutput, in account " + of.Account, Next: "Deploy that stack first, or correct the name.",
@@ -141,7 +142,7 @@ func (r references) standing(ctx context.Context, o intrinsic.StackOutput, of ru
 	}
 	rec, err := files.Look(ctx)
 	if state.IsNotFound(err) {
-		v, err := r.beyond(ctx, o, missing)
+		v, err := r.external(ctx, o, missing)
 		if err != nil && o.RoleARN == "" {
 			return r.keepOutput(ctx, o, err)
 		}
@@ -155,8 +156,8 @@ func (r references) standing(ctx context.Context, o intrinsic.StackOutput, of ru
 		return nil, diag.Diagnostics{missing}
 	}
 	if o.RoleARN == "" {
-		r.set.producers[OutputName(o.Stack, o.Region, o.Output)] = producer{files.StateAddress, o.Output}
-		r.set.OutputsFrom = append(r.set.OutputsFrom, state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output})
+		r.facts.producers[OutputName(o.Stack, o.Region, o.Output)] = producer{files.StateAddress, o.Output}
+		r.facts.OutputsFrom = append(r.facts.OutputsFrom, state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output})
 	}
 	return v, nil
 }

@@ -15,27 +15,27 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Registry is what an Account may tell as well: the resource types that are registered or activated in it.
+// Registry describes the resource types that are registered or activated in an account's CloudFormation registry.
 type Registry interface {
-	// TypeSchema returns the schema of a type's default version, nil where there is no such type.
+	// TypeSchema returns the schema of a type's default version, or nil if there is no such type.
 	TypeSchema(ctx context.Context, account, region, typeName string) ([]byte, error)
 }
 
-// Types asks the account, once each, for those of some resources' types that the embedded index lacks. typeOf is by logical id. A type that
-// the account does not have either is left out, for the check of the template to refuse.
+// Types fetches the schemas that are not embedded in Slipway from the account's registry, with one request for each type. typeOf maps
+// logical IDs to types. A type that the account does not have either is left out, and the template's validation rejects it.
 func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[string]string) (schema.Registered, diag.Diagnostics) {
 	source := g.Lookups.TypeSchemas
 	if source == nil {
 		return nil, nil
 	}
 	var diags diag.Diagnostics
-	found, asked := schema.Registered{}, map[string]bool{}
+	found, requested := schema.Registered{}, map[string]bool{}
 	for _, id := range slices.Sorted(maps.Keys(typeOf)) {
 		name := typeOf[id]
-		if _, embedded := schema.Lookup(name); embedded || asked[name] {
+		if _, embedded := schema.Lookup(name); embedded || requested[name] {
 			continue
 		}
-		asked[name] = true
+		requested[name] = true
 		t, problem := describe(ctx, source, in, name)
 		if problem != nil {
 			problem.Severity, problem.LogicalID, problem.Path = diag.Error, id, "Type"
@@ -76,7 +76,7 @@ func describe(ctx context.Context, source Registry, in runlog.StackRef, name str
 	return t, nil
 }
 
-// liveTypes are the types of the resources that a template wants, by logical id.
+// liveTypes returns the types of a template's resources by logical ID, without the resources whose condition is false.
 func liveTypes(t *template.Template, conditions map[string]bool) map[string]string {
 	typeOf := make(map[string]string, len(t.Resources))
 	for id, r := range t.Resources {
@@ -87,7 +87,7 @@ func liveTypes(t *template.Template, conditions map[string]bool) map[string]stri
 	return typeOf
 }
 
-// RecordedTypes are those of a record.
+// RecordedTypes returns the types of a state's resources, by logical ID.
 func RecordedTypes(rec *state.Record) map[string]string {
 	typeOf := make(map[string]string, len(rec.Resources))
 	for id, r := range rec.Resources {

@@ -14,37 +14,38 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Beyond is what an Account may tell as well: of stacks that have no record here. account is the reader's, and role the ARN of the one
-// that it assumes for this, or "".
+// ExternalStacks reads the stacks that have no state in this state bucket. In each method, account is the account of the stack that reads,
+// and role is the ARN of the role that it assumes for the request, or "".
 type Beyond interface {
-	// CloudFormationExports returns those of a region, by name.
+	// CloudFormationExports returns the exports of a region, by name.
 	CloudFormationExports(ctx context.Context, account, region string) (map[string]any, error)
-	// CloudFormationOutputs returns those of a stack, nil where there is none.
+	// CloudFormationOutputs returns the outputs of a stack, or nil if the stack does not exist.
 	CloudFormationOutputs(ctx context.Context, account, role, region, stack string) (map[string]any, error)
-	// StateBucketOf returns the default state bucket of the role's account, nil where there is none.
+	// StateBucketOf returns the default state bucket of the role's account, or nil if it has none.
 	StateBucketOf(ctx context.Context, account, role, region, prefix string) (objectstore.Store, error)
 }
 
-// Roles is implemented by an Account that is real AWS. The simulated one has no trust policies.
+// Roles checks that a role can be assumed. Only real AWS implements it, because the sandbox has no trust policies.
 type Roles interface {
 	// AssumeRole assumes a role with the credentials of the context's stack. denied says why that is not allowed. An error is a failure of
 	// the service.
 	AssumeRole(ctx context.Context, account, role, region string) (denied string, err error)
 }
 
-type answer struct {
+type externalResponse struct {
 	values map[string]any
 	err    error
 }
 
-// beyond looks for an output of a stack that has no record here, or for an export where no stack is named.
-func (r references) beyond(ctx context.Context, o intrinsic.StackOutput, missing diag.Diagnostic) (any, error) {
+// external looks up an output of a stack that has no state in this bucket, or an export if o names no stack. It returns missing if there is
+// no such value.
+func (r references) external(ctx context.Context, o intrinsic.StackOutput, missing diag.Diagnostic) (any, error) {
 	name := o.Output
 	o.Output = ""
-	a, asked := r.asked[o]
-	if aws := r.Lookups.ExternalStacks; aws != nil && !asked {
-		a.values, a.err = r.ask(ctx, aws, o)
-		r.asked[o] = a
+	a, requested := r.responses[o]
+	if aws := r.Lookups.ExternalStacks; aws != nil && !requested {
+		a.values, a.err = r.fetchExternal(ctx, aws, o)
+		r.responses[o] = a
 	}
 	if v, ok := a.values[name]; ok {
 		return v, nil
@@ -59,10 +60,12 @@ func (r references) beyond(ctx context.Context, o intrinsic.StackOutput, missing
 	return nil, diag.Diagnostics{missing}
 }
 
-func (r references) ask(ctx context.Context, aws Beyond, o intrinsic.StackOutput) (map[string]any, error) {
+// fetchExternal returns all outputs of a stack, or all exports of a region. It tries the state bucket of the role's account, and then
+// CloudFormation.
+func (r references) fetchExternal(ctx context.Context, aws Beyond, o intrinsic.StackOutput) (map[string]any, error) {
 	var unread error
 	if o.RoleARN != "" {
-		// The role that the CDK makes for this may read CloudFormation's stacks and no bucket.
+		// The role that the CDK creates for such a reference may describe CloudFormation stacks, but may not read any bucket.
 		var bucket objectstore.Store
 		if bucket, unread = aws.StateBucketOf(ctx, r.stack.Account, o.RoleARN, o.Region, r.States.Prefix()); bucket != nil {
 			rec, err := (&state.Store{Objects: bucket, Prefix: r.States.Prefix()}).Look(ctx, o.Stack, o.Region)
@@ -86,7 +89,7 @@ func (r references) ask(ctx context.Context, aws Beyond, o intrinsic.StackOutput
 
 var roleARN = lazy.Regexp(`^arn:[a-z-]+:iam::(\d{12}):role/[!-~]+$`)
 
-// accountOf is the account of the stack whose output is read.
+// accountOf returns the account of the stack whose output is read.
 func (r references) accountOf(o intrinsic.StackOutput) (string, error) {
 	if o.RoleARN == "" {
 		return r.stack.Account, nil
@@ -118,20 +121,21 @@ func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
 
 func isSecret(v any) bool { return secrets.HasMask(v) || secret.HasReference(v) }
 
-func staysHome(o intrinsic.StackOutput) error {
+func crossAccountSecretError(o intrinsic.StackOutput) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " is derived from a secret, and can't be read with a RoleArn",
 		Next: "Share the secret with this account, and refer to it by its ARN.",
 	}}
 }
 
-// anchored is a value of another region whose dynamic references name that region: by a name alone they would be resolved in the reader's.
+// anchored replaces the names in the dynamic references of a value from another region with ARNs. A plain name would be resolved in the
+// reader's region.
 func (r references) anchored(v any, region string) any {
 	text, ok := v.(string)
 	if !ok || region == "" || state.Region(region) == state.Region(r.stack.Region) {
 		return v
 	}
-	refs, _ := intrinsic.DynamicReferences(text, "") // malformed ones are refused where they are resolved
+	refs, _ := intrinsic.DynamicReferences(text, "") // malformed references are rejected when they are resolved
 	var pairs []string
 	for _, ref := range refs {
 		if strings.HasPrefix(ref.Name, "arn:") {

@@ -13,14 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// fetchSecrets finds out what is behind the values that other stacks publish as "***". From here on they are held like the values of NoEcho
-// parameters, under their intrinsic.Foreign names.
+// fetchSecrets looks up the digests and values of the outputs that other stacks publish as "***". They are then treated like the values of
+// NoEcho parameters, under their intrinsic.Foreign names.
 func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.StackRef, earlier *EarlierStacks, f *Facts) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
 	values := f.Foreign()
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if promised, planned := earlier.Promised(reader, name); planned {
-			f.hold(name, promised.Output)
+		if output, planned := earlier.Promised(reader, name); planned {
+			f.hold(name, output.Output)
 			continue
 		}
 		if !secrets.HasMask(values[name]) {
@@ -44,7 +44,8 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 	return diags, nil
 }
 
-// Foreign is what the template reads of other stacks, by intrinsic.Foreign names: as it is published, nil while that is pending.
+// Foreign returns the values that the template reads from other stacks, by their intrinsic.Foreign names. Each is as its stack publishes
+// it, so a secret is redacted. A pending value is nil.
 func (f Facts) Foreign() map[string]any {
 	all := map[string]any{}
 	for _, name := range slices.Concat(slices.Sorted(maps.Keys(f.Imports)), slices.Sorted(maps.Keys(f.pendingImports))) {
@@ -62,7 +63,7 @@ type producer struct {
 	output string
 }
 
-// OutputName is the intrinsic.Foreign name of an output.
+// OutputName returns the intrinsic.Foreign name of an output.
 func OutputName(stack, region, output string) string {
 	return intrinsic.OutputPrefix + intrinsic.StackOutput{Stack: stack, Region: region, Output: output}.Key()
 }
@@ -76,7 +77,8 @@ func (f *Facts) hold(name string, o secrets.Output) {
 	}
 }
 
-// revealed are the values of other stacks as expressions see them: a secret in clear, or not known.
+// revealed returns the values of other stacks as expressions see them. A secret is in clear text, or is an intrinsic.Unknown if the run
+// does not have it.
 func (f Facts) revealed(prefix string, published map[string]any) map[string]any {
 	all := maps.Clone(published)
 	for key := range published {
@@ -89,28 +91,28 @@ func (f Facts) revealed(prefix string, published map[string]any) map[string]any 
 	return all
 }
 
-// Promised is a secret output that an earlier stack of the deployment will publish.
+// PlannedSecret is a secret output that an earlier stack of the deployment will publish.
 type Promised struct {
 	secrets.Output
 	By runlog.StackRef
 }
 
-// Promise notes the secret outputs of a planned stack, and which of them are exports.
-func (pub *EarlierStacks) Promise(by runlog.StackRef, outputs secrets.Outputs, exports map[string]bool) {
+// AddSecrets records the secret outputs of a planned stack. exports says which of them are exports.
+func (e *EarlierStacks) Promise(by runlog.StackRef, outputs secrets.Outputs, exports map[string]bool) {
 	for name, o := range outputs {
-		pub.secrets[secretKey(by, OutputName(by.Name, by.Region, name))] = Promised{o, by}
+		e.secrets[secretKey(by, OutputName(by.Name, by.Region, name))] = Promised{o, by}
 		if exports[name] {
-			pub.secrets[secretKey(by, intrinsic.ExportPrefix+name)] = Promised{o, by}
+			e.secrets[secretKey(by, intrinsic.ExportPrefix+name)] = Promised{o, by}
 		}
 	}
 }
 
-// Promised returns the secret that a stack reads under an intrinsic.Foreign name, if an earlier stack of its account publishes it.
-func (pub *EarlierStacks) Promised(reader runlog.StackRef, name string) (Promised, bool) {
-	if pub == nil {
+// Secret returns the secret that a stack reads under an intrinsic.Foreign name, if an earlier stack of its account publishes it.
+func (e *EarlierStacks) Promised(reader runlog.StackRef, name string) (Promised, bool) {
+	if e == nil {
 		return Promised{}, false
 	}
-	p, ok := pub.secrets[secretKey(reader, name)]
+	p, ok := e.secrets[secretKey(reader, name)]
 	return p, ok
 }
 

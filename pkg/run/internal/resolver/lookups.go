@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// ssmParameters reads the SSM parameters whose values the template's parameters take. What an earlier stack of the deployment
-// writes is taken from its plan, as far as that knows it.
+// ssmParameters reads the SSM parameters that the template's parameters name. If an earlier stack of the deployment writes one, the value
+// comes from that stack's plan, and may be unknown.
 func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s request.Stack, params *parameters, earlier *EarlierStacks, f *Facts) (map[string]any, diag.Diagnostics) {
 	ssm := map[string]any{}
 	for _, name := range params.needed() {
@@ -50,8 +50,8 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 	return ssm, nil
 }
 
-// ruleAttributes reads the attributes that the template's Rules ask for. Without Attributes there are none, and such a rule is
-// refused.
+// ruleAttributes reads the attributes that the template's Rules use. It returns none if Lookups.Attributes is nil. A rule that needs one
+// then fails.
 func (g Gatherer) ruleAttributes(ctx context.Context, s request.Stack, t *template.Template, params map[string]any) (map[string]any, diag.Diagnostics) {
 	source := g.Lookups.Attributes
 	if source == nil {

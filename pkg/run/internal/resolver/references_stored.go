@@ -22,22 +22,22 @@ import (
 
 // deployed is the state of the stack that is planned, and its new template.
 type deployed struct {
-	ledger   *workingstate.State
+	state    *workingstate.State
 	template *template.Template
 }
 
-// keepImport uses the stored value of an import that is out of scope. It returns refusal if the import is new.
-func (r references) keepImport(ctx context.Context, name string, refusal error) error {
-	imports := r.deployed.ledger.Record.Imports
+// keepImport uses the stored value of an import that is out of scope. It returns rejection if the import is new.
+func (r references) keepImport(ctx context.Context, name string, rejection error) error {
+	imports := r.deployed.state.Record.Imports
 	at := slices.IndexFunc(imports, func(i state.Import) bool { return i.ExportName == name })
 	if at < 0 {
-		return refusal
+		return rejection
 	}
 	value, found, err := r.storedValue(ctx, true, func(s *intrinsic.Scope, v any) { s.Imports[name] = v })
 	if err != nil || !found {
-		return errors.Join(err, refusal)
+		return errors.Join(err, rejection)
 	}
-	f := r.set
+	f := r.facts
 	f.Imports[name], f.ImportedFrom, f.outside = value, append(f.ImportedFrom, imports[at]), append(f.outside, value)
 	*r.warnings = append(*r.warnings, diag.Diagnostic{
 		Severity: diag.Warning, Stack: r.stack.Name, Summary: "the import " + name + " keeps the value that it was deployed with",
@@ -47,25 +47,25 @@ func (r references) keepImport(ctx context.Context, name string, refusal error) 
 	return nil
 }
 
-// keepOutput returns the stored value of an output that is out of scope, or whose role can't be assumed. It returns refusal if the
+// keepOutput returns the stored value of an output that is out of scope, or whose role can't be assumed. It returns rejection if the
 // reference is new.
-func (r references) keepOutput(ctx context.Context, o intrinsic.StackOutput, refusal error) (any, error) {
-	why, refused := errors.AsType[diag.Diagnostics](refusal)
-	if !refused {
-		return nil, refusal
+func (r references) keepOutput(ctx context.Context, o intrinsic.StackOutput, rejection error) (any, error) {
+	why, rejected := errors.AsType[diag.Diagnostics](rejection)
+	if !rejected {
+		return nil, rejection
 	}
 	read := state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output}
-	recorded := o.RoleARN == "" && slices.Contains(r.deployed.ledger.Record.OutputReads, read)
+	recorded := o.RoleARN == "" && slices.Contains(r.deployed.state.Record.OutputReads, read)
 	value, found, err := r.storedValue(ctx, recorded, func(s *intrinsic.Scope, v any) { s.StackOutputs[o.Key()] = v })
 	if err != nil || !found {
-		return nil, errors.Join(err, refusal)
+		return nil, errors.Join(err, rejection)
 	}
 	next := why[0].Next
 	if o.RoleARN == "" {
 		next = "Deploy that stack in this account, or give the reference a RoleArn of the account that has it."
 	}
 	if recorded {
-		r.set.OutputsFrom = append(r.set.OutputsFrom, read)
+		r.facts.OutputsFrom = append(r.facts.OutputsFrom, read)
 	}
 	*r.warnings = append(*r.warnings, diag.Diagnostic{
 		Severity: diag.Warning, Stack: r.stack.Name, Detail: why[0].Error(), Next: next,
@@ -77,10 +77,10 @@ func (r references) keepOutput(ctx context.Context, o intrinsic.StackOutput, ref
 // storedValue recovers the value of the reference that set fills in. It uses the template that was deployed. If the state says that
 // the stack has the reference, the new template will do too, for a stack that cdkd deployed or whose last deploy failed.
 func (r references) storedValue(ctx context.Context, recorded bool, set func(*intrinsic.Scope, any)) (value string, found bool, err error) {
-	l := r.deployed.ledger
+	ws := r.deployed.state
 	var templates []*template.Template
-	if l.Generation != nil && l.Generation.TemplateDigest != "" {
-		t, err := runstore.Template(ctx, r.Objects, runstore.TemplatePrefix+l.Generation.TemplateDigest+".json")
+	if ws.Generation != nil && ws.Generation.TemplateDigest != "" {
+		t, err := runstore.Template(ctx, r.Objects, runstore.TemplatePrefix+ws.Generation.TemplateDigest+".json")
 		if _, failed := runstore.AsDiagnostics(err); failed != nil && !runstore.IsAbsent(err) {
 			return "", false, failed
 		}
@@ -102,11 +102,11 @@ func (r references) storedValue(ctx context.Context, recorded bool, set func(*in
 // recoverFrom compares one template with the state. Of the values that explain the state, it returns the one with which most of the
 // template can be resolved.
 func (r references) recoverFrom(t *template.Template, set func(*intrinsic.Scope, any)) (value string, found bool) {
-	stored := storedPlaces(r.deployed.ledger.Record)
+	stored := storedPlaces(r.deployed.state.Record)
 	resolve := func(v string) map[string]any { return r.resolvePlaces(t, func(s *intrinsic.Scope) { set(s, v) }) }
-	unrelated, most := resolve(AnyValue), 0
+	unrelated, most := resolve(anyValue), 0
 	for _, delimiter := range []string{",", "||", ":", "/"} { // CDK apps split lists and ARNs at these
-		m := NewMatcher(delimiter)
+		m := newMatcher(delimiter)
 		marked := resolve(m.Marker())
 		for _, place := range slices.Sorted(maps.Keys(marked)) {
 			m.Match(marked[place], stored[place])
@@ -117,7 +117,7 @@ func (r references) recoverFrom(t *template.Template, set func(*intrinsic.Scope,
 		}
 		resolved := resolve(candidate)
 		for place, v := range resolved {
-			ok = ok && (reflect.DeepEqual(v, unrelated[place]) || MatchesStored(v, stored[place]))
+			ok = ok && (reflect.DeepEqual(v, unrelated[place]) || matchesStored(v, stored[place]))
 		}
 		if ok && len(resolved) > most {
 			value, most = candidate, len(resolved)
@@ -142,16 +142,16 @@ func storedPlaces(rec *state.Record) map[string]any {
 
 // resolvePlaces is storedPlaces for a template. It leaves out what the state does not have, and what can't be resolved.
 func (r references) resolvePlaces(t *template.Template, set func(*intrinsic.Scope)) map[string]any {
-	rec, scope := r.deployed.ledger.Record, r.set.Scope(t)
+	rec, scope := r.deployed.state.Record, r.facts.Scope(t)
 	scope.Resources = workingstate.Readable(rec)
 	// The other references may not have been looked up yet.
 	needs, _ := intrinsic.Needed(scope)
 	scope.Imports, scope.StackOutputs, scope.PendingImports, scope.PendingStackOutputs = map[string]any{}, map[string]any{}, nil, nil
 	for _, name := range needs.Imports {
-		scope.Imports[name] = AnyValue
+		scope.Imports[name] = anyValue
 	}
 	for _, o := range needs.StackOutputs {
-		scope.StackOutputs[o.Key()] = AnyValue
+		scope.StackOutputs[o.Key()] = anyValue
 	}
 	set(scope)
 	resolver, places := intrinsic.NewResolver(scope), map[string]any{}
