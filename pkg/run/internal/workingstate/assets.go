@@ -52,88 +52,88 @@ func (a *Assets) note(op runlog.Op) error {
 }
 
 // assetsToSave returns the lists for the state that is about to be saved. It must be called before the sidecar's Cleanup is replaced.
-func (l *State) assetsToSave() (*state.AssetUse, error) {
-	use, err := l.storedAssets()
+func (ws *State) assetsToSave() (*state.AssetUse, error) {
+	use, err := ws.storedAssets()
 	if err != nil {
 		return nil, err
 	}
-	template := l.Assets.Template
+	template := ws.Assets.Template
 	if template == nil {
 		use.Resources, use.Previous = mergeAssets(use.Resources, use.Previous), nil
 	}
 	earlier := use.Resources
 	use.Resources = mergeAssets(earlier, template)
-	for _, id := range l.retainedIDs() {
-		l.retainAssets(use, id)
+	for _, id := range ws.retainedIDs() {
+		ws.retainAssets(use, id)
 	}
 	switch {
 	case template == nil:
-		use.Incomplete = use.Incomplete || !l.Assets.RollsBack && l.propertiesChanged()
-	case l.Assets.Deployed:
-		l.dropEarlierAssets(use, earlier)
+		use.Incomplete = use.Incomplete || !ws.Assets.RollsBack && ws.propertiesChanged()
+	case ws.Assets.Deployed:
+		ws.dropEarlierAssets(use, earlier)
 	}
 	return use, nil
 }
 
 // storedAssets returns a copy of the sidecar's lists. They are incomplete if they were not saved with the current state.
-func (l *State) storedAssets() (*state.AssetUse, error) {
+func (ws *State) storedAssets() (*state.AssetUse, error) {
 	use := &state.AssetUse{}
-	if l.Sidecar.Assets != nil {
-		*use = *l.Sidecar.Assets
+	if ws.Sidecar.Assets != nil {
+		*use = *ws.Sidecar.Assets
 	}
-	digest, err := l.standing()
-	if err != nil || l.Stands == nil || use.Describes(digest) {
+	digest, err := ws.persistedDigest()
+	if err != nil || ws.Stands == nil || use.Describes(digest) {
 		return use, err
 	}
 	// The other tool may have retained the resources that it removed.
 	for id, names := range use.Resources {
-		if l.Stands.Resources[id] == nil {
+		if ws.Stands.Resources[id] == nil {
 			use.Retained.Names = assetname.Union(use.Retained.Names, names)
 		}
 	}
-	if len(l.Stands.Orphans)+len(l.Sidecar.Retained) > 0 {
-		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, l.Stands.LastModified)
+	if len(ws.Stands.Orphans)+len(ws.Sidecar.Retained) > 0 {
+		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, ws.Stands.LastModified)
 	}
 	use.StateDigests, use.Incomplete = []string{digest}, true
 	return use, nil
 }
 
 // retainedIDs returns the logical IDs of the resources that leave the state with this save, and were not deleted.
-func (l *State) retainedIDs() []string {
-	ids := slices.Clone(l.Assets.forgotten)
+func (ws *State) retainedIDs() []string {
+	ids := slices.Clone(ws.Assets.forgotten)
 	pending := map[string][]*state.Resource{}
-	for _, old := range l.Cleanup {
+	for _, old := range ws.Cleanup {
 		pending[old.LogicalID] = append(pending[old.LogicalID], old.Resource)
 	}
 	check := func(id string, r *state.Resource) {
 		same := func(other *state.Resource) bool { return other == r || SameResource(other, r) }
-		if !same(l.Record.Resources[id]) && !slices.ContainsFunc(pending[id], same) && !slices.ContainsFunc(l.Assets.deleted[id], same) {
+		if !same(ws.Record.Resources[id]) && !slices.ContainsFunc(pending[id], same) && !slices.ContainsFunc(ws.Assets.deleted[id], same) {
 			ids = append(ids, id)
 		}
 	}
-	if l.Stands != nil {
-		for id, r := range l.Stands.Resources {
+	if ws.Stands != nil {
+		for id, r := range ws.Stands.Resources {
 			check(id, r)
 		}
 	}
-	for _, old := range l.Sidecar.Cleanup {
+	for _, old := range ws.Sidecar.Cleanup {
 		check(old.LogicalID, old.Resource)
 	}
 	return ids
 }
 
 // retainAssets keeps the assets of a resource permanently.
-func (l *State) retainAssets(use *state.AssetUse, id string) {
+func (ws *State) retainAssets(use *state.AssetUse, id string) {
 	use.Retained.Names = assetname.Union(use.Retained.Names, use.Resources[id], use.Resources[""])
-	if use.Incomplete && l.Stands != nil {
-		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, l.Stands.LastModified)
+	if use.Incomplete && ws.Stands != nil {
+		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, ws.Stands.LastModified)
 	}
 }
 
 // propertiesChanged reports whether the save adds a resource or changes the properties of one.
-func (l *State) propertiesChanged() bool {
-	for id, r := range l.Record.Resources {
-		if was := Entry(l.Stands, id); was != r && (was == nil || !reflect.DeepEqual(was.Properties, r.Properties)) {
+func (ws *State) propertiesChanged() bool {
+	for id, r := range ws.Record.Resources {
+		if was := Entry(ws.Stands, id); was != r && (was == nil || !reflect.DeepEqual(was.Properties, r.Properties)) {
 			return true
 		}
 	}
@@ -141,13 +141,13 @@ func (l *State) propertiesChanged() bool {
 }
 
 // dropEarlierAssets reduces the lists to the assets of the template, and those of the resources that await deletion.
-func (l *State) dropEarlierAssets(use *state.AssetUse, earlier map[string][]string) {
+func (ws *State) dropEarlierAssets(use *state.AssetUse, earlier map[string][]string) {
 	waiting := map[string][]string{}
-	for _, old := range l.Cleanup {
+	for _, old := range ws.Cleanup {
 		waiting[old.LogicalID] = earlier[old.LogicalID]
 	}
-	for id := range l.Record.Resources {
-		if _, inTemplate := l.Assets.Template[id]; !inTemplate {
+	for id := range ws.Record.Resources {
+		if _, inTemplate := ws.Assets.Template[id]; !inTemplate {
 			waiting[id] = earlier[id]
 		}
 	}
@@ -156,7 +156,7 @@ func (l *State) dropEarlierAssets(use *state.AssetUse, earlier map[string][]stri
 	} else {
 		use.Incomplete = false
 	}
-	use.Resources = mergeAssets(l.Assets.Template, waiting)
+	use.Resources = mergeAssets(ws.Assets.Template, waiting)
 	dropped := map[string][]string{}
 	for id, names := range earlier {
 		dropped[id] = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(use.Resources[id], name) })
@@ -184,28 +184,28 @@ func mergeAssets(all ...map[string][]string) map[string][]string {
 
 // assetsNeedWrite reports whether the lists must be saved even if nothing else has changed. That happens only at the end of a deploy
 // that changes no resource, such as the first one after an upgrade.
-func (l *State) assetsNeedWrite(use *state.AssetUse) bool {
-	return l.Assets.Deployed && l.Assets.Template != nil && l.Stands != nil && !reflect.DeepEqual(use, l.Sidecar.Assets)
+func (ws *State) assetsNeedWrite(use *state.AssetUse) bool {
+	return ws.Assets.Deployed && ws.Assets.Template != nil && ws.Stands != nil && !reflect.DeepEqual(use, ws.Sidecar.Assets)
 }
 
 // SaveRetainedAssets must be called before the state and the sidecar are deleted. It stores the assets of the resources that outlive
 // them, which include all that are still in the state. It sends no request if there are none.
-func (l *State) SaveRetainedAssets(ctx context.Context, files stackstate.Files) error {
-	use, err := l.storedAssets()
+func (ws *State) SaveRetainedAssets(ctx context.Context, files stackstate.Files) error {
+	use, err := ws.storedAssets()
 	if err != nil {
 		return err
 	}
 	var ids []string
-	if l.Stands != nil {
-		ids = slices.Collect(maps.Keys(l.Stands.Resources))
-	} else if l.StateETag != "" { // the state is damaged
+	if ws.Stands != nil {
+		ids = slices.Collect(maps.Keys(ws.Stands.Resources))
+	} else if ws.StateETag != "" { // the state is damaged
 		ids = slices.Collect(maps.Keys(use.Resources))
 	}
-	for _, old := range l.Cleanup {
+	for _, old := range ws.Cleanup {
 		ids = append(ids, old.LogicalID)
 	}
 	for _, id := range ids {
-		l.retainAssets(use, id)
+		ws.retainAssets(use, id)
 	}
 	if len(use.Retained.Names) == 0 && use.Retained.PublishedBefore == 0 {
 		return nil

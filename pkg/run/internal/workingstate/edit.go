@@ -9,70 +9,72 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 )
 
-// Blank is the ledger of a stack whose record is damaged: a save replaces that record.
+// Blank returns an empty working state for a stack whose state is damaged. Saving it replaces the damaged state.
 func Blank(ctx context.Context, files stackstate.Files) (*State, error) {
 	etag, err := files.ETag(ctx)
 	if err != nil {
 		return nil, err
 	}
-	l := &State{Record: CopyRecord(nil, files.StackRef), StateETag: etag, Masked: map[string]string{}}
-	if err := l.loadSidecar(ctx, files); err != nil {
+	ws := &State{Record: CopyRecord(nil, files.StackRef), StateETag: etag, Masked: map[string]string{}}
+	if err := ws.loadSidecar(ctx, files); err != nil {
 		return nil, err
 	}
-	l.Cleanup = l.Sidecar.Cleanup
-	l.Inherit(files.Account)
-	return l, nil
+	ws.Cleanup = ws.Sidecar.Cleanup
+	ws.Inherit(files.Account)
+	return ws, nil
 }
 
-// Rename gives a recorded resource a logical ID that is free. What depends on it, and the digests of its secrets, follow.
-func (l *State) Rename(from, to string) {
+// Rename moves a resource to an unused logical ID. It also updates the dependencies on the resource, and the digests of its secrets.
+func (ws *State) Rename(from, to string) {
 	digests := map[string]string{}
-	for key, digest := range l.Masked {
+	for key, digest := range ws.Masked {
 		if path, of := strings.CutPrefix(key, from+"."); of {
 			digests[path] = renamed(path, digest, from)
 		}
 	}
-	l.Record.Resources[to] = l.Record.Resources[from]
-	l.Mask(to, digests)
-	l.takeOut(from, to)
+	ws.Record.Resources[to] = ws.Record.Resources[from]
+	ws.Mask(to, digests)
+	ws.remove(from, to)
 }
 
-// Forget takes a resource out of the record. It stays in AWS, so its generated name is taken.
-func (l *State) Forget(id string) { l.takeOut(id) }
+// Forget removes a resource from the state. The resource stays in AWS, so its generated name can't be used again.
+func (ws *State) Forget(id string) { ws.remove(id) }
 
-// takeOut removes a logical ID. What has depended on it depends on others instead.
-func (l *State) takeOut(id string, instead ...string) {
-	delete(l.Record.Resources, id)
-	l.Mask(id, nil)
-	for other, r := range l.Record.Resources {
+// remove deletes a logical ID from the state. The resources that depended on it then depend on the IDs in instead.
+func (ws *State) remove(id string, instead ...string) {
+	delete(ws.Record.Resources, id)
+	ws.Mask(id, nil)
+	for other, r := range ws.Record.Resources {
 		if at := slices.Index(r.Dependencies, id); at >= 0 {
 			same := *r
 			same.Dependencies = slices.Concat(r.Dependencies[:at], instead, r.Dependencies[at+1:])
 			slices.Sort(same.Dependencies)
-			l.Record.Resources[other] = &same
+			ws.Record.Resources[other] = &same
 		}
 	}
-	if l.Record.StackInstanceID == "" && !slices.Contains(l.Sidecar.Retained, id) {
-		l.Sidecar.Retained = append(slices.Clone(l.Sidecar.Retained), id)
-		slices.Sort(l.Sidecar.Retained)
+	if ws.Record.StackInstanceID == "" && !slices.Contains(ws.Sidecar.Retained, id) {
+		ws.Sidecar.Retained = append(slices.Clone(ws.Sidecar.Retained), id)
+		slices.Sort(ws.Sidecar.Retained)
 	}
-	l.Changed = true
+	ws.Changed = true
 }
 
-// madeFor separates the digest of a property from the logical ID that went into it, where the resource has another one by now.
-const madeFor = " for "
+// digestIDSeparator separates the digest of a renamed resource's property from the logical ID that the digest was computed with.
+const digestIDSeparator = " for "
 
-// renamed is a digest after its resource was renamed. It can't be made anew without the template. That of an attribute is only
-// ever a part of others.
+// renamed returns what the sidecar stores for a digest after its resource was renamed. A property's digest includes the logical ID and
+// can't be recomputed without the template, so the old ID is appended. An attribute's digest is only an input to other digests, and stays
+// as it is.
 func renamed(path, digest, from string) string {
-	if digest == "" || strings.HasPrefix(path, "@") || strings.Contains(digest, madeFor) {
+	if digest == "" || strings.HasPrefix(path, "@") || strings.Contains(digest, digestIDSeparator) {
 		return digest
 	}
-	return digest + madeFor + from
+	return digest + digestIDSeparator + from
 }
 
-// DigestOf takes apart what Masked has for a property of a resource: the digest, and the logical ID that it was made for.
+// DigestOf splits a value of State.Masked into the digest and the logical ID that it was computed with. That is id, unless the resource was
+// renamed.
 func DigestOf(id, masked string) (digest, of string) {
-	digest, of, _ = strings.Cut(masked, madeFor)
+	digest, of, _ = strings.Cut(masked, digestIDSeparator)
 	return digest, cmp.Or(of, id)
 }

@@ -1,4 +1,3 @@
-// Package identity knows who a stack is for as long as it lives: the ids that its names and its AWS::StackId are made from.
 package workingstate
 
 import (
@@ -12,48 +11,48 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// IdentityFinder finds out who a stack is.
+// IdentityFinder finds the Identity of an existing stack, or generates one for a new stack.
 type IdentityFinder struct {
 	States stackstate.Bucket
-	// StateFormat is the version that the record of a new stack gets; 0 means state.DefaultVersion.
+	// StateFormat is the format version of a new stack's state. 0 means state.DefaultVersion.
 	StateFormat int
-	// NewInstance makes the instance id of a new stack; nil means state.NewInstanceID.
+	// NewInstance generates the instance ID of a new stack. nil means state.NewInstanceID.
 	NewInstance func() string
 }
 
-// Identity is what a stack keeps for as long as it lives, and what a record that has yet to be written begins with: the
-// version of its format, and the id that its names and its AWS::StackId are made from.
+// Identity is what stays the same for a stack's whole life: the format version of its state, and the instance ID from which its generated
+// names and its AWS::StackId are derived. It is stored with the plan, so that a new stack's first state gets the values that the plan used.
 type Identity struct {
 	Version  int    `json:"version"`
 	Instance string `json:"instance,omitempty"`
 	StackID  bool   `json:"stackId,omitempty"`
-	// Claimed: cdkd has begun the first deploy of the stack, and left the id where the next run finds it.
+	// Claimed is true if cdkd began the stack's first deploy, and left the instance ID in a file for the next run.
 	Claimed bool `json:"claimed,omitempty"`
 	// Signals is the CloudFormation stack that receives the signals of the stack's instances.
 	Signals string `json:"signals,omitempty"`
-	// Parent is the stack around a nested one, and LogicalID that stack's resource.
+	// Parent is the parent of a nested stack, and LogicalID is the nested stack's resource in it.
 	Parent    string `json:"parent,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
-	// Ends: the run destroys the stack, and what receives its signals with it.
+	// Ends is true if the run destroys the stack, and so also its signal receiver.
 	Ends bool `json:"ends,omitempty"`
 }
 
-// Begin gives a record that has never been saved the identity that the plan was made with.
-func (id Identity) Begin(l *State) {
-	l.Claimed = id.Claimed
+// Begin prepares a working state for a run. A state that has never been saved gets the identity that the plan was made with.
+func (id Identity) Begin(ws *State) {
+	ws.Claimed = id.Claimed
 	if id.Ends {
-		l.AdoptReceiver()
+		ws.AdoptReceiver()
 	}
-	if l.Stands != nil || id.Version == 0 {
+	if ws.Stands != nil || id.Version == 0 {
 		return
 	}
-	l.Record.Version, l.Record.StackInstanceID, l.Record.StackIDFromInstance = id.Version, id.Instance, id.StackID
+	ws.Record.Version, ws.Record.StackInstanceID, ws.Record.StackIDFromInstance = id.Version, id.Instance, id.StackID
 	if id.Parent != "" {
-		l.Record.ParentStack, l.Record.ParentLogicalID, l.Record.ParentRegion = id.Parent, id.LogicalID, l.Record.Region
+		ws.Record.ParentStack, ws.Record.ParentLogicalID, ws.Record.ParentRegion = id.Parent, id.LogicalID, ws.Record.Region
 	}
 }
 
-// Pseudo gives the pseudo parameters the stack id that the stack has had since it began.
+// Pseudo returns p with the stack ID that the stack has had since it was created.
 func (id Identity) Pseudo(p intrinsic.Pseudo) intrinsic.Pseudo {
 	switch {
 	case id.Signals != "":
@@ -66,8 +65,8 @@ func (id Identity) Pseudo(p intrinsic.Pseudo) intrinsic.Pseudo {
 	return p
 }
 
-// Identify finds out who a stack is. One without a record is new, unless a first deploy of it was interrupted; it gets the
-// version that is wanted, if one is.
+// Identify returns the identity of a stack. If rec is nil it generates a new one, unless an interrupted first deploy has left an instance
+// ID. wanted is the format version for a new stack, or 0 for the default.
 func (f IdentityFinder) Identify(ctx context.Context, ref runlog.StateAddress, rec *state.Record, wanted int) (Identity, error) {
 	if rec != nil {
 		return Identity{Version: rec.Version, Instance: rec.StackInstanceID, StackID: rec.StackIDFromInstance, Signals: rec.SignalReceiver}, nil

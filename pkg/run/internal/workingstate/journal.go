@@ -1,5 +1,3 @@
-// Package journal writes what a run has done into the rollback journal of its stack, and plans how that is undone: in cdkd's
-// terms, because each tool takes back what the other one has noted (docs/state-format.md#rollback-journal).
 package workingstate
 
 import (
@@ -16,7 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Journal is the rollback journal of stacks.
+// Journal writes what a failed or interrupted run has done to its stack's rollback journal, and plans the rollback from it. The journal has
+// one segment for each such run. It is in cdkd's format, so that each tool can roll back the other's runs
+// (docs/state-format.md#rollback-journal).
 type Journal struct {
 	States stackstate.Bucket
 	Clock  clock.Clock
@@ -24,8 +24,8 @@ type Journal struct {
 	Waves  runstore.WaveReader
 }
 
-// Append adds this run's segment to the stack's rollback journal (docs/state-format.md#rollback-journal), once: the
-// first one says what the run had done when it failed.
+// Append adds a run's segment to the stack's rollback journal. It is idempotent. If the run already has a segment that one is kept, because
+// it says what the run had done when it failed.
 func (j Journal) Append(ctx context.Context, h runlog.Header, seg state.Segment) error {
 	journal, _, err := j.States.Of(h.State()).LoadJournal(ctx)
 	if err != nil && !state.IsNotFound(err) {
@@ -41,9 +41,9 @@ func (j Journal) Append(ctx context.Context, h runlog.Header, seg state.Segment)
 	return j.States.Of(h.State()).AppendSegment(ctx, seg)
 }
 
-// Segment tells in cdkd's terms what a run has done: what succeeded in the order in which it ended, and what failed.
-// A change of policies alone is an update to it that changes no property; an old half that was cleaned up, and what turned
-// out to need no change, are no changes.
+// Segment converts a run's operations to cdkd's format: those that succeeded, in the order in which they ended, and those that failed. A
+// change of policies alone becomes an update that changes no property. The cleanup of old resources, and the operations that had nothing to
+// change, are left out.
 func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, initial bool, ops map[string]runlog.Op, reason string) (state.Segment, error) {
 	seg := state.Segment{
 		RunID: h.RunID, Timestamp: j.Clock.Now().UnixMilli(), Reason: reason, InitialDeploy: initial,
@@ -56,25 +56,25 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 			ended = append(ended, op)
 		}
 	}
-	slices.SortFunc(ended, EndedBefore)
+	slices.SortFunc(ended, endedBefore)
 	for _, op := range ended {
 		before, err := DecodeResource(op.Before)
 		if err != nil {
 			return seg, err
 		}
 		switch {
-		case op.Status == runlog.OpSucceeded, runstore.CodeUnfinished(op): // the journal of the nested stack says how far it has come
+		case op.Status == runlog.OpSucceeded, runstore.CodeUnfinished(op): // a nested stack's own journal has its progress
 			done, err := completed(op, before)
 			if err != nil {
 				return seg, err
 			}
 			seg.Operations = append(seg.Operations, done)
 		case op.Status == runlog.OpFailed:
-			lost, err := j.lost(ctx, h, op, before)
+			failed, err := j.failed(ctx, h, op, before)
 			if err != nil {
 				return seg, err
 			}
-			seg.FailedOperations = append(seg.FailedOperations, lost)
+			seg.FailedOperations = append(seg.FailedOperations, failed)
 		}
 	}
 	return seg, nil
@@ -100,31 +100,32 @@ func completed(op runlog.Op, before *state.Resource) (state.CompletedOperation, 
 	return done, nil
 }
 
-// lost describes a failed operation. What it attempted stands in the input of its wave, unless it could not even be
-// resolved.
-func (j Journal) lost(ctx context.Context, h runlog.Header, op runlog.Op, before *state.Resource) (state.FailedOperation, error) {
-	lost := state.FailedOperation{LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(plan.Action(op.Action)), ResourceType: op.Type}
+// failed describes a failed operation. The attempted properties come from the input of its wave. There are none if they could not be
+// resolved, or if an update had no effect.
+func (j Journal) failed(ctx context.Context, h runlog.Header, op runlog.Op, before *state.Resource) (state.FailedOperation, error) {
+	failed := state.FailedOperation{LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(plan.Action(op.Action)), ResourceType: op.Type}
 	if before != nil {
-		lost.PreviousState, lost.PhysicalID, lost.ProvisionedBy = before, before.PhysicalID, before.ProvisionedBy
+		failed.PreviousState, failed.PhysicalID, failed.ProvisionedBy = before, before.PhysicalID, before.ProvisionedBy
 	}
 	if op.Error != nil && op.Error.Code == runstore.CodeUnresolvable || op.NoEffect && op.Action == string(plan.ActionUpdate) {
-		return lost, nil
+		return failed, nil
 	}
 	input, err := j.Waves.Operation(ctx, h.RunID, op.Wave, op.OpID)
 	switch {
 	case errors.Is(err, runstore.ErrNotInWave) || runstore.IsAbsent(err):
 	case err != nil:
-		return lost, err
+		return failed, err
 	default:
-		lost.AttemptedProperties = input.Recordable()
-		if lost.AttemptedProperties == nil && lost.ChangeType != state.ChangeDelete {
-			lost.AttemptedProperties = map[string]any{}
+		failed.AttemptedProperties = input.Recordable()
+		if failed.AttemptedProperties == nil && failed.ChangeType != state.ChangeDelete {
+			failed.AttemptedProperties = map[string]any{}
 		}
 	}
-	return lost, nil
+	return failed, nil
 }
 
-// AppendInterrupted adds the segment of a deploy that was interrupted: what it has done, without what has failed.
+// AppendInterrupted adds the segment of an interrupted deploy. It lists only the completed operations, and is not written if there are
+// none.
 func (j Journal) AppendInterrupted(ctx context.Context, h runlog.Header, of plan.Plan, initial bool, ops map[string]runlog.Op) error {
 	seg, err := j.Segment(ctx, h, of, initial, ops, state.ReasonInterrupted)
 	if err != nil {
@@ -137,8 +138,8 @@ func (j Journal) AppendInterrupted(ctx context.Context, h runlog.Header, of plan
 	return j.Append(ctx, h, seg)
 }
 
-// Pop removes the segments of the rollback journal that have been replayed altogether, and returns how many
-// are left. It may be repeated; a segment that somebody has added meanwhile stays.
+// Pop removes the segments that have been rolled back completely from the journal, and returns how many are left. It is idempotent, and
+// keeps a segment that another process has added in the meantime.
 func (j Journal) Pop(ctx context.Context, ref runlog.StateAddress, r *plan.Replay, ops map[string]runlog.Op) (int, error) {
 	open := map[plan.SegmentID]bool{}
 	for i, id := range r.Segments {
@@ -149,24 +150,24 @@ func (j Journal) Pop(ctx context.Context, ref runlog.StateAddress, r *plan.Repla
 		}
 	}
 	for range 5 {
-		standing, etag, err := j.States.Of(ref).LoadJournal(ctx)
+		journal, etag, err := j.States.Of(ref).LoadJournal(ctx)
 		if state.IsNotFound(err) {
 			return 0, nil
 		}
 		if err != nil {
 			return 0, err
 		}
-		n := len(standing.Segments)
-		standing.Segments = slices.DeleteFunc(standing.Segments, func(seg state.Segment) bool {
+		n := len(journal.Segments)
+		journal.Segments = slices.DeleteFunc(journal.Segments, func(seg state.Segment) bool {
 			id := plan.IDOf(seg)
 			return slices.Contains(r.Segments, id) && !open[id]
 		})
-		if len(standing.Segments) == n {
+		if len(journal.Segments) == n {
 			return n, nil
 		}
-		_, err = j.States.Of(ref).ReplaceJournal(ctx, standing, etag)
+		_, err = j.States.Of(ref).ReplaceJournal(ctx, journal, etag)
 		if err == nil || !errors.Is(err, state.ErrModified) {
-			return len(standing.Segments), err
+			return len(journal.Segments), err
 		}
 	}
 	return 0, fmt.Errorf("taking replayed segments out of the rollback journal of j %s: %w", ref.Name, state.ErrModified)

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// OutcomeOf is what became of an operation, as far as undoing it is concerned.
+// OutcomeOf returns what the planning of a rollback needs to know about an operation's result.
 func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 	o := plan.Outcome{
 		Succeeded: op.Status == runlog.OpSucceeded && op.Reason != ReasonUnchanged,
@@ -33,7 +33,7 @@ func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 	return o, err
 }
 
-// AsDone is the plan as it was carried out: an operation that might have been a replacement may have been an update.
+// AsExecuted returns the plan with the actions that were actually taken. A possible replacement may have turned out to be an update.
 func AsDone(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
 	p.Operations = slices.Clone(p.Operations)
 	for i, planned := range p.Operations {
@@ -45,7 +45,7 @@ func AsDone(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
 	return p
 }
 
-// LeftAsItIs says what a rollback does not bring back.
+// IrreversibleWarning returns the warning for a change that a rollback can't revert.
 func LeftAsItIs(i plan.Irreversible) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Warning, LogicalID: i.LogicalID,

@@ -14,10 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Replay plans the run of a rollback: it undoes what the stack's rollback journal tells, whichever tool has
-// written it. There is no template in it. Without a journal there is nothing to do. It undoes only the runs whose IDs
-// begin with one of the prefixes in of.
-func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAddress, l *State, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
+// Replay plans a rollback from the stack's rollback journal, whichever tool wrote it. It needs no template, and the plan is empty if there
+// is no journal. It reverts only the runs whose IDs begin with one of the prefixes in of.
+func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAddress, ws *State, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
 	journal, etag, err := j.States.Of(s).LoadJournal(ctx)
 	switch {
 	case state.IsNotFound(err):
@@ -31,18 +30,18 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAd
 	if diags = unknownOrphans(journal, o.Orphans); diags.HasErrors() {
 		return replay, "", diags, nil
 	}
-	lives, err := j.livingHalves(ctx, s.StackRef, journal, l)
+	lives, err := j.existingOldResources(ctx, s.StackRef, journal, ws)
 	if err != nil {
 		return replay, "", nil, err
 	}
 	replay = plan.BuildReplay(plan.ReplayInput{
-		Journal: journal, Record: l.Stands, Leftovers: l.Leftovers(), Lives: lives,
+		Journal: journal, Record: ws.Stands, Leftovers: ws.Leftovers(), Lives: lives,
 		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
 	})
 	return replay, etag, replayWarnings(replay), nil
 }
 
-// unknownOrphans refuses to leave alone what the journal does not speak of.
+// unknownOrphans rejects each logical ID of --orphan that is not in the journal.
 func unknownOrphans(j *state.Journal, orphans []string) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, id := range orphans {
@@ -60,23 +59,23 @@ func unknownOrphans(j *state.Journal, orphans []string) diag.Diagnostics {
 	return diags
 }
 
-// livingHalves finds out which of the resources that replacements have superseded still exist. What can't be read is
-// taken to exist where nobody can have deleted it: it waits for its cleanup, or is retained.
-func (j Journal) livingHalves(ctx context.Context, ref runlog.StackRef, standing *state.Journal, l *State) (func(*state.Resource) bool, error) {
+// existingOldResources finds out which of the old resources of replacements still exist. A resource that can't be read is assumed to exist
+// if nothing should have deleted it, which means that it awaits cleanup or is retained.
+func (j Journal) existingOldResources(ctx context.Context, ref runlog.StackRef, journal *state.Journal, ws *State) (func(*state.Resource) bool, error) {
 	key := func(r *state.Resource) string { return r.ResourceType + " " + r.PhysicalID }
 	lives := map[string]bool{}
-	for _, old := range plan.OldHalves(standing) {
+	for _, old := range plan.OldHalves(journal) {
 		found, err := j.Live.Look(ctx, ref, old)
 		if err != nil {
 			return nil, err
 		}
 		lives[key(old)] = found.Exists && (!found.Unread || old.UpdateReplacePolicy == "Retain" ||
-			slices.ContainsFunc(l.Cleanup, func(h state.OldHalf) bool { return SameResource(h.Resource, old) }))
+			slices.ContainsFunc(ws.Cleanup, func(h state.OldHalf) bool { return SameResource(h.Resource, old) }))
 	}
 	return func(r *state.Resource) bool { return lives[key(r)] }, nil
 }
 
-// replayWarnings says what a replay will not bring back.
+// replayWarnings returns warnings for what a replay can't restore.
 func replayWarnings(r plan.Replay) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, i := range r.Plan.Irreversible {
@@ -95,7 +94,7 @@ func replayWarnings(r plan.Replay) diag.Diagnostics {
 	return diags
 }
 
-// sends reports whether the taking back of an entry needs the values that the properties had.
+// sends reports whether the rollback of a journal entry needs the earlier values of the properties.
 func sends(p plan.Plan, id string) bool {
 	return slices.ContainsFunc(p.Operations, func(op plan.Operation) bool {
 		return op.Undoes == id && op.Action != plan.ActionDelete && op.Action != plan.ActionForget && op.Action != plan.ActionRecord

@@ -66,7 +66,7 @@ func TestAnEntryOfTheJournalSaysWhatWasAttempted(t *testing.T) {
 			}
 		}
 		e := &Journal{Waves: runstore.WaveReader{Objects: objects, Cache: &runstore.WaveCache{}}}
-		got, err := e.lost(t.Context(), runlog.Header{RunID: "r"}, c.op, &state.Resource{PhysicalID: "a", ProvisionedBy: "sdk"})
+		got, err := e.failed(t.Context(), runlog.Header{RunID: "r"}, c.op, &state.Resource{PhysicalID: "a", ProvisionedBy: "sdk"})
 		if d := cmp.Diff(c.want, got.AttemptedProperties); d != "" || (err != nil) != c.fails || got.PhysicalID != "a" || got.ProvisionedBy != "sdk" {
 			t.Errorf("%s: %+v, %v", c.name, got, err)
 		}

@@ -8,10 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Leftovers lists the old halves that an earlier run has left, for the plan.
-func (l *State) Leftovers() []plan.Leftover {
+// Leftovers returns the resources that earlier runs have left awaiting deletion, for the plan.
+func (ws *State) Leftovers() []plan.Leftover {
 	var out []plan.Leftover
-	for _, old := range l.Cleanup {
+	for _, old := range ws.Cleanup {
 		out = append(out, plan.Leftover{
 			LogicalID: old.LogicalID, Type: old.Resource.ResourceType, PhysicalID: old.Resource.PhysicalID,
 			Dependencies: old.Resource.Dependencies, Policy: old.Resource.UpdateReplacePolicy, RunID: old.RunID, DeleteFirst: old.Remnant,
@@ -22,33 +22,33 @@ func (l *State) Leftovers() []plan.Leftover {
 
 // Unused returns the resources that the stack still tracks and no longer uses: orphans, and those that await deletion. name selects them
 // by physical ID, or by a logical ID that no resource in use has.
-func (l *State) Unused(name string) []state.Orphan {
-	all := slices.Clone(l.Record.Orphans)
-	for _, old := range l.Cleanup {
+func (ws *State) Unused(name string) []state.Orphan {
+	all := slices.Clone(ws.Record.Orphans)
+	for _, old := range ws.Cleanup {
 		all = append(all, state.Orphan{LogicalID: old.LogicalID, Resource: old.Resource})
 	}
 	return slices.DeleteFunc(all, func(o state.Orphan) bool {
-		return o.Resource.PhysicalID != name && (o.LogicalID != name || l.Record.Resources[name] != nil)
+		return o.Resource.PhysicalID != name && (o.LogicalID != name || ws.Record.Resources[name] != nil)
 	})
 }
 
 // Release stops tracking a resource as an orphan or as one that awaits deletion. The resource stays in AWS.
-func (l *State) Release(r *state.Resource) {
-	l.DropOld(r)
-	if left := slices.DeleteFunc(slices.Clone(l.Record.Orphans), func(o state.Orphan) bool { return SameResource(o.Resource, r) }); len(left) < len(l.Record.Orphans) {
-		l.Record.Orphans, l.Changed = left, true
+func (ws *State) Release(r *state.Resource) {
+	ws.DropOld(r)
+	if left := slices.DeleteFunc(slices.Clone(ws.Record.Orphans), func(o state.Orphan) bool { return SameResource(o.Resource, r) }); len(left) < len(ws.Record.Orphans) {
+		ws.Record.Orphans, ws.Changed = left, true
 	}
 }
 
 // Orphan turns a resource of the state into an orphan.
-func (l *State) Orphan(id string, now time.Time) {
-	r := l.Record.Resources[id]
-	delete(l.Record.Resources, id)
-	l.addOrphan(id, r, now.UnixMilli())
-	l.Changed = true
+func (ws *State) Orphan(id string, now time.Time) {
+	r := ws.Record.Resources[id]
+	delete(ws.Record.Resources, id)
+	ws.addOrphan(id, r, now.UnixMilli())
+	ws.Changed = true
 }
 
-// Empty reports whether nothing of a stack is left, in AWS or as something to be remembered.
-func (l *State) Empty() bool {
-	return len(l.Record.Resources) == 0 && len(l.Cleanup) == 0 && len(l.Record.Orphans) == 0
+// Empty reports whether the stack has no resources, no orphans and nothing that awaits deletion.
+func (ws *State) Empty() bool {
+	return len(ws.Record.Resources) == 0 && len(ws.Cleanup) == 0 && len(ws.Record.Orphans) == 0
 }

@@ -1,4 +1,3 @@
-// Package live looks at recorded resources as they are in AWS.
 package workingstate
 
 import (
@@ -13,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// LiveReader reads live resources.
+// LiveReader reads the resources of a state from AWS. It does not redact what it reads.
 type LiveReader struct{ Providers Providers }
 
-// Providers chooses the provider of a resource type; *provider.Registry is one.
+// Providers chooses the provider of a resource type. *provider.Registry implements it.
 type Providers interface {
 	For(typeName string, recorded provider.Route, properties []string) (provider.Provider, provider.Route, error)
 }
@@ -32,7 +31,8 @@ func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state
 	return p.Read(ctx, req)
 }
 
-// Look reads a recorded resource. One that nobody can read is taken to exist: its name is then kept.
+// Probe finds out whether a resource of the state exists. A resource that no provider can read is assumed to exist, so that it stays
+// tracked.
 func (reader LiveReader) Look(ctx context.Context, ref runlog.StackRef, r *state.Resource) (Live, error) {
 	found, err := reader.Read(ctx, ref, r, provider.Request{})
 	switch {
@@ -46,14 +46,17 @@ func (reader LiveReader) Look(ctx context.Context, ref runlog.StackRef, r *state
 	return Live{}, fmt.Errorf("looking at %s %s: %w", r.ResourceType, r.PhysicalID, err)
 }
 
-// LookerOf reads the live resources that folding has to know of.
+// ProbeFunc returns Probe for one stack, as State.ApplyResults takes it.
 func (reader LiveReader) LookerOf(ref runlog.StackRef) func(context.Context, *state.Resource) (Live, error) {
 	return func(ctx context.Context, r *state.Resource) (Live, error) { return reader.Look(ctx, ref, r) }
 }
 
-// Arrived are the properties before an update, with those in it that the live resource has as they were to be. recorded
-// are the ones sent as they may be recorded; observed is what the service reported before: what it does not report at all
-// can't be missed now.
+// AppliedProperties returns the properties of a resource after an update that may have been applied in part. It starts from before, and
+// takes over each change that the live resource shows.
+//
+// sent are the properties of the update, and recorded is their redacted form. A value that differs between the two is not taken over.
+// observed is what the service reported before the update. A property counts as removed only if the service reported it then and no longer
+// does.
 func Arrived(before, observed, recorded, sent, live map[string]any) map[string]any {
 	out := make(map[string]any, len(before))
 	for name, value := range before {

@@ -11,138 +11,138 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Fold folds what has ended since into the ledger, and reports whether there was anything. With foreign
-// another tool has written the record since this run saved it last: then what was folded before is looked at again.
+// ApplyResults applies the results that have not been applied yet, and reports whether there were any. foreign is true if another tool has
+// written the state since this run last saved it. The results that were applied before are then checked again.
 //
-// Where the record says neither what it did before an operation nor what it shall say after, the live resources
-// decide. Folding itself asks nobody: it runs over a copy, notes what it would have to know, and runs again once that
-// has been read. A read that fails is an error of the step, which is repeated; nothing is guessed.
-func (l *State) Fold(ctx context.Context, look func(context.Context, *state.Resource) (Live, error), w Work, foreign bool) (bool, error) {
-	if !foreign && !slices.ContainsFunc(w.Recent, func(op runlog.Op) bool { return op.Status.Ended() && !l.Results.has(op) }) {
+// If a resource's entry is neither the one from before an operation nor the one after it, the live resources decide. The results are
+// applied to a copy, which notes the resources that it needs to know about. ApplyResults reads those with probe and starts over, until none
+// is missing. If a read fails, it returns the error instead of guessing, and the caller retries the step.
+func (ws *State) Fold(ctx context.Context, probe func(context.Context, *state.Resource) (Live, error), w Work, foreign bool) (bool, error) {
+	if !foreign && !slices.ContainsFunc(w.Recent, func(op runlog.Op) bool { return op.Status.Ended() && !ws.Results.has(op) }) {
 		return false, nil
 	}
-	answers := map[string]Live{}
+	probed := map[string]Live{}
 	for {
-		try := l.clone()
-		try.answers = answers
-		folded, err := try.foldAll(w, foreign)
+		try := ws.clone()
+		try.probed = probed
+		applied, err := try.applyAll(w, foreign)
 		if err != nil {
 			return false, err
 		}
-		if len(try.asked) == 0 {
-			*l = *try
-			l.Results.add(folded)
-			return len(folded) > 0, nil
+		if len(try.toProbe) == 0 {
+			*ws = *try
+			ws.Results.add(applied)
+			return len(applied) > 0, nil
 		}
-		for _, id := range slices.Sorted(maps.Keys(try.asked)) {
-			if answers[id], err = look(ctx, try.asked[id]); err != nil {
+		for _, id := range slices.Sorted(maps.Keys(try.toProbe)) {
+			if probed[id], err = probe(ctx, try.toProbe[id]); err != nil {
 				return false, err
 			}
 		}
 	}
 }
 
-// Live is what reading a live resource has told.
+// Live is the result of reading a resource from AWS.
 type Live struct {
 	Exists bool
-	// Unread: nobody can tell, and it is taken to exist.
+	// Unreadable is true if no provider can read the resource. It is then assumed to exist.
 	Unread bool
-	// Properties are those that the service reports, nil where it can't be asked.
+	// Properties are those that the service reports. They are nil if the resource can't be read.
 	Properties map[string]any
 }
 
-// clone copies what folding changes.
-func (l *State) clone() *State {
-	c := *l
-	c.Record = CopyRecord(l.Record, runlog.StackRef{})
-	c.Cleanup, c.Conflicts = slices.Clone(l.Cleanup), slices.Clone(l.Conflicts)
-	c.Masked = maps.Clone(l.Masked)
-	c.asked = map[string]*state.Resource{}
+// clone copies the parts of the working state that applying results changes.
+func (ws *State) clone() *State {
+	c := *ws
+	c.Record = CopyRecord(ws.Record, runlog.StackRef{})
+	c.Cleanup, c.Conflicts = slices.Clone(ws.Cleanup), slices.Clone(ws.Conflicts)
+	c.Masked = maps.Clone(ws.Masked)
+	c.toProbe = map[string]*state.Resource{}
 	return &c
 }
 
-// ask returns what is known of a live resource. What is not known yet is noted as a question, and taken to exist.
-func (l *State) ask(r *state.Resource) Live {
+// live returns the result of probing a resource. If there is none yet, it adds the resource to toProbe and assumes that it exists.
+func (ws *State) live(r *state.Resource) Live {
 	if r == nil {
 		return Live{}
 	}
 	id := r.ResourceType + " " + r.PhysicalID
-	a, known := l.answers[id]
+	a, known := ws.probed[id]
 	if !known {
-		l.asked[id] = r
+		ws.toProbe[id] = r
 		return Live{Exists: true}
 	}
 	return a
 }
 
-// lastWords are the operations of a run after which nothing more was done to their resource, by Key: only they
-// tell how it shall stand.
-func lastWords(ended []runlog.Op) map[string]bool {
+// lastAttempts returns the AttemptKey of the last operation on each resource, not counting the cleanup. Only that operation determines the
+// resource's final entry.
+func lastAttempts(ended []runlog.Op) map[string]bool {
 	last := map[string]string{}
 	for _, op := range ended {
 		if !plan.RoleOf(op.OpID).Old {
 			last[op.LogicalID] = AttemptKey(op)
 		}
 	}
-	words := map[string]bool{}
+	keys := map[string]bool{}
 	for _, key := range last {
-		words[key] = true
+		keys[key] = true
 	}
-	return words
+	return keys
 }
 
-// decide merges the outcome of an operation, ours, into a record in which another tool has written, theirs.
+// resolveConflict merges the result of an operation (ours) with an entry that another tool has written (theirs).
 //
-//   - Ours lives and theirs does not: ours is recorded. Theirs lives and ours does not: it stays. Neither: no record.
-//   - Both live. If theirs is the resource from before the operation, it has been superseded all the same. If it is
-//     another one it stays in the record, and ours waits for its cleanup: nothing loses its name.
-//   - They are one resource: what it is like says whose properties are true.
-func (l *State) decide(op runlog.Op, planned plan.Operation, before, ours *state.Resource) {
+//   - If only one of the two resources exists, the state gets that one. If neither exists, the entry is removed.
+//   - If both exist and theirs is the resource from before the operation, ours has replaced it. If theirs is a third resource, it stays in
+//     the state and ours awaits deletion, so that both are tracked.
+//   - If they are the same resource, its live properties decide which entry is right.
+func (ws *State) resolveConflict(op runlog.Op, planned plan.Operation, before, ours *state.Resource) {
 	id := op.LogicalID
-	theirs := l.Record.Resources[id]
-	l.Conflicts = append(l.Conflicts, id)
-	oursLives, theirsLives := l.ask(ours), l.ask(theirs)
+	theirs := ws.Record.Resources[id]
+	ws.Conflicts = append(ws.Conflicts, id)
+	oursLive, theirsLive := ws.live(ours), ws.live(theirs)
 	switch {
 	case SameResource(ours, theirs):
-		if !oursLives.Exists {
-			l.set(op, nil)
+		if !oursLive.Exists {
+			ws.set(op, nil)
 			return
 		}
-		l.set(op, merged(ours, theirs, oursLives.Properties))
-	case oursLives.Exists && theirsLives.Exists && !SameResource(theirs, before):
-		l.addRemnant(id, ours)
-	case oursLives.Exists:
-		if theirsLives.Exists && leavesOld(planned, op, ours) {
-			l.AddOld(id, theirs)
+		ws.set(op, merged(ours, theirs, oursLive.Properties))
+	case oursLive.Exists && theirsLive.Exists && !SameResource(theirs, before):
+		ws.addRemnant(id, ours)
+	case oursLive.Exists:
+		if theirsLive.Exists && leavesOld(planned, op, ours) {
+			ws.AddOld(id, theirs)
 		}
-		l.set(op, ours)
-	case !theirsLives.Exists:
-		l.set(op, nil)
+		ws.set(op, ours)
+	case !theirsLive.Exists:
+		ws.set(op, nil)
 	}
 }
 
-// set puts the record of an operation's resource in place; nil takes it out.
-func (l *State) set(op runlog.Op, r *state.Resource) {
+// set stores the entry of an operation's resource, or removes it if r is nil. It drops the resource's digests.
+func (ws *State) set(op runlog.Op, r *state.Resource) {
 	id := op.LogicalID
 	switch {
 	case r != nil:
-		l.Record.Resources[id] = r
-		l.DropOld(r)
-	case l.Record.Resources[id] == nil:
+		ws.Record.Resources[id] = r
+		ws.DropOld(r)
+	case ws.Record.Resources[id] == nil:
 		return
 	default:
-		delete(l.Record.Resources, id)
+		delete(ws.Record.Resources, id)
 	}
-	l.Changed = true
-	l.Mask(id, nil)
+	ws.Changed = true
+	ws.Mask(id, nil)
 }
 
-// merged is the record of a resource that both this run and another tool have written. Where the properties differ, ours
-// are true unless the service says that theirs are: also those from before the operation, which may be a copy from that
-// time, or what somebody has put back since.
+// merged returns the entry for a resource that both this run and another tool have written. If the properties differ, ours win unless the
+// live resource has one of their values. That also holds if theirs are the properties from before the operation: they may be a stale copy,
+// or the other tool may really have restored them.
 func merged(ours, theirs *state.Resource, live map[string]any) *state.Resource {
 	if reflect.DeepEqual(ours.Properties, theirs.Properties) {
-		// What they have added to it stays.
+		// Keep the fields that the other tool has added.
 		both := *theirs
 		both.Dependencies, both.DeletionPolicy, both.UpdateReplacePolicy = ours.Dependencies, ours.DeletionPolicy, ours.UpdateReplacePolicy
 		return &both

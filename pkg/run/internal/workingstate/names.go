@@ -7,91 +7,90 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// keepGenerations notes which generations of names have been used, before a record is saved: those of resources that
-// have left, and those that a rollback has gone back from.
-func (l *State) keepGenerations() {
-	if l.Stands == nil {
+// keepGenerations records which generations of generated names have been used, before the state is saved. It covers the resources that have
+// left the state, and the replacements that a rollback has reverted.
+func (ws *State) keepGenerations() {
+	if ws.Stands == nil {
 		return
 	}
-	if l.Record.StackInstanceID == "" {
-		l.keepRetained()
+	if ws.Record.StackInstanceID == "" {
+		ws.keepRetained()
 		return
 	}
-	for id, was := range l.Stands.Resources {
-		now := l.Record.Resources[id]
+	for id, was := range ws.Stands.Resources {
+		now := ws.Record.Resources[id]
 		if now == was {
 			continue
 		}
 		if now == nil {
-			l.Record.Retire(id, was)
+			ws.Record.Retire(id, was)
 			continue
 		}
 		if high := max(was.NameGeneration, was.NameGenerationHigh); high > max(now.NameGeneration, now.NameGenerationHigh) {
 			same := *now
 			same.NameGenerationHigh = high
-			l.Record.Resources[id] = &same
+			ws.Record.Resources[id] = &same
 		}
 	}
 }
 
 // KeepNames prepares an earlier version of the state for replacing the current one. It copies which generated names have been used since,
 // because the resources with those names may still exist.
-func (l *State) KeepNames(earlier *state.Record) {
-	if l.Stands == nil || l.Stands.StackInstanceID != earlier.StackInstanceID {
+func (ws *State) KeepNames(earlier *state.Record) {
+	if ws.Stands == nil || ws.Stands.StackInstanceID != earlier.StackInstanceID {
 		return
 	}
-	for id, high := range l.Stands.RetiredNameGenerations {
+	for id, high := range ws.Stands.RetiredNameGenerations {
 		if r := earlier.Resources[id]; r == nil {
 			earlier.Retire(id, &state.Resource{NameGeneration: high})
 		} else if high > max(r.NameGeneration, r.NameGenerationHigh) {
 			r.NameGenerationHigh = high
 		}
 	}
-	(&State{Stands: l.Stands, Record: earlier, Sidecar: l.Sidecar}).keepGenerations()
+	(&State{Stands: ws.Stands, Record: earlier, Sidecar: ws.Sidecar}).keepGenerations()
 }
 
-// keepRetained notes in the sidecar which logical ids a retained resource has had, where the record can't tell generations.
-func (l *State) keepRetained() {
-	for id, was := range l.Stands.Resources {
-		if l.Record.Resources[id] == nil && diff.Retained(was.DeletionPolicy) && !slices.Contains(l.Sidecar.Retained, id) {
-			l.Sidecar.Retained = append(slices.Clone(l.Sidecar.Retained), id)
-			slices.Sort(l.Sidecar.Retained)
+// keepRetained lists the logical IDs of retained resources in the sidecar, for a state whose format has no name generations.
+func (ws *State) keepRetained() {
+	for id, was := range ws.Stands.Resources {
+		if ws.Record.Resources[id] == nil && diff.Retained(was.DeletionPolicy) && !slices.Contains(ws.Sidecar.Retained, id) {
+			ws.Sidecar.Retained = append(slices.Clone(ws.Sidecar.Retained), id)
+			slices.Sort(ws.Sidecar.Retained)
 		}
 	}
 }
 
-// adoptSuperseded takes up the old halves of replacements that cdkd has left to be deleted.
-func (l *State) adoptSuperseded() {
-	if l.Stands == nil {
+// adoptSuperseded adds the old resources that cdkd's replacements have left in the state to Cleanup.
+func (ws *State) adoptSuperseded() {
+	if ws.Stands == nil {
 		return
 	}
-	for _, s := range l.Stands.Superseded {
-		if !SameResource(l.Stands.Resources[s.LogicalID], s.Resource) {
-			changed := l.CleanupChanged
-			l.AddOld(s.LogicalID, s.Resource)
-			l.CleanupChanged = changed
+	for _, s := range ws.Stands.Superseded {
+		if !SameResource(ws.Stands.Resources[s.LogicalID], s.Resource) {
+			changed := ws.CleanupChanged
+			ws.AddOld(s.LogicalID, s.Resource)
+			ws.CleanupChanged = changed
 		}
 	}
 }
 
-// dropSuperseded takes those out of the record again that wait no more.
-func (l *State) dropSuperseded() {
+// dropSuperseded removes those of cdkd's old resources from the state that no longer await deletion.
+func (ws *State) dropSuperseded() {
 	var waiting []state.Superseded
-	for _, s := range l.Record.Superseded {
-		for _, old := range l.Cleanup {
+	for _, s := range ws.Record.Superseded {
+		for _, old := range ws.Cleanup {
 			if SameResource(old.Resource, s.Resource) {
 				waiting = append(waiting, s)
 				break
 			}
 		}
 	}
-	if len(waiting) != len(l.Record.Superseded) {
-		l.Record.Superseded, l.Changed = waiting, true
+	if len(waiting) != len(ws.Record.Superseded) {
+		ws.Record.Superseded, ws.Changed = waiting, true
 	}
 }
 
-// withoutHigh is a copy of a resource's record for comparing: how far the generations have come is noted when the record is
-// saved, and no operation says it.
+// withoutHigh returns an entry without NameGenerationHigh, for comparisons. Save sets that field, so an operation's result may lack it.
 func withoutHigh(r *state.Resource) *state.Resource {
 	if r == nil || r.NameGenerationHigh == 0 {
 		return r

@@ -14,8 +14,8 @@ func TestWhatUndoesAnOperationComesAfterItWhateverTheClocksSay(t *testing.T) {
 		{OpID: "A.undo", LogicalID: "A", Attempt: 1, Wave: 3, FinishedAt: now},
 		{OpID: "A", LogicalID: "A", Attempt: 1, Wave: 1, FinishedAt: now.Add(10 * time.Second)}, // by a clock that is ahead
 	}
-	slices.SortFunc(ended, EndedBefore)
-	if words := lastWords(ended); !words["A.undo#1"] || words["A#1"] {
+	slices.SortFunc(ended, endedBefore)
+	if words := lastAttempts(ended); !words["A.undo#1"] || words["A#1"] {
 		t.Errorf("the last word on A is %v", words)
 	}
 }

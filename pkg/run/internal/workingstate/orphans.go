@@ -1,4 +1,3 @@
-// Package orphans decides what becomes of the resources that a rollback or a replacement has left in AWS.
 package workingstate
 
 import (
@@ -16,15 +15,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// The fates of orphans. One that has none stays what it is.
+// The values of OrphanDecision.Action. An orphan without a decision stays an orphan.
 const (
-	Adopted = "adopt"   // it becomes the resource of its logical id again
-	Dropped = "drop"    // it does not exist any more, or is recorded as a resource anyway
-	Cleaned = "cleanup" // it is deleted
-	Swapped = "swap"    // it takes the place of the resource of its logical id, which then awaits deletion
+	orphanAdopt   = "adopt"   // it becomes the resource of its logical ID again
+	orphanDrop    = "drop"    // it no longer exists, or is already a resource of the state
+	orphanCleanup = "cleanup" // it is deleted
+	orphanSwap    = "swap"    // it takes the place of the resource of its logical ID, which then awaits deletion
 )
 
-// OrphanDecision is what a run does with a resource that a rollback has left standing.
+// OrphanDecision is what a run does with a resource that a rollback or a replacement has left in AWS.
 type OrphanDecision struct {
 	LogicalID  string `json:"logicalId"`
 	Type       string `json:"type"`
@@ -32,30 +31,30 @@ type OrphanDecision struct {
 	Fate       string `json:"fate"`
 }
 
-func (f OrphanDecision) means(o state.Orphan) bool {
+func (f OrphanDecision) matches(o state.Orphan) bool {
 	return o.LogicalID == f.LogicalID && o.Resource.ResourceType == f.Type && o.Resource.PhysicalID == f.PhysicalID
 }
 
-func fateOf(o state.Orphan, fate string) OrphanDecision {
-	return OrphanDecision{LogicalID: o.LogicalID, Type: o.Resource.ResourceType, PhysicalID: o.Resource.PhysicalID, Fate: fate}
+func decisionFor(o state.Orphan, action string) OrphanDecision {
+	return OrphanDecision{LogicalID: o.LogicalID, Type: o.Resource.ResourceType, PhysicalID: o.Resource.PhysicalID, Fate: action}
 }
 
 // OrphanAdoption is what a deploy does with the orphans of its stack.
 type OrphanAdoption struct {
 	stack   string
 	Fates   []OrphanDecision
-	adopted map[string]*state.Resource // by logical id
+	adopted map[string]*state.Resource // by logical ID
 	// tried are the resources that Swap has considered.
 	tried map[*state.Resource]bool
 	Diags diag.Diagnostics
 }
 
-// keep says that an orphan stays one.
+// keep adds the warning that an orphan stays an orphan.
 func (a *OrphanAdoption) keep(o state.Orphan, why string) {
-	a.Diags = append(a.Diags, stays(a.stack, o, why))
+	a.Diags = append(a.Diags, orphanWarning(a.stack, o, why))
 }
 
-// Into returns a copy of a record that holds the adopted resources.
+// Into returns a state that also has the adopted resources. It does not change rec.
 func (a *OrphanAdoption) Into(rec *state.Record) *state.Record {
 	if len(a.adopted) == 0 {
 		return rec
@@ -71,8 +70,8 @@ func (a *OrphanAdoption) Into(rec *state.Record) *state.Record {
 	return &with
 }
 
-// Release gives up adopting what would be replaced at once: the orphan was to be retained, and would be deleted. It
-// reports whether there was such a one.
+// Release cancels the adoption of each resource that the changes would replace, because that would delete a resource which was meant to be
+// retained. It reports whether it cancelled any.
 func (a *OrphanAdoption) Release(changes []diff.Change, orphans []state.Orphan) bool {
 	released := false
 	for _, c := range changes {
@@ -81,14 +80,14 @@ func (a *OrphanAdoption) Release(changes []diff.Change, orphans []state.Orphan) 
 		}
 		released = true
 		delete(a.adopted, c.LogicalID)
-		swapped := func(f OrphanDecision) bool { return f.LogicalID == c.LogicalID && f.Fate == Swapped }
+		swapped := func(f OrphanDecision) bool { return f.LogicalID == c.LogicalID && f.Fate == orphanSwap }
 		if slices.ContainsFunc(a.Fates, swapped) {
 			a.Fates = slices.DeleteFunc(a.Fates, swapped)
 			continue
 		}
 		for _, o := range orphans {
 			if o.LogicalID == c.LogicalID {
-				a.Fates = slices.DeleteFunc(a.Fates, func(f OrphanDecision) bool { return f.means(o) })
+				a.Fates = slices.DeleteFunc(a.Fates, func(f OrphanDecision) bool { return f.matches(o) })
 				a.tried[o.Resource] = true
 				a.keep(o, "it can't be updated to match the template")
 			}
@@ -97,11 +96,12 @@ func (a *OrphanAdoption) Release(changes []diff.Change, orphans []state.Orphan) 
 	return released
 }
 
-// Show marks the changes of adopted resources. One that is as it should be becomes a change of the record.
+// Show marks the changes of adopted resources in a diff. An adopted resource that already matches the template gets a change that only
+// updates the state.
 func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 	a.Diags = slices.DeleteFunc(a.Diags, func(d diag.Diagnostic) bool {
 		r := a.adopted[d.LogicalID]
-		return r != nil && d.Summary == stays(a.stack, state.Orphan{Resource: r}, "").Summary
+		return r != nil && d.Summary == orphanWarning(a.stack, state.Orphan{Resource: r}, "").Summary
 	})
 	for _, id := range slices.Sorted(maps.Keys(a.adopted)) {
 		at := slices.IndexFunc(result.Changes, func(c diff.Change) bool { return c.LogicalID == id })
@@ -118,19 +118,19 @@ func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 	}
 }
 
-// Adoptable finds out which orphans a deploy takes back: those whose logical id the template has again, with
-// the same type, and which still exist. The plan then starts from their record, as if they had never left it: creating
-// them again would collide with their names. One that has gone is dropped, and the resource is created.
-func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, l *State) (OrphanAdoption, error) {
+// Adoptable finds the orphans that a deploy adopts: those that still exist, and whose logical ID is in the template with the same type. The
+// plan then starts from their entries as if they had never left the state, because creating them again would collide with their names. An
+// orphan that no longer exists is dropped, and the resource is created.
+func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, ws *State) (OrphanAdoption, error) {
 	a := OrphanAdoption{stack: s.Name, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}}
-	if l.Stands == nil {
+	if ws.Stands == nil {
 		return a, nil
 	}
-	for _, o := range l.Stands.Orphans {
-		wanted, recorded := t.Resources[o.LogicalID], l.Stands.Resources[o.LogicalID]
+	for _, o := range ws.Stands.Orphans {
+		wanted, recorded := t.Resources[o.LogicalID], ws.Stands.Resources[o.LogicalID]
 		switch {
 		case SameResource(recorded, o.Resource):
-			a.Fates = append(a.Fates, fateOf(o, Dropped))
+			a.Fates = append(a.Fates, decisionFor(o, orphanDrop))
 			continue
 		case !t.Live(o.LogicalID, conditions) || recorded != nil:
 			a.keep(o, "the template has nothing to take its place")
@@ -144,11 +144,11 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 			return a, err
 		}
 		if now.Exists {
-			a.Fates = append(a.Fates, fateOf(o, Adopted))
+			a.Fates = append(a.Fates, decisionFor(o, orphanAdopt))
 			a.adopted[o.LogicalID] = o.Resource
 			continue
 		}
-		a.Fates = append(a.Fates, fateOf(o, Dropped))
+		a.Fates = append(a.Fates, decisionFor(o, orphanDrop))
 		a.Diags = append(a.Diags, diag.Diagnostic{
 			Severity: diag.Warning, LogicalID: o.LogicalID,
 			Summary: "an orphan of " + o.LogicalID + " is gone",
@@ -158,7 +158,7 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 	return a, nil
 }
 
-func stays(stack string, o state.Orphan, why string) diag.Diagnostic {
+func orphanWarning(stack string, o state.Orphan, why string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
@@ -166,56 +166,56 @@ func stays(stack string, o state.Orphan, why string) diag.Diagnostic {
 	}
 }
 
-// ApplyOrphanDecisions does what was planned for orphans, before anything else is folded. It may be repeated.
-func ApplyOrphanDecisions(l *State, fates []OrphanDecision) {
-	for _, f := range fates {
-		if f.Fate == Swapped {
-			swap(l, f)
+// ApplyOrphanDecisions applies a plan's decisions about orphans. It must be called before any result is applied, and is idempotent.
+func ApplyOrphanDecisions(ws *State, decisions []OrphanDecision) {
+	for _, f := range decisions {
+		if f.Fate == orphanSwap {
+			swap(ws, f)
 			continue
 		}
-		at := slices.IndexFunc(l.Record.Orphans, f.means)
+		at := slices.IndexFunc(ws.Record.Orphans, f.matches)
 		if at < 0 {
 			continue
 		}
-		o := l.Record.Orphans[at]
+		o := ws.Record.Orphans[at]
 		switch f.Fate {
-		case Adopted:
-			if l.Record.Resources[f.LogicalID] != nil {
-				continue // another tool has put something there
+		case orphanAdopt:
+			if ws.Record.Resources[f.LogicalID] != nil {
+				continue // another tool has added a resource with this logical ID
 			}
-			l.Record.Resources[f.LogicalID] = o.Resource
-		case Cleaned:
-			l.AddOld(f.LogicalID, o.Resource)
+			ws.Record.Resources[f.LogicalID] = o.Resource
+		case orphanCleanup:
+			ws.AddOld(f.LogicalID, o.Resource)
 		}
-		l.Record.Orphans = slices.Delete(slices.Clone(l.Record.Orphans), at, at+1)
-		l.Changed = true
+		ws.Record.Orphans = slices.Delete(slices.Clone(ws.Record.Orphans), at, at+1)
+		ws.Changed = true
 	}
 }
 
 // RevertAdoptions makes the resources that a deploy has adopted orphans again, once the rest of that deploy is rolled back. It is idempotent,
 // and reports whether it has changed the state.
-func RevertAdoptions(l *State, fates []OrphanDecision, now time.Time) (changed bool) {
-	for _, f := range fates {
-		r := l.Record.Resources[f.LogicalID]
-		if f.Fate == Adopted && r != nil && f.means(state.Orphan{LogicalID: f.LogicalID, Resource: r}) {
-			l.Orphan(f.LogicalID, now)
+func RevertAdoptions(ws *State, decisions []OrphanDecision, now time.Time) (changed bool) {
+	for _, f := range decisions {
+		r := ws.Record.Resources[f.LogicalID]
+		if f.Fate == orphanAdopt && r != nil && f.matches(state.Orphan{LogicalID: f.LogicalID, Resource: r}) {
+			ws.Orphan(f.LogicalID, now)
 			changed = true
 		}
 	}
 	return changed
 }
 
-// OrphansOfDestroy says what a destroy does with orphans: they stay, unless what is retained is to be deleted as well.
-func OrphansOfDestroy(l *State, deleteRetained bool) (fates []OrphanDecision, deleted []state.OldHalf, diags diag.Diagnostics) {
-	if l.Stands == nil {
+// OrphansOfDestroy decides what a destroy does with orphans. They stay, unless deleteRetained is true.
+func OrphansOfDestroy(ws *State, deleteRetained bool) (decisions []OrphanDecision, deleted []state.OldHalf, diags diag.Diagnostics) {
+	if ws.Stands == nil {
 		return nil, nil, nil
 	}
-	for _, o := range l.Stands.Orphans {
+	for _, o := range ws.Stands.Orphans {
 		if !deleteRetained {
-			diags = append(diags, stays(l.Stands.StackName, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
+			diags = append(diags, orphanWarning(ws.Stands.StackName, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
 			continue
 		}
-		fates, deleted = append(fates, fateOf(o, Cleaned)), append(deleted, state.OldHalf{LogicalID: o.LogicalID, Resource: o.Resource})
+		decisions, deleted = append(decisions, decisionFor(o, orphanCleanup)), append(deleted, state.OldHalf{LogicalID: o.LogicalID, Resource: o.Resource})
 	}
-	return fates, deleted, diags
+	return decisions, deleted, diags
 }

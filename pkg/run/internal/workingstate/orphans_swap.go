@@ -11,12 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Swap looks for resources that a deploy can take back instead of creating or replacing one: the old resource of an earlier replacement,
-// or a replacement that a rollback retained. It adopts one candidate for each such change, and reports whether there was any. The caller
+// Swap looks for resources that a deploy can reuse instead of creating or replacing one: the old resource of an earlier replacement, or a
+// replacement that a rollback retained. It adopts one candidate for each such change, and reports whether there was any. The caller
 // compares again, and Release gives up the candidates that would have to be replaced too.
-func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog.StackRef, l *State, changes []diff.Change) (bool, error) {
-	candidates := slices.Clone(l.Record.Orphans)
-	for _, old := range l.Cleanup {
+func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog.StackRef, ws *State, changes []diff.Change) (bool, error) {
+	candidates := slices.Clone(ws.Record.Orphans)
+	for _, old := range ws.Cleanup {
 		if !old.Remnant {
 			candidates = append(candidates, state.Orphan{LogicalID: old.LogicalID, Resource: old.Resource})
 		}
@@ -26,7 +26,7 @@ func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog
 		wanted := func(c diff.Change) bool {
 			return c.LogicalID == o.LogicalID && c.Type == o.Resource.ResourceType && (c.Action == diff.ActionReplace || c.Action == diff.ActionCreate)
 		}
-		// The digests that tell whether a secret property has changed are kept only for the resource in use.
+		// The digests that show whether a secret property has changed are kept only for the resource in use.
 		if a.tried[o.Resource] || a.adopted[o.LogicalID] != nil || !slices.ContainsFunc(changes, wanted) ||
 			plan.Unrestorable(o.Resource) != "" || o.Resource.ResourceType == runstore.NestedStack {
 			continue
@@ -37,36 +37,36 @@ func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog
 			return false, err
 		}
 		if now.Exists && !now.Unread {
-			a.adopted[o.LogicalID], a.Fates, swapped = o.Resource, append(a.Fates, fateOf(o, Swapped)), true
+			a.adopted[o.LogicalID], a.Fates, swapped = o.Resource, append(a.Fates, decisionFor(o, orphanSwap)), true
 		}
 	}
 	return swapped, nil
 }
 
 // Pending returns the resources that await deletion once the swaps are made, and those of them that were in use until now.
-func (a *OrphanAdoption) Pending(l *State) (all, displaced []state.OldHalf) {
-	all = slices.DeleteFunc(slices.Clone(l.Cleanup), func(old state.OldHalf) bool { return a.adopted[old.LogicalID] == old.Resource })
+func (a *OrphanAdoption) Pending(ws *State) (all, displaced []state.OldHalf) {
+	all = slices.DeleteFunc(slices.Clone(ws.Cleanup), func(old state.OldHalf) bool { return a.adopted[old.LogicalID] == old.Resource })
 	for _, f := range a.Fates {
-		if current := l.Record.Resources[f.LogicalID]; f.Fate == Swapped && current != nil {
+		if current := ws.Record.Resources[f.LogicalID]; f.Fate == orphanSwap && current != nil {
 			displaced = append(displaced, state.OldHalf{LogicalID: f.LogicalID, Resource: current})
 		}
 	}
 	return append(all, displaced...), displaced
 }
 
-// swap puts a resource back in use. It stays in the list of pending deletions for this one save, where it is ignored because the record
-// has it: the sidecar is saved first, so a crash between the two writes would otherwise lose it.
-func swap(l *State, f OrphanDecision) {
-	for _, o := range l.Unused(f.PhysicalID) {
-		current := l.Record.Resources[f.LogicalID]
-		if !f.means(o) || SameResource(current, o.Resource) {
+// swap puts a resource back in use. It stays in the list of pending deletions for this one save, where it is ignored because the state has
+// it. The sidecar is saved first, so a crash between the two writes would otherwise lose the resource.
+func swap(ws *State, f OrphanDecision) {
+	for _, o := range ws.Unused(f.PhysicalID) {
+		current := ws.Record.Resources[f.LogicalID]
+		if !f.matches(o) || SameResource(current, o.Resource) {
 			continue
 		}
 		if current != nil {
-			l.AddOld(f.LogicalID, current)
+			ws.AddOld(f.LogicalID, current)
 		}
-		l.Record.Orphans = slices.DeleteFunc(slices.Clone(l.Record.Orphans), f.means)
-		l.Record.Resources[f.LogicalID], l.Changed = o.Resource, true
-		l.Mask(f.LogicalID, nil)
+		ws.Record.Orphans = slices.DeleteFunc(slices.Clone(ws.Record.Orphans), f.matches)
+		ws.Record.Resources[f.LogicalID], ws.Changed = o.Resource, true
+		ws.Mask(f.LogicalID, nil)
 	}
 }

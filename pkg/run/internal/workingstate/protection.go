@@ -2,29 +2,29 @@ package workingstate
 
 import "github.com/slipway-cdk/slipway/pkg/state"
 
-// Protected reports whether the stack that stands is protected against termination. That belongs to the stack, as on AWS:
-// what its last deploy has said counts, and the app at hand only where no deploy has left word of it.
-func (l *State) Protected(app bool) bool {
-	if l.Stands == nil {
+// Protected reports whether the deployed stack has termination protection. As in CloudFormation, the setting belongs to the stack, so the
+// value of the last deploy counts. app is the setting of the current app, which is used only if no deploy has recorded one.
+func (ws *State) Protected(app bool) bool {
+	if ws.Stands == nil {
 		return false
 	}
-	if l.Stands.TerminationProtection {
+	if ws.Stands.TerminationProtection {
 		return true
 	}
 	switch {
-	case l.Generation != nil && l.Generation.TerminationProtection != nil:
-		return *l.Generation.TerminationProtection
-	case (l.Generation == nil || l.Unmatched) && state.HasInstanceStackID(l.Stands.Version):
-		// Another tool has written the record since, and it is one that keeps the protection there.
+	case ws.Generation != nil && ws.Generation.TerminationProtection != nil:
+		return *ws.Generation.TerminationProtection
+	case (ws.Generation == nil || ws.Unmatched) && state.HasInstanceStackID(ws.Stands.Version):
+		// Another tool wrote the state, in a format that would have the protection if it were on.
 		return false
 	}
 	return app
 }
 
-// Protect puts down what a deploy says of the stack's protection.
-func (l *State) Protect(gen state.Generation, on bool) state.Generation {
-	if l.Record.TerminationProtection != on {
-		l.Record.TerminationProtection, l.Changed = on, true
+// Protect records a deploy's termination protection in the state, and returns gen with the same setting.
+func (ws *State) Protect(gen state.Generation, on bool) state.Generation {
+	if ws.Record.TerminationProtection != on {
+		ws.Record.TerminationProtection, ws.Changed = on, true
 	}
 	gen.TerminationProtection = &on
 	return gen

@@ -7,29 +7,29 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// signalReceiver is the logical id under which a destroy deletes the CloudFormation stack that receives signals.
+// signalReceiver is the logical ID under which a destroy deletes the CloudFormation stack that receives signals.
 const signalReceiver = "SignalReceiver"
 
-// AdoptReceiver makes the CloudFormation stack that receives the signals of a stack's instances something to be deleted.
-func (l *State) AdoptReceiver() {
-	if l.Stands == nil || l.Stands.SignalReceiver == "" {
+// AdoptReceiver schedules the deletion of the CloudFormation stack that receives the signals of the stack's instances.
+func (ws *State) AdoptReceiver() {
+	if ws.Stands == nil || ws.Stands.SignalReceiver == "" {
 		return
 	}
-	changed := l.CleanupChanged
-	l.AddOld(signalReceiver, &state.Resource{
-		PhysicalID: l.Stands.SignalReceiver, ResourceType: "AWS::CloudFormation::Stack", ProvisionedBy: string(provider.RouteCloudControl),
+	changed := ws.CleanupChanged
+	ws.AddOld(signalReceiver, &state.Resource{
+		PhysicalID: ws.Stands.SignalReceiver, ResourceType: "AWS::CloudFormation::Stack", ProvisionedBy: string(provider.RouteCloudControl),
 	})
-	l.CleanupChanged, l.Receiver = changed, true
+	ws.CleanupChanged, ws.Receiver = changed, true
 }
 
-// dropReceiver takes it out of the record once it is gone. Until then the sidecar does not list it: a later deploy would
-// delete what the stack still needs.
-func (l *State) dropReceiver() []state.OldHalf {
+// dropReceiver removes the signal receiver from the state once it has been deleted. It returns Cleanup without the receiver, for the
+// sidecar. If the sidecar listed it, a later deploy would delete a receiver that the stack still needs.
+func (ws *State) dropReceiver() []state.OldHalf {
 	receiver := func(old state.OldHalf) bool {
-		return old.LogicalID == signalReceiver && old.Resource.PhysicalID == l.Record.SignalReceiver
+		return old.LogicalID == signalReceiver && old.Resource.PhysicalID == ws.Record.SignalReceiver
 	}
-	if l.Receiver && !slices.ContainsFunc(l.Cleanup, receiver) && l.Record.SignalReceiver != "" {
-		l.Record.SignalReceiver, l.Changed = "", true
+	if ws.Receiver && !slices.ContainsFunc(ws.Cleanup, receiver) && ws.Record.SignalReceiver != "" {
+		ws.Record.SignalReceiver, ws.Changed = "", true
 	}
-	return slices.DeleteFunc(slices.Clone(l.Cleanup), receiver)
+	return slices.DeleteFunc(slices.Clone(ws.Cleanup), receiver)
 }

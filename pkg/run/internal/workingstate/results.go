@@ -7,15 +7,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Results are the results of a run that a ledger has, by Key.
+// Results tracks which of a run's results have been applied to a working state, by AttemptKey.
 type Results struct {
-	// Recorded are in the record that stands as well; Pending are not: the next save puts them there.
+	// Recorded are in the persisted state too. Pending are only in memory until the next save.
 	Recorded, Pending []string
 
 	known map[string]bool
 }
 
-// Begin says which results of the run were in the record when it was loaded.
+// Begin sets the results that were already in the state when it was loaded.
 func (r *Results) Begin(recorded []string) {
 	r.Recorded, r.Pending = slices.Clip(recorded), nil
 	r.known = make(map[string]bool, len(recorded))
@@ -40,11 +40,11 @@ func (r *Results) recorded() {
 	r.Recorded, r.Pending = append(r.Recorded, r.Pending...), nil
 }
 
-// Work is what a run has done, for folding.
+// Work is what a run has done, as State.ApplyResults needs it.
 type Work struct {
-	// Ops are its operations by id, and ByID those of its plans.
+	// Ops has the run's operations from the run log, and ByID has those of its plans. Both are keyed by operation ID.
 	Ops  map[string]runlog.Op
 	ByID map[string]plan.Operation
-	// Recent are the operations that may have ended since the ledger was folded last.
+	// Recent lists the operations that may have ended since results were last applied.
 	Recent []runlog.Op
 }

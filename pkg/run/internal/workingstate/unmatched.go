@@ -17,15 +17,15 @@ func LastGiven(gen state.Generation) state.Generation {
 
 // Inherit sets the generation of a state that the sidecar does not describe, such as one that cdkd wrote or that was copied back by hand.
 // Without it the parameters would return to their defaults. account is that of the stack.
-func (l *State) Inherit(account string) {
-	last := l.Sidecar.Next
+func (ws *State) Inherit(account string) {
+	last := ws.Sidecar.Next
 	if last.StateDigest == "" {
 		return // Slipway has never saved this stack's state
 	}
 	gen := LastGiven(last)
 	gen.Account = cmp.Or(gen.Account, account)
-	if l.Stands == nil || !state.HasInstanceStackID(l.Stands.Version) {
-		gen.TerminationProtection = last.TerminationProtection // the state can't say
+	if ws.Stands == nil || !state.HasInstanceStackID(ws.Stands.Version) {
+		gen.TerminationProtection = last.TerminationProtection // this format of the state does not store it
 	}
-	l.Generation, l.Unmatched = &gen, true
+	ws.Generation, ws.Unmatched = &gen, true
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Entry is a resource's record, nil when it has none.
+// Entry returns a resource's entry in a state. It returns nil if there is none, or if rec is nil.
 func Entry(rec *state.Record, id string) *state.Resource {
 	if rec == nil {
 		return nil
@@ -19,7 +19,7 @@ func Entry(rec *state.Record, id string) *state.Resource {
 	return rec.Resources[id]
 }
 
-// Readable is what expressions read of the resources of a record.
+// Readable returns the resources of a state in the form that Ref and Fn::GetAtt read.
 func Readable(rec *state.Record) map[string]intrinsic.Resource {
 	out := make(map[string]intrinsic.Resource, len(rec.Resources))
 	for id, r := range rec.Resources {
@@ -28,7 +28,7 @@ func Readable(rec *state.Record) map[string]intrinsic.Resource {
 	return out
 }
 
-// TypeOf is the type of a recorded resource, "" where there is none.
+// TypeOf returns the type of a resource, or "" if r is nil.
 func TypeOf(r *state.Resource) string {
 	if r == nil {
 		return ""
@@ -36,7 +36,7 @@ func TypeOf(r *state.Resource) string {
 	return r.ResourceType
 }
 
-// SetRecords puts the record before and after into a journal entry.
+// SetRecords stores a resource's entries from before and after an operation in op, and sets its physical ID.
 func SetRecords(op *runlog.Op, before, after *state.Resource) error {
 	for _, r := range []struct {
 		from *state.Resource

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ReplayChanges shows a replay as a plan is shown: what becomes of the resources, not of the journal's entries.
+// ReplayChanges converts a replay to the changes that a plan displays. They describe resources, not the journal's entries.
 func ReplayChanges(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Change {
 	var out []diff.Change
 	reverted, _ := statesOf(r)
