@@ -1,5 +1,5 @@
-// Package builtin says what the calls of the built-in functions mean, and what is wrong with them by the order alone. Package durable
-// carries them out; the driver that makes them is stacks.star in pkg/rollout.
+// Package builtin defines the built-in functions of rollouts and validates calls to them against the rollout's spec, without any request
+// to AWS. Package durable executes the calls. The driver that makes them is stacks.star in pkg/rollout.
 package builtin
 
 import (
@@ -20,25 +20,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The functions. One that has failed returns {failure}.
+// The built-in functions, each with its inputs → outputs. A function that fails returns {failure}.
 const (
 	Prefix   = "builtin://slipway."
-	Check    = Prefix + "check"    // calls → failures, each with the index of a call that would be refused
-	Services = Prefix + "services" // environment → services, those that are stacks, dependencies first
+	Check    = Prefix + "check"    // calls → failures, each with the index of a call that would be rejected
+	Services = Prefix + "services" // environment → the services that are stacks, dependencies first
 	Deploy   = Prefix + "deploy"   // environment, service, options → run
-	Destroy  = Prefix + "destroy"  // the same
+	Destroy  = Prefix + "destroy"  // same as Deploy
 	Verify   = Prefix + "verify"   // environment, service → run
 	Smoke    = Prefix + "smoke"    // function, or environment, service and output; payload, repeatable
 	Probe    = Prefix + "probe"    // url, or environment, service and output; path, status, contains
 )
 
-// Call is one of a built-in function.
+// Call is a call to a built-in function.
 type Call struct {
 	Function string
 	Inputs   Inputs
 }
 
-// Inputs are those of all built-in functions.
+// Inputs is the union of the inputs of all built-in functions.
 type Inputs struct {
 	Calls                        []Call
 	Environment, Service, Output string
@@ -56,19 +56,20 @@ type Work struct {
 	run.Submission
 }
 
-// Need is what a call has to be allowed: one of these.
+// Need is the access that a call requires. Exactly one field is set.
 type Need struct {
-	// Work is, for a test of an output, the plan of its stack: who may plan may know that.
+	// Work is the run that the call starts. For a test of a stack output it is a plan of that stack, because a caller that may plan a
+	// stack may also read its outputs.
 	Work     *Work
 	Function *order.Function
-	// Origin is that of a URL.
+	// Origin is the scheme, host and port of the URL to probe.
 	Origin string
 }
 
-// options are those of run.Options that a step may have.
+// options lists the fields of run.Options that a step may set.
 var options = []string{"concurrency", "noRollback", "replace", "forceStatefulRecreation", "disableValidation", "removeProtection", "skipFinalSnapshot", "wait"}
 
-// Need finds what a call needs. The error is an *order.Failure.
+// Need returns the access that the call requires. The error is an *order.Failure.
 func (c Call) Need(o *order.Order) (Need, error) {
 	in := c.Inputs
 	sub := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}
@@ -93,7 +94,7 @@ func (c Call) Need(o *order.Order) (Need, error) {
 	}
 	target, err := o.Target(in.Environment, in.Service)
 	if err == nil {
-		err = alone(o, target)
+		err = checkNotShared(o, target)
 	}
 	return Need{Work: &Work{target, sub}}, err
 }
@@ -118,8 +119,9 @@ func readOptions(given map[string]any, into *run.Options) error {
 	return nil
 }
 
-// alone refuses a stack that two environments share because nothing says where they are: staging would be production.
-func alone(o *order.Order, t order.Target) error {
+// checkNotShared rejects a stack that two environments would share because neither names an account or a region. Otherwise a deploy to
+// staging would change production.
+func checkNotShared(o *order.Order, t order.Target) error {
 	for _, other := range o.Targets() {
 		if other.Place == t.Place && other.Environment != t.Environment && !t.Placed && !other.Placed {
 			return order.Failf("environment_invalid", "the environments %s and %s would have the same stack %s: say where each is with --environments",
@@ -129,7 +131,7 @@ func alone(o *order.Order, t order.Target) error {
 	return nil
 }
 
-// Declared returns a function that the order allows. The error is an *order.Failure.
+// Declared returns the function that the spec declares under name. The error is an *order.Failure.
 func Declared(o *order.Order, name string) (order.Function, error) {
 	f, ok := o.Functions[name]
 	if !ok {
@@ -138,7 +140,7 @@ func Declared(o *order.Order, name string) (order.Function, error) {
 	return f, nil
 }
 
-// Address is what a probe asks below a URL, and its origin. The error is an *order.Failure.
+// Address returns the URL that a probe requests, which is in.Path below base, and its origin. The error is an *order.Failure.
 func (in Inputs) Address(base string) (address, origin string, err error) {
 	if address = base; in.Path != "" {
 		address = strings.TrimRight(base, "/") + "/" + strings.TrimLeft(in.Path, "/")
@@ -149,7 +151,8 @@ func (in Inputs) Address(base string) (address, origin string, err error) {
 	return address, origin, nil
 }
 
-// Checked is the answer of Check. An error of check is a refusal where it is an *order.Failure.
+// Checked applies check to each call and builds the result of the Check function. An *order.Failure from check becomes an entry of the
+// result; any other error is returned.
 func Checked(calls []Call, check func(Call) error) (any, error) {
 	failures := []any{}
 	for i, c := range calls {
@@ -163,7 +166,7 @@ func Checked(calls []Call, check func(Call) error) (any, error) {
 	return map[string]any{"failures": failures}, nil
 }
 
-// Offline answers Check by the order alone, and no other function.
+// Offline returns a host that implements only the Check function, using nothing but the spec.
 func Offline(o *order.Order) rollout.Host {
 	return rollout.HostFunc(func(_ context.Context, c rollout.Call) (any, error) {
 		var in Inputs

@@ -1,5 +1,5 @@
-// Package callback sends one event of a rollout to its receiver, as GitLab's API for rollouts takes it. What is sent when, and
-// again, is the matter of the outbox in package durable.
+// Package callback sends one event of a rollout to its receiver, in the format of GitLab's rollouts API. The outbox in package durable
+// decides when events are sent and retried.
 package callback
 
 import (
@@ -21,14 +21,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// How many characters a receiver takes.
+// The longest values that a receiver accepts, in characters.
 const (
 	MaxName  = 255
 	MaxText  = 2000
 	MaxToken = 4096
 )
 
-// Fit cuts the data of an event to what a receiver takes.
+// Fit truncates the data of an event to the lengths that a receiver accepts.
 func Fit(d rollout.Data) rollout.Data {
 	for _, name := range []*string{&d.Stage, &d.StepType, &d.Environment, &d.Service} {
 		*name = texts.Fit(*name, MaxName)
@@ -37,7 +37,7 @@ func Fit(d rollout.Data) rollout.Data {
 	return d
 }
 
-// Origin returns that of a receiver's URL. The error is diag.Diagnostics.
+// Origin validates a receiver's URL and returns its origin. The error is diag.Diagnostics.
 func Origin(address string) (string, error) {
 	origin, err := web.Origin(address)
 	if err == nil && strings.ContainsAny(address, "?#") {
@@ -51,18 +51,18 @@ func Origin(address string) (string, error) {
 	return origin, nil
 }
 
-// ErrRefused: the receiver will never take the event.
+// ErrRefused means that the receiver has rejected the event, and a retry would not help.
 var ErrRefused = errors.New("the receiver refuses it")
 
 // Receiver is where the events of one rollout go.
 type Receiver struct {
 	Client web.Client
-	// URL is what comes before /api/v4, Rollout the id that it knows the rollout by.
+	// URL is the part of the address before /api/v4. Rollout is the receiver's ID for the rollout, and Token its bearer token.
 	URL, Rollout, Token string
 }
 
-// Send sends an event once. key is the same for every try, and for no other event. An error never quotes the answer, which may
-// quote the token.
+// Send makes one attempt to deliver an event. key is the idempotency key: it must be unique to the event and the same for every attempt.
+// Errors never include the response body, which might contain the token.
 func (r Receiver) Send(ctx context.Context, key string, e rollout.Event) error {
 	body, err := encode(e)
 	if err != nil {
@@ -83,8 +83,8 @@ func (r Receiver) Send(ctx context.Context, key string, e rollout.Event) error {
 
 type object = map[string]any
 
-// encode renders an event. A request for approval comes as a typed value, with a token for its channel: that is what
-// `slipway rollout approve --reply` takes, and no secret.
+// encode returns the request body for an event. An approval request is sent as a typed value with a token for its reply channel. That
+// token is not a secret: it is the value that `slipway rollout approve --reply` takes.
 func encode(e rollout.Event) ([]byte, error) {
 	flat, err := format.Marshal(object{"topic": rollout.Topic, "type": e.Type, "data": e.Data})
 	if err != nil || e.Type != rollout.ApprovalRequested {
@@ -97,7 +97,7 @@ func encode(e rollout.Event) ([]byte, error) {
 	return format.Marshal(object{"value": typed(value), "channel_tokens": []any{object{"channel_name": e.Data.Reply, "token": e.Data.Reply}}})
 }
 
-// typed writes what events are made of as the JSON of AutoFlow's protobuf message Value.
+// typed converts a JSON value of an event to the JSON form of AutoFlow's protobuf message Value.
 func typed(v any) object {
 	items := []any{}
 	switch v := v.(type) {

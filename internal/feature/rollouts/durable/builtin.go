@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// builtin answers a built-in function.
+// builtin executes a call to a built-in function.
 func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 	switch c.Function {
 	case builtin.Check:
@@ -37,7 +37,8 @@ func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 	return t.work(ctx, c)
 }
 
-// allowed returns what a call needs, if it may have that. The functions of the order were asked for when it began.
+// allowed returns the access that a call requires, or an error if the rollout doesn't have it. The spec's own functions are not checked
+// here, because Begin has checked them.
 func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error) {
 	need, err := c.Need(t.order)
 	switch {
@@ -49,10 +50,10 @@ func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error
 			_, err = t.outputs(ctx, need.Work.Place)
 		}
 	}
-	return need, described("not_allowed", err)
+	return need, asFailure("not_allowed", err)
 }
 
-// outputs returns the outputs of a stack, none where it is not deployed.
+// outputs returns the outputs of a stack, or nil if the stack is not deployed.
 func (t *turn) outputs(ctx context.Context, at runlog.StackRef) (map[string]any, error) {
 	files, err := stackstate.New(t.Runs.States, t.Runs.Log).Find(ctx, at)
 	if err != nil {
@@ -68,7 +69,7 @@ func (t *turn) outputs(ctx context.Context, at runlog.StackRef) (map[string]any,
 	return rec.Outputs, nil
 }
 
-// unreadable makes a failure of an error in reading a record that another try would meet again.
+// unreadable converts a permanent error in reading a stack's state to an *order.Failure. Other errors are returned unchanged.
 func unreadable(err error) error {
 	if _, newer := errors.AsType[*state.VersionError](err); newer || state.IsDamaged(err) {
 		return order.Failf("record_unreadable", "%v", err)
@@ -76,7 +77,7 @@ func unreadable(err error) error {
 	return err
 }
 
-// test runs a smoke test, or one try of a probe.
+// test runs a smoke test, or one attempt of a probe.
 func (t *turn) test(ctx context.Context, c builtin.Call) error {
 	need, err := t.allowed(ctx, c)
 	if err != nil {
@@ -104,7 +105,7 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 	payload := map[string]any{}
 	maps.Copy(payload, in.Payload)
 	need.Function.Repeatable = need.Function.Repeatable || in.Repeatable
-	_, err = t.call(ctx, *need.Function, payload, func(_ []byte, err error) (any, error) { return nil, err }) // whatever it prints
+	_, err = t.call(ctx, *need.Function, payload, func(_ []byte, err error) (any, error) { return nil, err }) // the output is ignored
 	return err
 }
 
@@ -114,7 +115,7 @@ func (t *turn) probe(ctx context.Context, in builtin.Inputs) error {
 		err = t.Site.MayReach(ctx, t.order, origin)
 	}
 	if err != nil {
-		return described("not_allowed", err)
+		return asFailure("not_allowed", err)
 	}
 	status, body, err := t.Web.Do(ctx, http.MethodGet, address, http.Header{}, nil)
 	switch want := cmp.Or(in.Status, http.StatusOK); {

@@ -1,10 +1,22 @@
-// Package durable carries rollouts out, wherever they run: it is what the function of statemachine/rollout.asl.json does.
+// Package durable executes rollouts in all modes. It implements the Lambda function that statemachine/rollout.asl.json invokes.
 //
-// A rollout advances in turns (turn.go). A turn replays the program from the journal and answers its next calls, until one has to
-// wait: for a run (stacks.go), a time or a person (gates.go). The state machine does the waiting and asks for the next turn. Turns may
-// be repeated, may die anywhere and may run beside each other, since nothing leaves one before the journal has it: an event before it
-// is sent (outbox.go), the id of a run before that is asked for, a lease before a function is called (functions.go). People write objects
-// of their own, once (people.go). Which execution carries a rollout is in carrier.go.
+// A rollout advances in turns. A turn replays the rollout's program from the journal and then executes the program's next calls, until
+// one of them has to wait for a run, a timer or a person. The state machine does the waiting and then requests the next turn. The runner
+// is the execution of the state machine that is assigned to the rollout. A signal is an object that is written once from outside: a
+// decision or a request to stop. An execution that waits for a signal is parked on a task token.
+//
+// A turn may be retried, may crash at any point and may run concurrently with another turn. This is safe because the journal is written
+// before every side effect: it has an event before the event is sent, the ID of a run before the run is submitted, and a lease before a
+// function is called.
+//
+// The files are:
+//   - handler.go: the function's input and output.
+//   - turn.go: replaying the program and recording its calls.
+//   - builtin.go, stacks.go, functions.go: built-in functions, runs on stacks, and the user's functions.
+//   - gates.go: sleeps, approvals and policies.
+//   - outbox.go: delivering events to the run log and the receiver.
+//   - commands.go: starting, approving and cancelling a rollout.
+//   - runner.go: assigning, parking and waking executions. executor.go runs them in this process.
 package durable
 
 import (
@@ -24,35 +36,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Engine is everything that rollouts need. It is safe for concurrent use.
+// Engine executes rollouts. It keeps their state in the object store and uses conditional writes instead of locks, so several processes
+// can work on the same rollout. Each turn reads the spec and the whole journal. Engine is safe for concurrent use.
 type Engine struct {
-	// Runs has the stores, the vault and the clock, and takes the requests of runs.
+	// Runs provides the stores, the vault and the clock, and accepts the runs that rollouts submit.
 	Runs       *run.Engine
 	Site       Site
 	Executions Executions
 	Program    isolated.Runner
 	Web        web.Client
-	// Simulated: what stacks are made of runs no code and answers no request.
+	// Simulated is true with simulated AWS, where deployed resources run no code and serve no requests.
 	Simulated bool
-	// Random is the source of names; nil is a random one.
+	// Random is the source of generated names and IDs. If it is nil, the global source is used.
 	Random rand.Source
 }
 
-// Site is what differs between planes: what a rollout may do, and where its assembly is. It is asked before the first step and
-// again at every use. A refusal is diag.Diagnostics; any other error may pass.
+// Site is the part that differs between modes: what a rollout is allowed to do, and where its assembly is stored. The engine checks
+// permissions before the first step and again at every use. A denial is a diag.Diagnostics; any other error is treated as transient.
 type Site interface {
-	// MayWork says whether a run may be asked for, and Request makes its request.
+	// MayWork returns an error unless the rollout may submit the run. Request builds the request for the run.
 	MayWork(ctx context.Context, o *order.Order, w builtin.Work) error
 	Request(ctx context.Context, o *order.Order, w builtin.Work, runID string) (run.Request, error)
-	// MayReach says whether requests may go to an origin.
+	// MayReach returns an error unless the rollout may send HTTP requests to the origin.
 	MayReach(ctx context.Context, o *order.Order, origin string) error
-	// Function returns a function, if it may be called.
+	// Function returns a callable function, or an error if the rollout may not call it.
 	Function(ctx context.Context, o *order.Order, f order.Function) (invoke.Function, error)
-	// Release gives up what was kept for a rollout that has ended.
+	// Release frees what the site has kept for a rollout that has ended.
 	Release(id string) error
 }
 
-// Prefix is before all objects of rollouts.
+// Prefix is the key prefix of all objects that belong to rollouts.
 const Prefix = "slipway/rollouts/"
 
 const openPrefix = Prefix + "open/"
@@ -71,7 +84,7 @@ func (e *Engine) random() uint64 {
 	return e.Random.Uint64()
 }
 
-// journal reads the journal of a rollout, and where that stands by it.
+// journal loads the journal of a rollout and summarizes its events.
 func (e *Engine) journal(ctx context.Context, id string) (*journal.Journal, story.Summary, error) {
 	var s story.Summary
 	j, err := journal.Load(ctx, e.Runs.Objects, Prefix+id+"/journal/", fmt.Sprintf("%016x", e.random()))
@@ -81,7 +94,7 @@ func (e *Engine) journal(ctx context.Context, id string) (*journal.Journal, stor
 	return j, s, err
 }
 
-// read returns a document and its ETag, nil where there is none.
+// read returns a document and its ETag, or nil if the document doesn't exist.
 func read[T any](ctx context.Context, e *Engine, key string) (*T, string, error) {
 	obj, err := e.Runs.Objects.Get(ctx, key)
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -97,8 +110,8 @@ func read[T any](ctx context.Context, e *Engine, key string) (*T, string, error)
 	return v, obj.ETag, nil
 }
 
-// write stores a document in place of the one with an ETag; "" is where there is none. It returns the one that stands then, which may
-// be somebody else's, or nil.
+// write stores a document if the current one has the given ETag or, if etag is "", if none exists. It returns the document that is
+// current afterwards. If the condition fails, that is another writer's document, or nil.
 func write[T any](ctx context.Context, e *Engine, key string, v *T, etag string) (*T, error) {
 	body, err := order.Documents.Encode(v)
 	if err == nil {

@@ -8,10 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asl"
 )
 
-// InProcess are the Executions of a machine that an executor of this process runs.
+// InProcess implements Executions with a state machine executor in this process.
 type InProcess struct {
 	Executor *asl.Executor
-	Machine  string // its ARN
+	Machine  string // the ARN of the state machine
 }
 
 // Start implements Executions.
@@ -22,7 +22,7 @@ func (x InProcess) Start(ctx context.Context, name string, input []byte) error {
 	return nil
 }
 
-// Ending implements Executions.
+// EndStatus implements Executions.
 func (x InProcess) Ending(ctx context.Context, name string) (string, error) {
 	arn := strings.Replace(x.Machine, ":stateMachine:", ":execution:", 1) + ":" + name
 	if x.Executor.Carries(arn) {
@@ -37,6 +37,6 @@ func (x InProcess) Ending(ctx context.Context, name string) (string, error) {
 
 // Wake implements Executions.
 func (x InProcess) Wake(_ context.Context, token string) error {
-	_ = x.Executor.SendTaskSuccess(token, []byte("{}")) // it fails where no task waits
+	_ = x.Executor.SendTaskSuccess(token, []byte("{}")) // it fails if no task is waiting
 	return nil
 }

@@ -18,13 +18,13 @@ import (
 )
 
 const (
-	// callTime is how long a function may take, and leaseTime how long its caller has to record the answer as well.
+	// callTime is the timeout of a function. leaseTime adds the time that the caller needs to record the result.
 	callTime  = 5 * time.Minute
 	leaseTime = callTime + time.Minute
 )
 
-// function answers gl_run, and get_object by the function of that name. The failure of a built-in function is its answer; that of
-// another one ends the rollout, as the contract has it.
+// function executes a gl_run call, or a get_object call by invoking the function of that name. A built-in function returns its failure to
+// the program as a result. The failure of any other function ends the rollout, as the driver contract requires.
 func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	name, inputs := fmt.Sprint(c.Input["function"]), c.Input["inputs"]
 	if c.Kind == rollout.KindObject {
@@ -48,20 +48,21 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	return answer, err
 }
 
-// calling reports whether somebody may be in the middle of the call of a function.
+// calling reports whether a function call may still be in progress: its lease has not expired and its holder is alive.
 func (t *turn) calling(ctx context.Context) bool {
 	p := t.j.Pending
 	return p != nil && p.Lease != nil && t.now().Before(p.Lease.Until) && t.Runs.Executions.HolderAlive(ctx, p.Lease.Holder)
 }
 
-// call calls a function, never twice unless it is repeatable. read makes the answer of what it returns.
+// call invokes a function under a lease. It invokes the function at most once, unless the function is repeatable (idempotent). read
+// converts the function's output to the result of the call.
 func (t *turn) call(ctx context.Context, f order.Function, inputs any, read func([]byte, error) (any, error)) (any, error) {
 	if t.j.Pending.Lease != nil && !f.Repeatable {
 		return nil, order.Failf("outcome_unknown", "the rollout was interrupted while it called %s, which is not repeatable: check what that call did", f)
 	}
 	do, err := t.Site.Function(ctx, t.order, f)
 	if err != nil {
-		return nil, described("not_allowed", err)
+		return nil, asFailure("not_allowed", err)
 	}
 	payload, err := format.Marshal(inputs)
 	if err != nil {
@@ -85,7 +86,7 @@ func (t *turn) call(ctx context.Context, f order.Function, inputs any, read func
 	return nil, order.Failf("function_failed", "%s has failed: %v", f, err)
 }
 
-// output reads what a function has answered. Nothing is an empty object.
+// output parses a function's response as JSON. An empty response counts as an empty object.
 func output(body []byte, err error) (answer any, _ error) {
 	switch {
 	case err != nil:

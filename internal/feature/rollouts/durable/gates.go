@@ -15,18 +15,18 @@ import (
 )
 
 const (
-	// shortWait is the longest wait that a cancellation does not end.
+	// shortWait is the longest wait that a cancellation does not interrupt.
 	shortWait = 10 * time.Second
-	// policyTime is how long the policies may take at each try.
+	// policyTime is the timeout of one attempt to evaluate all policies.
 	policyTime = time.Minute
-	// expired is the result of a decision that nobody has made in time.
+	// expired is the result of an approval request that has timed out.
 	expired = "expired"
 )
 
-// left is what the pending call has left of a time.
+// left returns how much of a duration remains, counted from the start of the pending call.
 func (t *turn) left(of time.Duration) time.Duration { return t.j.Pending.Since.Add(of).Sub(t.now()) }
 
-// sleep returns the *step that waits, until the time is over.
+// sleep executes a sleep call. It returns a *step that waits, or nil once the time has elapsed.
 func (t *turn) sleep(c rollout.Call) error {
 	var seconds float64
 	if err := c.Argument("seconds", &seconds); err != nil {
@@ -43,30 +43,31 @@ func (t *turn) sleep(c rollout.Call) error {
 	}
 }
 
-// approval returns the answer to the open request, nil when its time is over.
+// approval returns the decision on the open approval request, or nil if the request has expired. Until then, its error is a *step that
+// parks the execution.
 func (t *turn) approval(ctx context.Context) (any, error) {
-	request := *t.stands.Approval
+	request := *t.summary.Approval
 	key := decisionKey(t.order.ID, request.Reply)
 	d, _, err := read[order.Decision](ctx, t.Engine, key)
 	if err == nil && d == nil {
 		if left := t.left(time.Duration(t.order.ApprovalTimeout) * time.Second); left > 0 {
 			return nil, pause(kindPark, left)
 		}
-		// Who decides in this very moment is either heard or told that it is too late.
+		// The write is conditional, so a concurrent decision either wins or is rejected as too late.
 		d, err = write(ctx, t.Engine, key, &order.Decision{Reply: request.Reply, Result: expired}, "")
 	}
 	if err != nil {
 		return nil, err
 	}
-	t.tell(story.Event{Type: story.ApprovalDecided, Data: request, Result: d.Result, By: d.Name, Message: d.Comment})
+	t.emit(story.Event{Type: story.ApprovalDecided, Data: request, Result: d.Result, By: d.Name, Message: d.Comment})
 	if d.Result == expired {
 		return nil, nil
 	}
 	return map[string]any{"position": request.Position, "result": d.Result, "actor": map[string]any{"name": d.Name, "id": d.ID}}, nil
 }
 
-// evaluate asks all policies; the strictest verdict counts. A function that fails is asked again until the deadline. A policy that
-// gives no verdict lets nothing pass.
+// evaluate evaluates all policies and returns the strictest verdict. A policy function that fails is retried until the policy timeout. A
+// policy that gives no verdict blocks the rollout.
 func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 	in := policy.Input{VersionSet: t.order.VersionSet, Caller: t.order.Caller, Time: t.now().Format(time.RFC3339)}
 	boundary, _ := c.Input["context"].(string)
@@ -77,20 +78,20 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	asking, cancel := context.WithTimeout(ctx, policyTime)
+	policyCtx, cancel := context.WithTimeout(ctx, policyTime)
 	defer cancel()
 	decided := story.Event{
 		Type: story.PolicyDecided, Trigger: in.Trigger,
 		Data: rollout.Data{Stage: in.Environment.Tier, Resource: in.Resource, DecisionID: fmt.Sprintf("%s-%d", t.order.ID, c.Seq)},
 	}
 	for _, p := range t.order.Policies {
-		answer, err := t.ask(asking, p, input)
+		answer, err := t.evalPolicy(policyCtx, p, input)
 		verdict, reason := policy.Verdict(answer)
 		switch left := t.left(time.Duration(t.order.PolicyTimeout) * time.Second); {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case err != nil && p.Language == "" && left > 0:
-			return nil, pause(kindPark, min(left, lookAgain))
+			return nil, pause(kindPark, min(left, pollInterval))
 		case err != nil:
 			verdict, reason = policy.Unknown, err.Error()
 		}
@@ -98,11 +99,11 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 			decided.Result, decided.By, decided.Message = verdict, p.Name, reason
 		}
 	}
-	t.tell(decided)
+	t.emit(decided)
 	return map[string]any{"verdict": decided.Result, "decision_id": decided.Data.DecisionID}, nil
 }
 
-func (t *turn) ask(ctx context.Context, p order.Policy, input []byte) (any, error) {
+func (t *turn) evalPolicy(ctx context.Context, p order.Policy, input []byte) (any, error) {
 	if p.Language != "" {
 		return policy.Ask(ctx, p, input)
 	}

@@ -15,28 +15,28 @@ import (
 
 // Input is the payload of the function.
 type Input struct {
-	// Action is advance or park, which are about a rollout, or admit or sweep, which a control plane has.
+	// Action is "advance" or "park", which apply to one rollout, or "admit" or "sweep", which only a control plane uses.
 	Action  string `json:"action"`
 	Rollout string `json:"rollout,omitempty"`
-	// Execution is the name of the one that asks. Turn counts its turns and those of its predecessors.
+	// Execution is the name of the calling execution. Turn counts its turns, including those of the executions that it continues.
 	Execution string `json:"execution,omitempty"`
 	Turn      int    `json:"turn,omitempty"`
-	// Token is that of the task that waits for news (park), Upload the key of a message (admit).
+	// Token is the task token, for "park". Upload is the key of a message, for "admit".
 	Token  string `json:"token,omitempty"`
 	Upload string `json:"upload,omitempty"`
 }
 
-// What the state machine is to do before the next turn.
+// The kinds of step, which say what the state machine does before the next turn.
 const (
 	kindAgain    = "AGAIN"    // nothing
-	kindRun      = "RUN"      // carry the run RunID in the execution of that name
-	kindWait     = "WAIT"     // wait for so many seconds, which a simulated AWS shortens
-	kindPark     = "PARK"     // wait for news, and no longer than so many real seconds
-	kindContinue = "CONTINUE" // go on in the execution of that name
+	kindRun      = "RUN"      // execute the run RunID in the execution named Execution
+	kindWait     = "WAIT"     // wait for Seconds, which simulated AWS shortens
+	kindPark     = "PARK"     // wait for a signal, for at most Seconds of real time
+	kindContinue = "CONTINUE" // continue in a new execution named Execution
 	kindEnded    = "ENDED"
 )
 
-// step is the answer to advance. As an error it is what ends a turn in the middle of the program.
+// step is the response to "advance". It is also an error, so that a call that has to wait can interrupt the program and end the turn.
 type step struct {
 	Rollout   string `json:"rollout"`
 	Turn      int    `json:"turn"`
@@ -49,9 +49,10 @@ type step struct {
 func (s *step) Error() string { return "the rollout waits: " + s.Kind }
 
 const (
-	// turnsOfOne is how many turns one execution has. With at most 15 events to a turn, retries aside, its history stays under 5,000.
-	turnsOfOne = 250
-	// longestPause bounds what news costs that has not arrived.
+	// turnsPerExecution is the number of turns after which a new execution continues the rollout. A turn adds at most 15 history events,
+	// not counting retries, so the history of an execution stays under 5,000 events.
+	turnsPerExecution = 250
+	// longestPause limits the delay that a lost wake-up can cause.
 	longestPause = 15 * time.Minute
 )
 
@@ -59,7 +60,7 @@ func pause(kind string, d time.Duration) *step {
 	return &step{Kind: kind, Seconds: max(1, int(math.Ceil(min(d, longestPause).Seconds())))}
 }
 
-// Do does what a payload asks for.
+// Do performs the action that the payload names.
 func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	switch {
 	case in.Action == "sweep":
@@ -69,11 +70,11 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	case in.Action == "park":
 		return struct{}{}, e.park(ctx, in)
 	}
-	c, _, err := read[carrier](ctx, e, openKey(in.Rollout))
+	c, _, err := read[runner](ctx, e, openKey(in.Rollout))
 	next := &step{Kind: kindEnded}
 	switch {
 	case err != nil || !c.is(in.Execution):
-	case (in.Turn+1)%turnsOfOne == 0:
+	case (in.Turn+1)%turnsPerExecution == 0:
 		next = &step{Kind: kindContinue, Execution: fmt.Sprintf("%s-%d", c.Execution, in.Turn+1)}
 	default:
 		next, err = e.advance(ctx, in.Rollout, c)
@@ -85,7 +86,7 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	return next, nil
 }
 
-// Handle makes a function of do: bytes in, bytes out, a failure as a *run.HandlerError.
+// Handle adapts do to a Lambda handler. It decodes the payload, encodes the result and returns every error as a *run.HandlerError.
 func Handle(ctx context.Context, payload []byte, do func(context.Context, Input) (any, error)) ([]byte, error) {
 	var in Input
 	if err := format.Unmarshal(payload, &in); err != nil {

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// awayFor is how long a receiver is waited for, and longestRetry the most between two tries.
-	awayFor      = 24 * time.Hour
+	// maxOutage is how long the events for an unavailable receiver are retried. longestRetry is the longest delay between two attempts.
+	maxOutage    = 24 * time.Hour
 	longestRetry = 5 * time.Minute
 )
 
-// flush saves the journal and hands its new events to the run log and the receiver. How far that has come is saved with the next
-// write: both know an event that they get again.
+// flush saves the journal and then delivers its new events to the run log and the receiver. The progress of the delivery is saved only
+// with the next write. That is safe because both destinations ignore duplicates.
 func (t *turn) flush(ctx context.Context) error {
 	for {
 		if err := t.j.Save(ctx); err != nil {
@@ -36,7 +36,8 @@ func (t *turn) flush(ctx context.Context) error {
 	}
 }
 
-// deliver sends events in order, as far as the receiver takes them. No step waits for it, and none fails for it.
+// deliver sends events in order until the receiver is unavailable or the turn is out of time. An unavailable receiver never blocks or
+// fails a step.
 func (t *turn) deliver(ctx context.Context) error {
 	j := t.j
 	if t.order.Callback == "" || !slices.ContainsFunc(j.Events[j.Sent:], story.Event.Reported) {
@@ -78,15 +79,15 @@ func (t *turn) deliver(ctx context.Context) error {
 	return nil
 }
 
-// postpone waits for a receiver as long again as it has been away.
+// postpone schedules the next delivery with exponential backoff: the delay is as long as the outage has lasted so far.
 func (t *turn) postpone(why error) {
 	if t.j.Away.IsZero() {
 		t.j.Away = t.now()
 		t.warn("the receiver is unavailable, and its events are kept for a day: %v", why)
 	}
-	away := t.now().Sub(t.j.Away)
-	t.j.Retry = t.now().Add(min(max(away, time.Second), longestRetry))
-	if away > awayFor {
+	outage := t.now().Sub(t.j.Away)
+	t.j.Retry = t.now().Add(min(max(outage, time.Second), longestRetry))
+	if outage > maxOutage {
 		t.giveUp(why)
 	}
 }

@@ -18,13 +18,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// work answers a call that a run on one stack carries out: deploy, destroy or verify.
+// work executes a deploy, destroy or verify call, each of which is a run on one stack.
 func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 	h, err := t.runOf(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	// Who cancels looks for the run after its word, and this looks for the word after the run is there.
+	// Cancel writes the stop signal and then looks for the run. This code creates the run and then looks for the signal, so at least one
+	// of the two cancels the run.
 	stop, err := t.Stopped(ctx, t.order.ID)
 	if stop != nil {
 		err = t.cancelRun(ctx, h.RunID, "rollout "+t.order.ID)
@@ -39,7 +40,7 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 		}
 		return nil, &step{Kind: kindRun, RunID: h.RunID, Execution: execution}
 	case h.Status != runlog.StatusClosed:
-		return nil, pause(kindWait, lookAgain) // it is being settled
+		return nil, pause(kindWait, pollInterval) // the run is being recovered
 	case h.Result != runlog.ResultSucceeded && stop != nil:
 		return nil, stop
 	case h.Result == runlog.ResultFailed:
@@ -53,15 +54,15 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 	return map[string]any{"run": h.RunID}, err
 }
 
-// runOf returns the run of the pending call, and asks for it where that was not done. A run that has gone down with an earlier carrier
-// is followed by another one, which goes on from what that has saved.
+// runOf returns the run of the pending call, and submits it if necessary. A run that was interrupted together with an earlier execution
+// is replaced by a new run, which continues from the saved state.
 func (t *turn) runOf(ctx context.Context, c builtin.Call) (runlog.Header, error) {
 	p := t.j.Pending
 	if p.Run != "" {
 		h, err := t.Runs.Log.Header(ctx, p.Run)
 		absent := errors.Is(err, runlog.ErrNotFound)
-		settled := h.Status == runlog.StatusClosed && h.Result == runlog.ResultFailed && h.Epoch > 0
-		if (absent || settled) && p.Carrier != t.carrier.Execution {
+		recovered := h.Status == runlog.StatusClosed && h.Result == runlog.ResultFailed && h.Epoch > 0
+		if (absent || recovered) && p.Carrier != t.runner.Execution {
 			p.Run = ""
 			return h, &step{Kind: kindAgain}
 		}
@@ -74,8 +75,8 @@ func (t *turn) runOf(ctx context.Context, c builtin.Call) (runlog.Header, error)
 		return runlog.Header{}, err
 	}
 	if p.Run == "" {
-		p.Run, p.Carrier = state.DeploymentRunID(t.now(), uint32(t.random())), t.carrier.Execution
-		t.tell(story.Event{Type: story.RunStarted, Run: p.Run, Data: rollout.Data{Environment: need.Work.Environment, Service: need.Work.Service}})
+		p.Run, p.Carrier = state.DeploymentRunID(t.now(), uint32(t.random())), t.runner.Execution
+		t.emit(story.Event{Type: story.RunStarted, Run: p.Run, Data: rollout.Data{Environment: need.Work.Environment, Service: need.Work.Service}})
 		if err := t.j.Save(ctx); err != nil {
 			return runlog.Header{}, err
 		}
@@ -91,7 +92,7 @@ func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog
 	w.Parameters = secrets.Parameters[w.Environment]
 	req, err := t.Site.Request(ctx, t.order, w, runID)
 	if err != nil {
-		return runlog.Header{}, described("run_failed", err)
+		return runlog.Header{}, asFailure("run_failed", err)
 	}
 	if len(req.Stacks) != 1 || req.Stacks[0].StackRef != w.Place {
 		return runlog.Header{}, order.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", w.Place.Name)
@@ -107,7 +108,8 @@ func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog
 	return t.Runs.Submit(ctx, req)
 }
 
-// checkDependencies refuses a stack that depends on one which only other environments have. ids are the stacks that it depends on.
+// checkDependencies rejects a stack if one of its dependencies belongs only to other environments and is not deployed in this one. ids
+// are the IDs of the stack's dependencies.
 func (t *turn) checkDependencies(ctx context.Context, target order.Target, ids []string) error {
 	for _, other := range t.order.Targets() {
 		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}
@@ -129,7 +131,7 @@ func (t *turn) checkDependencies(ctx context.Context, target order.Target, ids [
 	return nil
 }
 
-// cause is why a run has not succeeded.
+// cause describes why a run did not succeed.
 func cause(h runlog.Header) string {
 	if f := h.Failure; f != nil {
 		d := diag.Diagnostic{Summary: f.Summary, Detail: f.Detail}
@@ -141,7 +143,7 @@ func cause(h runlog.Header) string {
 	return "the run has ended as " + string(h.Result)
 }
 
-// unchanged fails where a plan has something to do.
+// unchanged returns a failure if the plan of the run has changes.
 func (t *turn) unchanged(ctx context.Context, runID string) error {
 	views, err := t.Runs.PlanViews(ctx, runID)
 	var differences []string

@@ -19,42 +19,42 @@ import (
 )
 
 const (
-	// turnTime is for how long a turn begins new work. With the longest call it stays within what Lambda gives a function.
+	// turnTime is how long a turn keeps starting new work. Together with the longest call, it stays within Lambda's timeout.
 	turnTime = 3 * time.Minute
-	// maxCalls ends a program that calls without end, and maxPrinted is how many lines it may print before each call.
+	// maxCalls stops a program that makes calls forever. maxPrinted is how many printed lines are kept before each call.
 	maxCalls   = 20_000
 	maxPrinted = 20
-	// lookAgain is the pause before another look at what somebody else is at.
-	lookAgain = 5 * time.Second
+	// pollInterval is the delay before the next check of work that another process is doing.
+	pollInterval = 5 * time.Second
 )
 
-// turn is one replay of a rollout, and what follows it until there is something to wait for.
+// turn is one invocation of a rollout: it replays the journal and continues the program until a call has to wait.
 type turn struct {
 	*Engine
 	order   *order.Order
-	carrier *carrier
+	runner  *runner
 	j       *journal.Journal
-	stands  story.Summary
+	summary story.Summary
 	began   time.Time
 	printed int
 }
 
-func (e *Engine) advance(ctx context.Context, id string, c *carrier) (next *step, err error) {
-	t := &turn{Engine: e, carrier: c, began: e.Runs.Clock.Now()}
+func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step, err error) {
+	t := &turn{Engine: e, runner: c, began: e.Runs.Clock.Now()}
 	if t.order, err = e.Order(ctx, id); err != nil {
 		return nil, err
 	}
-	if t.j, t.stands, err = e.journal(ctx, id); err != nil {
+	if t.j, t.summary, err = e.journal(ctx, id); err != nil {
 		return nil, err
 	}
 	if t.calling(ctx) {
-		return pause(kindPark, lookAgain), nil // a write would keep the answer from being recorded
+		return pause(kindPark, pollInterval), nil // a write to the journal would keep the caller from recording the result
 	}
 	if len(t.j.Events) == 0 {
-		t.tell(started(t.order))
+		t.emit(started(t.order))
 	}
 	if !t.j.Walked {
-		if next, err = t.walk(ctx); err != nil {
+		if next, err = t.runProgram(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -74,12 +74,12 @@ func (t *turn) now() time.Time { return t.Runs.Clock.Now().UTC() }
 
 func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
 
-// walk runs the program. It returns what that waits for, nil when it has ended, whichever way.
-func (t *turn) walk(ctx context.Context) (*step, error) {
+// runProgram runs the program. It returns the step that the program waits for, or nil if the program has succeeded or failed.
+func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	job := isolated.Job{Drivers: t.order.Program(), Arguments: t.order.Arguments(), Recorded: t.j.Replay()}
 	var err error = order.Failf("program_changed", "the rollout was started with a program that differs from this release's")
 	if rollout.Hash(job.Drivers) == t.order.Hash {
-		err = t.Program(ctx, job, rollout.HostFunc(t.answer), t.print)
+		err = t.Program(ctx, job, rollout.HostFunc(t.execute), t.print)
 	}
 	if next, waits := errors.AsType[*step](err); waits {
 		return next, nil
@@ -91,7 +91,7 @@ func (t *turn) walk(ctx context.Context) (*step, error) {
 		err = order.Failf(failed.Code, "%s", failed.Message)
 	}
 	if failed, ok := errors.AsType[*order.Failure](err); ok {
-		t.tell(t.stands.CloseOut(failed.Reason, failed.Message)...)
+		t.emit(t.summary.CloseOut(failed.Reason, failed.Message)...)
 	} else if err != nil {
 		return nil, err
 	}
@@ -99,8 +99,9 @@ func (t *turn) walk(ctx context.Context) (*step, error) {
 	return nil, nil
 }
 
-// answer answers a call that is not recorded. An error ends the program: a *step for now, an *order.Failure for good.
-func (t *turn) answer(ctx context.Context, c rollout.Call) (any, error) {
+// execute executes and records a call that is not in the journal yet. Any error stops the program: a *step until the next turn, an
+// *order.Failure permanently.
+func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if c.Seq >= maxCalls {
 		return nil, order.Failf("program_too_long", "%s: the program has made %d calls", c.At, maxCalls)
 	}
@@ -109,8 +110,8 @@ func (t *turn) answer(ctx context.Context, c rollout.Call) (any, error) {
 		if err != nil {
 			return nil, order.Failf("program_failed", "%s: %v", c.At, err)
 		}
-		t.tell(story.Event{Type: e.Type, Data: e.Data})
-		return t.record(c, rollout.Accepted()) // the outbox has it
+		t.emit(story.Event{Type: e.Type, Data: e.Data})
+		return t.record(c, rollout.Accepted()) // the outbox delivers the event later
 	}
 	if t.j.Pending == nil {
 		t.j.Pending = &journal.Pending{Since: t.now()}
@@ -136,7 +137,7 @@ func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case stop != nil && t.j.Pending.Run == "": // a run is seen to its end
+	case stop != nil && t.j.Pending.Run == "": // a run that has started is followed to its end
 		return nil, stop
 	case c.Kind == rollout.KindSleep:
 		return nil, t.sleep(c)
@@ -148,7 +149,7 @@ func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 	return t.function(ctx, c)
 }
 
-// record adds an answer to the journal, and returns it as every replay will have it.
+// record adds the result of a call to the journal. It returns the result after a JSON round trip, as every replay will see it.
 func (t *turn) record(c rollout.Call, answer any) (any, error) {
 	entry := journal.Entry{Seq: c.Seq, At: c.At}
 	var plain any
@@ -159,22 +160,22 @@ func (t *turn) record(c rollout.Call, answer any) (any, error) {
 	if err == nil {
 		entry.Record, err = rollout.Answered(c, plain)
 	}
-	if t.stands.Step != nil {
-		entry.Step = t.stands.Step.Position
+	if t.summary.Step != nil {
+		entry.Step = t.summary.Step.Position
 	}
 	t.j.Entries, t.j.Pending, t.printed = append(t.j.Entries, entry), nil, 0
 	return plain, err
 }
 
-// tell adds events to the journal.
-func (t *turn) tell(events ...story.Event) {
+// emit numbers events and adds them to the journal.
+func (t *turn) emit(events ...story.Event) {
 	for _, e := range events {
 		if e.Number = len(t.j.Events) + 1; e.Time.IsZero() {
 			e.Time = t.now()
 		}
 		e = fitted(e)
 		t.j.Events = append(t.j.Events, e)
-		t.stands.Add(e)
+		t.summary.Add(e)
 	}
 }
 
@@ -184,30 +185,30 @@ func fitted(e story.Event) story.Event {
 }
 
 func (t *turn) warn(text string, args ...any) {
-	t.tell(story.Event{Type: story.Warned, Message: fmt.Sprintf(text, args...)})
+	t.emit(story.Event{Type: story.Warned, Message: fmt.Sprintf(text, args...)})
 }
 
-// print tells what a driver has printed. What came before a pending call was told when that was begun.
+// print emits a line that a driver printed. Lines before a pending call are dropped, because the turn that began the call emitted them.
 func (t *turn) print(line string) {
 	if t.printed++; t.j.Pending == nil && t.printed <= maxPrinted {
-		t.tell(story.Event{Type: story.Printed, Message: line})
+		t.emit(story.Event{Type: story.Printed, Message: line})
 	}
 }
 
 func (t *turn) secrets(ctx context.Context) (order.Secrets, error) {
-	return order.Unseal(ctx, t.Runs.Vault.Sealer, t.carrier.Sealed, openKey(t.order.ID))
+	return order.Unseal(ctx, t.Runs.Vault.Sealer, t.runner.Sealed, openKey(t.order.ID))
 }
 
-// close tells the result of a rollout that has nothing left to do or to send, and removes its secrets.
+// close finishes a rollout that has nothing left to do or to send. It emits the result and deletes the rollout's secrets.
 func (t *turn) close(ctx context.Context) error {
 	result := runlog.ResultSucceeded
-	if !t.stands.Complete {
+	if !t.summary.Complete {
 		result = runlog.ResultFailed
 	} else if t.j.Partial {
 		result = runlog.ResultPartial
 	}
-	if !t.stands.Over() {
-		t.tell(story.Event{Type: story.Ended, Result: string(result)})
+	if !t.summary.Over() {
+		t.emit(story.Event{Type: story.Ended, Result: string(result)})
 	}
 	if err := t.flush(ctx); err != nil {
 		return err

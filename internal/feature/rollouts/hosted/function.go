@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
-// Serve is the main of the function.
+// Serve is the entry point of the Lambda function.
 func Serve() {
 	isolated.Serve()
 	var desk Desk
@@ -37,7 +37,7 @@ func Serve() {
 	})
 }
 
-// New connects rollouts to a control plane. It calls nothing.
+// New connects rollouts to a control plane. It makes no requests.
 func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Desk {
 	uploads := &admission.Desk{
 		Engine: p.Engine, Bucket: s3.NewClient(cfg, ""), Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
@@ -51,7 +51,7 @@ func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) De
 	}}
 }
 
-// executions are the durable.Executions of Step Functions.
+// executions implements durable.Executions with Step Functions.
 type executions struct {
 	client  *sfn.Client
 	machine string

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Site lets a rollout do what the policy allows its caller at that moment.
+// Site allows a rollout to do what the current admission policy allows the rollout's caller to do.
 type Site struct {
 	Admission *admission.Desk
 	Accounts  invoke.Accounts
@@ -74,5 +74,5 @@ func (s Site) Function(ctx context.Context, o *order.Order, f order.Function) (i
 	return s.Accounts.Lambda(function, role, o.ID), nil
 }
 
-// Release implements durable.Site: uploads expire.
+// Release implements durable.Site. It does nothing, because uploads expire.
 func (Site) Release(string) error { return nil }

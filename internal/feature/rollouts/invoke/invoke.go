@@ -1,4 +1,5 @@
-// Package invoke calls the functions of rollouts, once: JSON in, JSON out.
+// Package invoke calls the functions of rollouts, which are Lambda functions or local programs with JSON input and output. It never
+// retries a call that may have run.
 package invoke
 
 import (
@@ -23,29 +24,29 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MaxOutput is the most that a function may answer, in bytes: every replay reads it again.
+// MaxOutput is the size limit of a function's response, in bytes. The response is stored, and every replay reads it again.
 const MaxOutput = 256 << 10
 
-// Function is one that may be called.
+// Function calls a function with JSON input and returns its output.
 type Function func(ctx context.Context, input []byte) ([]byte, error)
 
-// Program runs a program with the input on its standard input. It has failed unless it exits with 0.
+// Program returns a Function that runs a program with the input on its standard input. A nonzero exit status is an error.
 func Program(path string) Function {
 	return func(ctx context.Context, input []byte) ([]byte, error) {
-		var said child.Output
+		var stderr child.Output
 		var out head
 		cmd := exec.CommandContext(ctx, path)
-		cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = bytes.NewReader(input), &out, &said, 5*time.Second
+		cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = bytes.NewReader(input), &out, &stderr, 5*time.Second
 		child.Group(cmd)
 		if err := cmd.Run(); err != nil {
 			child.Kill(cmd)
-			return nil, fmt.Errorf("%w: %s", err, cmp.Or(said.Tail(), "it printed nothing"))
+			return nil, fmt.Errorf("%w: %s", err, cmp.Or(stderr.Tail(), "it printed nothing"))
 		}
 		return out, nil
 	}
 }
 
-// head keeps enough of what is written to tell that it is too much.
+// head is a writer that keeps the first MaxOutput+1 bytes, which is enough to detect output that is too large.
 type head []byte
 
 var _ io.Writer = (*head)(nil)
@@ -55,7 +56,7 @@ func (h *head) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// ParseARN reads the ARN of a function of Lambda. The error is diag.Diagnostics.
+// ParseARN parses the ARN of a Lambda function. The error is diag.Diagnostics.
 func ParseARN(text string) (arn.ARN, error) {
 	a, err := arn.Parse(text)
 	if err != nil || a.Service != "lambda" || a.Region == "" || a.AccountID == "" || !strings.HasPrefix(a.Resource, "function:") {
@@ -64,13 +65,13 @@ func ParseARN(text string) (arn.ARN, error) {
 	return a, nil
 }
 
-// Accounts gives the configuration for an account and region, whose credentials are those of the context's acting.Acting.
+// Accounts returns the AWS configuration for an account and region. The credentials depend on the acting.Acting in a request's context.
 type Accounts func(account, region string) aws.Config
 
-// Lambda invokes a function of Lambda for a rollout, under a role. Its session is tagged as that of a stack "rollout".
+// Lambda returns a Function that invokes a Lambda function with the given role. The role session is tagged with the stack name "rollout".
 func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string) Function {
 	client := lambda.NewFromConfig(config(function.AccountID, function.Region), func(o *lambda.Options) {
-		// Only of a call that was throttled it is known that the function has not run.
+		// Retry only throttling errors: after any other error, the function may have run.
 		o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) {
 			o.MaxAttempts, o.Retryables = 8, []retry.IsErrorRetryable{retry.RetryableErrorCode{Codes: retry.DefaultThrottleErrorCodes}}
 		})
@@ -82,9 +83,9 @@ func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string
 			return nil, err
 		}
 		if out.FunctionError != nil {
-			var told struct{ ErrorType, ErrorMessage string }
-			_ = json.Unmarshal(out.Payload, &told) // it has failed, whatever it says
-			return nil, fmt.Errorf("%s: %s", cmp.Or(told.ErrorType, *out.FunctionError), told.ErrorMessage)
+			var failure struct{ ErrorType, ErrorMessage string }
+			_ = json.Unmarshal(out.Payload, &failure) // the call has failed even if the payload is not valid
+			return nil, fmt.Errorf("%s: %s", cmp.Or(failure.ErrorType, *out.FunctionError), failure.ErrorMessage)
 		}
 		return out.Payload, nil
 	}

@@ -1,8 +1,9 @@
-// Package isolated runs the program of a rollout in a process of its own. Starlark bounds steps and not memory, and one step may
-// take long: a driver that takes too much of either ends that process and nothing else. It has no environment, so no credentials.
+// Package isolated runs the program of a rollout in a child process. Starlark limits the number of steps, but not memory or the duration
+// of one step. A driver that uses too much of either ends only the child process. The child inherits no environment variables, and so no
+// credentials from them.
 //
-// The process is this very program, started with Argument. It reads a Job and replays it; for each call that is not recorded it
-// writes a line of JSON and reads the answer.
+// The child is the current executable, started with Argument. It reads a Job and replays it. For each call that is not recorded, it
+// writes a line of JSON and reads the result.
 package isolated
 
 import (
@@ -23,40 +24,40 @@ import (
 )
 
 const (
-	// Memory is how many bytes the process may take.
+	// Memory is the memory limit of the child process, in bytes.
 	Memory = 256 << 20
-	// patience is how long a program may compute between two calls.
-	patience = time.Minute
+	// computeTimeout is how long a program may compute between two calls.
+	computeTimeout = time.Minute
 )
 
-// Job is a program and how far it has come.
+// Job is a program with its arguments and the calls that have been recorded so far.
 type Job struct {
 	Drivers   []rollout.Driver
 	Arguments map[string]any
 	Recorded  rollout.Replay
 }
 
-// Failure is a program that has failed or was stopped, and would be again.
+// Failure is the error of a program that failed or exceeded a limit. A retry would fail in the same way.
 type Failure struct {
 	// Code is one of program_failed, program_too_long, program_too_large and nondeterminism.
 	Code    string
 	Message string
-	// Lost: where the program was has gone with its process.
+	// Lost is true if the process was terminated, so that the position in the program is unknown.
 	Lost bool
 }
 
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
 
-// Runner replays a job, and goes on with a host. print gets what drivers print from then on. An error is the host's own, a
-// *Failure, or one that another try may not meet.
+// Runner replays a job and passes all further calls to host. print receives what drivers print after the replay. The error is the host's
+// own error, a *Failure, or an error that may be transient.
 type Runner func(ctx context.Context, job Job, host rollout.Host, print func(string)) error
 
 var _, _ Runner = Run, Here
 
-// Here is a Runner in this process, without the limits of one.
+// Here is a Runner that runs the program in this process, without the limits on memory and time.
 func Here(ctx context.Context, job Job, host rollout.Host, print func(string)) error {
-	var ofHost error
+	var hostErr error
 	replayed := 0
 	p, err := rollout.NewProgram(job.Drivers)
 	if err == nil {
@@ -65,8 +66,8 @@ func Here(ctx context.Context, job Job, host rollout.Host, print func(string)) e
 				replayed++
 				return job.Recorded.Do(ctx, c)
 			}
-			answer, ofHost = host.Do(ctx, c)
-			return answer, ofHost
+			answer, hostErr = host.Do(ctx, c)
+			return answer, hostErr
 		}), job.Arguments, func(at, text string) {
 			if at != "" && replayed == len(job.Recorded) {
 				print(at + ": " + text)
@@ -77,8 +78,8 @@ func Here(ctx context.Context, job Job, host rollout.Host, print func(string)) e
 		err = fmt.Errorf("it ends after %d of %d calls: %w", replayed, len(job.Recorded), rollout.ErrChanged)
 	}
 	switch {
-	case ofHost != nil:
-		return ofHost
+	case hostErr != nil:
+		return hostErr
 	case err == nil || ctx.Err() != nil:
 		return err
 	case errors.Is(err, rollout.ErrChanged):
@@ -89,36 +90,36 @@ func Here(ctx context.Context, job Job, host rollout.Host, print func(string)) e
 	return &Failure{Code: "program_failed", Message: err.Error()}
 }
 
-// line is what the process says. One without a member is the good end of the program.
+// line is a message from the child process. A message with no field set means that the program has succeeded.
 type line struct {
 	Call    *rollout.Call `json:",omitempty"`
 	Printed string        `json:",omitempty"`
 	Failure *Failure      `json:",omitempty"`
 }
 
-// exhausted is how Go's runtime, and Serve, say that a process ends for want of memory.
+// exhausted matches what the Go runtime or Serve prints when the process runs out of memory.
 var exhausted = regexp.MustCompile(`out of memory|cannot allocate memory|stack overflow|pthread_create failed`)
 
-// Run is a Runner with a process of its own.
+// Run is a Runner that uses a child process.
 func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) error {
 	self, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("finding this program, to run drivers with: %w", err)
 	}
-	var said strings.Builder // only by a process that dies
+	var stderr strings.Builder // written only if the process crashes
 	cmd := exec.CommandContext(ctx, self, Argument)
-	cmd.Args[0], cmd.Env, cmd.Stderr = os.Args[0], []string{"GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}, &said
-	child.Group(cmd) // Ctrl-C is not for it
+	cmd.Args[0], cmd.Env, cmd.Stderr = os.Args[0], []string{"GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}, &stderr
+	child.Group(cmd) // Ctrl-C must not reach the child
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
 	if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
 		return fmt.Errorf("starting the process for drivers: %w", err)
 	}
 	var late atomic.Bool
-	timer := time.AfterFunc(patience, func() { late.Store(true); child.Kill(cmd) })
+	timer := time.AfterFunc(computeTimeout, func() { late.Store(true); child.Kill(cmd) })
 	err = converse(in, out, job, print, func(c rollout.Call) (any, error) {
 		timer.Stop()
-		defer timer.Reset(patience)
+		defer timer.Reset(computeTimeout)
 		return host.Do(ctx, c)
 	})
 	timer.Stop()
@@ -130,16 +131,16 @@ func Run(ctx context.Context, job Job, host rollout.Host, print func(string)) er
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case late.Load():
-		return &Failure{Code: "program_too_long", Message: fmt.Sprintf("the program has computed for %s without a call", patience), Lost: true}
-	case exhausted.MatchString(said.String()):
+		return &Failure{Code: "program_too_long", Message: fmt.Sprintf("the program has computed for %s without a call", computeTimeout), Lost: true}
+	case exhausted.MatchString(stderr.String()):
 		return &Failure{Code: "program_too_large", Message: fmt.Sprintf("the program takes more than %d MiB of memory", Memory>>20), Lost: true}
 	}
-	return fmt.Errorf("%w: %w: %.500s", err, ended, said.String())
+	return fmt.Errorf("%w: %w: %.500s", err, ended, stderr.String())
 }
 
 var errGone = errors.New("the process for drivers has ended")
 
-// converse hands the process its job and answers it until its program ends.
+// converse sends the job to the child process and serves its calls until the program ends.
 func converse(in io.Writer, out io.Reader, job Job, print func(string), do func(rollout.Call) (any, error)) error {
 	to, from := json.NewEncoder(in), json.NewDecoder(out)
 	from.UseNumber()

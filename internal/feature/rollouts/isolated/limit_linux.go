@@ -8,13 +8,13 @@ import (
 	"syscall"
 )
 
-// limitAddresses has the kernel refuse what is taken in one piece, before watchMemory could look. Go has reserved much that it will
-// never use, so the limit counts from there.
+// limitAddresses limits the address space, so that the kernel denies one large allocation that watchMemory would notice too late. The Go
+// runtime reserves much address space that it never uses, so the limit is added to the current size.
 func limitAddresses() {
 	var pages uint64
 	sizes, _ := os.ReadFile("/proc/self/statm")
 	if _, err := fmt.Sscan(string(sizes), &pages); err == nil {
 		most := pages*uint64(os.Getpagesize()) + 3*Memory
-		_ = syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: most, Max: most}) // it fails where the limit is lower
+		_ = syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: most, Max: most}) // it fails if the limit is already lower
 	}
 }

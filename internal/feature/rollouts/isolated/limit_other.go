@@ -2,5 +2,6 @@
 
 package isolated
 
-// limitAddresses leaves it to watchMemory: other kernels have no such limit, and the race detector maps more than any limit.
+// limitAddresses does nothing here, so only watchMemory applies. Other kernels have no such limit, and the race detector maps more memory
+// than any limit would allow.
 func limitAddresses() {}

@@ -13,19 +13,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// Argument makes a process the one for drivers.
+// Argument is the command-line argument that makes the executable act as the child process.
 const Argument = "--rollout-drivers"
 
-// maxLine is the most that the process says at once, in bytes: what it may take itself must not reach the engine.
+// maxLine is the size limit of one message from the child, in bytes. It keeps a driver from using up the parent's memory.
 const maxLine = 4 << 20
 
-// Serve returns at once, unless this process was started by Run: then it does its job and exits. A program that calls Run calls
-// Serve first of all.
+// Serve returns immediately, unless Run started this process. In that case it runs the job and exits. A program that calls Run must call
+// Serve before anything else.
 func Serve() {
 	if len(os.Args) != 2 || os.Args[1] != Argument {
 		return
 	}
-	debug.SetMemoryLimit(Memory * 3 / 4) // garbage is no reason to end
+	debug.SetMemoryLimit(Memory * 3 / 4) // collect garbage before it counts against the limit
 	debug.SetMaxStack(Memory / 4)
 	limitAddresses()
 	go watchMemory()
@@ -44,28 +44,28 @@ func serve() error {
 		return err
 	}
 	err := Here(context.Background(), job, rollout.HostFunc(func(_ context.Context, c rollout.Call) (answer any, err error) {
-		if err = say(line{Call: &c}); err == nil {
+		if err = send(line{Call: &c}); err == nil {
 			err = from.Decode(&answer)
-		} else if errors.Is(err, errTooMuch) {
+		} else if errors.Is(err, errLineTooLong) {
 			err = &Failure{Code: "program_too_large", Message: c.At + ": " + err.Error()}
 		}
 		return answer, err
-	}), func(text string) { _ = say(line{Printed: text}) }) // nothing depends on it
+	}), func(text string) { _ = send(line{Printed: text}) }) // printing is best effort
 	failure, failed := errors.AsType[*Failure](err)
 	if failed {
 		failure.Message = failure.Message[:min(len(failure.Message), maxLine/8)]
 	} else if err != nil {
 		return err
 	}
-	return say(line{Failure: failure})
+	return send(line{Failure: failure})
 }
 
-var errTooMuch = fmt.Errorf("a call has more than %d MiB", maxLine>>20)
+var errLineTooLong = fmt.Errorf("a call has more than %d MiB", maxLine>>20)
 
-func say(l line) error {
+func send(l line) error {
 	body, err := json.Marshal(l)
 	if len(body) > maxLine {
-		return errTooMuch
+		return errLineTooLong
 	}
 	if err == nil {
 		_, err = os.Stdout.Write(append(body, '\n'))
@@ -73,7 +73,7 @@ func say(l line) error {
 	return err
 }
 
-// watchMemory ends the process when it has taken too much, on every system.
+// watchMemory exits the process when its heap exceeds Memory. It works on every operating system.
 func watchMemory() {
 	taken := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	for range time.Tick(5 * time.Millisecond) {

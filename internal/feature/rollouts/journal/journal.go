@@ -1,9 +1,9 @@
-// Package journal keeps how far a rollout has come: the calls that were answered, the events that came of them, and what is under
-// way. All three move in one conditional write, so of two who record call n of a step one is refused, and no event is without its
+// Package journal stores the progress of a rollout: the completed calls, the events that they produced, and the call in progress. One
+// conditional write updates all three. If two processes record the same call, one of them fails, and an event is never stored without its
 // call.
 //
-// It is stored in pages, so that a replay reads few objects. The last page is written again, on condition that it is the one that was
-// read, until it is full; then the next one is made, on condition that there is none.
+// The journal is stored in pages, so that a replay reads few objects. The last page is overwritten, on condition that its ETag is
+// unchanged, until it is full. Then the next page is created, on condition that it doesn't exist.
 package journal
 
 import (
@@ -24,46 +24,47 @@ import (
 )
 
 const (
-	// fullPage is the size from which a page stays as it is, in bytes.
+	// fullPage is the size, in bytes, at which a page is full and is not written again.
 	fullPage = 32 << 10
-	// abreast is how many pages are read at once, and tries how often one is written before a failure counts: what a function has
-	// answered is known to nobody else.
-	abreast = 32
-	tries   = 4
+	// parallelReads is how many pages are read at once. tries is the number of attempts to write a page. Writes are retried because the
+	// result of a function exists nowhere else.
+	parallelReads = 32
+	tries         = 4
 )
 
-// ErrOvertaken: somebody else has written the journal since it was read.
+// ErrConcurrentWrite means that another process has written the journal since it was loaded.
 var ErrOvertaken = errors.New("another process has continued the rollout")
 
-// Entry is a call that was answered.
+// Entry is a completed call with its result.
 type Entry struct {
 	Seq int `json:"seq"`
-	// Step is the position of the step that has made it, and At where in the program.
+	// Step is the position in the flow of the step that made the call. At is the call's location in the program.
 	Step []int  `json:"step,omitempty"`
 	At   string `json:"at"`
 	rollout.Record
 }
 
-// Pending is the call after the last entry, once it has been begun.
+// Pending is the call that follows the last entry. It has started but has no result yet.
 type Pending struct {
 	Since time.Time `json:"since"`
-	// Run is the run that does its work, and Carrier the execution that has asked for that.
+	// Run is the ID of the run that performs the call. Execution is the name of the execution that submitted the run.
 	Run     string `json:"run,omitempty"`
 	Carrier string `json:"carrier,omitempty"`
-	// Lease is taken before a function is called. With one that has ended nobody knows what has become of the call.
+	// Lease is acquired before a function is called. If the lease has ended, the outcome of the call is unknown.
 	Lease *runlog.Lease `json:"lease,omitempty"`
 }
 
-// Head is what is under way.
+// Head is the mutable part of the journal: the call in progress and the delivery status of the events.
 type Head struct {
 	Pending *Pending `json:"pending,omitempty"`
-	// Logged and Sent count the events that the run log has, and that the receiver has or will never get.
+	// Logged counts the events in the run log. Sent counts the events that were delivered to the receiver or given up on.
 	Logged int `json:"logged"`
 	Sent   int `json:"sent"`
-	// Away is since when the receiver has not answered, and Retry when it is tried again.
+	// UnavailableSince is when the receiver's outage began. Retry is the time of the next attempt.
 	Away  time.Time `json:"away,omitzero"`
 	Retry time.Time `json:"retry,omitzero"`
-	// Walked: the program has ended. Partial: something was left undone that has not ended it.
+	// ProgramEnded is true once the program has succeeded or failed. Partial is true if something was left undone without failing the
+	// rollout.
 	Walked  bool `json:"walked,omitempty"`
 	Partial bool `json:"partial,omitempty"`
 }
@@ -75,7 +76,7 @@ type page struct {
 	Head    Head          `json:"head"`
 }
 
-// Journal is that of one rollout, as one reader has it. Entries and Events are only ever appended to.
+// Journal is one process's copy of a rollout's journal. Entries and Events are append-only. It is not safe for concurrent use.
 type Journal struct {
 	Entries []Entry
 	Events  []story.Event
@@ -83,15 +84,15 @@ type Journal struct {
 
 	objects        objectstore.Store
 	prefix, writer string
-	// The page that is written next: its number, its ETag where it stands, and how many entries and events come before it.
+	// These fields describe the page that is written next: its number, its ETag if it exists, and how many entries and events precede it.
 	number          int
 	etag            string
 	entries, events int
-	// saved is that page when there is nothing to save.
+	// saved is the encoding of that page after the last Load or Save. Save compares with it to skip needless writes.
 	saved []byte
 }
 
-// Load reads the journal under a prefix. writer tells this reader's writes from all others.
+// Load reads the journal under a prefix. writer must be unique: it distinguishes this copy's writes from all others.
 func Load(ctx context.Context, objects objectstore.Store, prefix, writer string) (*Journal, error) {
 	j := &Journal{objects: objects, prefix: prefix, writer: writer}
 	infos, err := objects.List(ctx, prefix)
@@ -100,7 +101,7 @@ func Load(ctx context.Context, objects objectstore.Store, prefix, writer string)
 	}
 	stored := make([]objectstore.Object, len(infos))
 	var reading errgroup.Group
-	reading.SetLimit(abreast)
+	reading.SetLimit(parallelReads)
 	for i, info := range infos {
 		reading.Go(func() (err error) {
 			stored[i], err = objects.Get(ctx, info.Key)
@@ -119,7 +120,7 @@ func Load(ctx context.Context, objects objectstore.Store, prefix, writer string)
 			return nil, err
 		}
 		j.Entries, j.Events, j.Head = append(j.Entries, p.Entries...), append(j.Events, p.Events...), p.Head
-		j.stands(obj.Body, obj.ETag)
+		j.markStored(obj.Body, obj.ETag)
 	}
 	j.saved, err = j.encode()
 	return j, err
@@ -131,14 +132,14 @@ func (j *Journal) encode() ([]byte, error) {
 	return order.Documents.Encode(page{j.writer, j.Entries[j.entries:], j.Events[j.events:], j.Head})
 }
 
-// stands notes that the journal is stored up to here.
-func (j *Journal) stands(body []byte, etag string) {
+// markStored notes that the current page is stored with this body and ETag, and moves on to the next page if it is full.
+func (j *Journal) markStored(body []byte, etag string) {
 	if j.etag = etag; len(body) >= fullPage {
 		j.number, j.etag, j.entries, j.events = j.number+1, "", len(j.Entries), len(j.Events)
 	}
 }
 
-// Save stores what has changed. After an error the journal has to be loaded again.
+// Save stores what has changed. After an error, the caller must load the journal again.
 func (j *Journal) Save(ctx context.Context) error {
 	body, err := j.encode()
 	if err != nil || bytes.Equal(body, j.saved) {
@@ -147,7 +148,7 @@ func (j *Journal) Save(ctx context.Context) error {
 	for try := 1; ; try++ {
 		etag, err := j.put(ctx, body)
 		if err == nil {
-			j.stands(body, etag)
+			j.markStored(body, etag)
 			j.saved, err = j.encode()
 			return err
 		}
@@ -162,7 +163,7 @@ func (j *Journal) put(ctx context.Context, body []byte) (string, error) {
 	if !errors.Is(err, objectstore.ErrPrecondition) {
 		return etag, err
 	}
-	// It may be this very write, whose answer was lost.
+	// The conflict may be with an earlier attempt of this write, whose response was lost.
 	obj, err := j.objects.Get(ctx, j.key())
 	if err == nil && !bytes.Equal(obj.Body, body) {
 		err = ErrOvertaken
@@ -170,7 +171,7 @@ func (j *Journal) put(ctx context.Context, body []byte) (string, error) {
 	return obj.ETag, err
 }
 
-// Replay returns the answers.
+// Replay returns the recorded calls and their results.
 func (j *Journal) Replay() rollout.Replay {
 	out := make(rollout.Replay, len(j.Entries))
 	for i, e := range j.Entries {

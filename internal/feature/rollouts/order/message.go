@@ -2,17 +2,17 @@ package order
 
 import "github.com/slipway-cdk/slipway/pkg/format"
 
-// Documents is the format of all that is stored of rollouts, and of messages.
+// Documents is the versioned format of messages and of everything that is stored for rollouts.
 var Documents = format.Document{Member: "version", Newest: 1}
 
-// Message is what a caller of a control plane uploads: an order, a decision or a cancellation.
+// Message is what a caller uploads to a control plane: a spec, a decision or a cancellation.
 type Message struct {
 	Version int    `json:"version"`
 	Rollout string `json:"rollout"`
-	// Caller is who sends it as it calls itself; who it is, the key says.
+	// Caller is the name that the sender gives itself. Only the key of the upload proves the sender's identity.
 	Caller string `json:"caller"`
 	Order  *Order `json:"order,omitempty"`
-	// Sealed are the order's Secrets, sealed for the key of this very message.
+	// Sealed holds the spec's Secrets, encrypted and bound to the object key of this message.
 	Sealed   []byte    `json:"sealed,omitempty"`
 	Decision *Decision `json:"decision,omitempty"`
 	Cancel   bool      `json:"cancel,omitempty"`

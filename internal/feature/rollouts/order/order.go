@@ -1,5 +1,5 @@
-// Package order has what people ask of rollouts: the order that one begins with and that never changes, its secrets, and the
-// decisions on its approvals. Nothing here does anything.
+// Package order defines the inputs of a rollout: its immutable spec (Order), its secrets, and the decisions on its approval requests. It
+// also resolves the services of a flow to stacks.
 package order
 
 import (
@@ -12,65 +12,66 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// Order is all that a rollout is made of, but for its secrets and the files of its assembly.
+// Order is the spec of a rollout: everything that defines it except its secrets and the files of its assembly. It never changes after the
+// rollout has started.
 type Order struct {
 	ID string `json:"id"`
-	// Name is that of the flow's file, and Caller who has asked; both are for people.
+	// Name is the name of the flow's file, and Caller is the user who started the rollout. Both are for display.
 	Name      string    `json:"name"`
 	Caller    string    `json:"caller"`
 	CreatedAt time.Time `json:"createdAt"`
 
-	// Drivers come beside the built-in one. Hash is that of the program that the rollout has begun with.
+	// Drivers are loaded in addition to the built-in driver. Hash is the hash of the program that the rollout started with.
 	Drivers []rollout.Driver `json:"drivers,omitempty"`
 	Hash    string           `json:"hash,omitempty"`
-	// Functions are all that drivers may call besides the built-in ones, by name.
+	// Functions are the functions that drivers may call in addition to the built-in ones, by name.
 	Functions map[string]Function `json:"functions,omitempty"`
 
-	// Flow, Environments and VersionSet are the program's, as they were written: it is the program that checks them.
+	// Flow, Environments and VersionSet are passed to the program as the user wrote them. The program validates them.
 	Flow         any `json:"flow"`
 	Environments any `json:"environments"`
 	VersionSet   any `json:"versionSet"`
-	// Organization and Number make the canonical name. Number is what the receiver knows the rollout by; "" is ID.
+	// Organization and Number form the canonical name. Number is the receiver's ID for the rollout, and defaults to ID.
 	Organization string `json:"organization"`
 	Number       string `json:"number,omitempty"`
-	// Callback is the URL of the receiver of events, "" for none.
+	// Callback is the URL of the event receiver, or "" if there is none.
 	Callback string `json:"callback,omitempty"`
 
 	Policies []Policy `json:"policies,omitempty"`
-	// ApprovalTimeout and PolicyTimeout are how long each gate waits for its answer, in seconds.
+	// ApprovalTimeout and PolicyTimeout are how long each gate waits for a decision or a verdict, in seconds.
 	ApprovalTimeout int `json:"approvalTimeout"`
 	PolicyTimeout   int `json:"policyTimeout"`
 
-	// Stacks are those of the assembly, dependencies first. StateFormat is as run.Options has it.
+	// Stacks are the stacks of the assembly, dependencies first. StateFormat has the same meaning as in run.Options.
 	Stacks      []Stack `json:"stacks,omitempty"`
 	StateFormat int     `json:"stateFormat,omitempty"`
 	Origin      Origin  `json:"origin"`
 }
 
-// Origin is what the plane adds to an order.
+// Origin is the part of a spec that the plane fills in.
 type Origin struct {
-	// Account, Region and Role are those of an environment that names none.
+	// Account, Region and Role are the defaults for environments that don't set them.
 	Account string `json:"account"`
 	Region  string `json:"region"`
 	Role    string `json:"role,omitempty"`
-	// Roles take the place of Role in single accounts, as in submit.Desk.
+	// Roles overrides Role for individual accounts, as in package submit.
 	Roles map[string]string `json:"roles,omitempty"`
 	// Commit is the git commit of the app, for the audit trail.
 	Commit string `json:"commit,omitempty"`
-	// OwnStorage is as submit.Desk has it.
+	// OwnStorage has the same meaning as in package submit.
 	OwnStorage bool `json:"ownStorage,omitempty"`
-	// Upload is the key that the order has come under, which proves whose it is. Assembly and Images are digests, as
-	// admission.Submission has them.
+	// Upload is the object key that the spec was uploaded to, which proves who sent it. Assembly and Images are digests, as in
+	// admission.Submission.
 	Upload   string            `json:"upload,omitempty"`
 	Assembly string            `json:"assembly,omitempty"`
 	Images   map[string]string `json:"images,omitempty"`
 }
 
-// Function is a function of Lambda, or a program of the machine that carries the rollout.
+// Function is a Lambda function, or a program on the machine that runs the rollout.
 type Function struct {
 	ARN     string `json:"arn,omitempty"`
 	Program string `json:"program,omitempty"`
-	// Repeatable: it is called again where nobody knows what has become of a call.
+	// Repeatable marks the function as idempotent: it is called again if the outcome of a call is unknown.
 	Repeatable bool `json:"repeatable,omitempty"`
 }
 
@@ -82,7 +83,8 @@ const (
 	Rego = "rego"
 )
 
-// Policy judges the boundaries of a rollout. One without a language is a function, whose ARN is its name.
+// Policy decides whether a rollout may pass a boundary, such as the start of a stage. A policy without a Language is a Lambda function,
+// and its Name is the function's ARN.
 type Policy struct {
 	Name     string `json:"name"`
 	Language string `json:"language,omitempty"`
@@ -95,36 +97,37 @@ const (
 	Reject  = "reject"
 )
 
-// Decision answers one request for approval.
+// Decision approves or rejects one approval request.
 type Decision struct {
-	// Reply is the request's channel: a late answer is never taken for one to the next request.
+	// Reply is the reply channel of the request. It keeps a late decision from applying to the next request.
 	Reply  string `json:"reply"`
 	Result string `json:"result"`
-	// Name is how the decider calls itself. ID is who it is, where that can be proven; else it is Name.
+	// Name is the name that the approver gives. ID is the approver's verified identity if there is one, and otherwise equals Name.
 	Name    string `json:"name,omitempty"`
 	ID      string `json:"id,omitempty"`
 	Comment string `json:"comment,omitempty"`
 }
 
-// NewID draws the id of a rollout: the second, then six digits. Receivers take numbers of 63 bits.
+// NewID returns a new rollout ID: the time to the second, followed by six random digits. Receivers require an ID that fits in 63 bits.
 func NewID(now time.Time) string {
 	return fmt.Sprintf("%s%06d", now.UTC().Format("060102150405"), rand.IntN(1_000_000))
 }
 
 var idPattern = regexp.MustCompile(`^[0-9]{18}$`)
 
-// ValidID reports whether a text has the form of a rollout's id.
+// ValidID reports whether s has the form of a rollout ID.
 func ValidID(s string) bool { return idPattern.MatchString(s) }
 
-// PublicID is the rollout's id in canonical names and for the receiver.
+// PublicID returns the ID that canonical names and the receiver use for the rollout.
 func (o *Order) PublicID() string { return cmp.Or(o.Number, o.ID) }
 
-// Program are all drivers of the rollout.
+// Program returns all drivers of the rollout, beginning with the built-in one.
 func (o *Order) Program() []rollout.Driver {
 	return append([]rollout.Driver{rollout.Stacks()}, o.Drivers...)
 }
 
-// Arguments are those of the engine's main. It always has somebody to report to, the run log, and never needs the token.
+// Arguments returns the arguments of the Starlark engine's main function. The callback token is a placeholder. It is always set, because
+// events always go to the run log, and the program never needs the real token.
 func (o *Order) Arguments() map[string]any {
 	return map[string]any{
 		"flow_definition": o.Flow, "environments": o.Environments, "version_set": o.VersionSet,
@@ -133,7 +136,7 @@ func (o *Order) Arguments() map[string]any {
 	}
 }
 
-// Failure is why a rollout can't go on, as drivers and events describe it.
+// Failure is the reason why a rollout can't continue, in the form that drivers and events use.
 type Failure struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
@@ -142,7 +145,7 @@ type Failure struct {
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
 
-// Failf makes a failure with one of Slipway's own reasons.
+// Failf returns a Failure with one of Slipway's own reason codes.
 func Failf(code, format string, args ...any) *Failure {
 	return &Failure{Reason: "com.slipway.reason." + code, Message: fmt.Sprintf(format, args...)}
 }

@@ -9,19 +9,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Secrets are stored sealed, and only while the rollout lasts. No program sees them.
+// Secrets are the secret inputs of a rollout. They are stored encrypted, and only while the rollout is open. Drivers never see them.
 type Secrets struct {
 	Token string `json:"token,omitempty"`
-	// Parameters are values by environment, id of the stack, and name.
+	// Parameters holds parameter values by environment, stack ID and parameter name.
 	Parameters map[string]map[string]map[string]string `json:"parameters,omitempty"`
 }
 
-// Seal seals secrets for the object under a key. Where there are none, no key is needed and nothing comes of it.
+// Seal encrypts the secrets and binds them to an object key. If there are no secrets, it returns nil and needs no encryption key.
 func (s Secrets) Seal(ctx context.Context, with secret.Sealer, key string) ([]byte, error) {
 	if s.Token == "" && len(s.Parameters) == 0 {
 		return nil, nil
 	}
-	plain, _ := json.Marshal(s) // it is made of texts
+	plain, _ := json.Marshal(s) // strings always encode
 	sealed, err := with.Seal(ctx, plain, key)
 	if err != nil {
 		return nil, fmt.Errorf("sealing the secrets of the rollout: %w", err)
@@ -29,14 +29,14 @@ func (s Secrets) Seal(ctx context.Context, with secret.Sealer, key string) ([]by
 	return sealed, nil
 }
 
-// Unseal opens what Seal has made.
+// Unseal decrypts the result of Seal.
 func Unseal(ctx context.Context, with secret.Sealer, sealed []byte, key string) (s Secrets, err error) {
 	if len(sealed) == 0 {
 		return s, nil
 	}
 	plain, err := with.Open(ctx, sealed, key)
 	if err == nil && json.Unmarshal(plain, &s) != nil {
-		err = errors.Join(secret.ErrSealed, errors.New("they are not what was expected")) // the decoder could quote them
+		err = errors.Join(secret.ErrSealed, errors.New("they are not what was expected")) // the decoder's error could quote a secret
 	}
 	if err != nil {
 		return s, fmt.Errorf("opening the secrets of the rollout: %w", err)

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Stack is what tells a stack of the assembly from the others. Account and Region are "" where it may go anywhere.
+// Stack identifies a stack of the assembly. Account and Region are "" for an environment-agnostic stack.
 type Stack struct {
 	ID                    string `json:"id"`
 	Name                  string `json:"name"`
@@ -31,18 +31,18 @@ func StacksOf(asm *assembly.Assembly) []Stack {
 	return out
 }
 
-// Target is a service of an environment: a stack, and where it goes.
+// Target is a service in an environment, resolved to a stack and the account and region that it is deployed to.
 type Target struct {
 	Environment, Service string
 	Stack                Stack
 	Place                runlog.StackRef
-	// Role is the ARN of the role that is asked for, "" for the plane's choice.
+	// Role is the ARN of the requested role, or "" to let the plane choose.
 	Role string
-	// Placed: the environment names an account or a region.
+	// Placed is true if the environment names an account or a region.
 	Placed bool
 }
 
-// Members returns the object at a path in a JSON value, nil where there is none.
+// Members returns the object at a path in a JSON value, or nil if there is none.
 func Members(v any, path ...string) map[string]any {
 	object, _ := v.(map[string]any)
 	for _, name := range path {
@@ -51,14 +51,14 @@ func Members(v any, path ...string) map[string]any {
 	return object
 }
 
-// forms are those of the members that say where an environment is.
+// forms has the valid pattern for each key that locates an environment.
 var forms = map[string]*regexp.Regexp{
 	"account": regexp.MustCompile(`^[0-9]{12}$`),
 	"region":  regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`),
 	"role":    regexp.MustCompile(`^arn:[a-z-]+:iam::[0-9]{12}:role/.+$`),
 }
 
-// Target finds what a service of an environment is. The error is a *Failure.
+// Target resolves a service in an environment. The error is a *Failure.
 func (o *Order) Target(environment, service string) (Target, error) {
 	t := Target{Environment: environment, Service: service}
 	where, err := o.where(environment)
@@ -81,7 +81,7 @@ func (o *Order) Target(environment, service string) (Target, error) {
 	return t, nil
 }
 
-// where reads account, region and role of an environment. Its other members may be other drivers'.
+// where returns the account, region and role of an environment. It allows other keys, which may belong to other drivers.
 func (o *Order) where(environment string) (map[string]string, error) {
 	given := Members(o.Environments, environment)
 	if given == nil {
@@ -101,7 +101,8 @@ func (o *Order) where(environment string) (map[string]string, error) {
 	return where, nil
 }
 
-// misspelt returns the member that seems to be meant as name. To overlook it would take production to the caller's own account.
+// misspelt returns a key whose value looks as if it was meant for the key name, or "". Ignoring such a typo would deploy production to
+// the caller's own account.
 func misspelt(name string, given map[string]any) string {
 	for _, member := range slices.Sorted(maps.Keys(given)) {
 		if forms[name].MatchString(fmt.Sprint(given[member])) {
@@ -117,7 +118,7 @@ func accountOf(role string) string {
 	return account
 }
 
-// RoleIn is the role that the order asks for in an account, "" for none.
+// RoleIn returns the role that the spec requests in an account, or "".
 func (o *Order) RoleIn(account string) string {
 	for _, name := range slices.Sorted(maps.Keys(Members(o.Environments))) {
 		if where, _ := o.where(name); accountOf(where["role"]) == account {
@@ -135,7 +136,7 @@ func (o Origin) roleIn(account string) string {
 	return o.Role
 }
 
-// stack is the one that a service names by its member stack, or else by its own name.
+// stack returns the stack that a service names with its "stack" key, or else with its own name.
 func (o *Order) stack(environment, service string) (Stack, error) {
 	settings, there := Members(o.Flow, "environments", environment, "services")[service]
 	if !there {
@@ -163,7 +164,7 @@ func (o *Order) stack(environment, service string) (Stack, error) {
 	return named[0], nil
 }
 
-// Targets are the services of all environments that are stacks, dependencies first: all that the rollout can work on.
+// Targets returns the services of all environments that resolve to stacks, dependencies first. The rollout can work on no other stack.
 func (o *Order) Targets() []Target {
 	var out []Target
 	for environment, settings := range Members(o.Flow, "environments") {

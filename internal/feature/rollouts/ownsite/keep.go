@@ -15,8 +15,8 @@ import (
 
 func (s Site) folder(id string) string { return filepath.Join(s.Dir, id) }
 
-// Keep makes the folder of a rollout, with a copy of its assembly if it has one: production gets what staging has got, whatever is
-// synthesized meanwhile.
+// Keep creates the rollout's directory and copies the assembly, if there is one, into it. Production then gets exactly what staging got,
+// even if the app is synthesized again in between.
 func (s Site) Keep(id string, asm *assembly.Assembly) error {
 	if err := os.MkdirAll(s.folder(id), 0o700); err != nil || asm == nil {
 		return err
@@ -25,7 +25,7 @@ func (s Site) Keep(id string, asm *assembly.Assembly) error {
 	for _, stack := range asm.Stacks {
 		for _, a := range stack.Assets {
 			if asset.Made(a) {
-				return unkept("the asset "+a.ID+" is built by a command", "Make it a file of the app, or roll out through a control plane.")
+				return cannotKeep("the asset "+a.ID+" is built by a command", "Make it a file of the app, or roll out through a control plane.")
 			}
 			paths = append(paths, a.Path)
 		}
@@ -34,7 +34,7 @@ func (s Site) Keep(id string, asm *assembly.Assembly) error {
 	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == "" }) {
 		name, err := asm.Rel(path)
 		if err != nil || !filepath.IsLocal(name) {
-			return unkept(path+" is outside of it", "Synthesize the app with its assets staged.")
+			return cannotKeep(path+" is outside of it", "Synthesize the app with its assets staged.")
 		}
 		top, _, _ := strings.Cut(name, "/")
 		from.names[top] = true
@@ -45,11 +45,12 @@ func (s Site) Keep(id string, asm *assembly.Assembly) error {
 	return nil
 }
 
-func unkept(why, next string) error {
+func cannotKeep(why, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "the assembly can't be kept for the rollout", Detail: why + ", and may change between the stages", Next: next}}
 }
 
-// needed is an assembly with its documents and some of what else is at its top: CDK leaves the assets of earlier days there.
+// needed is a view of an assembly's directory whose top level has only the JSON files and the entries in names. It hides the assets that
+// the CDK leaves there from earlier syntheses.
 type needed struct {
 	fs.FS
 	names map[string]bool
@@ -65,7 +66,7 @@ func (n needed) ReadDir(name string) ([]fs.DirEntry, error) {
 func (n needed) ReadLink(name string) (string, error)   { return fs.ReadLink(n.FS, name) }
 func (n needed) Lstat(name string) (fs.FileInfo, error) { return fs.Lstat(n.FS, name) }
 
-// Keeps reports whether this machine has the folder of a rollout.
+// Keeps reports whether this machine has the directory of a rollout.
 func (s Site) Keeps(id string) bool {
 	_, err := os.Stat(s.folder(id))
 	return err == nil

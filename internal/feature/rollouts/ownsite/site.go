@@ -1,5 +1,5 @@
-// Package ownsite is the durable.Site of --local and --direct: a rollout may do what its caller may, and its assembly is kept in a
-// folder of this machine.
+// Package ownsite implements durable.Site for --local and --direct. A rollout may do whatever its caller may do, and its assembly is kept
+// in a directory on this machine.
 package ownsite
 
 import (
@@ -17,30 +17,30 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Site is this machine.
+// Site runs rollouts on this machine.
 type Site struct {
 	Runs *run.Engine
-	// Dir has a folder for each open rollout.
+	// Dir has a subdirectory for each open rollout.
 	Dir string
-	// Accounts is nil where AWS is simulated.
+	// Accounts is nil with simulated AWS.
 	Accounts invoke.Accounts
 }
 
 var _ durable.Site = Site{}
 
-// MayWork implements durable.Site: the account must be within reach.
+// MayWork implements durable.Site. It checks that there are credentials for the stack's account.
 func (s Site) MayWork(ctx context.Context, o *order.Order, w builtin.Work) error {
 	if s.Runs.Roles == nil {
 		return nil
 	}
-	no, err := s.Runs.Roles.Check(run.WithActing(ctx, run.Acting{Role: run.Role{ARN: w.Role}, RunID: o.ID, Stack: w.Place}), w.Place.Account)
-	if no == nil {
+	denial, err := s.Runs.Roles.Check(run.WithActing(ctx, run.Acting{Role: run.Role{ARN: w.Role}, RunID: o.ID, Stack: w.Place}), w.Place.Account)
+	if denial == nil {
 		return err
 	}
 	if w.Role == "" {
-		no.Next = "Give the environment " + w.Environment + " a role there."
+		denial.Next = "Give the environment " + w.Environment + " a role there."
 	}
-	return diag.Diagnostics{*no}
+	return diag.Diagnostics{*denial}
 }
 
 // Request implements durable.Site.

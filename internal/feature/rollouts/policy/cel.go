@@ -11,10 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 )
 
-// maxCost bounds an evaluation, as Kubernetes does for each of its expressions: about a tenth of a second.
+// maxCost limits an evaluation to about a tenth of a second. Kubernetes has the same limit for each of its expressions.
 const maxCost = 1_000_000
 
-// compileCEL compiles one expression, whose variables are the members of Input.
+// compileCEL compiles one expression, whose variables are the fields of Input.
 func compileCEL(p order.Policy) (cel.Program, error) {
 	var variables []cel.EnvOption
 	for member := range reflect.TypeFor[Input]().Fields() {
@@ -31,7 +31,7 @@ func compileCEL(p order.Policy) (cel.Program, error) {
 	return env.Program(tree, cel.CostLimit(maxCost), cel.InterruptCheckFrequency(100))
 }
 
-func askCEL(ctx context.Context, p order.Policy, input []byte) (any, error) {
+func evalCEL(ctx context.Context, p order.Policy, input []byte) (any, error) {
 	program, err := compileCEL(p)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-// Package policy asks the policies that come as files, in CEL or in Rego, and reads the verdict of any policy.
+// Package policy evaluates rollout policies that are written in CEL or Rego, and parses the verdict of any kind of policy.
 package policy
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// The verdicts. Unknown is that of a policy that has given none.
+// The verdicts. Unknown means that a policy gave no valid verdict.
 const (
 	Allow           = "allow"
 	RequireApproval = "require_approval"
@@ -19,31 +19,31 @@ const (
 	Deny            = "deny"
 )
 
-// verdicts are in the order of their strictness.
+// verdicts is ordered from the least strict to the strictest.
 var verdicts = []string{Allow, RequireApproval, Unknown, Deny}
 
-// Stricter reports whether one verdict counts before another.
+// Stricter reports whether verdict a is stricter than verdict b.
 func Stricter(a, b string) bool { return slices.Index(verdicts, a) > slices.Index(verdicts, b) }
 
-// Input is what a policy judges. Every member is always there.
+// Input is the document that a policy evaluates. Every key is always present.
 type Input struct {
 	Trigger  string `json:"trigger"`
 	Resource string `json:"resource"`
-	// Ledger has the stages that have ended, as {environment, outcome}.
+	// Ledger lists the stages that have ended, each as {environment, outcome}.
 	Ledger any `json:"ledger"`
-	// Environment has the name of the stage, "" outside of one.
+	// Environment has the name of the current stage, or "" outside a stage.
 	Environment struct {
 		Tier string `json:"tier"`
 	} `json:"environment"`
-	// Approval is {decision_id, actor} after one that was asked for at this boundary, else null.
+	// Approval is {decision_id, actor} if an approval was requested and given at this boundary, and null otherwise.
 	Approval   any    `json:"approval"`
 	VersionSet any    `json:"version_set"`
 	Caller     string `json:"caller"`
-	// Time is in the form of RFC 3339.
+	// Time is in RFC 3339 format.
 	Time string `json:"time"`
 }
 
-// Verdict reads what a policy has answered: a verdict, true or false, or an object with verdict and reason.
+// Verdict parses the result of a policy, which is a verdict, a boolean, or an object with "verdict" and "reason".
 func Verdict(answer any) (verdict, reason string) {
 	if object, ok := answer.(map[string]any); ok {
 		answer = object["verdict"]
@@ -60,7 +60,7 @@ func Verdict(answer any) (verdict, reason string) {
 	return Unknown, "its result is not allow, deny or require_approval"
 }
 
-// Check says why a file can't be asked, as diag.Diagnostics.
+// Check returns diag.Diagnostics if a CEL or Rego policy can't be evaluated.
 func Check(ctx context.Context, p order.Policy) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -68,7 +68,7 @@ func Check(ctx context.Context, p order.Policy) (err error) {
 	case order.CEL:
 		_, err = compileCEL(p)
 	case order.Rego:
-		_, err = askRego(ctx, p, []byte("{}"))
+		_, err = evalRego(ctx, p, []byte("{}"))
 	default:
 		err = fmt.Errorf("there is no language %q", p.Language)
 	}
@@ -78,10 +78,10 @@ func Check(ctx context.Context, p order.Policy) (err error) {
 	return nil
 }
 
-// Ask asks a file that Check has passed. input is an Input as JSON.
+// Evaluate evaluates a policy that has passed Check. input is an Input as JSON.
 func Ask(ctx context.Context, p order.Policy, input []byte) (answer any, err error) {
 	if p.Language == order.CEL {
-		return askCEL(ctx, p, input)
+		return evalCEL(ctx, p, input)
 	}
-	return askRego(ctx, p, input)
+	return evalRego(ctx, p, input)
 }

@@ -13,8 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 )
 
-// askRego has the program opa evaluate the package rollout of a policy, which is kept from the network and the environment.
-func askRego(ctx context.Context, p order.Policy, input []byte) (any, error) {
+// evalRego evaluates the Rego package "rollout" with the opa program. The policy has no access to the network or to environment
+// variables.
+func evalRego(ctx context.Context, p order.Policy, input []byte) (any, error) {
 	dir, err := os.MkdirTemp("", "slipway-policy-")
 	if err != nil {
 		return nil, err
@@ -38,14 +39,14 @@ func askRego(ctx context.Context, p order.Policy, input []byte) (any, error) {
 
 func opa(ctx context.Context, dir string, input []byte, into any, args ...string) error {
 	cmd := exec.CommandContext(ctx, "opa", args...)
-	var said bytes.Buffer
-	cmd.Dir, cmd.Env, cmd.Stdin, cmd.Stderr = dir, []string{}, bytes.NewReader(input), &said
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Env, cmd.Stdin, cmd.Stderr = dir, []string{}, bytes.NewReader(input), &stderr
 	out, err := cmd.Output()
 	switch out = bytes.TrimSpace(out); {
 	case errors.Is(err, exec.ErrNotFound):
 		return errors.New("Rego policies need the program opa (https://www.openpolicyagent.org) where the rollout runs, and it is not installed; CEL policies need no program")
 	case err != nil:
-		return fmt.Errorf("opa: %w: %s%s", err, out, bytes.TrimSpace(said.Bytes()))
+		return fmt.Errorf("opa: %w: %s%s", err, out, bytes.TrimSpace(stderr.Bytes()))
 	case string(out) == "undefined":
 		return errors.New("it is not of the package rollout")
 	}

@@ -11,17 +11,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Log keeps stories in a run log, each entry as the JSON message of an event there. Every write may be repeated.
+// Log stores the events of rollouts in a run log, each as JSON in the message of a run log event. All writes are idempotent.
 type Log struct{ Store runlog.Store }
 
-// index is what the log has the list of rollouts under, in place of a run.
+// index is the run ID under which the run log holds the list of rollouts.
 const index = "rollouts"
 
 func eventsOf(id string) string      { return "rollout-" + id }
 func receiptOf(upload string) string { return fmt.Sprintf("receipt-%x", sha256.Sum256([]byte(upload))) }
 func eventID(number int) string      { return fmt.Sprintf("%08d", number) }
 
-// Append adds events to the story of a rollout. With its first one a rollout is listed.
+// Append adds events to a rollout's log. The Started event also adds the rollout to the list of rollouts.
 func (l Log) Append(ctx context.Context, id string, events ...Event) error {
 	var entries []runlog.Event
 	for _, e := range events {
@@ -34,7 +34,7 @@ func (l Log) Append(ctx context.Context, id string, events ...Event) error {
 		if e.Type == Started {
 			entry.RunID, entry.ID = index, e.Time.UTC().Format("20060102T150405.000")+"-"+id
 			entry.ChildRun = id
-			e.Steps = nil // the list is read as a whole
+			e.Steps = nil // keep the entry small: the list is read as a whole
 			listed, err := entryOf(index, entry.ID, e)
 			if err != nil {
 				return err
@@ -54,7 +54,8 @@ func entryOf(run, id string, v any) (runlog.Event, error) {
 	return runlog.Event{Version: runlog.EventVersion, RunID: run, ID: id, Message: string(body)}, err
 }
 
-// Events returns the events of a rollout after the first few. They end before a gap: a log may get those of one write in any order.
+// Events returns the events of a rollout, skipping the first known ones. It stops at a gap in the numbers, because the events of one
+// write may become visible in any order.
 func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) {
 	entries, err := l.Store.Events(ctx, eventsOf(id), eventID(known))
 	var out []Event
@@ -81,12 +82,12 @@ func (l Log) IDs(ctx context.Context) ([]string, error) {
 	return ids, err
 }
 
-// Receipt is what a control plane answers to a message.
+// Receipt is a control plane's response to a message.
 type Receipt struct {
 	Refusal diag.Diagnostics `json:"refusal,omitempty"`
 }
 
-// Answer gives the receipt for the message under a key. The first one stands.
+// PutReceipt stores the receipt for the message with the given object key. The first receipt wins.
 func (l Log) Answer(ctx context.Context, upload string, r Receipt) error {
 	entry, err := entryOf(receiptOf(upload), "receipt", r)
 	if err != nil {
@@ -95,7 +96,7 @@ func (l Log) Answer(ctx context.Context, upload string, r Receipt) error {
 	return l.Store.Append(ctx, entry)
 }
 
-// Receipt returns the receipt for the message under a key, nil while there is none.
+// Receipt returns the receipt for the message with the given object key, or nil if there is none yet.
 func (l Log) Receipt(ctx context.Context, upload string) (*Receipt, error) {
 	entries, err := l.Store.Events(ctx, receiptOf(upload), "")
 	if err != nil || len(entries) == 0 {

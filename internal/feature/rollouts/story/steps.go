@@ -7,14 +7,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// An event must stay small. Further steps become known when they begin.
+// These limits keep the Started event small. Any further steps become known when they start.
 const (
 	mostSteps   = 100
 	longestName = 100
 )
 
-// Steps lists the steps of a flow, so that people see what is yet to come. Of a flow that has not the form of one there are none: the
-// program says what is wrong with it.
+// Steps lists the steps of a flow, so that users can see what is still to come. It returns nil for a malformed flow, whose errors the
+// program reports.
 func Steps(flow any) []rollout.Data {
 	type step struct {
 		Type, Name, Environment string

@@ -1,5 +1,5 @@
-// Package story is what people can know of rollouts: their events in the run log, and where a rollout stands by them. A rollout is
-// no run and has no header there, so nothing that settles runs meets it.
+// Package story stores the events of rollouts in the run log and derives a rollout's status from them. A rollout is not a run and has no
+// header in the run log, so the recovery of interrupted runs never touches it.
 package story
 
 import (
@@ -9,20 +9,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// The events that Slipway adds to those of the engine. No receiver gets them.
+// The event types that Slipway adds to those of the Starlark engine, each with the fields that it sets. They are not sent to the
+// receiver.
 const (
-	Started         = "com.slipway.rollout_started"  // Message names the flow; By
+	Started         = "com.slipway.rollout_started"  // By; Message is the name of the flow
 	RunStarted      = "com.slipway.run_started"      // Run
 	PolicyDecided   = "com.slipway.policy_decided"   // Data.Resource, Data.DecisionID, Trigger, Result; By is the policy
 	ApprovalDecided = "com.slipway.approval_decided" // the request's Data, Result, By; Message is the comment
-	Printed         = "com.slipway.printed"          // Message, of a driver
+	Printed         = "com.slipway.printed"          // Message is what a driver printed
 	Warned          = "com.slipway.warning"          // Message
-	Ended           = "com.slipway.rollout_ended"    // Result; it is the last
+	Ended           = "com.slipway.rollout_ended"    // Result; this is the last event
 )
 
-// Event is one line of a rollout's story.
+// Event is one entry in a rollout's log.
 type Event struct {
-	// Number counts the events of a rollout, from 1.
+	// Number is the event's position in the rollout's log, starting at 1.
 	Number  int          `json:"number"`
 	Time    time.Time    `json:"time"`
 	Type    string       `json:"type"`
@@ -32,20 +33,20 @@ type Event struct {
 	Trigger string       `json:"trigger,omitempty"`
 	Result  string       `json:"result,omitempty"`
 	By      string       `json:"by,omitempty"`
-	// Steps are those of the flow, on the first event.
+	// Steps lists the steps of the flow. Only the first event has it.
 	Steps []rollout.Data `json:"steps,omitempty"`
 }
 
-// Reported tells the events that a receiver gets.
+// Reported reports whether the event is sent to the receiver.
 func (e Event) Reported() bool { return !strings.HasPrefix(e.Type, "com.slipway.") }
 
-// Where a rollout stands before it has one of the results of runs.
+// The statuses of a rollout that has not ended. Afterwards, its status is a runlog.Result.
 const (
 	Running = "RUNNING"
 	Waiting = "WAITING" // for an approval
 )
 
-// Summary is where a rollout stands.
+// Summary is the current status of a rollout.
 type Summary struct {
 	ID         string    `json:"id"`
 	Flow       string    `json:"flow"`
@@ -53,20 +54,20 @@ type Summary struct {
 	Status     string    `json:"status"`
 	StartedAt  time.Time `json:"startedAt"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
-	// Stage, Step and Service have started and not ended. Approval is the open request.
+	// Stage, Step and Service are the ones in progress. Approval is the open approval request.
 	Stage    *rollout.Data `json:"stage,omitempty"`
 	Step     *rollout.Data `json:"step,omitempty"`
 	Service  *rollout.Data `json:"service,omitempty"`
 	Approval *rollout.Data `json:"approval,omitempty"`
 	Failure  *rollout.Data `json:"failure,omitempty"`
-	// Complete: all steps have succeeded.
+	// Complete is true if all steps have succeeded.
 	Complete bool `json:"-"`
 }
 
-// Over reports whether nothing more will be told.
+// Finished reports whether the rollout has ended, so that no more events will follow.
 func (s *Summary) Over() bool { return !s.FinishedAt.IsZero() }
 
-// Add takes in the next events.
+// Add updates the summary with the next events.
 func (s *Summary) Add(events ...Event) {
 	for _, e := range events {
 		switch e.Type {
@@ -98,7 +99,8 @@ func (s *Summary) Add(events ...Event) {
 	}
 }
 
-// CloseOut returns the events that end what has begun, for a rollout whose program tells no more.
+// CloseOut returns the events that mark the service, step and stage in progress as failed. It is for a program that has stopped without
+// emitting them.
 func (s *Summary) CloseOut(reason, message string) []Event {
 	var out []Event
 	failed := func(event string, about *rollout.Data) {

@@ -1,4 +1,4 @@
-// Package web makes the HTTP requests of rollouts, to receivers and to what they probe.
+// Package web makes the HTTP requests of rollouts: callbacks to receivers, and probes.
 package web
 
 import (
@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	patience = 15 * time.Second
-	maxBody  = 1 << 20
+	timeout = 15 * time.Second
+	maxBody = 1 << 20
 )
 
-// Origin returns scheme, host and port of a URL that can be asked. An error does not quote it.
+// Origin validates a URL and returns its scheme, host and port. Errors never include the URL.
 func Origin(address string) (string, error) {
 	u, err := url.Parse(address)
 	switch {
@@ -28,13 +28,13 @@ func Origin(address string) (string, error) {
 	return u.Scheme + "://" + strings.ToLower(u.Host), nil
 }
 
-// Client makes requests; the zero value does so over the network.
+// Client makes HTTP requests. The zero value uses http.DefaultTransport.
 type Client struct{ Transport http.RoundTripper }
 
-// Do makes one request, and returns the status and the first MiB of the answer. It follows no redirection: where a rollout may
-// turn is decided by the URL. An error does not quote that.
+// Do makes one request and returns the status and the first MiB of the response. It does not follow redirects, because only the URL's own
+// origin has been authorized. Errors never include the URL.
 func (c Client) Do(ctx context.Context, method, address string, header http.Header, body io.Reader) (int, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
@@ -45,11 +45,11 @@ func (c Client) Do(ctx context.Context, method, address string, header http.Head
 	if transport == nil {
 		transport = http.DefaultTransport
 	}
-	answer, err := transport.RoundTrip(req)
+	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		return 0, nil, err
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, maxBody))
-	return answer.StatusCode, text, err
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxBody))
+	return resp.StatusCode, text, err
 }

@@ -1,4 +1,4 @@
-// Package callbacktest is a receiver of events by the rules of GitLab's API for rollouts, for tests. It shares no code with the sender.
+// Package callbacktest provides a fake event receiver that follows the rules of GitLab's rollouts API. It shares no code with the sender.
 package callbacktest
 
 import (
@@ -12,17 +12,17 @@ import (
 	"unicode/utf8"
 )
 
-// Receiver knows one rollout.
+// Receiver accepts the events of one rollout.
 type Receiver struct {
 	Rollout, Token string
 	Expired        bool
-	// States are those of "rollout", and of the environments and of each "environment/service" that it knows: "" is pending.
+	// States holds the state of "rollout", of each known environment and of each known "environment/service". "" means pending.
 	States map[string]string
 
-	// Events are the types of those that were taken, each once, without their prefix; Data is theirs.
+	// Events lists the types of the accepted events, without their prefix and without redeliveries. Data holds their data.
 	Events []string
 	Data   []map[string]any
-	// Changes lists the changes of States, Gates the positions that have waited for approval, Channels the tokens by channel.
+	// Changes lists the changes to States. Gates lists the positions that waited for approval. Channels maps channels to tokens.
 	Changes, Gates []string
 	Channels       map[string]string
 
@@ -30,7 +30,7 @@ type Receiver struct {
 	keys []string
 }
 
-// New makes a receiver that knows some environments and services.
+// New returns a receiver that knows the given environments and services.
 func New(rollout, token string, known ...string) *Receiver {
 	r := &Receiver{Rollout: rollout, Token: token, States: map[string]string{"rollout": ""}, Channels: map[string]string{}}
 	for _, name := range known {
@@ -39,7 +39,7 @@ func New(rollout, token string, known ...string) *Receiver {
 	return r
 }
 
-// Taken returns Events, while requests may come.
+// Taken returns a copy of Events. It is safe to call while requests arrive.
 func (r *Receiver) Taken() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -113,7 +113,7 @@ func (v value) plain() any {
 	return v.Integer
 }
 
-// unwrap makes the flat form of a message with a value.
+// unwrap converts a message with a typed value to the flat form, and reports whether it succeeded.
 func (m *message) unwrap() bool {
 	if m.Value == nil {
 		return true
@@ -161,7 +161,7 @@ func (r *Receiver) take(m message) {
 	r.move("rollout", map[string]string{"step_failed": "failed", "stage_failed": "failed", "rollout_succeeded": "completed"}[event])
 }
 
-// move changes the state of what is known and has not come to an end.
+// move changes the state of a known item, unless the item has reached a final state.
 func (r *Receiver) move(what, to string) {
 	if from, known := r.States[what]; known && to != "" && to != from && slices.Contains([]string{"", "in_progress", "deploying"}, from) {
 		r.States[what], r.Changes = to, append(r.Changes, what+" "+to)

@@ -18,9 +18,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// What people do to rollouts may be repeated, and a refusal is diag.Diagnostics. The rollout hears of it by Tend or Resume.
+// The commands in this file are idempotent, and report a rejection as diag.Diagnostics. The rollout reacts to a command after the next
+// call to Reconcile or Resume.
 
-// Begin records a rollout, unless its receiver, one of its functions or one of its policies can't be used.
+// Begin stores a new rollout. It fails if the receiver, a function or a policy of the rollout can't be used.
 func (e *Engine) Begin(ctx context.Context, o *order.Order, secrets order.Secrets) error {
 	if err := e.usable(ctx, o); err != nil {
 		return err
@@ -30,14 +31,14 @@ func (e *Engine) Begin(ctx context.Context, o *order.Order, secrets order.Secret
 		return err
 	}
 	o.Hash = rollout.Hash(o.Program())
-	stands, err := write(ctx, e, orderKey(o.ID), o, "")
+	stored, err := write(ctx, e, orderKey(o.ID), o, "")
 	if err != nil {
 		return err
 	}
-	if !stands.CreatedAt.Equal(o.CreatedAt) || stands.Origin.Upload != o.Origin.Upload {
+	if !stored.CreatedAt.Equal(o.CreatedAt) || stored.Origin.Upload != o.Origin.Upload {
 		return refusal("there is another rollout "+o.ID, "", "Run the command again.")
 	}
-	if _, err := write(ctx, e, openKey(o.ID), &carrier{Sealed: sealed}, ""); err != nil {
+	if _, err := write(ctx, e, openKey(o.ID), &runner{Sealed: sealed}, ""); err != nil {
 		return err
 	}
 	return e.log().Append(ctx, o.ID, started(o))
@@ -70,7 +71,7 @@ func (e *Engine) usable(ctx context.Context, o *order.Order) error {
 	return e.mayReport(ctx, o)
 }
 
-// mayReport says whether events may go to the order's receiver.
+// mayReport returns an error unless the rollout may send events to its receiver.
 func (e *Engine) mayReport(ctx context.Context, o *order.Order) error {
 	origin, err := callback.Origin(o.Callback)
 	if err != nil {
@@ -79,7 +80,7 @@ func (e *Engine) mayReport(ctx context.Context, o *order.Order) error {
 	return e.Site.MayReach(ctx, o, origin)
 }
 
-// Order returns what a rollout has begun with.
+// Order returns the spec that a rollout was started with.
 func (e *Engine) Order(ctx context.Context, id string) (*order.Order, error) {
 	o, _, err := read[order.Order](ctx, e, orderKey(id))
 	if err == nil && o == nil {
@@ -88,34 +89,35 @@ func (e *Engine) Order(ctx context.Context, id string) (*order.Order, error) {
 	return o, err
 }
 
-// Decide answers a request for approval. The first answer stands.
+// Decide records the decision on an approval request. The first decision wins.
 func (e *Engine) Decide(ctx context.Context, id string, d order.Decision) error {
 	j, now, err := e.journal(ctx, id)
 	if err != nil {
 		return err
 	}
 	next := "`slipway rollout show " + id + "` shows its status."
-	var stands *order.Decision
+	var stored *order.Decision
 	switch {
 	case d.Result != order.Approve && d.Result != order.Reject:
 		return refusal("the decision neither approves nor rejects", "", "")
 	case now.Approval != nil && now.Approval.Reply == d.Reply:
-		stands, err = write(ctx, e, decisionKey(id, d.Reply), &d, "")
+		stored, err = write(ctx, e, decisionKey(id, d.Reply), &d, "")
 	case slices.ContainsFunc(j.Events, func(e story.Event) bool { return e.Data.Reply == d.Reply }):
-		stands, _, err = read[order.Decision](ctx, e, decisionKey(id, d.Reply))
+		stored, _, err = read[order.Decision](ctx, e, decisionKey(id, d.Reply))
 	}
 	switch {
 	case err != nil:
 		return err
-	case stands == nil:
+	case stored == nil:
 		return refusal("rollout "+id+" does not wait for this approval", "", next)
-	case stands.Result != d.Result:
-		return refusal("the approval is decided already", strings.TrimSpace(stands.Name+" "+stands.Result), next)
+	case stored.Result != d.Result:
+		return refusal("the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
 	}
 	return nil
 }
 
-// Cancel asks a rollout to end. Its run is cancelled, a function is waited for, nothing new begins and nothing is undone.
+// Cancel requests that a rollout stop. The current run is cancelled, a function call in progress is allowed to finish, and no new step
+// starts. Completed steps are not rolled back.
 func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	stop := order.Failf("cancelled", "%s has cancelled the rollout", by)
 	if _, err := write(ctx, e, stopKey(id), stop, ""); err != nil {
@@ -133,7 +135,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	return nil
 }
 
-// Stopped returns why a rollout is to end, nil where it is not.
+// Stopped returns the reason why the rollout was told to stop, or nil if it wasn't.
 func (e *Engine) Stopped(ctx context.Context, id string) (*order.Failure, error) {
 	stop, _, err := read[order.Failure](ctx, e, stopKey(id))
 	return stop, err
@@ -150,8 +152,8 @@ func refusal(summary, detail, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
 }
 
-// described makes an *order.Failure of a refusal, and leaves any other error as it is.
-func described(code string, err error) error {
+// asFailure converts diag.Diagnostics to an *order.Failure with the given code. Other errors are returned unchanged.
+func asFailure(code string, err error) error {
 	if list, ok := errors.AsType[diag.Diagnostics](err); ok && len(list) > 0 {
 		return order.Failf(code, "%s", strings.TrimSpace(fmt.Sprintf("%v. %s", list, list[0].Next)))
 	}

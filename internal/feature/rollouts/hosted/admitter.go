@@ -1,4 +1,4 @@
-// Package hosted is the side of rollouts in a control plane: it admits the messages of callers (desk.go), holds all that a rollout does
+// Package hosted runs rollouts in a control plane. It admits the messages of callers (admitter.go), checks everything that a rollout does
 // against the admission policy (site.go), and connects package durable to AWS (function.go).
 package hosted
 
@@ -18,16 +18,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// maxSkew is how far a caller's clock may be ahead, as for S3. A later date would keep a rollout the latest one, which people approve.
+// maxSkew is how far a caller's clock may be ahead; S3 has the same limit. A rollout dated further in the future would remain the latest
+// one, which is the one that people approve.
 const maxSkew = 15 * time.Minute
 
-// Desk is an engine that takes messages.
+// Admitter adds the "admit" action to a rollout engine: it checks and executes the messages that callers upload.
 type Desk struct {
 	Engine    *durable.Engine
 	Admission *admission.Desk
 }
 
-// Do does what a payload of the function asks for.
+// Do performs the action that the payload names. A message that already has a receipt is not admitted again.
 func (d Desk) Do(ctx context.Context, in durable.Input) (any, error) {
 	if in.Action != "admit" {
 		return d.Engine.Do(ctx, in)
@@ -58,12 +59,12 @@ func (d Desk) admit(ctx context.Context, key string) error {
 	case m.Order != nil:
 		err = d.begin(ctx, grant, key, m)
 	case m.Decision != nil:
-		if err = d.may(ctx, grant, m.Rollout, admission.Ask{Command: admission.CommandApprove}); err == nil {
+		if err = d.authorize(ctx, grant, m.Rollout, admission.Ask{Command: admission.CommandApprove}); err == nil {
 			m.Decision.Name, m.Decision.ID = grant.Caller(m.Caller), grant.Principal()
 			err = d.Engine.Decide(ctx, m.Rollout, *m.Decision)
 		}
 	case m.Cancel:
-		if err = d.may(ctx, grant, m.Rollout, admission.Ask{Command: runlog.CommandCancel, Of: runlog.CommandDeploy}); err == nil {
+		if err = d.authorize(ctx, grant, m.Rollout, admission.Ask{Command: runlog.CommandCancel, Of: runlog.CommandDeploy}); err == nil {
 			err = d.Engine.Cancel(ctx, m.Rollout, grant.Caller(m.Caller))
 		}
 	default:
@@ -99,8 +100,9 @@ func (d Desk) begin(ctx context.Context, grant *admission.Grant, key string, m o
 	return d.Engine.Begin(ctx, o, secrets)
 }
 
-// may asks the policy for every stack of a rollout. One without stacks needs a rule for all of them. Everybody may cancel their own.
-func (d Desk) may(ctx context.Context, grant *admission.Grant, id string, ask admission.Ask) error {
+// authorize checks the admission policy for every stack of a rollout. A rollout without stacks requires a rule that covers all stacks.
+// Callers may always cancel their own rollouts.
+func (d Desk) authorize(ctx context.Context, grant *admission.Grant, id string, ask admission.Ask) error {
 	o, err := d.Engine.Order(ctx, id)
 	if err != nil || ask.Command == runlog.CommandCancel && grant.Sent(o.Origin.Upload) {
 		return err

@@ -1,0 +1,178 @@
+package durable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// Executions controls the executions of the rollout state machine.
+type Executions interface {
+	// Start starts an execution, unless one with that name exists.
+	Start(ctx context.Context, name string, input []byte) error
+	// EndStatus returns the status that an execution ended with, or "" while it runs. It returns ErrNotStarted if there is no execution
+	// with that name.
+	Ending(ctx context.Context, name string) (string, error)
+	// Wake completes the task that waits with the task token. It does nothing if no task waits.
+	Wake(ctx context.Context, token string) error
+}
+
+// ErrNotStarted means that there is no execution with the given name.
+var ErrUnstarted = errors.New("the execution was not started")
+
+// runner records which execution runs a rollout. It is stored only while the rollout is open, so the secrets in it are deleted when the
+// rollout ends.
+type runner struct {
+	// Execution is the name of the execution, or "" until one is assigned. The name must be unguessable, because any caller that may send
+	// messages may also start executions. Holder identifies the process that started it.
+	Execution string `json:"execution,omitempty"`
+	Holder    string `json:"holder,omitempty"`
+	// Token is the task token of the last parked task. Awaits lists the keys of the objects whose creation wakes that task.
+	Token  string   `json:"token,omitempty"`
+	Awaits []string `json:"awaits,omitempty"`
+	Sealed []byte   `json:"sealed,omitempty"`
+}
+
+// is reports whether the named execution is the runner's execution or a continuation of it.
+func (c *runner) is(execution string) bool {
+	return c != nil && c.Execution != "" && strings.HasPrefix(execution, c.Execution)
+}
+
+// takeOver assigns the rollout to a new execution and starts it. It does nothing if another process takes over first.
+func (e *Engine) takeOver(ctx context.Context, id string, was *runner, etag string) error {
+	name := fmt.Sprintf("rollout-%s-%016x", id, e.random())
+	now, err := write(ctx, e, openKey(id), &runner{Execution: name, Holder: e.Runs.Holder, Sealed: was.Sealed}, etag)
+	if err != nil || !now.is(name) {
+		return err
+	}
+	return e.start(ctx, id, name)
+}
+
+func (e *Engine) start(ctx context.Context, id, name string) error {
+	return e.Executions.Start(ctx, name, []byte(`{"rollout":"`+id+`","turn":0}`))
+}
+
+// ensureRunning starts the runner's execution if necessary, and wakes it if a signal has arrived. If the execution has ended, it returns
+// the final status.
+func (e *Engine) ensureRunning(ctx context.Context, id string, c *runner) (string, error) {
+	status, err := e.Executions.Ending(ctx, c.Execution)
+	switch {
+	case errors.Is(err, ErrUnstarted):
+		return "", e.start(ctx, id, c.Execution)
+	case err != nil || status != "":
+		return status, err
+	}
+	return "", e.wakeIfSignaled(ctx, c)
+}
+
+// Reconcile keeps a rollout running in a control plane, where executions outlive processes. An execution that has ended before its
+// rollout was either stopped or unable to continue. In that case Reconcile aborts the rollout and starts another execution to close it.
+func (e *Engine) Tend(ctx context.Context, id string) error {
+	c, etag, err := read[runner](ctx, e, openKey(id))
+	if err != nil || c == nil {
+		return err
+	}
+	if c.Execution != "" {
+		status, err := e.ensureRunning(ctx, id, c)
+		if err != nil || status == "" {
+			return err
+		}
+		if _, err := write(ctx, e, stopKey(id), order.Failf("aborted", "the execution of the rollout has ended as %s", status), ""); err != nil {
+			return err
+		}
+	}
+	return e.takeOver(ctx, id, c, etag)
+}
+
+// Sweep reconciles all open rollouts. It continues after an error.
+func (e *Engine) Sweep(ctx context.Context) error {
+	infos, err := e.Runs.Objects.List(ctx, openPrefix)
+	for _, info := range infos {
+		err = errors.Join(err, e.Tend(ctx, strings.TrimPrefix(info.Key, openPrefix)))
+	}
+	return err
+}
+
+// Resume keeps a rollout running in the modes where an execution ends with its process. If no live process runs the rollout, Resume calls
+// ready and, if that succeeds, takes the rollout over. It reports whether this process is busy with the rollout. A rollout that only
+// waits for a decision doesn't count as busy.
+func (e *Engine) Resume(ctx context.Context, id string, ready func() error) (bool, error) {
+	c, etag, err := read[runner](ctx, e, openKey(id))
+	switch {
+	case err != nil || c == nil:
+		return false, err
+	case c.Holder == e.Runs.Holder:
+		status, err := e.ensureRunning(ctx, id, c)
+		if err != nil || status == "" {
+			return !e.idle(ctx, id, c), err
+		}
+		if now, _, err := read[runner](ctx, e, openKey(id)); err != nil || !now.is(c.Execution) {
+			return now != nil, err // the execution has ended normally in the meantime
+		}
+		return true, fmt.Errorf("the execution of rollout %s has ended as %s", id, status)
+	case c.Holder != "" && e.Runs.Executions.HolderAlive(ctx, c.Holder):
+		return false, nil
+	}
+	if err := ready(); err != nil {
+		return true, err
+	}
+	return true, e.takeOver(ctx, id, c, etag)
+}
+
+// idle reports whether the runner waits for a decision that has not been made. By then it has emitted all the events that it can.
+func (e *Engine) idle(ctx context.Context, id string, c *runner) bool {
+	signaled, err := e.signaled(ctx, c)
+	return err == nil && !signaled && slices.ContainsFunc(c.Awaits, func(key string) bool { return key != stopKey(id) })
+}
+
+// park stores the token of a task that waits for a signal, and then checks for signals. The sender of a signal does the reverse: it
+// writes the signal and then reads the token. At least one of the two sees both, so no wake-up is lost.
+func (e *Engine) park(ctx context.Context, in Input) error {
+	c, etag, err := read[runner](ctx, e, openKey(in.Rollout))
+	if err != nil {
+		return err
+	}
+	if !c.is(in.Execution) {
+		return e.Executions.Wake(ctx, in.Token)
+	}
+	j, summary, err := e.journal(ctx, in.Rollout)
+	if err != nil {
+		return err
+	}
+	c.Token, c.Awaits = in.Token, nil
+	if j.Pending != nil && j.Pending.Lease == nil {
+		c.Awaits = append(c.Awaits, stopKey(in.Rollout))
+	}
+	if summary.Approval != nil {
+		c.Awaits = append(c.Awaits, decisionKey(in.Rollout, summary.Approval.Reply))
+	}
+	if c, err = write(ctx, e, openKey(in.Rollout), c, etag); err != nil {
+		return err
+	}
+	if c == nil || c.Token != in.Token {
+		return e.Executions.Wake(ctx, in.Token)
+	}
+	return e.wakeIfSignaled(ctx, c)
+}
+
+// wakeIfSignaled wakes the runner's parked task if an object that it awaits exists.
+func (e *Engine) wakeIfSignaled(ctx context.Context, c *runner) error {
+	if signaled, err := e.signaled(ctx, c); err != nil || !signaled {
+		return err
+	}
+	return e.Executions.Wake(ctx, c.Token)
+}
+
+func (e *Engine) signaled(ctx context.Context, c *runner) (bool, error) {
+	for _, key := range c.Awaits {
+		if _, err := e.Runs.Objects.Head(ctx, key); !errors.Is(err, objectstore.ErrNotFound) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
