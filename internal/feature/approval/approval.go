@@ -1,5 +1,5 @@
-// Package approval stores the approval that an admission rule demands for a run: the plan that is to be approved, and the reviews
-// that it has received. The engine writes the request and waits. Package admission decides who may review it.
+// Package approval stores the approval that an admission rule requires for a run: the plan to approve, and the reviews that it has
+// received. The engine writes the request and waits. Package admission decides who may review it.
 package approval
 
 import (

@@ -25,7 +25,7 @@ type Filter struct {
 	Option   string `json:"option,omitempty"`
 	// Stack is matched by the fields that it has.
 	Stack runlog.StackRef `json:"stack,omitzero"`
-	// Except are the commands to leave out.
+	// Except lists the commands to leave out.
 	Except []runlog.Command `json:"except,omitempty"`
 	Limit  int              `json:"limit,omitempty"`
 }

@@ -1,7 +1,8 @@
-// Package console serves the page of `slipway console`, and what that asks of a plane.
+// Package console serves the web page of `slipway console`, and the JSON API through which the page reads a plane.
 //
-// The page is web/page, as it is written: there is no build step. It asks for one snapshot of a run and then for what has changed
-// (run.go); the plane is read only while somebody looks. Who may ask is guard.go's matter. web/test drives the page in Chromium.
+// The page is in web/page and is served as written, without a build step. It requests one snapshot of a run and then polls for changes
+// (run.go), so the plane is read only while a page is open. guard.go authenticates requests. The tests in web/test drive the page in
+// Chromium.
 package console
 
 import (
@@ -20,46 +21,46 @@ import (
 )
 
 const (
-	// quickest is the time between two looks at a run where a look costs nothing.
-	quickest = 150 * time.Millisecond
-	// patience is how long the plane may take for one request.
-	patience = time.Minute
-	// largestBody bounds what the page sends.
+	// minPollInterval is the polling interval for planes whose reads cost nothing.
+	minPollInterval = 150 * time.Millisecond
+	// requestTimeout is how long the plane may take to serve one request.
+	requestTimeout = time.Minute
+	// largestBody is the size limit of a request body, in bytes.
 	largestBody = 16 << 10
 )
 
-// Options say where a console is, and whose.
+// Options configures a Server.
 type Options struct {
-	// Address is the host and port that it is served at.
+	// Address is the host and port that the console is served at.
 	Address string
-	// Place names the plane for people.
+	// Place is the display name of the plane.
 	Place string
-	// AllowActions lets the page decide and cancel, as Caller.
+	// AllowActions lets the page approve, reject and cancel, in the name of Caller.
 	AllowActions bool
 	Caller       string
 	Reader       diagnosis.Reader
-	// NextLink, when set, gets a new link whenever the last one has been used.
+	// NextLink, if set, is called with a new sign-in link each time the previous one is used.
 	NextLink func(link string)
 }
 
 // Server is the console of one plane. It is safe for concurrent use.
 type Server struct {
-	options Options
-	plane   plane.Plane
-	can     plane.Capabilities
-	keys    *keys
-	routes  *http.ServeMux
-	runs    recent[watchedRun]
-	stories recent[watchedRollout]
+	options  Options
+	plane    plane.Plane
+	can      plane.Capabilities
+	keys     *keys
+	routes   *http.ServeMux
+	runs     recent[watchedRun]
+	rollouts recent[watchedRollout]
 }
 
-// New makes a console.
+// New returns the console of a plane.
 func New(p plane.Plane, o Options) *Server {
 	s := &Server{options: o, plane: p, can: p.Capabilities(), keys: newKeys(), routes: http.NewServeMux()}
-	s.runs.most, s.stories.most = 8, 2*rolloutsListed
+	s.runs.most, s.rollouts.most = 8, 2*rolloutsListed
 	s.routes.Handle("GET /", page())
-	s.routes.Handle("POST /api/session", answer(s.enter))
-	for pattern, h := range map[string]answer{
+	s.routes.Handle("POST /api/session", jsonHandler(s.signIn))
+	for pattern, h := range map[string]jsonHandler{
 		"GET /api/about":                   s.about,
 		"GET /api/runs":                    s.listRuns,
 		"GET /api/runs/{id}":               s.run,
@@ -76,7 +77,8 @@ func New(p plane.Plane, o Options) *Server {
 	return s
 }
 
-// Link lets one browser in, to a run or with "" to the list. The token is in the fragment, which is sent nowhere.
+// Link returns a single-use sign-in link to a run, or to the list of runs if runID is "". The token is in the URL's fragment, which
+// browsers don't send with requests.
 func (s *Server) Link(runID string) string {
 	at := url.Values{"token": {s.keys.token()}}
 	if runID != "" {
@@ -85,7 +87,7 @@ func (s *Server) Link(runID string) string {
 	return "http://" + s.options.Address + "/#" + at.Encode()
 }
 
-// Serve answers until ctx ends, and then lets actions that have begun come to their end.
+// Serve serves requests until ctx is done, and then waits for the actions in progress to finish.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	server := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, BaseContext: func(net.Listener) context.Context { return ctx }}
 	failed := make(chan error, 1)
@@ -98,36 +100,36 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 }
 
-// refusal is an error of the request, not of the plane.
-type refusal struct {
+// clientError is an error in the request, as opposed to an error from the plane.
+type clientError struct {
 	status int
 	why    string
 }
 
-func (r refusal) Error() string { return r.why }
+func (r clientError) Error() string { return r.why }
 
-// answer is a handler that answers with JSON.
-type answer func(ctx context.Context, r *http.Request) (any, error)
+// jsonHandler is a handler whose result or error is sent as JSON.
+type jsonHandler func(ctx context.Context, r *http.Request) (any, error)
 
-func (a answer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (a jsonHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx := r.Context()
 	if r.Method == http.MethodPost {
-		ctx = context.WithoutCancel(ctx) // a closed tab must not leave half an action
+		ctx = context.WithoutCancel(ctx) // closing the tab must not interrupt an action
 	}
-	ctx, stop := context.WithTimeout(ctx, patience)
+	ctx, stop := context.WithTimeout(ctx, requestTimeout)
 	defer stop()
 	r.Body = http.MaxBytesReader(w, r.Body, largestBody)
 	body, err := a(ctx, r)
 	w.Header().Set("Content-Type", "application/json")
 	if err != nil {
 		w.WriteHeader(statusOf(err))
-		body = map[string]string{"problem": sentence(err)}
+		body = map[string]string{"problem": errorText(err)}
 	}
-	_ = json.NewEncoder(w).Encode(body) // whoever has gone can't be told
+	_ = json.NewEncoder(w).Encode(body) // it fails only if the client is gone
 }
 
 func statusOf(err error) int {
-	var refused refusal
+	var refused clientError
 	switch {
 	case errors.As(err, &refused):
 		return refused.status
@@ -137,8 +139,8 @@ func statusOf(err error) int {
 	return http.StatusBadGateway
 }
 
-// sentence is an error with what to do about it.
-func sentence(err error) string {
+// errorText returns the error's message, followed by the suggested next step if it has one.
+func errorText(err error) string {
 	if list := diag.From(err); len(list) > 0 && list[0].Next != "" {
 		return err.Error() + ". " + list[0].Next
 	}
@@ -147,7 +149,7 @@ func sentence(err error) string {
 
 func decode(r *http.Request, into any) error {
 	if err := json.NewDecoder(r.Body).Decode(into); err != nil {
-		return refusal{http.StatusBadRequest, "the request can't be read: " + err.Error()}
+		return clientError{http.StatusBadRequest, "the request can't be read: " + err.Error()}
 	}
 	return nil
 }
@@ -156,11 +158,11 @@ func (s *Server) about(ctx context.Context, _ *http.Request) (any, error) {
 	account, region, err := s.plane.Identity(ctx)
 	return map[string]any{
 		"place": s.options.Place, "account": account, "region": region, "actions": s.options.AllowActions,
-		"every": max(quickest, s.can.FollowEvery).Milliseconds(),
+		"every": max(minPollInterval, s.can.FollowEvery).Milliseconds(),
 	}, err
 }
 
-// now is the time by the clock that times events, in milliseconds.
+// now returns the time of the clock that timestamps events, in Unix milliseconds.
 func (s *Server) now() int64 {
 	if s.can.Clock != nil {
 		return s.can.Clock.Now().UnixMilli()

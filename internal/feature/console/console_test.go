@@ -123,11 +123,11 @@ func TestBadRequestsAreAnswered(t *testing.T) {
 		w.expect(http.StatusBadRequest, "POST /api/rollouts/1/decision "+body, "")
 	}
 	for _, events := range []string{"-1", "99", "x"} {
-		w.expect(http.StatusOK, "GET /api/runs/r?reading="+w.news(news{}, 0).Reading+"&events="+events, "")
+		w.expect(http.StatusOK, "GET /api/runs/r?reading="+w.news(update{}, 0).Reading+"&events="+events, "")
 	}
 }
 
-func (w *world) news(last news, events int) (n news) {
+func (w *world) news(last update, events int) (n update) {
 	answer := w.ask(fmt.Sprintf("GET /api/runs/r?reading=%s&since=%d&events=%d", last.Reading, last.Revision, events), "")
 	if err := json.Unmarshal(answer.Body.Bytes(), &n); err != nil {
 		w.t.Fatal(err)
@@ -144,7 +144,7 @@ func TestOneSnapshotThenOnlyChanges(t *testing.T) {
 	}
 	tell("A", runlog.OpStarted)
 	tell("B", runlog.OpStarted)
-	first := w.news(news{}, 0)
+	first := w.news(update{}, 0)
 	idle := w.news(first, 2)
 	tell("A", runlog.OpDone)
 	changed := w.news(idle, 2)
@@ -153,7 +153,7 @@ func TestOneSnapshotThenOnlyChanges(t *testing.T) {
 	}
 	forgotten := w.news(changed, 3)
 	var sizes []string
-	for _, n := range []news{first, idle, changed, forgotten} {
+	for _, n := range []update{first, idle, changed, forgotten} {
 		sizes = append(sizes, fmt.Sprint(len(n.Ops), "+", len(n.Events)))
 	}
 	if got := strings.Join(sizes, " "); got != "2+2 0+0 1+1 2+3" {

@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// keys are the token of the link that has not been used, and the key that a browser gets for it. The key is no cookie: that would be sent
-// to every other port of this machine.
+// keys holds the token of the unused sign-in link, and the session key that a browser gets in exchange. The session key is not a cookie,
+// because a browser would send a cookie to every other port of this machine.
 type keys struct {
 	session string
 
@@ -27,7 +27,7 @@ func (k *keys) token() string {
 	return k.unused
 }
 
-// spend reports whether the token is the unused one, which it then is no more.
+// spend reports whether token is the unused token. If it is, spend replaces it, so that it works only once.
 func (k *keys) spend(token string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -40,7 +40,7 @@ func (k *keys) spend(token string) bool {
 
 func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// ServeHTTP refuses other origins, and other names that have been made to lead here.
+// ServeHTTP implements http.Handler. It rejects cross-origin requests and, to prevent DNS rebinding, any host but the local one.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Cache-Control", "no-store")
@@ -56,15 +56,15 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.routes.ServeHTTP(w, r)
 }
 
-var errStranger = refusal{http.StatusUnauthorized, "This browser is not signed in. Open the last link that `slipway console` printed. Each link works once."}
+var errNotSignedIn = clientError{http.StatusUnauthorized, "This browser is not signed in. Open the last link that `slipway console` printed. Each link works once."}
 
-func (s *Server) enter(_ context.Context, r *http.Request) (any, error) {
+func (s *Server) signIn(_ context.Context, r *http.Request) (any, error) {
 	var body struct{ Token string }
 	if err := decode(r, &body); err != nil {
 		return nil, err
 	}
 	if !s.keys.spend(body.Token) {
-		return nil, errStranger
+		return nil, errNotSignedIn
 	}
 	if s.options.NextLink != nil {
 		s.options.NextLink(s.Link(""))
@@ -72,19 +72,19 @@ func (s *Server) enter(_ context.Context, r *http.Request) (any, error) {
 	return map[string]string{"key": s.keys.session}, nil
 }
 
-// plainID is what may be looked for: ids become keys of objects.
+// plainID matches the IDs that a request may contain. They are restricted because they become part of object keys.
 var plainID = regexp.MustCompile(`^[\w-]{0,100}$`)
 
-// guarded answers browsers that were let in, and lets them write only with AllowActions.
-func (s *Server) guarded(next answer) answer {
+// guarded requires a signed-in browser and a valid ID. It allows methods other than GET only with AllowActions.
+func (s *Server) guarded(next jsonHandler) jsonHandler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
 		switch {
 		case !same(r.Header.Get("Authorization"), "Bearer "+s.keys.session):
-			return nil, errStranger
+			return nil, errNotSignedIn
 		case r.Method != http.MethodGet && !s.options.AllowActions:
-			return nil, refusal{http.StatusForbidden, "this console is read-only: start it with --allow-actions"}
+			return nil, clientError{http.StatusForbidden, "this console is read-only: start it with --allow-actions"}
 		case !plainID.MatchString(r.PathValue("id")):
-			return nil, refusal{http.StatusNotFound, "that is not a valid run or rollout ID"}
+			return nil, clientError{http.StatusNotFound, "that is not a valid run or rollout ID"}
 		}
 		return next(ctx, r)
 	}

@@ -15,10 +15,11 @@ var files embed.FS
 //go:embed web/page/index.html
 var index string
 
-// contentTypes are not left to the machine, whose registry may call scripts text.
+// contentTypes is fixed, because the machine's own table, such as the Windows registry, may map scripts to plain text.
 var contentTypes = map[string]string{".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml", ".txt": "text/plain"}
 
-// page serves the page's files, which tell nothing of a plane. Their policy lets no text become markup or script, and nothing leave.
+// page serves the static files, which contain no data of a plane. Their Content Security Policy keeps text from being interpreted as
+// markup or script, and blocks requests to other origins.
 func page() http.HandlerFunc {
 	_, imports, _ := strings.Cut(strings.ReplaceAll(index, "\r\n", "\n"), `<script type="importmap">`)
 	imports, _, _ = strings.Cut(imports, "</script>")
@@ -37,6 +38,6 @@ func page() http.HandlerFunc {
 		}
 		w.Header().Set("Content-Security-Policy", policy)
 		w.Header().Set("Content-Type", contentTypes[path.Ext(name)]+"; charset=utf-8")
-		_, _ = w.Write(body) // whoever has gone can't be told
+		_, _ = w.Write(body) // it fails only if the client is gone
 	}
 }

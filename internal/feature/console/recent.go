@@ -5,12 +5,12 @@ import (
 	"sync"
 )
 
-// recent keeps what has been read of the few things that were last looked at.
+// recent is a small LRU cache with a lock for each entry.
 type recent[T any] struct {
 	most int
 
 	mu   sync.Mutex
-	list []*kept[T] // the latest first
+	list []*kept[T] // most recently used first
 }
 
 type kept[T any] struct {
@@ -19,7 +19,7 @@ type kept[T any] struct {
 	value T
 }
 
-// hold returns what is kept under an id, at first the zero value. Others wait for it until release is called.
+// hold locks and returns the entry for id, which starts as the zero value. Other callers for that entry block until release is called.
 func (r *recent[T]) hold(id string) (value *T, release func()) {
 	k := &kept[T]{id: id}
 	r.mu.Lock()

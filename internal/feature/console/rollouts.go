@@ -19,9 +19,9 @@ type watchedRollout struct {
 	Events []story.Event `json:"events"`
 }
 
-// readRollout reads on in a rollout.
+// readRollout reads the new events of a rollout and returns everything that is known about it.
 func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, error) {
-	w, release := s.stories.hold(id)
+	w, release := s.rollouts.hold(id)
 	defer release()
 	if w.Over() {
 		return *w, nil
@@ -53,39 +53,39 @@ func (s *Server) listRollouts(ctx context.Context, _ *http.Request) (any, error)
 	return list, reading.Wait()
 }
 
-// rollout is where a rollout stands, with the events that the page has not got.
+// rollout returns the status of a rollout, with the events that the page doesn't have yet.
 func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 	w, err := s.readRollout(ctx, r.PathValue("id"))
 	if err == nil && len(w.Events) == 0 {
-		return nil, refusal{http.StatusNotFound, "There is no rollout " + w.ID + " here."}
+		return nil, clientError{http.StatusNotFound, "There is no rollout " + w.ID + " here."}
 	}
 	w.Events = w.Events[min(number(r, "events"), len(w.Events)):]
 	return w, err
 }
 
-// decide answers the request that the page has shown, and no later one.
+// decide approves or rejects the request that the page showed, and never a later one.
 func (s *Server) decide(ctx context.Context, r *http.Request) (any, error) {
 	var d order.Decision
 	if err := decode(r, &d); err != nil {
 		return nil, err
 	}
 	if d.Reply == "" || d.Result != order.Approve && d.Result != order.Reject {
-		return nil, refusal{http.StatusBadRequest, "a decision needs the reply channel of its request, and the result approve or reject"}
+		return nil, clientError{http.StatusBadRequest, "a decision needs the reply channel of its request, and the result approve or reject"}
 	}
 	d.Name, d.ID = s.options.Caller, s.options.Caller
-	return s.tellRollout(ctx, r, func(to plane.Rollouts, id string) error { return to.Decide(ctx, id, d) })
+	return s.signalRollout(ctx, r, func(to plane.Rollouts, id string) error { return to.Decide(ctx, id, d) })
 }
 
 func (s *Server) cancelRollout(ctx context.Context, r *http.Request) (any, error) {
-	return s.tellRollout(ctx, r, func(to plane.Rollouts, id string) error { return to.Cancel(ctx, id, s.options.Caller) })
+	return s.signalRollout(ctx, r, func(to plane.Rollouts, id string) error { return to.Cancel(ctx, id, s.options.Caller) })
 }
 
-// tellRollout tells a rollout something, and sees to it that it goes on without the console.
-func (s *Server) tellRollout(ctx context.Context, r *http.Request, tell func(to plane.Rollouts, id string) error) (any, error) {
+// signalRollout sends a decision or a cancellation to a rollout, and makes sure that the rollout continues without the console.
+func (s *Server) signalRollout(ctx context.Context, r *http.Request, send func(to plane.Rollouts, id string) error) (any, error) {
 	if s.can.Rollouts == nil {
-		return nil, refusal{http.StatusNotFound, "this control plane has no rollouts"}
+		return nil, clientError{http.StatusNotFound, "this control plane has no rollouts"}
 	}
-	if err := tell(s.can.Rollouts, r.PathValue("id")); err != nil {
+	if err := send(s.can.Rollouts, r.PathValue("id")); err != nil {
 		return nil, err
 	}
 	return struct{}{}, s.can.Rollouts.Detach(ctx, r.PathValue("id"))

@@ -13,42 +13,43 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// causesSent bounds the failures on top of the page; all are in its table.
+// causesSent limits the failures that are shown at the top of the page. The page's table has all of them.
 const causesSent = 20
 
-// routineAttempts are no reason for alarm: most new roles are refused at first.
+// routineAttempts is how many attempts an operation may make before it is reported as a problem. Most new roles are rejected at first,
+// because IAM is eventually consistent.
 const routineAttempts = 3
 
-// examineEvery is in milliseconds.
+// examineEvery is the interval between checks for abandoned runs, in milliseconds.
 const examineEvery = 10_000
 
 type watchedRun struct {
 	*timeline.Chronicle
-	// reading tells this chronicle from an earlier one of the run, whose revisions were others.
+	// reading is a random ID for this copy of the timeline. The revisions of different copies are not comparable.
 	reading string
-	// sources are source lines as the reader finds them.
+	// sources caches the source locations as resolved in the user's checkout.
 	sources map[string]string
-	// examined is when it was last asked whether anything carries the run.
+	// examined is the time of the last check for abandoned runs.
 	examined int64
 }
 
-// news is what has changed in a run since a revision: all of it, for who comes from another reading.
-type news struct {
+// update is what has changed in a run since a revision. If the page's revision is from another copy of the timeline, it has everything.
+type update struct {
 	Reading  string `json:"reading"`
 	Revision int    `json:"revision"`
 	Now      int64  `json:"now"`
 	Over     bool   `json:"over"`
-	// Problem is why this may not be the latest.
+	// Problem is the read error, if there was one. The update may then be out of date.
 	Problem string            `json:"problem,omitempty"`
 	Link    string            `json:"link,omitempty"`
 	Runs    []heading         `json:"runs,omitempty"`
 	Ops     []timeline.Op     `json:"ops,omitempty"`
 	Report  *diagnosis.Report `json:"report,omitempty"`
-	// Events are sent to who says how many it has.
+	// Events is set only if the request says how many events the page already has.
 	Events []line `json:"events,omitempty"`
 }
 
-// line is an event as it is listed.
+// line is an event as the page lists it.
 type line struct {
 	Time int64            `json:"time"`
 	Type runlog.EventType `json:"type"`
@@ -70,14 +71,14 @@ func lineOf(e runlog.Event) line {
 	return line{Time: millis(e.Time), Type: e.Type, Run: e.RunID, Op: e.Subject(), Text: strings.TrimSpace(strings.Join(parts, " "))}
 }
 
-// watch reads on in a run, which the caller has to release whatever the error is.
+// watch refreshes and returns the timeline of a run. The caller must call release, even after an error.
 func (s *Server) watch(ctx context.Context, id string) (w *watchedRun, release func(), err error) {
 	w, release = s.runs.hold(id)
 	if w.Chronicle == nil {
 		*w = watchedRun{Chronicle: timeline.New(id), reading: rand.Text(), sources: map[string]string{}}
 	}
 	if err = w.ReadOn(ctx, s.plane.Log()); errors.Is(err, runlog.ErrNotFound) {
-		err = refusal{http.StatusNotFound, "There is no run " + id + " here."}
+		err = clientError{http.StatusNotFound, "There is no run " + id + " here."}
 	}
 	if now := s.now(); err == nil && now-w.examined > examineEvery {
 		w.examined, err = now, w.FindAbandoned(ctx, s.can.Dead)
@@ -91,9 +92,9 @@ func (s *Server) run(ctx context.Context, r *http.Request) (any, error) {
 	if w.Revision == 0 {
 		return nil, err
 	}
-	n := news{Reading: w.reading, Revision: w.Revision, Now: s.now(), Over: w.Over()}
+	n := update{Reading: w.reading, Revision: w.Revision, Now: s.now(), Over: w.Over()}
 	if err != nil {
-		n.Problem = sentence(err)
+		n.Problem = errorText(err)
 	}
 	since, events := 0, 0
 	if r.URL.Query().Get("reading") == w.reading {
@@ -110,7 +111,7 @@ func (s *Server) run(ctx context.Context, r *http.Request) (any, error) {
 	return n, nil
 }
 
-func (s *Server) changes(n *news, w *watchedRun, since int) {
+func (s *Server) changes(n *update, w *watchedRun, since int) {
 	report := s.options.Reader.Diagnose(w.Chronicle)
 	report.Causes = slices.DeleteFunc(report.Causes, func(c diagnosis.Cause) bool { return c.Retrying && c.Attempts <= routineAttempts })
 	report.Causes = report.Causes[:min(len(report.Causes), causesSent)]

@@ -13,13 +13,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// How many headers a list is made from: at first, and at most.
+// The initial and the maximum number of run headers that are read for the list.
 const (
 	fewestListed = 100
 	mostListed   = 6400
 )
 
-// heading is what the page knows of a run's header. Times are in milliseconds since 1970.
+// heading is the part of a run's header that the page gets. Times are in Unix milliseconds.
 type heading struct {
 	ID       string          `json:"id"`
 	Parent   string          `json:"parent,omitempty"`
@@ -34,7 +34,7 @@ type heading struct {
 	End     int64           `json:"end,omitempty"`
 	Counts  runlog.Counts   `json:"counts"`
 	Failure *runlog.Failure `json:"failure,omitempty"`
-	// Stacks, in a list, are those of a deployment.
+	// Stacks lists the stacks of a deployment. It is set only in the list of runs.
 	Stacks []string `json:"stacks,omitempty"`
 }
 
@@ -47,13 +47,13 @@ func headingOf(h *timeline.Run) heading {
 
 func millis(t time.Time) int64 { return max(0, t.UnixMilli()) }
 
-// number is a parameter of the query, 0 where it is no count.
+// number returns a query parameter as a count, or 0 if it is missing or not a valid count.
 func number(r *http.Request, name string) int {
 	n, _ := strconv.Atoi(r.URL.Query().Get(name))
 	return max(0, n)
 }
 
-// listRuns lists deployments, and the plans that were refused.
+// listRuns lists the top-level runs, except for cancellations and plans that did not fail.
 func (s *Server) listRuns(ctx context.Context, r *http.Request) (any, error) {
 	return s.runsAmong(ctx, max(number(r, "limit"), fewestListed))
 }
@@ -78,7 +78,7 @@ func (s *Server) runsAmong(ctx context.Context, limit int) (any, error) {
 		list = append(list, entry)
 	}
 	more := len(headers) == limit && limit < mostListed
-	if more && len(list) == 0 { // all are plans, or the stacks of one deployment
+	if more && len(list) == 0 { // all headers belong to plans, or to the stacks of one deployment
 		return s.runsAmong(ctx, 4*limit)
 	}
 	return map[string]any{"runs": list, "more": more, "now": s.now()}, nil

@@ -22,7 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// stackRuns are the runs of stacks in a run, without their operations.
+// stackRuns returns the runs of the individual stacks in a run, without their operations.
 func (s *Server) stackRuns(ctx context.Context, id string) (list []timeline.Run, err error) {
 	w, release, err := s.watch(ctx, id)
 	defer release()
@@ -34,7 +34,7 @@ func (s *Server) stackRuns(ctx context.Context, id string) (list []timeline.Run,
 	return list, err
 }
 
-// difference is a changed property. Values are text: a browser would round numbers.
+// difference is a changed property. The values are strings, because a browser would round large numbers.
 type difference struct {
 	Path     string `json:"path"`
 	Old      string `json:"old"`
@@ -50,7 +50,8 @@ func valueText(v any) string {
 	return string(text)
 }
 
-// diff has the redacted values that a run changes, by "{run}/{logical id}". A control plane tells them only to who has asked for the plan.
+// diff returns the redacted property changes of a run, keyed by "{run}/{logical ID}". A control plane shows them only to the caller that
+// requested the plan.
 func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	runs, err := s.stackRuns(ctx, r.PathValue("id"))
 	if err != nil {
@@ -58,7 +59,7 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	}
 	out, planRun, read := map[string][]difference{}, "", map[string][]plan.StackView{}
 	for _, run := range runs {
-		planRun = cmp.Or(run.PlanRun, planRun) // nested stacks are in the plan of those before them
+		planRun = cmp.Or(run.PlanRun, planRun) // a nested stack is part of the plan of a stack that precedes it
 		changes, err := s.changesOf(ctx, run, planRun, read)
 		if err != nil {
 			return nil, err
@@ -77,7 +78,7 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	return out, nil
 }
 
-// changesOf finds the changes of one stack. read are the plans that have been asked for.
+// changesOf returns the changes of one stack. read caches the plans that have been read.
 func (s *Server) changesOf(ctx context.Context, run timeline.Run, planRun string, read map[string][]plan.StackView) ([]diff.Change, error) {
 	from := run.RunID
 	if s.can.Reports != nil {
@@ -100,22 +101,22 @@ func (s *Server) changesOf(ctx context.Context, run timeline.Run, planRun string
 	return nil, nil
 }
 
-// recorded is a resource or an output of a stack, or a note in their place. Properties are not shown: another tool may have left
-// secrets among them.
-type recorded struct {
+// stateRow is a resource or an output of a stack, or a note in their place. Properties are not shown, because another tool may have
+// stored secrets in them.
+type stateRow struct {
 	Stack string `json:"stack"`
 	Name  string `json:"name"`
 	Type  string `json:"type"`
 	Value string `json:"value"`
 }
 
-// state lists what is recorded now of the stacks of a run.
+// state lists the current state of the stacks of a run.
 func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 	runs, err := s.stackRuns(ctx, r.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
-	list, seen := []recorded{}, map[runlog.StackRef]bool{}
+	list, seen := []stateRow{}, map[runlog.StackRef]bool{}
 	var names addrs.Set
 	for _, run := range runs {
 		names.Add(run.Stack)
@@ -126,26 +127,26 @@ func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 		}
 		seen[run.Stack] = true
 		stack := names.Label(run.Stack)
-		rec, note, err := s.record(ctx, run.Header)
+		rec, note, err := s.readState(ctx, run.Header)
 		if err != nil {
 			return nil, err
 		}
 		if note != "" {
-			list = append(list, recorded{Stack: stack, Value: note})
+			list = append(list, stateRow{Stack: stack, Value: note})
 		}
 		for _, name := range slices.Sorted(maps.Keys(rec.Outputs)) {
-			list = append(list, recorded{stack, name, "output", valueText(rec.Outputs[name])})
+			list = append(list, stateRow{stack, name, "output", valueText(rec.Outputs[name])})
 		}
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 			res := rec.Resources[id]
-			list = append(list, recorded{stack, construct.NewOrigin(res.ConstructPath(), "").Label(id), res.ResourceType, res.PhysicalID})
+			list = append(list, stateRow{stack, construct.NewOrigin(res.ConstructPath(), "").Label(id), res.ResourceType, res.PhysicalID})
 		}
 	}
 	return list, nil
 }
 
-// record is as much of a stack's record as can be had, and why that is not all.
-func (s *Server) record(ctx context.Context, h runlog.Header) (rec *state.Record, note string, err error) {
+// readState returns as much of a stack's state as the caller can read. note explains what is missing.
+func (s *Server) readState(ctx context.Context, h runlog.Header) (rec *state.Record, note string, err error) {
 	if s.can.Reports != nil {
 		outputs, err := s.can.Reports.Outputs(ctx, h.RunID)
 		return &state.Record{Outputs: outputs}, "Callers of a control plane see only the outputs of their own runs. Use --direct to read the state.", err

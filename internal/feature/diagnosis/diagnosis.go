@@ -1,4 +1,5 @@
-// Package diagnosis finds why a run has failed: the causes apart from what merely followed, and what to do about each. It is pure.
+// Package diagnosis explains why a run failed. It separates the causes from their consequences, and suggests what to do about each cause.
+// It makes no requests.
 package diagnosis
 
 import (
@@ -17,26 +18,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Report is what is wrong with a run.
+// Report explains what went wrong in a run.
 type Report struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
-	// Standing is how the run has ended, or what it is at.
+	// Status is the result of the run, or its current status if it has not ended.
 	Standing string `json:"standing"`
-	// Causes begin with the root cause, the earliest. There are none where nothing has gone wrong.
+	// Causes begins with the root cause, which is the earliest. It is empty if nothing went wrong.
 	Causes []Cause `json:"causes"`
 	// Aftermath describes what happened after the failure, in one sentence for each stack.
 	Aftermath []string `json:"aftermath,omitempty"`
 }
 
-// Cause is one thing that has gone wrong by itself.
+// Cause is a failure that is not the consequence of another failure.
 type Cause struct {
-	// Kind is a word for scripts: permission, name-taken, quota, refused, … There may be more in later releases.
+	// Kind classifies the cause for scripts: permission, name-taken, quota, refused, … Later releases may add kinds.
 	Kind string `json:"kind"`
-	// Summary says it in a line.
+	// Summary describes the cause in one line.
 	Summary string    `json:"summary"`
 	Time    time.Time `json:"time"`
-	// RunID is the run in which it has happened, and Operation the operation there.
+	// RunID and Operation identify the run and the operation that failed.
 	RunID     string `json:"runId"`
 	Operation string `json:"operation,omitempty"`
 	Stack     string `json:"stack,omitempty"`
@@ -45,32 +46,32 @@ type Cause struct {
 	LogicalID string `json:"logicalId,omitempty"`
 	Type      string `json:"type,omitempty"`
 	construct.Origin
-	// Property is the place in the template that the plan has refused.
+	// Property is the path in the template that the planner rejected.
 	Property string `json:"property,omitempty"`
-	// Said is the error that the service or a handler returned for the last of Attempts; Detail what Slipway itself has to say.
+	// ServiceError is the error that the service or a handler returned for the last of Attempts. Detail is Slipway's own explanation.
 	Said     *runlog.OpError `json:"said,omitempty"`
 	Attempts int             `json:"attempts,omitempty"`
 	Detail   string          `json:"detail,omitempty"`
-	// Retrying: the run has not given up.
+	// Retrying is true if the run is still retrying the operation.
 	Retrying bool `json:"retrying,omitempty"`
-	// Advice is what to do, and Commands are what to type for it into a POSIX shell.
+	// Advice says what to do. Commands are the matching commands for a POSIX shell.
 	Advice   string   `json:"advice"`
 	Commands []string `json:"commands"`
 }
 
-// doubt puts what may yet succeed behind what has failed.
-func (c Cause) doubt() int {
+// rank sorts operations that are still being retried after those that have failed.
+func (c Cause) rank() int {
 	if c.Retrying {
 		return 1
 	}
 	return 0
 }
 
-// Reader is whom a report is for.
+// Reader describes the user who reads a report, so that the suggested commands and source locations work for that user.
 type Reader struct {
-	// Flags lead a command to the plane.
+	// Flags are the command-line flags that select the plane.
 	Flags []string
-	// Profile is the reader's profile of AWS. Simulated: AWS knows nothing of the run.
+	// Profile is the user's AWS profile. Simulated is true with simulated AWS, for which no AWS CLI commands are suggested.
 	Profile   string
 	Simulated bool
 	// Checkout has the app's source files, if the reader has them.
@@ -82,65 +83,65 @@ type Reader struct {
 	stacks addrs.Set
 }
 
-// Diagnose makes the report of a run.
-func (to Reader) Diagnose(c *timeline.Chronicle) Report {
+// Diagnose returns the report for a run.
+func (rd Reader) Diagnose(c *timeline.Chronicle) Report {
 	top := c.Runs[0]
-	to.stacks = *c.Stacks()
+	rd.stacks = *c.Stacks()
 	report := Report{RunID: top.RunID, Command: top.Command, Standing: top.Standing(), Causes: []Cause{}}
-	// Inner runs first: that a stack has failed is no news where it is known why.
+	// Visit child runs first, so that a stack's failure is not reported as a cause if a child run already explains it.
 	explained := map[string]bool{}
 	for _, r := range slices.Backward(c.Runs) {
-		found := to.refusals(r)
+		found := rd.diagnosed(r)
 		for _, op := range r.Ops {
-			// What was to be tried again when its run was cut short is not why that has ended.
+			// An operation that was waiting for a retry when its run was interrupted is not the reason why the run ended.
 			cutShort := op.Status == timeline.Unfinished || op.End == 0 && r.Abandoned
 			if op.Error != nil && !cutShort && !explained[op.Child] {
-				found = append(found, to.failure(top, r, op))
+				found = append(found, rd.failure(top, r, op))
 			}
 		}
 		if len(found) == 0 && !explained[r.RunID] {
-			found = to.ending(r)
+			found = rd.ending(r)
 		}
 		if len(found) > 0 || explained[r.RunID] {
 			explained[r.RunID], explained[cmp.Or(r.Parent, r.RunID)] = true, true
 		}
 		for i := range found {
-			found[i].Account = cmp.Or(found[i].Account, to.stacks.Account(r.Stack))
+			found[i].Account = cmp.Or(found[i].Account, rd.stacks.Account(r.Stack))
 		}
 		report.Causes = append(report.Causes, found...)
 	}
-	slices.SortStableFunc(report.Causes, func(a, b Cause) int { return cmp.Or(a.doubt()-b.doubt(), a.Time.Compare(b.Time)) })
+	slices.SortStableFunc(report.Causes, func(a, b Cause) int { return cmp.Or(a.rank()-b.rank(), a.Time.Compare(b.Time)) })
 	for i, cause := range report.Causes {
-		report.Causes[i].Source = to.Source(cause.Origin)
+		report.Causes[i].Source = rd.Source(cause.Origin)
 	}
 	for _, r := range c.Runs {
-		if text := aftermath(r, to.stacks.Label(r.Stack)); text != "" {
+		if text := aftermath(r, rd.stacks.Label(r.Stack)); text != "" {
 			report.Aftermath = append(report.Aftermath, text)
 		}
 	}
 	return report
 }
 
-// Source is a source line as the reader finds it.
-func (to Reader) Source(o construct.Origin) string {
-	if to.Checkout == nil {
+// Source returns the source location of a construct, resolved in the user's checkout if there is one.
+func (rd Reader) Source(o construct.Origin) string {
+	if rd.Checkout == nil {
 		return o.Source
 	}
-	return o.SourceIn(to.Checkout)
+	return o.SourceIn(rd.Checkout)
 }
 
-// failure explains an operation that was refused.
-func (to Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
-	f := to.explain(r, op)
-	verb, next := "could not", to.again(r.Header)
+// failure explains an operation that returned an error.
+func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
+	f := rd.explain(r, op)
+	verb, next := "could not", rd.again(r.Header)
 	switch {
 	case op.End == 0:
 		verb = "still trying to"
 	case op.Phase == string(plan.PhaseRollback):
-		verb, next = "the rollback could not", to.onState("rollback", r.Stack)
+		verb, next = "the rollback could not", rd.onState("rollback", r.Stack)
 	}
 	if top.Result == "" && !top.Abandoned {
-		next = to.slipway("runs", "watch", top.RunID)
+		next = rd.slipway("runs", "watch", top.RunID)
 	}
 	return Cause{
 		Kind: f.kind, Summary: fmt.Sprintf("%s %s %s: %s", verb, op.Action, op.Name, f.why), Time: time.UnixMilli(cmp.Or(op.End, op.Start)).UTC(),
@@ -149,8 +150,8 @@ func (to Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	}
 }
 
-// refusals are the errors that Slipway itself has found.
-func (to Reader) refusals(r *timeline.Run) (found []Cause) {
+// diagnosed returns the errors that Slipway itself found, as opposed to those that AWS returned.
+func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 	for _, d := range r.Diagnostics {
 		if d.Severity != diag.Error || r.Cancelled() {
 			continue
@@ -159,10 +160,10 @@ func (to Reader) refusals(r *timeline.Run) (found []Cause) {
 		h.Stack.Name, h.Stack.Account = cmp.Or(d.Stack, h.Stack.Name), cmp.Or(d.Account, h.Stack.Account)
 		c := Cause{
 			Kind: "refused", Summary: d.Summary, Time: r.FinishedAt, RunID: r.RunID, Stack: h.Stack.Name, Account: d.Account, LogicalID: d.LogicalID,
-			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{to.again(h)},
+			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{rd.again(h)},
 		}
 		if strings.Contains(d.Next, "--wait-for-lock") && d.LogicalID == "" && !strings.Contains(d.Next, "new plan") {
-			c.Kind, c.Commands = "locked", []string{to.again(h, "--wait-for-lock", "10m")}
+			c.Kind, c.Commands = "locked", []string{rd.again(h, "--wait-for-lock", "10m")}
 		}
 		if missingStorage.MatchString(d.Summary) {
 			c.Kind, c.Commands = kindAssetStorage, append(commandsIn(d.Next), c.Commands...)
@@ -172,9 +173,9 @@ func (to Reader) refusals(r *timeline.Run) (found []Cause) {
 	return found
 }
 
-// ending explains a run that has not succeeded although nothing in it was refused.
-func (to Reader) ending(r *timeline.Run) []Cause {
-	c := Cause{Kind: "failed", Time: r.FinishedAt, RunID: r.RunID, Stack: r.Stack.Name, Commands: []string{to.again(r.Header)}}
+// ending explains a run that did not succeed although it has no failed operation and no error diagnostic.
+func (rd Reader) ending(r *timeline.Run) []Cause {
+	c := Cause{Kind: "failed", Time: r.FinishedAt, RunID: r.RunID, Stack: r.Stack.Name, Commands: []string{rd.again(r.Header)}}
 	c.Advice = "Run the same command again. It continues from the saved state."
 	switch {
 	case r.Failure != nil && !r.Failure.NotBegun():
@@ -189,12 +190,12 @@ func (to Reader) ending(r *timeline.Run) []Cause {
 	}
 	if r.Cancelled() {
 		c.Kind = "cancelled"
-	} else if r.Abandoned || r.Epoch > 1 { // somebody else has to settle it
+	} else if r.Abandoned || r.Epoch > 1 { // another process has to recover the run, or has done so
 		c.Kind = "interrupted"
 	}
 	if r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed" && len(r.Ops) > 0 {
 		c.Advice = "Deploy again to continue, or roll back."
-		c.Commands = append(c.Commands, to.onState("rollback", r.Stack))
+		c.Commands = append(c.Commands, rd.onState("rollback", r.Stack))
 	}
 	return []Cause{c}
 }
@@ -212,7 +213,7 @@ func leftBehind(r *timeline.Run) string {
 	return strings.Join(lines[:min(len(lines), 10)], "\n")
 }
 
-// aftermath tells what a run that has not succeeded has left, "" where there is nothing to tell.
+// aftermath describes what an unsuccessful run left behind. It returns "" if there is nothing to report.
 func aftermath(r *timeline.Run, stack string) string {
 	if r.Result == "" || r.Result == runlog.ResultSucceeded {
 		return ""

@@ -11,7 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// finding is what a refusal means. Unlike the engine it may go by the words of a message: it is advice, and shown beside them.
+// finding is the interpretation of an error. Unlike the engine, this package may match the text of error messages, because a finding is
+// only advice and is shown next to the message.
 type finding struct {
 	kind, why, advice string
 	commands          []string
@@ -41,7 +42,7 @@ var (
 	deniedBy     = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
 )
 
-func (to Reader) explain(r *timeline.Run, op *timeline.Op) finding {
+func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	e, region := op.Error, r.Stack.Region
 	if f, ok := assetStorage(e.Message); ok && op.Action == string(plan.ActionPublish) {
 		return f
@@ -50,27 +51,27 @@ func (to Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	f := finding{kind: usual.kind, why: usual.why, advice: usual.advice}
 	switch {
 	case expired.MatchString(e.Code):
-		return finding{"credentials", "the credentials have expired or are not valid", "Sign in again.", to.aws(region, "sts", "get-caller-identity")}
+		return finding{"credentials", "the credentials have expired or are not valid", "Sign in again.", rd.aws(region, "sts", "get-caller-identity")}
 	case e.Code == "NotInvoked":
-		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{to.slipway("doctor")}}
+		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{rd.slipway("doctor")}}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindTimeout:
 		return finding{"handler-silent", "its handler never responded",
-			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3.", to.handlerLog(r, op)}
+			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3.", rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
-		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", to.handlerLog(r, op)}
+		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", rd.handlerLog(r, op)}
 	case e.Kind == provider.KindAccessDenied, !known && deniedAction.MatchString(e.Message):
 		return permission(e.Message)
 	case e.Kind != provider.KindThrottled && (quota.MatchString(e.Code) || quota.MatchString(e.Message)), quotaOfThrottled(e.Message):
-		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", to.quotas(region, op.Type)}
+		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", rd.quotas(region, op.Type)}
 	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
-		f.commands = []string{to.onState("drift", r.Stack)}
+		f.commands = []string{rd.onState("drift", r.Stack)}
 	case !known:
 		return finding{kind: "failed", why: "the call has failed", advice: "Read the error message. AWS Support can look up the request ID."}
 	}
 	return f
 }
 
-// quotaOfThrottled: some services have one code for too many calls and for too many resources.
+// quotaOfThrottled reports whether a message is about a resource quota and not a request rate. Some services use one error code for both.
 func quotaOfThrottled(message string) bool {
 	lower := strings.ToLower(message)
 	return quota.MatchString(message) && !strings.Contains(lower, "request") && !strings.Contains(lower, "rate")
@@ -96,30 +97,31 @@ func permission(message string) finding {
 	return f
 }
 
-// handlerLog reads the log of a custom resource's function, where the run tells which that is.
-func (to Reader) handlerLog(r *timeline.Run, op *timeline.Op) []string {
+// handlerLog returns the commands that read the log of a custom resource's function, if the run shows which function that is.
+func (rd Reader) handlerLog(r *timeline.Run, op *timeline.Op) []string {
 	var commands []string
 	for _, id := range op.After {
 		if f := r.Op(id); f != nil && f.Type == "AWS::Lambda::Function" && f.PhysicalID != "" {
 			since := time.UnixMilli(op.Start).UTC().Format(time.RFC3339)
-			commands = append(commands, to.aws(r.Stack.Region, "logs", "tail", "/aws/lambda/"+f.PhysicalID, "--since", since)...)
+			commands = append(commands, rd.aws(r.Stack.Region, "logs", "tail", "/aws/lambda/"+f.PhysicalID, "--since", since)...)
 		}
 	}
 	return commands
 }
 
 var (
-	// quotaServices have the same name in Service Quotas as in their types. The quotas of networks are not among EC2's.
+	// quotaServices lists the services whose code in Service Quotas is the same as in their resource types. Networking quotas belong to
+	// "vpc", not to "ec2".
 	quotaServices = strings.Fields("apigateway autoscaling dynamodb ec2 ecr ecs eks events kinesis kms lambda logs rds s3 secretsmanager sns sqs ssm")
 	network       = regexp.MustCompile(`^AWS::EC2::(VPC|Subnet|Route|NatGateway|InternetGateway|SecurityGroup|Network)`)
 )
 
-func (to Reader) quotas(region, resourceType string) []string {
+func (rd Reader) quotas(region, resourceType string) []string {
 	service, _, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(resourceType, "AWS::")), "::")
 	if network.MatchString(resourceType) {
 		service = "vpc"
 	} else if !slices.Contains(quotaServices, service) {
 		return nil
 	}
-	return to.aws(region, "service-quotas", "list-service-quotas", "--service-code", service)
+	return rd.aws(region, "service-quotas", "list-service-quotas", "--service-code", service)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// Trust says who may assume the role.
+// Trust defines which principals may assume the role.
 type Trust struct {
 	// PlaneAccount is the account of the control plane; "" if the role trusts none.
 	PlaneAccount string
@@ -22,7 +22,7 @@ type Trust struct {
 	ExternalID string
 	// SourceIdentity says that the control plane may set the source identity of its sessions.
 	SourceIdentity bool
-	// Principals are the ARNs of those who use the role with --direct.
+	// Principals are the ARNs of the roles and users that use the role with --direct.
 	Principals []string
 }
 

@@ -302,7 +302,7 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 	}
 }
 
-// longestPause ends the wait for a new role after about half a minute in all.
+// longestPause ends the wait for a new role after about half a minute in total.
 const longestPause = 16 * time.Second
 
 // update sets a new boundary first and removes an old one last, so an interruption never leaves policies without their boundary.

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// getAPackage is the way out of every failure to build.
+// getAPackage is the alternative that every build error suggests.
 const getAPackage = "install a package, which includes the assembly: https://" + version.Module + "/releases"
 
 // Builder builds the assembly of one program's version.

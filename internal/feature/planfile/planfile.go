@@ -1,5 +1,5 @@
-// Package planfile is the file of `slipway plan -o`: what was shown, and digests of what it was made from. It holds no template and no secret.
-// A deploy plans again and goes on only where that comes to the same, so nothing else has to be kept for it.
+// Package planfile reads and checks the file that `slipway plan -o` writes. The file has the plan as it was shown, and digests of the
+// plan's inputs. It contains no template and no secret: a deploy plans again, and proceeds only if it gets the same plan.
 package planfile
 
 import (
@@ -20,36 +20,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// Version is that of the files that are written.
+// Version is the format version of the files that this release writes.
 const Version = 1
 
-// File is a plan that is kept for a later deploy.
+// File is a plan that is saved for a later deploy.
 type File struct {
-	// Version is that of this format.
+	// Version is the version of this format.
 	Version int `json:"version"`
 	// CreatedAt is when the plan was created.
 	CreatedAt time.Time `json:"createdAt"`
-	// Account and Region are where stacks go that name none.
+	// Account and Region are the defaults for stacks that don't name their own.
 	Account string `json:"account"`
 	Region  string `json:"region"`
-	// OnlyAccount is the --account that the plan was created with. It takes the place of Account for stacks that name none.
+	// OnlyAccount is the --account that the plan was created with. It overrides Account for stacks that name no account.
 	OnlyAccount string `json:"onlyAccount,omitempty"`
-	// Simulated says that it is a plan for the simulated AWS.
+	// Simulated is true if the plan is for simulated AWS.
 	Simulated bool `json:"simulated,omitempty"`
 	// Assembly is the directory of the cloud assembly, and Stacks are the artifact IDs of the stacks to deploy.
 	Assembly string   `json:"assembly"`
 	Stacks   []string `json:"stacks"`
 	// Options are the flags that the deploy gets.
 	Options request.Options `json:"options"`
-	// Parameters are the values of those that are not NoEcho, by artifact ID and name.
+	// Parameters has the values of the parameters that are not NoEcho, by artifact ID and name.
 	Parameters map[string]map[string]string `json:"parameters,omitempty"`
-	// Plan has the changes of every stack, and digests of what they were found from.
+	// Plan has the changes of every stack, and digests of the inputs that they were computed from.
 	Plan []plan.StackView `json:"plan"`
 }
 
 const planAgain = "Nothing was changed. Create a new plan with `slipway plan`, and review it."
 
-// Read reads a file. The error is diag.Diagnostics.
+// Read reads and validates a plan file. The error is diag.Diagnostics.
 func Read(ctx context.Context, path string) (File, error) {
 	var f File
 	body, err := input.FileOrPipe(ctx, path, limits.Document)
@@ -60,7 +60,7 @@ func Read(ctx context.Context, path string) (File, error) {
 		err = format.Document{Member: "version", Newest: Version}.Decode(path, body, &struct{}{})
 	}
 	if err == nil {
-		err = input.DecodeKnown(body, &f) // what is not known might be an option
+		err = input.DecodeKnown(body, &f) // reject unknown keys, which might be options
 	}
 	if err == nil && (len(f.Stacks) == 0 || len(f.Plan) == 0 || slices.ContainsFunc(f.Plan, func(v plan.StackView) bool { return v.Outline == nil })) {
 		err = errors.New("it lacks stacks, plan, or the outline of a stack")
@@ -71,7 +71,7 @@ func Read(ctx context.Context, path string) (File, error) {
 	return f, nil
 }
 
-// For refuses a plan that was made for another place.
+// CheckTarget returns an error if the plan was created for another account or region, or differs in whether AWS is simulated.
 func (f File) For(account, region string, simulated bool) error {
 	place := func(account, region string, simulated bool) string {
 		if simulated {
@@ -89,7 +89,7 @@ func (f File) For(account, region string, simulated bool) error {
 	}}
 }
 
-// Within refuses a plan that has a stack outside the given account. An empty account allows all.
+// CheckAccount returns an error if the plan has a stack outside the given account. An empty account allows all.
 func (f File) Within(account string) error {
 	for _, v := range f.Plan {
 		if account != "" && v.Account != account {
@@ -103,7 +103,7 @@ func (f File) Within(account string) error {
 	return nil
 }
 
-// Holds refuses where the plan that is made now is another one, or comes from something else.
+// CheckFresh returns an error if the current plan has other changes or other inputs than the saved one.
 func (f File) Holds(now []plan.StackView) error {
 	key := func(v plan.StackView) string { return v.Account + " " + v.Region + " " + v.Stack }
 	saved := map[string]plan.StackView{}
@@ -126,7 +126,7 @@ func (f File) Holds(now []plan.StackView) error {
 			continue
 		}
 		id, other := otherChange(was.Changes, v.Changes)
-		if why := cmp.Or(moved(was.Outline.Basis, v.Outline.Basis), other); why != "" {
+		if why := cmp.Or(changedInput(was.Outline.Basis, v.Outline.Basis), other); why != "" {
 			refuse(v, id, why)
 		}
 	}
@@ -138,7 +138,7 @@ func (f File) Holds(now []plan.StackView) error {
 	return diags.Err()
 }
 
-func moved(was, is plan.Basis) string {
+func changedInput(was, is plan.Basis) string {
 	switch {
 	case was.Record != is.Record:
 		return "the stack's state has changed since the plan was created"
@@ -152,7 +152,7 @@ func moved(was, is plan.Basis) string {
 	return ""
 }
 
-// otherChange finds the first resource of which something else would become than the plan says.
+// otherChange returns the first resource whose action differs from the saved plan, and describes the difference.
 func otherChange(was, is []diff.Change) (id, why string) {
 	actions, key := map[[2]string][2]diff.Action{}, func(c diff.Change) [2]string { return [2]string{c.LogicalID, c.Leftover} }
 	for i, changes := range [][]diff.Change{was, is} {

@@ -25,7 +25,7 @@ type mistake struct {
 	message, correction string
 }
 
-// typeError reports the mistakes of a policy. corrected is the expression without them, if each of them has a correction.
+// typeError reports the mistakes of a policy. corrected is the fixed expression, if every mistake has a correction.
 type typeError struct{ message, corrected string }
 
 func (e *typeError) Error() string { return e.message }

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// unknown stands for a value that the deploy decides.
+// unknown is the placeholder for a value that is not known until the deploy.
 const unknown = "(known after deploy)"
 
 // input has the variables of a policy. The type check takes its fields from these structs, and docs/plans.md describes them.
@@ -62,7 +62,7 @@ func variables(view plan.StackView, properties map[string]map[string]any) (value
 	return values, err
 }
 
-// known is a value with a text in place of what is not known yet.
+// known returns a copy of v in which each unknown value is replaced with the placeholder.
 func known(v any) any {
 	switch v := v.(type) {
 	case intrinsic.Unknown:

@@ -1,5 +1,5 @@
-// Package planpolicy checks policies written in CEL and evaluates them on the plan of a stack. The engine is handed Judge, so that only
-// programs which plan link the language.
+// Package planpolicy checks policies written in CEL and evaluates them on the plan of a stack. The engine receives Judge as a dependency,
+// so that only programs that create plans link the CEL library.
 package planpolicy
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// The cost that an evaluation may have: a tenth of a second, and a millisecond for each change.
+// The cost limit of an evaluation: about a tenth of a second, plus a millisecond for each change.
 const (
 	baseCost   = 1_000_000
 	changeCost = 10_000
@@ -32,7 +32,7 @@ func Check(p plan.Policy) error {
 	return nil
 }
 
-// Judge is a plan.Judge. An error in a policy refuses the plan.
+// Judge is a plan.Judge: it evaluates the policies and returns their violations. An error in a policy blocks the plan.
 func Judge(ctx context.Context, policies []plan.Policy, view plan.StackView, properties map[string]map[string]any) diag.Diagnostics {
 	input, err := variables(view, properties)
 	if err != nil {
@@ -40,11 +40,11 @@ func Judge(ctx context.Context, policies []plan.Policy, view plan.StackView, pro
 	}
 	var diags diag.Diagnostics
 	for _, p := range policies {
-		objections, err := ask(ctx, p, input, len(view.Changes))
+		violations, err := evaluate(ctx, p, input, len(view.Changes))
 		if err != nil {
-			objections = diag.Diagnostics{unusable(p, err)}
+			violations = diag.Diagnostics{unusable(p, err)}
 		}
-		diags = append(diags, objections...)
+		diags = append(diags, violations...)
 	}
 	return diags.InStack(view.Stack)
 }
@@ -80,31 +80,32 @@ func compile(p plan.Policy, changes int) (cel.Program, error) {
 	return env.Program(tree, cel.CostLimit(uint64(baseCost+changeCost*changes)), cel.InterruptCheckFrequency(100))
 }
 
-func ask(ctx context.Context, p plan.Policy, input map[string]any, changes int) (diag.Diagnostics, error) {
+func evaluate(ctx context.Context, p plan.Policy, input map[string]any, changes int) (diag.Diagnostics, error) {
 	program, err := compile(p, changes)
 	if err != nil {
 		return nil, err
 	}
-	answer, _, err := program.ContextEval(ctx, input)
-	if err != nil || answer == types.True {
+	result, _, err := program.ContextEval(ctx, input)
+	if err != nil || result == types.True {
 		return nil, err
 	}
-	if answer == types.False {
-		return diag.Diagnostics{objection(p, answer)}, nil
+	if result == types.False {
+		return diag.Diagnostics{violation(p, result)}, nil
 	}
-	list, ok := answer.(traits.Lister)
+	list, ok := result.(traits.Lister)
 	if !ok {
 		return nil, errors.New("its result is neither true, false nor a list")
 	}
 	var diags diag.Diagnostics
 	for each := list.Iterator(); each.HasNext() == types.True; {
-		diags = append(diags, objection(p, each.Next()))
+		diags = append(diags, violation(p, each.Next()))
 	}
 	return diags, nil
 }
 
-// objection reads an item of a result: a reason, a change, or an object with logicalId and reason.
-func objection(p plan.Policy, item ref.Val) diag.Diagnostic {
+// violation converts an item of a policy's result to a diagnostic. The item is a reason, a change, or an object with logicalId and
+// reason.
+func violation(p plan.Policy, item ref.Val) diag.Diagnostic {
 	d := diag.Diagnostic{Severity: diag.Error, Summary: "the policy " + p.Name + " does not allow this", Next: "Change the app, or ask the owner of the policy."}
 	d.Detail, _ = item.Value().(string)
 	if object, ok := item.(traits.Mapper); ok {

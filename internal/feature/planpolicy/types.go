@@ -26,13 +26,13 @@ type valueType struct {
 	kind kind
 	// field is the name of the input's field that the value comes from.
 	field string
-	// allowed lists all the values that a string can have, where they are few.
+	// allowed lists the possible values of a string that is an enumeration.
 	allowed []string
 	// literals are the string literals of the policy that the value can be.
 	literals []literal
 	// item is the type of the items of a list, or of the keys of a map that the policy writes.
 	item *valueType
-	// fields are those of an object of the input.
+	// fields has the types of the fields of an object in the input.
 	fields map[string]*valueType
 }
 

@@ -76,7 +76,7 @@ func actionInParent(v plan.StackView, list []plan.StackView) diff.Action {
 	return action
 }
 
-// MayBroaden reports whether the deploy may allow more than before. What is not compared may.
+// MayBroaden reports whether the deploy may allow more than before. A stack that is not compared counts as if it did.
 func (r Risks) MayBroaden() bool { return r.Broadened > 0 || len(r.NotCompared) > 0 }
 
 // MayDestroy reports whether the deploy may delete, replace or orphan a resource.

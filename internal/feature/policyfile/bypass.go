@@ -79,8 +79,8 @@ func Changes(command string) bool {
 	return admission.Changes(runlog.Command(command))
 }
 
-// accountsOf returns patterns for the accounts that a rule allows. If the control plane's account is not known, the roles of a rule
-// without accounts stand for it.
+// accountsOf returns patterns for the accounts that a rule allows. If the rule lists no accounts and the control plane's account is not
+// known, the accounts of the rule's roles are used.
 func accountsOf(r admission.Rule, own string) []string {
 	accounts := r.Accounts
 	if len(accounts) == 0 && own != "" {

@@ -51,7 +51,7 @@ func warning(summary, detail, next string) diag.Diagnostic {
 	return diag.Diagnostic{Severity: diag.Warning, Summary: summary, Detail: detail, Next: next}
 }
 
-// principalWarnings finds the principals and approvers of a rule that don't match whom they seem to name.
+// principalWarnings finds the principals and approvers of a rule that don't match the callers that they seem to name.
 func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
 	rule, name := p.Rules[i], RuleName(p, i)
 	var approvers []string

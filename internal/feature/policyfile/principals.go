@@ -50,7 +50,7 @@ func IAM(cfg aws.Config, account string) Directory {
 	}}
 }
 
-// ID returns the aws:userid of the user, role or session with an ARN. That of a role is a pattern for all its sessions.
+// ID returns the aws:userid of the user, role or session with an ARN. For a role, it returns a pattern for all its sessions.
 func (d Directory) ID(ctx context.Context, principal string) (string, error) {
 	id, err := d.id(ctx, principal)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Who returns the caller that an ID, an ARN or "inbox/NAME" names.
+// Who returns the caller that an ID, an ARN or "inbox/NAME" identifies.
 func (d Directory) Who(ctx context.Context, caller string) (admission.Who, error) {
 	inbox, isInbox := strings.CutPrefix(caller, "inbox/")
 	switch {

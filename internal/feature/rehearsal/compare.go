@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Key is the same for two plans that do the same to the same resources.
+// Key returns a hash that is equal for two plans that apply the same actions to the same resources.
 func Key(list []plan.StackView) string {
 	sum := sha256.New()
 	for _, v := range list {
@@ -22,15 +22,15 @@ func Key(list []plan.StackView) string {
 	return fmt.Sprintf("%x", sum.Sum(nil)[:16])
 }
 
-// Comparison is a deploy beside its rehearsal, in seconds.
+// Comparison compares a deploy with its rehearsal. Times are in seconds.
 type Comparison struct {
 	Predicted, Took float64
-	// Furthest is the step whose time was furthest from the prediction, and FurthestTook that time.
+	// Furthest is the step whose duration differed most from the prediction. FurthestTook is its actual duration.
 	Furthest     Step
 	FurthestTook float64
 }
 
-// Compare sets the events of the runs of the stacks beside what was predicted. ok is false where they tell of none of its steps.
+// Compare compares the events of the stacks' runs with the prediction. ok is false if the events complete none of the predicted steps.
 func (r Rehearsal) Compare(events []runlog.Event) (c Comparison, ok bool) {
 	steps := map[[5]string]Step{}
 	for _, s := range r.Stacks {

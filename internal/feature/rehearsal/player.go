@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// player plays the stacks of a deployment once.
+// player simulates the stacks of a deployment once.
 type player struct {
 	Input
 	failing resource
@@ -19,13 +19,13 @@ type player struct {
 	stacks  map[string]*played
 }
 
-// played is a stack on its way.
+// played is the state of one stack during the simulation.
 type played struct {
 	plan.StackView
 	outcome      string
 	done, undone []*timed
 	irreversible []plan.Irreversible
-	// start is when its deploy begins, and back when its rollback does.
+	// start is when the stack's deploy begins, and back is when its rollback begins.
 	start, back time.Duration
 }
 
@@ -37,7 +37,7 @@ func newPlayer(in Input, failing resource, slow bool) *player {
 	return p
 }
 
-// deployment plays the stacks that are not nested.
+// deployment simulates the top-level stacks.
 func (p *player) deployment() []*timed {
 	var ops []plan.Operation
 	before := map[string][]string{}
@@ -59,7 +59,7 @@ func (p *player) deployment() []*timed {
 
 func (p *player) width() int { return min(cmp.Or(p.Options.Concurrency, plan.MapWidth), plan.MapWidth) }
 
-// inner is the nested stack that an operation works on, nil for another resource.
+// inner returns the nested stack that an operation works on, or nil for any other resource.
 func (p *player) inner(s *played, op plan.Operation) *played {
 	if op.ID != op.LogicalID && op.Undoes != op.LogicalID {
 		return nil
@@ -67,7 +67,7 @@ func (p *player) inner(s *played, op plan.Operation) *played {
 	return p.stacks[keyOf(plan.StackView{Account: s.Account, Region: s.Region, Stack: state.NestedStackName(s.Stack, op.LogicalID)})]
 }
 
-// deploy plays one stack, and its rollback.
+// deploy simulates one stack, including its rollback if it fails.
 func (p *player) deploy(s *played) (took time.Duration, failed bool) {
 	s.done = schedule(s.Outline.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
 		if p.failing == (resource{keyOf(s.StackView), op.LogicalID}) {
@@ -89,34 +89,35 @@ func (p *player) deploy(s *played) (took time.Duration, failed bool) {
 		s.outcome = Failed
 		return length(s.done), true
 	default:
-		return length(s.done) + p.undo(s), true
+		return length(s.done) + p.rollBack(s), true
 	}
 	return length(s.done), false
 }
 
-// undo plays the rollback of a stack. A nested one has left its cleanup for the end of the stack around it, so that was not begun.
-func (p *player) undo(s *played) time.Duration {
+// rollBack simulates the rollback of a stack. A nested stack defers its cleanup until its parent has finished, so cleanup operations
+// count as not started.
+func (p *player) rollBack(s *played) time.Duration {
 	s.done = slices.DeleteFunc(s.done, func(t *timed) bool { return t.Phase == plan.PhaseCleanup })
 	stateful, outcomes := map[string]bool{}, map[string]plan.Outcome{}
 	for _, c := range s.Changes {
 		stateful[c.LogicalID] = c.Stateful
 	}
 	for _, t := range s.done {
-		own := t.failed && p.inner(s, t.Operation) == nil // a nested stack that fails has undone itself
+		own := t.failed && p.inner(s, t.Operation) == nil // a nested stack that fails has already rolled itself back
 		outcomes[t.ID] = plan.Outcome{Succeeded: !t.failed, Touched: own, Gone: own && t.DeleteFirst, Stateful: stateful[t.LogicalID]}
 	}
 	back := plan.BuildRollback(plan.Plan{Operations: s.Outline.Operations}, outcomes)
 	s.outcome, s.irreversible = RolledBack, back.Irreversible
 	s.undone = schedule(back.Operations, p.width(), func(op plan.Operation) (time.Duration, bool) {
 		if inner := p.inner(s, op); inner != nil && op.Action != plan.ActionForget {
-			return p.undo(inner), false
+			return p.rollBack(inner), false
 		}
 		return p.takes(s, op), false
 	})
 	return length(s.undone)
 }
 
-// calls are what an action asks of AWS.
+// calls maps each action to the operation whose latency applies.
 var calls = map[plan.Action]string{plan.ActionCreate: "CREATE", plan.ActionReplace: "CREATE", plan.ActionUpdate: "UPDATE", plan.ActionDelete: "DELETE"}
 
 func (p *player) takes(s *played, op plan.Operation) time.Duration {
@@ -140,7 +141,7 @@ func (p *player) takes(s *played, op plan.Operation) time.Duration {
 	return one(op.Action)
 }
 
-// place tells a stack and those nested in it when they begin.
+// place sets the start times of a stack and of its nested stacks.
 func (p *player) place(s *played, start time.Duration) {
 	s.start = start
 	for _, t := range s.done {
@@ -160,7 +161,7 @@ func (p *player) placeRollback(s *played, back time.Duration) {
 	}
 }
 
-// path is the slowest one of a stack's deploy, through its nested stacks.
+// path returns the critical path of a stack's deploy, including its nested stacks.
 func (p *player) path(s *played) (steps []Step) {
 	for _, t := range slowest(s.done) {
 		if inner := p.inner(s, t.Operation); inner != nil {
@@ -183,7 +184,7 @@ func (s *played) steps(list []*timed, from time.Duration) (steps []Step) {
 	return steps
 }
 
-func (s *played) told() Stack {
+func (s *played) result() Stack {
 	out := Stack{
 		Stack: s.Stack, Account: s.Account, Region: s.Region, Outcome: s.outcome,
 		Steps: s.steps(s.done, s.start), Rollback: s.steps(s.undone, s.back), Irreversible: s.irreversible,

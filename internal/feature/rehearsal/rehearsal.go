@@ -1,5 +1,6 @@
-// Package rehearsal plays the plan of a deploy with the latencies of AWS, in no time: when each resource begins, what decides the length, what
-// a failure would undo. Operations and their undoing are the engine's own, from package plan. It is pure.
+// Package rehearsal simulates the plan of a deploy with the latencies of AWS, without waiting or making requests. It predicts when each
+// resource starts, what the critical path is, and what a failure would roll back. The operations and their rollback come from package
+// plan, as they do for the engine.
 package rehearsal
 
 import (
@@ -15,25 +16,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// Version is that of a Rehearsal as it is printed and kept.
+// Version is the version of the format in which a Rehearsal is printed and stored.
 const Version = 1
 
-// Rehearsal is how a deploy would go. Times are in seconds from the start of its first resource.
+// Rehearsal is the prediction for a deploy. Times are in seconds from the start of its first resource.
 type Rehearsal struct {
-	// Version is that of this format.
+	// Version is the version of this format.
 	Version int `json:"version"`
-	// Seconds is how long it takes where every resource takes its median, and SlowSeconds where each takes what nine of ten do at most.
+	// Seconds is the duration if every resource takes its median time. SlowSeconds is the duration if every resource takes its 90th
+	// percentile.
 	Seconds     float64 `json:"seconds"`
 	SlowSeconds float64 `json:"slowSeconds"`
-	// Stacks are in the order of the plan, a nested one behind its parent.
+	// Stacks are in the order of the plan. A nested stack follows its parent.
 	Stacks []Stack `json:"stacks"`
-	// SlowestPath are the steps that decide the time: each waits for the one before.
+	// SlowestPath is the critical path: the steps that determine the duration. Each waits for the previous one.
 	SlowestPath []Step `json:"slowestPath"`
-	// Obstacles are names that are taken (errors), and quotas that may be passed (warnings).
+	// Obstacles lists names that are already in use (errors) and quotas that may be exceeded (warnings).
 	Obstacles diag.Diagnostics `json:"obstacles,omitempty"`
 }
 
-// Stack is how the deploy of one stack would go.
+// Stack is the prediction for one stack.
 type Stack struct {
 	Stack   string `json:"stack"`
 	Account string `json:"account,omitempty"`
@@ -45,7 +47,7 @@ type Stack struct {
 	Rollback []Step `json:"rollback,omitempty"`
 	// NotBegun are the logical IDs of the resources that are skipped.
 	NotBegun []string `json:"notBegun,omitempty"`
-	// Irreversible is what the rollback does not bring back.
+	// Irreversible lists what the rollback can't restore.
 	Irreversible []plan.Irreversible `json:"irreversible,omitempty"`
 }
 
@@ -66,29 +68,29 @@ type Step struct {
 	LogicalID string      `json:"logicalId"`
 	Type      string      `json:"type"`
 	Action    plan.Action `json:"action"`
-	// Wave is one more than that of the step whose end lets it begin.
+	// Wave is one more than the wave of the step whose end lets this step start.
 	Wave int `json:"wave"`
-	// Start is when it begins, and Seconds how long it takes.
+	// Start is when the step starts, and Seconds is how long it takes.
 	Start   float64 `json:"start"`
 	Seconds float64 `json:"seconds"`
-	// Fails says that it is the one that is to fail, or a nested stack around that.
+	// Fails is true for the step that was chosen to fail, and for the nested stacks that contain it.
 	Fails bool `json:"fails,omitempty"`
 }
 
-// Latency tells how long a CREATE, UPDATE or DELETE takes by a route.
+// Latency returns how long a CREATE, UPDATE or DELETE of a resource type takes with the provider that route names.
 type Latency func(typeName, operation, route string, wait provider.WaitMode) (typical, slow time.Duration)
 
-// Input is what is played.
+// Input is the deploy to simulate.
 type Input struct {
-	// Plan has the outlines that Options.Rehearse asks for.
+	// Plan must have outlines, which Options.Rehearse requests.
 	Plan    []plan.StackView
 	Options request.Options
 	Latency Latency
-	// FailAt is the resource that is to fail: "ID", "STACK/ID" or "ACCOUNT/STACK/ID"; "" is none.
+	// FailAt names a resource whose operation fails: "ID", "STACK/ID" or "ACCOUNT/STACK/ID". If it is "", nothing fails.
 	FailAt string
 }
 
-// Play plays a deploy. The error is diag.Diagnostics.
+// Play simulates a deploy. The error is diag.Diagnostics.
 func Play(in Input) (Rehearsal, error) {
 	r := Rehearsal{Version: Version}
 	for _, v := range in.Plan {
@@ -112,17 +114,17 @@ func Play(in Input) (Rehearsal, error) {
 		r.SlowestPath = append(r.SlowestPath, p.path(p.stacks[t.ID])...)
 	}
 	for _, v := range in.Plan {
-		r.Stacks = append(r.Stacks, p.stacks[keyOf(v)].told())
+		r.Stacks = append(r.Stacks, p.stacks[keyOf(v)].result())
 	}
 	return r, nil
 }
 
-// resource is one of a stack, by the key of that.
+// resource identifies a resource by the keyOf of its stack and its logical ID.
 type resource struct{ stack, id string }
 
 func keyOf(v plan.StackView) string { return addrs.Planned(v).String() }
 
-// failing finds the resource that FailAt means.
+// failing finds the resource that FailAt names.
 func (in Input) failing() (resource, error) {
 	var found []resource
 	var names []string

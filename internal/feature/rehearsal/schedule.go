@@ -8,21 +8,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// timed is an operation that was played.
+// timed is a simulated operation with its times.
 type timed struct {
 	plan.Operation
 	start, end time.Duration
-	// wave is one more than that of cause, whose end has let it begin.
+	// wave is one more than the wave of cause, the operation whose end let this one start.
 	wave   int
 	cause  *timed
 	failed bool
 }
 
-// effect tells how long an operation takes, and whether it fails at the end of that.
+// effect returns how long an operation takes, and whether it then fails.
 type effect func(plan.Operation) (takes time.Duration, fails bool)
 
-// schedule plays a plan as the engine carries it out, with at most width operations under way. It returns those that begin, in the order
-// of their ends. The cleanup follows when all else has succeeded.
+// schedule simulates a plan in the order in which the engine executes it, with at most width operations in flight. It returns the
+// operations that start, ordered by their end. The cleanup phase runs only if everything else has succeeded.
 func schedule(ops []plan.Operation, width int, play effect) []*timed {
 	s := scheduler{width: width, play: play, last: &timed{}, inEffect: map[string]time.Duration{}}
 	for _, cleanup := range []bool{false, true} {
@@ -35,14 +35,14 @@ type scheduler struct {
 	width int
 	play  effect
 	ended []*timed
-	// last has ended last. stopped: nothing begins any more.
+	// last is the operation that ended last. Once stopped is true, no more operations start.
 	last    *timed
 	stopped bool
-	// inEffect has, by operation, the moment from which the IAM policies behind it are in effect.
+	// inEffect maps an operation to the time at which its IAM policies, and those of its dependencies, have propagated.
 	inEffect map[string]time.Duration
 }
 
-// delay starts an operation that runs code only once the policies behind it are in effect.
+// delay postpones an operation that runs code until the IAM policies that it depends on have propagated.
 func (s *scheduler) delay(t *timed, takes time.Duration) {
 	for _, id := range t.DependsOn {
 		s.inEffect[t.ID] = max(s.inEffect[t.ID], s.inEffect[id])
@@ -55,7 +55,7 @@ func (s *scheduler) delay(t *timed, takes time.Duration) {
 	}
 }
 
-// run plays the operations of one phase. Of those that are ready the engine begins first what most others wait for.
+// run simulates the operations of one phase. Like the engine, it first starts the ready operations that most others wait for.
 func (s *scheduler) run(ops []plan.Operation) {
 	ops = plan.NewOrder(plan.Plan{Operations: ops}).ByRank()
 	left, waiting := dependents(ops)
@@ -93,7 +93,7 @@ func (s *scheduler) run(ops []plan.Operation) {
 	}
 }
 
-// dependents counts, by position, how many of the others each operation waits for, and lists by id who waits for it.
+// dependents returns, by index, how many of ops each operation waits for and, by ID, the indexes of the operations that wait for it.
 func dependents(ops []plan.Operation) (left []int, waiting map[string][]int) {
 	left, waiting = make([]int, len(ops)), map[string][]int{}
 	for _, op := range ops {
@@ -110,7 +110,7 @@ func dependents(ops []plan.Operation) (left []int, waiting map[string][]int) {
 	return left, waiting
 }
 
-// length is how long a schedule takes.
+// length returns the duration of a schedule.
 func length(ended []*timed) time.Duration {
 	if len(ended) == 0 {
 		return 0
@@ -118,7 +118,7 @@ func length(ended []*timed) time.Duration {
 	return ended[len(ended)-1].end
 }
 
-// slowest is the chain of operations that decides the length.
+// slowest returns the critical path of a schedule.
 func slowest(ended []*timed) (path []*timed) {
 	if len(ended) == 0 {
 		return nil

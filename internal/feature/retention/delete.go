@@ -12,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Delete deletes what was found. A run goes after its documents, so the next search finds the rest of what was interrupted.
+// Delete deletes what Find found. It deletes a run's documents before its entry in the run log, so after an interruption the next search
+// finds the rest.
 func (c *Collection) Delete(ctx context.Context) error {
 	log, err := runlog.ForgetterOf(c.log)
 	if err != nil {
@@ -22,7 +23,7 @@ func (c *Collection) Delete(ctx context.Context) error {
 	for _, id := range c.Runs {
 		var documents, overflow []string
 		for _, key := range c.keys[id] {
-			if strings.HasPrefix(key, runsPrefix+id+"/log/") { // the run log needs it for as long as it has the run
+			if strings.HasPrefix(key, runsPrefix+id+"/log/") { // the run log needs these objects until it forgets the run
 				overflow = append(overflow, key)
 			} else {
 				documents = append(documents, key)
@@ -31,14 +32,14 @@ func (c *Collection) Delete(ctx context.Context) error {
 		if err := each(documents, drop); err != nil {
 			return err
 		}
-		if err := log.Forget(ctx, c.going[id]); err != nil {
+		if err := log.Forget(ctx, c.expired[id]); err != nil {
 			return err
 		}
 		if err := each(overflow, drop); err != nil {
 			return err
 		}
 	}
-	for some := range slices.Chunk(c.Templates, 4*abreast) {
+	for some := range slices.Chunk(c.Templates, 4*concurrency) {
 		if err := c.deleteTemplates(ctx, some); err != nil {
 			return err
 		}
@@ -47,14 +48,14 @@ func (c *Collection) Delete(ctx context.Context) error {
 	return nil
 }
 
-// deleteTemplates looks at new runs before and after: who submits a template that is there does not write it again. What one of them
-// has come to need in between is put back.
+// deleteTemplates deletes templates, and checks for new runs both before and after. A submitter doesn't upload a template that already
+// exists, so a new run may start to depend on one in between. Such a template is restored.
 func (c *Collection) deleteTemplates(ctx context.Context, keys []string) error {
-	again := func() error {
+	rescan := func() error {
 		infos, err := c.objects.List(ctx, runsPrefix)
-		return cmp.Or(err, c.learn(ctx, infos, c.keepsTemplates))
+		return cmp.Or(err, c.scan(ctx, infos, c.keepsTemplates))
 	}
-	if err := again(); err != nil {
+	if err := rescan(); err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx)
@@ -67,9 +68,9 @@ func (c *Collection) deleteTemplates(ctx context.Context, keys []string) error {
 		bodies.Store(key, obj.Body)
 		return c.objects.Delete(ctx, key, objectstore.Condition{})
 	})
-	unsure := again()
-	return errors.Join(failed, unsure, each(keys, func(key string) (err error) {
-		if body, deleted := bodies.Load(key); deleted && (unsure != nil || c.needsTemplate(key)) {
+	scanErr := rescan()
+	return errors.Join(failed, scanErr, each(keys, func(key string) (err error) {
+		if body, deleted := bodies.Load(key); deleted && (scanErr != nil || c.needsTemplate(key)) {
 			_, err = c.objects.Put(ctx, key, body.([]byte), objectstore.Condition{})
 		}
 		return err

@@ -1,8 +1,9 @@
-// Package retention finds and deletes what old runs have left: their entries in the run log, their documents, and the templates that
-// were uploaded for them.
+// Package retention finds and deletes the data of old runs: their entries in the run log, their documents, and the templates that were
+// uploaded for them.
 //
-// A deployment goes as a whole, when all its runs have ended before a time and nothing names one of them: no lock, rollback journal,
-// sidecar or rollout. So the last change of every stack stays. Runs of another plane over the same bucket are left to that one.
+// A deployment is deleted as a whole, once all its runs ended before the cutoff and no lock, rollback journal, sidecar or rollout refers
+// to any of them. The last change of every stack is therefore kept. The runs of another plane that shares the bucket are left to that
+// plane.
 package retention
 
 import (
@@ -22,8 +23,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Youngest is the least age of what is deleted. A run's header is what keeps its upload from being admitted twice, and notices of an
-// upload are repeated for more than a day.
+// MinAge is the minimum age of anything that is deleted. A run's header keeps its upload from being admitted twice, and the notification
+// of an upload can be redelivered for more than a day.
 const Youngest = 48 * time.Hour
 
 const (
@@ -32,47 +33,47 @@ const (
 	logPrefix        = ownPrefix + "log/"
 	templatesPrefix  = ownPrefix + "templates/"
 	executionsPrefix = logPrefix + "executions/"
-	// abreast is how many objects are read or deleted at once.
-	abreast = 16
+	// concurrency is how many objects are read or deleted at once.
+	concurrency = 16
 )
 
 const runIDForm = `[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`
 
 var (
 	runID = lazy.Regexp(runIDForm)
-	// named is what a document keeps alive: a run, or the digest of a template.
+	// named matches the references that a document keeps alive: run IDs and template digests.
 	named = lazy.Regexp(runIDForm + `|[0-9a-f]{64}`)
 )
 
-// Found is what can go.
+// Found is what can be deleted.
 type Found struct {
-	// Runs are the ids of the runs, oldest first.
+	// Runs are the IDs of the runs, oldest first.
 	Runs []string `json:"runs"`
 	// Templates are the keys of the uploaded templates.
 	Templates []string `json:"templates"`
-	// Bytes is the size of their objects.
+	// Bytes is the total size of their objects.
 	Bytes int64 `json:"bytes"`
 }
 
-// Collection is one search, and the deletion of what it has found.
+// Collection is one garbage collection: Find creates it, and Delete deletes what it has found.
 type Collection struct {
 	Found
 	objects objectstore.Store
 	log     runlog.Store
-	// going are the headers of the runs that were found, and keys their objects.
-	going map[string]runlog.Header
-	keys  map[string][]string
+	// expired has the headers of the runs to delete, and keys has the keys of their objects, both by run ID.
+	expired map[string]runlog.Header
+	keys    map[string][]string
 
-	// needed are the runs and templates that the documents name whose ETags are in read.
+	// needed has the runs and templates that documents refer to. read has the ETags of the documents that have been scanned.
 	needed map[string]bool
 	read   map[string]string
 }
 
-// Find looks for what is older than an age, which is Youngest at least.
+// Find finds what is older than age and can be deleted. An age below MinAge is raised to MinAge. Find lists the whole bucket.
 func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now time.Time, age time.Duration) (*Collection, error) {
 	c := &Collection{
 		Found: Found{Runs: []string{}, Templates: []string{}}, objects: objects, log: log,
-		going: map[string]runlog.Header{}, keys: map[string][]string{}, needed: map[string]bool{}, read: map[string]string{},
+		expired: map[string]runlog.Header{}, keys: map[string][]string{}, needed: map[string]bool{}, read: map[string]string{},
 	}
 	before := now.Add(-max(age, Youngest))
 	headers, err := log.ListRuns(ctx, runlog.Filter{})
@@ -83,13 +84,13 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 	if err != nil {
 		return nil, fmt.Errorf("listing the state bucket: %w", err)
 	}
-	if err := c.learn(ctx, infos, keepsRuns); err != nil {
+	if err := c.scan(ctx, infos, keepsRuns); err != nil {
 		return nil, err
 	}
 	c.chooseRuns(headers, before)
 	var old []objectstore.Info
 	for _, info := range infos {
-		if id := runOf(info.Key); c.going[id].RunID != "" {
+		if id := runOf(info.Key); c.expired[id].RunID != "" {
 			c.keys[id], c.Bytes = append(c.keys[id], info.Key), c.Bytes+info.Size
 		}
 		if strings.HasPrefix(info.Key, templatesPrefix) && info.LastModified.Before(before) && !c.needsTemplate(info.Key) {
@@ -99,7 +100,7 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 	if len(old) == 0 {
 		return c, nil
 	}
-	if err := c.learn(ctx, infos, c.keepsTemplates); err != nil {
+	if err := c.scan(ctx, infos, c.keepsTemplates); err != nil {
 		return nil, err
 	}
 	for _, info := range old {
@@ -118,12 +119,12 @@ func (c *Collection) chooseRuns(newestFirst []runlog.Header, before time.Time) {
 	}
 	for _, h := range slices.Backward(newestFirst) {
 		if !stays[h.Root] {
-			c.Runs, c.going[h.RunID] = append(c.Runs, h.RunID), h
+			c.Runs, c.expired[h.RunID] = append(c.Runs, h.RunID), h
 		}
 	}
 }
 
-// runOf is the run that an object outside of the run log belongs to, "" for none.
+// runOf returns the ID of the run that an object outside the run log belongs to, or "".
 func runOf(key string) string {
 	if strings.HasPrefix(key, runsPrefix) || strings.HasPrefix(key, executionsPrefix) {
 		return runID().FindString(key)
@@ -137,15 +138,15 @@ func keepsRuns(key string) bool {
 
 func (c *Collection) keepsTemplates(key string) bool {
 	id := runOf(key)
-	return id != "" && c.going[id].RunID == "" && slices.Contains([]string{"request.json", "plan.json", "view.json", "result.json"}, path.Base(key))
+	return id != "" && c.expired[id].RunID == "" && slices.Contains([]string{"request.json", "plan.json", "view.json", "result.json"}, path.Base(key))
 }
 
 func (c *Collection) needsTemplate(key string) bool {
 	return c.needed[strings.TrimSuffix(path.Base(key), ".json")]
 }
 
-// learn reads some documents, unless it has, and notes what they name.
-func (c *Collection) learn(ctx context.Context, infos []objectstore.Info, wanted func(key string) bool) error {
+// scan reads the wanted documents that are new or have changed, and records what they refer to.
+func (c *Collection) scan(ctx context.Context, infos []objectstore.Info, wanted func(key string) bool) error {
 	var keys []string
 	for _, info := range infos {
 		if wanted(info.Key) && c.read[info.Key] != info.ETag {
@@ -165,10 +166,10 @@ func (c *Collection) learn(ctx context.Context, infos []objectstore.Info, wanted
 	})
 }
 
-// each does something to objects side by side. One that is gone is no failure.
+// each calls do for the keys concurrently. It ignores objects that no longer exist.
 func each(keys []string, do func(key string) error) error {
 	var group errgroup.Group
-	group.SetLimit(abreast)
+	group.SetLimit(concurrency)
 	for _, key := range keys {
 		group.Go(func() error {
 			if err := do(key); err != nil && !errors.Is(err, objectstore.ErrNotFound) {

@@ -17,7 +17,7 @@ import (
 type Queue struct {
 	Objects objectstore.Store
 	Clock   clock.Clock
-	// Name tells apart the control planes that share a state bucket.
+	// Name distinguishes the control planes that share a state bucket.
 	Name string
 	// Limit is the number of slots, at least 2.
 	Limit int
@@ -31,7 +31,7 @@ type Position struct {
 	Slots, Place int
 }
 
-// ErrBusy is returned if other runs keep changing the queue. The call can be repeated.
+// ErrBusy is returned if other runs keep changing the queue. The call can be retried.
 var ErrBusy = errors.New("other runs keep changing the queue")
 
 const attempts = 8

@@ -1,4 +1,4 @@
-// Package schedule starts the runs that a control plane makes by itself.
+// Package schedule starts the runs that a control plane performs on a schedule.
 package schedule
 
 import (
@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// period: two requests within one period get the same runs, because EventBridge delivers at least once.
+	// period is the deduplication window: requests within one period get the same runs, because EventBridge delivers at least once.
 	period = time.Hour
 	// The checks begin spacing apart, or closer if they would not all begin within spread.
 	spacing = 5 * time.Second

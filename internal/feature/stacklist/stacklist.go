@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Entry is one deployed stack. It has no value of the stack's state.
+// Entry summarizes one deployed stack. It contains no property or output values from the stack's state.
 type Entry struct {
 	Stack   string `json:"stack"`
 	Account string `json:"account,omitempty"`

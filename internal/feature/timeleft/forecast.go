@@ -12,46 +12,46 @@ import (
 )
 
 const (
-	// patience is how long a run is followed before any history is read: a short one costs no request.
-	patience = 2 * time.Second
-	// leeway, and a quarter of its earlier time, is what an operation may take more before it is called slow.
+	// historyDelay is how long a run is followed before any history is read, so that a short run costs no requests.
+	historyDelay = 2 * time.Second
+	// An operation counts as slow once it exceeds its earlier duration by a quarter plus leeway.
 	leeway = 5 * time.Second
 )
 
-// Estimate is what is known of the rest of a run. The zero Estimate knows nothing.
+// Estimate is the predicted remaining time of a run. The zero value means that nothing is known.
 type Estimate struct {
 	Left time.Duration
-	// AtLeast: something is left that history does not know.
+	// AtLeast is true if Left is only a lower bound, because the history doesn't cover all remaining work.
 	AtLeast bool
-	// Slow: something in flight has taken clearly longer than it did before.
+	// Slow is true if an operation in flight has taken clearly longer than it did before.
 	Slow bool
 }
 
-// Forecast follows a run as a renderer does. Its methods are called from one goroutine, and only Finish waits.
+// Forecast follows the events of a run, like a renderer. Its methods must be called from one goroutine, and only Finish blocks.
 type Forecast struct {
 	log Log
-	// left are the operations that have not ended, with their start where they are in flight; ended are the others.
+	// left maps the unfinished operations to their start time, which is zero until they start. ended has the finished operations.
 	left  map[Operation]time.Time
 	ended map[Operation]bool
-	// blind: the plan is not known, or not all of it. derailed: the run does not go by it any more.
-	blind, derailed bool
+	// planUnknown is true if some or all of the plan is unknown. offPlan is true once a failure has made the run leave its plan.
+	planUnknown, offPlan bool
 
 	since time.Time
-	// asked has the stacks with work, and whether their history was asked for.
-	asked   map[runlog.StackRef]bool
-	reading chan []timings
-	stop    context.CancelFunc
-	earlier timings
+	// requested has the stacks with remaining work, and whether their history has been requested.
+	requested map[runlog.StackRef]bool
+	reading   chan []timings
+	stop      context.CancelFunc
+	earlier   timings
 }
 
-// New makes the forecast of a run that carries out these plans. Without plans it knows the stacks that have begun.
+// New returns the forecast for a run that executes the plans. Without plans, the forecast covers only the stacks that have started.
 func New(log Log, plans []plan.StackView) *Forecast {
 	f := &Forecast{
-		log: log, blind: len(plans) == 0,
-		left: map[Operation]time.Time{}, ended: map[Operation]bool{}, asked: map[runlog.StackRef]bool{}, earlier: timings{},
+		log: log, planUnknown: len(plans) == 0,
+		left: map[Operation]time.Time{}, ended: map[Operation]bool{}, requested: map[runlog.StackRef]bool{}, earlier: timings{},
 	}
 	for _, v := range plans {
-		f.blind = f.blind || v.Undecided != ""
+		f.planUnknown = f.planUnknown || v.Undecided != ""
 		for _, c := range v.Changes {
 			if kept := c.Retain && c.Action == diff.ActionDelete; c.Action != diff.ActionNone && !c.Speculative && !kept {
 				f.await(Operation{Stack: v.Stack, Account: v.Account, Region: v.Region, LogicalID: c.LogicalID, Type: c.Type, Action: string(c.Action)}, time.Time{})
@@ -61,25 +61,25 @@ func New(log Log, plans []plan.StackView) *Forecast {
 	return f
 }
 
-// await notes an operation that has not ended, and its stack.
+// await records an unfinished operation and its stack.
 func (f *Forecast) await(op Operation, began time.Time) {
 	f.left[op] = began
-	if _, known := f.asked[op.stack()]; !known {
-		f.asked[op.stack()] = false
+	if _, known := f.requested[op.stack()]; !known {
+		f.requested[op.stack()] = false
 	}
 }
 
-// Events takes the run's new events.
+// Events updates the forecast with the run's new events.
 func (f *Forecast) Events(list []runlog.Event) {
 	for _, e := range list {
-		for stack := range f.asked {
+		for stack := range f.requested {
 			if e.Account == "" && stack.Name == e.Stack && stack.Region == e.Region {
 				e.Account = stack.Account // a control plane of release 0.2.0 leaves it out
 			}
 		}
 		switch op := operationOf(e); e.Type {
 		case runlog.Planned, runlog.PlannedMore:
-			if f.blind && e.Stack != "" && e.Outline != nil {
+			if f.planUnknown && e.Stack != "" && e.Outline != nil {
 				f.expect(op, e.Outline.Operations)
 			}
 		case runlog.OpStarted:
@@ -90,15 +90,15 @@ func (f *Forecast) Events(list []runlog.Event) {
 			delete(f.left, op)
 			f.ended[op] = true
 		case runlog.OpFail, runlog.AssetFailed:
-			f.derailed = true
+			f.offPlan = true
 		case runlog.RunFinished:
 			maps.DeleteFunc(f.left, func(o Operation, _ time.Time) bool { return o.stack() == op.stack() })
-			delete(f.asked, op.stack())
+			delete(f.requested, op.stack())
 		}
 	}
 }
 
-// expect adds what a stack's run has announced.
+// expect adds the operations that a stack's run has announced.
 func (f *Forecast) expect(op Operation, planned []runlog.PlannedOp) {
 	for _, p := range planned {
 		op.LogicalID, op.Type, op.Action = p.LogicalID, p.Type, p.Action
@@ -108,7 +108,7 @@ func (f *Forecast) expect(op Operation, planned []runlog.PlannedOp) {
 	}
 }
 
-// Tick has history read in the background, one stack at a time.
+// Tick reads history in the background, one stack at a time.
 func (f *Forecast) Tick(now time.Time) {
 	if f.since.IsZero() {
 		f.since = now
@@ -120,21 +120,21 @@ func (f *Forecast) Tick(now time.Time) {
 		f.learn(runs)
 	default:
 	}
-	if f.reading != nil || f.derailed || now.Sub(f.since) < patience {
+	if f.reading != nil || f.offPlan || now.Sub(f.since) < historyDelay {
 		return
 	}
-	for stack, asked := range f.asked {
-		if !asked {
+	for stack, requested := range f.requested {
+		if !requested {
 			ctx, stop := context.WithCancel(context.Background())
 			reading := make(chan []timings, 1)
-			f.asked[stack], f.reading, f.stop = true, reading, stop
+			f.requested[stack], f.reading, f.stop = true, reading, stop
 			go func() { reading <- history(ctx, f.log, stack) }()
 			return
 		}
 	}
 }
 
-// Finish ends the reading: the log may be closed after it.
+// Finish stops the background read and waits for it. The log may be closed afterwards.
 func (f *Forecast) Finish() {
 	if f.reading != nil {
 		f.stop()
@@ -143,7 +143,7 @@ func (f *Forecast) Finish() {
 	}
 }
 
-// learn takes each timing from the run that is most like this one, and among equals from the newest.
+// learn takes each timing from the earlier run that is most like this one. The newest run wins a tie.
 func (f *Forecast) learn(runs []timings) {
 	shared := func(run timings) (n int) {
 		for op := range run {
@@ -159,30 +159,31 @@ func (f *Forecast) learn(runs []timings) {
 	}
 }
 
-// Estimate is the longest rest of what is in flight, and what the waiting operations took beyond that. It costs O(n log n).
+// Estimate predicts the remaining time: the longest remainder of the operations in flight, plus the additional time that the waiting
+// operations took in earlier runs. It costs O(n log n).
 func (f *Forecast) Estimate(now time.Time) Estimate {
-	if f.derailed {
+	if f.offPlan {
 		return Estimate{}
 	}
-	e := Estimate{AtLeast: f.blind}
-	var flying, waiting []interval
+	e := Estimate{AtLeast: f.planUnknown}
+	var inFlight, waiting []interval
 	for op, began := range f.left {
 		t, known := f.earlier[op]
 		if !known {
 			t, known = f.earlier[op.kind()]
 			e.AtLeast = e.AtLeast || !known || began.IsZero() // its place in the order is not known
 		}
-		switch took, gone := t.end.Sub(t.start), now.Sub(began); {
+		switch took, elapsed := t.end.Sub(t.start), now.Sub(began); {
 		case !known:
 		case began.IsZero():
 			waiting = append(waiting, interval{t.free, t.end})
-		case gone < took:
-			flying = append(flying, interval{t.start.Add(gone), t.end})
-			e.Left = max(e.Left, took-gone)
-		case gone > took+took/4+leeway:
+		case elapsed < took:
+			inFlight = append(inFlight, interval{t.start.Add(elapsed), t.end})
+			e.Left = max(e.Left, took-elapsed)
+		case elapsed > took+took/4+leeway:
 			e.Slow, e.AtLeast = true, true
 		}
 	}
-	e.Left += covered(append(waiting, flying...)) - covered(flying)
+	e.Left += covered(append(waiting, inFlight...)) - covered(inFlight)
 	return e
 }

@@ -1,7 +1,8 @@
-// Package timeleft tells how long a run will still take, from what the same operations took in earlier runs of the same stacks.
+// Package timeleft estimates the remaining time of a run from how long the same operations took in earlier runs of the same stacks.
 //
-// It goes by no graph: an earlier run shows by its times what went side by side and what one after another, whether for dependencies,
-// throttling or limits of concurrency, and also for stacks that have not begun. What is left takes as long as any of it was in flight then.
+// It uses no dependency graph. The timestamps of an earlier run show which operations ran in parallel and which in sequence, whether
+// because of dependencies, throttling or concurrency limits, and they also cover stacks that have not started yet. The estimate is the
+// total time during which any of the remaining operations was in flight in the earlier run.
 package timeleft
 
 import (
@@ -19,13 +20,13 @@ type Log interface {
 	Events(ctx context.Context, runID, after string) ([]runlog.Event, error)
 }
 
-// Of a stack's listedRuns newest runs, readRuns that have changed something are read.
+// The history consists of at most readRuns runs that changed something, chosen from a stack's newest listedRuns runs.
 const (
 	listedRuns = 20
 	readRuns   = 5
 )
 
-// Operation is one thing that a run does to a resource.
+// Operation is one action of a run on a resource.
 type Operation struct{ Stack, Account, Region, LogicalID, Type, Action string }
 
 func operationOf(e runlog.Event) Operation {
@@ -36,19 +37,19 @@ func (o Operation) stack() runlog.StackRef {
 	return runlog.StackRef{Account: o.Account, Region: o.Region, Name: o.Stack}
 }
 
-// kind stands for the same action on any resource of that type in the stack.
+// kind returns the key for the same action on any resource of the same type in the stack.
 func (o Operation) kind() Operation {
 	o.LogicalID = ""
 	return o
 }
 
-// timing is when an operation could have begun, had the engine taken no time, when it did, and when it had succeeded.
+// timing records when an operation could have started if the engine took no time, when it did start, and when it succeeded.
 type timing struct{ free, start, end time.Time }
 
-// timings are those of operations and of their kinds.
+// timings has an entry for each operation and for each kind of operation.
 type timings map[Operation]timing
 
-// timingsOf reads the events of one run.
+// timingsOf extracts the timings from the events of one run.
 func timingsOf(events []runlog.Event) timings {
 	runlog.InOrder(events)
 	begun, done := timings{}, timings{}
@@ -70,7 +71,7 @@ func timingsOf(events []runlog.Event) timings {
 	return done
 }
 
-// history reads the timings of a stack's earlier runs, the newest first. What can't be read is left out: it only costs a guess.
+// history reads the timings of a stack's earlier runs, newest first. It ignores read errors, which only make the estimate worse.
 func history(ctx context.Context, log Log, stack runlog.StackRef) (runs []timings) {
 	headers, _ := log.ListRuns(ctx, runlog.Filter{Stack: stack, Limit: listedRuns})
 	for _, h := range headers {
@@ -92,10 +93,10 @@ func history(ctx context.Context, log Log, stack runlog.StackRef) (runs []timing
 	return runs
 }
 
-// interval is a stretch of an earlier run.
+// interval is a time span in an earlier run.
 type interval struct{ from, to time.Time }
 
-// covered is how much time lies in at least one of the intervals.
+// covered returns the length of the union of the intervals.
 func covered(list []interval) (sum time.Duration) {
 	slices.SortFunc(list, func(a, b interval) int { return a.from.Compare(b.from) })
 	var reached time.Time

@@ -11,72 +11,72 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Log is the part of a run log that a chronicle is read from.
+// Log is the part of a run log that a timeline is read from.
 type Log interface {
 	Header(ctx context.Context, runID string) (runlog.Header, error)
 	Events(ctx context.Context, runID, after string) ([]runlog.Event, error)
 }
 
 const (
-	// abreast is how many runs are read at once.
-	abreast = 8
-	// perLook is how many old events a look may cost on average.
-	perLook = 16
+	// parallelReads is how many runs are read at once.
+	parallelReads = 8
+	// perPoll is how many old events a poll may read again, on average.
+	perPoll = 16
 )
 
-// position is how far a run has been read. Ids sort by wave, not by time, so the two newest waves are read again at every look; the
-// whole run now and then, and at its end.
+// position is how far a run has been read. Event IDs sort by wave and not by time, so every poll reads the two newest waves again. The
+// whole run is read again periodically, and when it has ended.
 type position struct {
 	seen        map[string]bool
-	wave, looks int
+	wave, polls int
 	over        bool
 }
 
 func (p *position) after(closed bool) string {
-	if p.looks++; closed || p.wave == 0 || p.looks > max(perLook, len(p.seen)/perLook) {
-		p.looks = 0
+	if p.polls++; closed || p.wave == 0 || p.polls > max(perPoll, len(p.seen)/perPoll) {
+		p.polls = 0
 		return ""
 	}
 	return fmt.Sprintf("%05d", max(1, p.wave-1))
 }
 
-// look is what one reading of a run has found.
-type look struct {
+// poll is the result of reading a run once.
+type poll struct {
 	header runlog.Header
 	events []runlog.Event
 	err    error
 }
 
-// read reads the header first: when that says CLOSED, no event can come later.
-func (r *Run) read(ctx context.Context, log Log) (l look) {
+// read reads the header before the events. If the header says CLOSED, the events are therefore complete.
+func (r *Run) read(ctx context.Context, log Log) (l poll) {
 	if l.header, l.err = log.Header(ctx, r.RunID); l.err == nil {
 		l.events, l.err = log.Events(ctx, r.RunID, r.after(l.header.Status == runlog.StatusClosed))
 	}
 	return l
 }
 
-// ReadOn reads what is new. After an error the chronicle has all that could be read, and ReadOn may be called again.
+// Refresh reads new headers and events. After an error, the timeline has everything that could be read, and Refresh may be called again.
 func (c *Chronicle) ReadOn(ctx context.Context, log Log) error {
 	var failure error
-	for done := 0; done < len(c.Runs); { // each round learns of the runs one level down
+	for done := 0; done < len(c.Runs); { // each round discovers the runs one level down
 		round := c.Runs[done:]
 		done = len(c.Runs)
-		looks := make([]look, len(round))
+		polls := make([]poll, len(round))
 		var reading errgroup.Group
-		reading.SetLimit(abreast)
+		reading.SetLimit(parallelReads)
 		for i, r := range round {
 			if !r.over {
-				reading.Go(func() error { looks[i] = r.read(ctx, log); return nil })
+				reading.Go(func() error { polls[i] = r.read(ctx, log); return nil })
 			}
 		}
-		_ = reading.Wait() // each look has its own error
+		_ = reading.Wait() // each poll has its own error
 		for i, r := range round {
-			switch err := looks[i].err; {
+			switch err := polls[i].err; {
 			case r.over:
 			case err == nil:
-				c.take(r, looks[i])
+				c.merge(r, polls[i])
 			case r != c.Runs[0] && errors.Is(err, runlog.ErrNotFound):
-				r.over = c.Runs[0].over // a nested stack is told of before its run is made
+				r.over = c.Runs[0].over // a nested stack is announced before its run is created
 			default:
 				failure = fmt.Errorf("reading run %s: %w", r.RunID, err)
 			}
@@ -85,7 +85,7 @@ func (c *Chronicle) ReadOn(ctx context.Context, log Log) error {
 	return failure
 }
 
-func (c *Chronicle) take(r *Run, l look) {
+func (c *Chronicle) merge(r *Run, l poll) {
 	if l.header.Status != r.Status || l.header.Result != r.Result {
 		c.Revision++
 	}
@@ -105,7 +105,8 @@ func (c *Chronicle) take(r *Run, l look) {
 	}
 }
 
-// FindAbandoned marks the runs whose process is gone. dead is plane.Capabilities.Dead; a plane without it settles such runs by itself.
+// FindAbandoned marks the runs whose process has died. dead is plane.Capabilities.Dead. It is nil for a plane that recovers such runs by
+// itself.
 func (c *Chronicle) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
 	if dead == nil || c.Over() {
 		return nil

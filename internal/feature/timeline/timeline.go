@@ -1,5 +1,5 @@
-// Package chronicle puts together what has happened in a run and in those that it has started. It needs nothing but headers and
-// events, which every plane lets its callers read.
+// Package timeline reconstructs what happened in a run and in its child runs. It needs only headers and events, which callers can read in
+// every mode.
 package timeline
 
 import (
@@ -12,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Status is where an operation stands.
+// Status is the status of an operation.
 type Status string
 
-// The statuses. An operation is Unfinished when its run has ended without a word of its end.
+// The statuses. An operation is Unfinished if its run ended without an event for the operation's end.
 const (
 	Pending    Status = "pending"
 	Running    Status = "running"
@@ -30,10 +30,10 @@ const (
 type Op struct {
 	runlog.PlannedOp
 	Run string `json:"run"`
-	// Name is what people call its resource.
+	// Name is the display name of the resource.
 	Name   string `json:"name"`
 	Status Status `json:"status"`
-	// Start and End are in milliseconds since 1970; Settling is how many before End the service had taken the call.
+	// Start and End are in Unix milliseconds. StabilizingMs is the time from when the service accepted the request until End.
 	Start      int64           `json:"start,omitempty"`
 	End        int64           `json:"end,omitempty"`
 	Settling   int64           `json:"settling,omitempty"`
@@ -43,31 +43,31 @@ type Op struct {
 	Message    string          `json:"message,omitempty"`
 	Error      *runlog.OpError `json:"error,omitempty"`
 
-	// Revision is that of the chronicle when the operation has last changed.
+	// Revision is the timeline's revision at the operation's last change.
 	Revision int `json:"-"`
 }
 
-// Run is one run of a chronicle.
+// Run is one run of a timeline.
 type Run struct {
 	runlog.Header
-	// PlanRun is the run whose plan was shown before.
+	// PlanRun is the ID of the run whose plan was shown before this run started.
 	PlanRun string
 	Ops     []*Op
-	// Abandoned: it has not ended, and nothing carries it any more.
+	// Abandoned is true if the run has not ended and no process is executing it any more.
 	Abandoned bool
 
 	byID map[string]*Op
 	position
 }
 
-// Op finds an operation; nil where there is none.
+// Op returns the operation with the given ID, or nil.
 func (r *Run) Op(id string) *Op { return r.byID[id] }
 
-// Chronicle is a run and all below it. It is not safe for concurrent use.
+// Timeline is the history of a run and all its descendants. It is not safe for concurrent use.
 type Chronicle struct {
-	// Runs begin with the one that was asked for. One whose header has not been read yet has no Status.
+	// Runs begins with the run that was passed to New. A run whose header has not been read yet has no Status.
 	Runs []*Run
-	// Events are in the order in which they became known, without outlines.
+	// Events are in the order in which they were read. Their outlines are removed.
 	Events []runlog.Event
 	// Revision grows with every change.
 	Revision int
@@ -75,7 +75,7 @@ type Chronicle struct {
 	byID map[string]*Run
 }
 
-// New is the chronicle of a run of which nothing has been read.
+// New returns an empty timeline for a run. Refresh fills it.
 func New(runID string) *Chronicle {
 	c := &Chronicle{byID: map[string]*Run{}}
 	c.include(runID)
@@ -96,7 +96,7 @@ func (c *Chronicle) Stacks() *addrs.Set {
 	return stacks
 }
 
-// name returns what people call an operation's resource. A stack whose name occurs twice in its deployment is "account/region/name".
+// name returns the display name of an operation's resource. A stack whose name occurs twice in its deployment is "account/region/name".
 func (op *Op) name() string {
 	if stack, ok := addrs.OfOperation(op.ID); ok {
 		return stack.String()
@@ -111,12 +111,12 @@ func (c *Chronicle) include(runID string) {
 	}
 }
 
-// changed returns an operation that is about to change.
+// changed returns the operation with the given ID, creating it if necessary, and marks it as changed in the current revision.
 func (c *Chronicle) changed(r *Run, id string) *Op {
 	op := r.byID[id]
 	if op == nil {
 		op = &Op{PlannedOp: runlog.PlannedOp{ID: id}, Run: r.RunID, Status: Pending}
-		if plan.RoleOf(id).Undo { // runs of earlier releases have no outline that tells
+		if plan.RoleOf(id).Undo { // runs of earlier releases have no outline with the phase
 			op.Phase = string(plan.PhaseRollback)
 		}
 		r.byID[id], r.Ops = op, append(r.Ops, op)
@@ -131,7 +131,7 @@ var statusAfter = map[runlog.EventType]Status{
 	runlog.StackFinished: Succeeded, runlog.OpRetry: Retrying, runlog.OpFail: Failed, runlog.AssetFailed: Failed, runlog.OpSkip: Skipped,
 }
 
-// add takes in an event.
+// add applies an event to the timeline.
 func (c *Chronicle) add(r *Run, e runlog.Event) {
 	c.Revision++
 	if e.Outline != nil {
@@ -152,12 +152,12 @@ func (c *Chronicle) add(r *Run, e runlog.Event) {
 		if e.Result == runlog.ResultFailed {
 			status = Failed
 		}
-		c.changed(r, e.Subject()).take(e, status)
+		c.changed(r, e.Subject()).apply(e, status)
 	}
 }
 
-// take takes in an event of the operation. They come in any order, and some never.
-func (op *Op) take(e runlog.Event, status Status) {
+// apply applies an event to the operation. Events may arrive in any order, and some may never arrive.
+func (op *Op) apply(e runlog.Event, status Status) {
 	if began := e.Time.UnixMilli() - e.DurationMs; status != Skipped && (op.Start == 0 || began < op.Start) {
 		op.Start = began
 	}
@@ -168,7 +168,7 @@ func (op *Op) take(e runlog.Event, status Status) {
 	op.LogicalID, op.Type, op.Action = e.LogicalID, e.ResourceType, e.Action
 	op.Origin, op.PhysicalID, op.Child = cmp.Or(e.Origin, op.Origin), cmp.Or(e.PhysicalID, op.PhysicalID), cmp.Or(e.ChildRun, op.Child)
 	op.Name, op.Status, op.Attempt, op.Message = op.name(), status, max(op.Attempt, e.Attempt), e.Message
-	if status != Running { // while it is tried again the last refusal is of interest
+	if status != Running { // keep the last error while the operation is retried
 		op.Error = e.Error
 	}
 	if ends {
@@ -176,7 +176,7 @@ func (op *Op) take(e runlog.Event, status Status) {
 	}
 }
 
-// conclude ends what a closed run has left open.
+// conclude gives a final status to the operations that a closed run has left open.
 func (c *Chronicle) conclude(r *Run, at time.Time) {
 	c.Revision++
 	left := map[Status]Status{Pending: Skipped, Running: Unfinished, Retrying: Unfinished}
@@ -187,12 +187,12 @@ func (c *Chronicle) conclude(r *Run, at time.Time) {
 	}
 }
 
-// Over reports whether nothing more will happen.
+// Finished reports whether all runs have ended and have been read completely.
 func (c *Chronicle) Over() bool {
 	return !slices.ContainsFunc(c.Runs, func(r *Run) bool { return !r.over })
 }
 
-// Standing is a word for a run: how it has ended, or what it is at.
+// DisplayStatus returns one word for the run: its result, or its current status if it has not ended.
 func (r *Run) Standing() string {
 	switch {
 	case r.Result != "":

@@ -84,7 +84,7 @@ func TestALookCostsNoMoreForALongRun(t *testing.T) {
 	for wave := 1; wave <= waves; wave++ {
 		l.tell(t, c, event(wave, fmt.Sprint("R", wave), runlog.OpDone, 1))
 	}
-	if len(c.Events) != waves || l.read > waves*(perLook+4) {
+	if len(c.Events) != waves || l.read > waves*(perPoll+4) {
 		t.Errorf("%d events were read to find %d", l.read, len(c.Events))
 	}
 }

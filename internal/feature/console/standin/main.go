@@ -1,5 +1,6 @@
-// Command standin serves the console for its browser tests, on a local plane in the working directory whose run log the test writes: an
-// hour of 5,000 resources takes a moment. It prints the unused link at first, and after each order from standard input.
+// Command standin serves the console for its browser tests. It uses a local plane in the working directory, and the test writes the run
+// log, so a one-hour deploy of 5,000 resources takes a moment. It prints the unused sign-in link at startup and after each instruction
+// from standard input.
 package main
 
 import (
@@ -20,10 +21,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-type order struct {
+type instruction struct {
 	Header *runlog.Header
 	Events []runlog.Event
-	// Away has every reading fail, until the next order.
+	// Away makes every call to the run log fail until the next instruction.
 	Away bool
 }
 
@@ -32,7 +33,7 @@ type standin struct {
 	away atomic.Bool
 }
 
-// Capabilities are none: the local plane's would tell that nothing carries these runs.
+// Capabilities returns none, because the local plane's capabilities would report the test's runs as abandoned.
 func (s *standin) Capabilities() plane.Capabilities { return plane.Capabilities{} }
 
 func (s *standin) Log() runlog.Store {
@@ -62,10 +63,10 @@ func serve(ctx context.Context) error {
 	s := &standin{Plane: p}
 	server := console.New(s, console.Options{Address: listener.Addr().String(), Place: "simulated AWS"})
 	go func() { log.Fatal(server.Serve(ctx, listener)) }()
-	for orders := json.NewDecoder(os.Stdin); ; {
+	for instructions := json.NewDecoder(os.Stdin); ; {
 		fmt.Println(server.Link(""))
-		var o order
-		if err := orders.Decode(&o); err != nil {
+		var o instruction
+		if err := instructions.Decode(&o); err != nil {
 			return err
 		}
 		s.away.Store(o.Away)
