@@ -22,7 +22,7 @@ func (x InProcess) Start(ctx context.Context, name string, input []byte) error {
 	return nil
 }
 
-// EndStatus implements Executions.
+// Ending implements Executions.
 func (x InProcess) Ending(ctx context.Context, name string) (string, error) {
 	arn := strings.Replace(x.Machine, ":stateMachine:", ":execution:", 1) + ":" + name
 	if x.Executor.Carries(arn) {

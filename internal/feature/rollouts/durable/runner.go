@@ -15,7 +15,7 @@ import (
 type Executions interface {
 	// Start starts an execution, unless one with that name exists.
 	Start(ctx context.Context, name string, input []byte) error
-	// EndStatus returns the status that an execution ended with, or "" while it runs. It returns ErrNotStarted if there is no execution
+	// Ending returns the status that an execution ended with, or "" while it runs. It returns ErrNotStarted if there is no execution
 	// with that name.
 	Ending(ctx context.Context, name string) (string, error)
 	// Wake completes the task that waits with the task token. It does nothing if no task waits.
