@@ -27,7 +27,7 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 	if err != nil {
 		return err
 	}
-	if err := file.Within(global.Account); err != nil {
+	if err := file.CheckAccount(global.Account); err != nil {
 		return err
 	}
 	return env.withPlane(ctx, global, func(plane Plane) error {
@@ -35,7 +35,7 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 		if err != nil {
 			return err
 		}
-		if err := file.For(account, region, plane.Capabilities().Simulation != nil); err != nil {
+		if err := file.CheckTarget(account, region, plane.Capabilities().Simulation != nil); err != nil {
 			return err
 		}
 		d, err := env.savedDesire(ctx, plane, *global, file, f)
@@ -46,7 +46,7 @@ func (env *environment) deploySaved(cmd *cobra.Command, args []string, global *g
 		if err := f.OnDrift.beforeDeploy(ctx, env, plane, d.stacks, f.change); err != nil {
 			return err
 		}
-		c := change{command: runlog.CommandDeploy, options: file.Options, parameters: d.parameters, holds: file.Holds}
+		c := change{command: runlog.CommandDeploy, options: file.Options, parameters: d.parameters, holds: file.CheckFresh}
 		c.options.Outline, f.change.Yes = true, true
 		return env.change(ctx, plane, d.asm, d.stacks, f.change, c)
 	})
@@ -89,7 +89,7 @@ func (env *environment) savedDesire(ctx context.Context, plane Plane, global glo
 	d.asm.AssignAccount(file.OnlyAccount)
 	d.stacks = slices.DeleteFunc(slices.Clone(d.asm.Stacks), func(s *assembly.Stack) bool { return !slices.Contains(file.Stacks, s.ID) })
 	if len(d.stacks) == 0 {
-		return d, file.Holds(nil)
+		return d, file.CheckFresh(nil)
 	}
 	f.values.home = env.home
 	given, _, err := f.values.resolve(ctx, d.stacks) // the plan has the tags

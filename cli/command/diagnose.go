@@ -42,7 +42,7 @@ and for Python with JSII_HOST_STACK_TRACES=1. It records none for Go.`,
 					return err
 				}
 				c := timeline.New(id)
-				if err := c.ReadOn(ctx, p.Log()); err != nil {
+				if err := c.Refresh(ctx, p.Log()); err != nil {
 					return err
 				}
 				if err := c.FindAbandoned(ctx, p.Capabilities().Dead); err != nil {

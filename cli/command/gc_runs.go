@@ -12,7 +12,7 @@ import (
 
 // collectRuns finds what old runs have left, and deletes it where that is asked for.
 func (env *environment) collectRuns(ctx context.Context, plane Plane, f gcFlags) error {
-	if f.OlderThan < retention.Youngest {
+	if f.OlderThan < retention.MinAge {
 		return usage("--older-than must be at least 2 days with --runs", "Recent runs prevent their uploads from being deployed twice.")
 	}
 	if plane.Capabilities().Reports != nil {

@@ -16,7 +16,7 @@ const causesShown = 3
 // Diagnosis tells why a run has failed, the root cause first.
 func (s *Streams) Diagnosis(r diagnosis.Report) {
 	if len(r.Causes) == 0 {
-		s.Text("Nothing failed in %s %s: %s.", r.Command, r.RunID, r.Standing)
+		s.Text("Nothing failed in %s %s: %s.", r.Command, r.RunID, r.Status)
 		return
 	}
 	head := "Root cause: "
@@ -28,7 +28,7 @@ func (s *Streams) Diagnosis(r diagnosis.Report) {
 		s.diagnosedCause(head, c)
 		head = "Also: "
 	}
-	s.Text("%s %s: %s", r.Command, r.RunID, r.Standing)
+	s.Text("%s %s: %s", r.Command, r.RunID, r.Status)
 	for _, line := range r.Aftermath {
 		s.Text("%s", line)
 	}
@@ -51,9 +51,9 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	part("source", c.Source)
 	part("where", texts.JoinNonEmpty(" ", texts.JoinNonEmpty("/", c.Stack, c.LogicalID), c.Type, c.Property))
 	part("account", c.Account)
-	if c.Said != nil {
-		part("error", texts.JoinNonEmpty(": ", c.Said.Code, c.Said.Message))
-		part("request", c.Said.RequestID)
+	if c.ServiceError != nil {
+		part("error", texts.JoinNonEmpty(": ", c.ServiceError.Code, c.ServiceError.Message))
+		part("request", c.ServiceError.RequestID)
 	}
 	if c.Attempts > 1 {
 		part("attempts", fmt.Sprint(c.Attempts))

@@ -229,7 +229,7 @@ func TestAPendingDeletionCanBeKept(t *testing.T) {
 		tasks.Orphan:      func(old string) any { return tasks.OrphanInput{Resources: []string{old}} },
 		tasks.StateMove:   func(old string) any { return tasks.MoveInput{Stack: "S", From: old, To: "Old"} },
 		tasks.Import: func(old string) any {
-			return tasks.ImportInput{Resources: map[string]tasks.Selector{"Old": {Called: old}}}
+			return tasks.ImportInput{Resources: map[string]tasks.Selector{"Old": {Name: old}}}
 		},
 	} {
 		t.Run(string(command), func(t *testing.T) {

@@ -36,7 +36,7 @@ func TestResourcesChangeOwnersThroughTheControlPlane(t *testing.T) {
 	first := do(runlog.CommandDeploy, nil, "")
 	value := valueID(t, w)
 	do(tasks.Orphan, tasks.OrphanInput{Resources: []string{"Value"}}, value)
-	do(tasks.Import, tasks.ImportInput{Resources: map[string]tasks.Selector{"Value": {Called: value}}}, value)
+	do(tasks.Import, tasks.ImportInput{Resources: map[string]tasks.Selector{"Value": {Name: value}}}, value)
 	app["web.template.json"] = strings.Replace(app["web.template.json"], `"Value": {"Type"`, `"Word": {"Type"`, 1)
 	do(tasks.Refactor, tasks.RefactorInput{}, "web-app.Word")
 	do(tasks.History, struct{}{}, "RESOURCE_SUCCEEDED")

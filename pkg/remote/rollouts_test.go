@@ -40,7 +40,7 @@ const (
 // staging is a world with one rollout, which takes its turns when it is asked where it stands.
 type staging struct {
 	*world
-	desk    hosted.Desk
+	desk    hosted.Admitter
 	order   *order.Order
 	carrier string
 }
@@ -49,7 +49,7 @@ func newStaging(t *testing.T, steps ...string) *staging {
 	s := &staging{world: newWorld(t), order: &order.Order{ID: order.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600}}
 	s.policy(rules)
 	uploads := s.plane.Engine.Admission.(*admission.Desk)
-	s.desk = hosted.Desk{Admission: uploads, Engine: &durable.Engine{Runs: s.plane.Engine, Site: hosted.Site{Admission: uploads}, Executions: s, Program: isolated.Here}}
+	s.desk = hosted.Admitter{Admission: uploads, Engine: &durable.Engine{Runs: s.plane.Engine, Site: hosted.Site{Admission: uploads}, Executions: s, Program: isolated.Here}}
 	const services = `{"services":{"web":{}}}`
 	s.must(format.Unmarshal([]byte(`{
 		"flow":{"environments":{"staging":`+services+`,"production":`+services+`},"steps":[`+strings.Join(steps, ",")+`]},

@@ -18,7 +18,7 @@ type abroad struct {
 	bucket objectstore.Store
 }
 
-var _ resolver.Beyond = abroad{}
+var _ resolver.ExternalStacks = abroad{}
 
 func (abroad) CloudFormationExports(context.Context, string, string) (map[string]any, error) {
 	return object{"the-id": "exported"}, nil

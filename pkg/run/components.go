@@ -46,7 +46,7 @@ func (e *Engine) waves() runstore.WaveReader {
 
 // events writes the events of runs.
 func (e *Engine) events() runstore.EventWriter {
-	return runstore.EventWriter{Log: e.Log, States: e.states(), Clock: e.Clock, Logger: e.logger(), Beside: e.Beside}
+	return runstore.EventWriter{Log: e.Log, States: e.states(), Clock: e.Clock, Logger: e.logger(), Background: e.Beside}
 }
 
 // secrets stores and resolves the secrets of runs.
@@ -56,9 +56,9 @@ func (e *Engine) secrets() secrets.Vault {
 
 // providers returns the resource providers, together with the engine's own provider for nested stacks.
 func (e *Engine) providers() Providers {
-	return nested.Among(e.Providers, nested.Provider{
+	return nested.WithProvider(e.Providers, nested.Provider{
 		Objects: e.Objects, States: e.states(), Runs: e.runs(), Clock: e.Clock, Vault: e.Vault, Fetcher: e.fetcher(),
-		Settle: func(ctx context.Context, runID string) error {
+		Recover: func(ctx context.Context, runID string) error {
 			_, err := e.Settle(ctx, runID)
 			return err
 		},
@@ -97,7 +97,7 @@ func (e *Engine) planner() planner.Planner {
 		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets()},
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
-		Sealing: e.secrets(), SettledFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
+		Secrets: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
 		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(),
 	}
 }

@@ -61,7 +61,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	req.Slots = planner.SlotHolders(plans)
 	var cleanups map[string][]string
 	if h.Command == runlog.CommandDeploy {
-		req.Again = planner.Replan(plans)
+		req.Again = planner.NestedStacksToRun(plans)
 		order.Stacks, cleanups = resolver.OrderByExports(order.Stacks, planner.Exchanges(plans))
 	}
 	if h.Command != runlog.CommandDeploy && !req.Options.AssetsOnly {
@@ -135,7 +135,7 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 		s, second := req.Stacks[0], req
 		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
 		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = scheduler.CleanupRun(req.SaltedRoot(), s.StackRef), []request.Stack{s}, false, true
-		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", req.PlanRun, planned.Unfinished(), nil
+		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", req.PlanRun, planned.NestedWithCleanup(), nil
 		second = second.Versioned()
 		if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(second.RunID), &second); err != nil {
 			return err
@@ -180,7 +180,7 @@ func (e deploymentRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step
 
 // deploymentTurn extends a turn so that it can track the child runs that its run has started.
 func (e deploymentRun) deploymentTurn(t *scheduler.Turn) *scheduler.DeploymentTurn {
-	return &scheduler.DeploymentTurn{Turn: t, NeverStarted: e.neverStarted, Linger: e.sleepRealTime, Settle: func(ctx context.Context, runID string) error {
+	return &scheduler.DeploymentTurn{Turn: t, NeverStarted: e.neverStarted, Linger: e.sleepRealTime, RecoverRun: func(ctx context.Context, runID string) error {
 		_, err := e.Settle(ctx, runID)
 		return err
 	}}
@@ -312,6 +312,6 @@ func (e *Engine) awaitEarlier(ctx context.Context, h runlog.Header, after string
 	}
 	// The earlier run may wait for days, for an approval. Growing pauses keep this run's history short.
 	waited := e.Clock.Now().Sub(h.CreatedAt)
-	seconds := max(lock.Pause(waited), int(waited.Seconds())/20)
+	seconds := max(lock.PollSeconds(waited), int(waited.Seconds())/20)
 	return seconds, e.sleepRealTime(ctx, time.Duration(seconds)*time.Second/3)
 }

@@ -168,7 +168,7 @@ func (e *Engine) Submit(ctx context.Context, req request.Request) (runlog.Header
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(req.RunID), &req); err != nil {
 		return runlog.Header{}, err
 	}
-	h, err := e.Log.CreateRun(ctx, e.runs().Named(runlog.Header{
+	h, err := e.Log.CreateRun(ctx, e.runs().WithExecutionName(runlog.Header{
 		RunID: req.RunID, Kind: runlog.KindDeployment, Command: req.Command, Root: req.RunID,
 		Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: req.CreatedAt, Audit: req.Audit,
 	}))

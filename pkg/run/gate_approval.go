@@ -44,7 +44,7 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return !a.Destructive && !a.Broadening || a.Destructive && risks.MayDestroy() || a.Broadening && risks.MayBroaden()
 	})
 	asked.Plans = first.Views
-	if why := (planfile.File{Plan: first.Views}).Holds(now.Views); why != nil {
+	if why := (planfile.File{Plan: first.Views}).CheckFresh(now.Views); why != nil {
 		return e.refuseAtGate(ctx, *h, stale(diag.From(why)))
 	}
 	if !maps.Equal(first.Bindings, now.Bindings) {

@@ -58,7 +58,7 @@ func (e *Engine) markOpen(ctx context.Context, h runlog.Header, file planner.Fil
 
 // reportPlan emits the events that describe a plan's operations and warnings.
 func (e *Engine) reportPlan(ctx context.Context, h runlog.Header, file planner.File) {
-	list := file.Display.Outlined(runstore.RunEvent(h, 0, runlog.Planned), file.Plan)
+	list := file.Display.OutlineEvents(runstore.RunEvent(h, 0, runlog.Planned), file.Plan)
 	for i, d := range file.Warnings {
 		ev := runstore.RunEvent(h, 0, runlog.Warned)
 		ev.ID = runlog.EventID(0, fmt.Sprintf("warning%03d", i), runlog.Warned, 0)

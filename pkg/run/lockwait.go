@@ -20,7 +20,7 @@ const MaxWaitForLock = 2 * 60 * 60
 
 // locker acquires the locks of stacks.
 func (e *Engine) locker() lock.Locker {
-	return lock.Locker{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, Settle: e.recoverLockHolder, Header: e.runs().Header}
+	return lock.Locker{Objects: e.Objects, States: e.states(), Clock: e.Clock, Waits: e.waitsForLock, RecoverHolder: e.recoverLockHolder, Header: e.runs().Header}
 }
 
 // waitsForLock reports whether a run still waits for the lock of its stack.
@@ -45,13 +45,13 @@ func (e *Engine) waitsForLock(ctx context.Context, runID string) (bool, error) {
 // run does not wait or has timed out.
 func (e *Engine) awaitLock(ctx context.Context, h runlog.Header, req request.Request) (refused *diag.Diagnostic, wait int, err error) {
 	r := lock.RunOf(h)
-	r.Patience = time.Duration(min(req.Options.WaitForLock, MaxWaitForLock)) * time.Second
+	r.Timeout = time.Duration(min(req.Options.WaitForLock, MaxWaitForLock)) * time.Second
 	result, err := e.locker().Take(ctx, r)
 	switch {
 	case err != nil || result.Taken:
 		return nil, 0, err
 	case result.Seconds == 0:
-		return e.locker().InTheWay(ctx, h.Stack.Name, result), 0, nil
+		return e.locker().Diagnostic(ctx, h.Stack.Name, result), 0, nil
 	case result.Held == nil && result.Ahead == 0:
 		return nil, result.Seconds, nil // a dead run is being recovered
 	}

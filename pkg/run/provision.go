@@ -18,8 +18,8 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	op, err := e.executor().InWave(ctx, executor.Order{
-		RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, In: runlog.StatusOpen, Slice: time.Duration(max(in.Slice, 1)) * time.Second,
+	op, err := e.executor().ExecuteInWave(ctx, executor.Invocation{
+		RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, RunStatus: runlog.StatusOpen, Slice: time.Duration(max(in.Slice, 1)) * time.Second,
 	}, input)
 	if err != nil {
 		return OperationStatus{}, err
@@ -38,7 +38,7 @@ func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus,
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	op, err := e.executor().Publish(ctx, executor.Order{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch}, input, req)
+	op, err := e.executor().Publish(ctx, executor.Invocation{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch}, input, req)
 	return OperationStatus{Op: in.Op, Status: string(op.Status)}, err
 }
 

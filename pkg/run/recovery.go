@@ -161,7 +161,7 @@ func (e *Engine) interruptionCause(ctx context.Context, h runlog.Header, caught 
 		// A function's error has its message in JSON. The error of a successor is nested in a description of its execution.
 		var inner struct{ ErrorMessage, Error, Cause, Status string }
 		if json.Unmarshal([]byte(cause), &inner) != nil {
-			return state.Printable(scheduler.RefusalText(name, cause))
+			return state.Printable(scheduler.StartErrorText(name, cause))
 		}
 		name, cause = cmp.Or(inner.Error, inner.Status, name), cmp.Or(inner.ErrorMessage, inner.Cause)
 	}

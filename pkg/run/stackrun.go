@@ -56,7 +56,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	}
 	ctx = e.states().Of(h.State()).AheadOfPlan(ctx)
 	// A late invocation may have taken the lock for a run that has ended. The process that ended the run did not see that lock.
-	now, err := e.runs().Standing(ctx, h.RunID)
+	now, err := e.runs().UncachedHeader(ctx, h.RunID)
 	switch {
 	case err != nil:
 		return step.Step{}, err
@@ -106,17 +106,17 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	}
 	e.reportPlan(ctx, h, file)
 	_, err = e.closeHeader(ctx, h, runlog.ResultSucceeded)
-	e.notifier().Ring(ctx, h)
+	e.notifier().Notify(ctx, h)
 	return true, err
 }
 
 func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
 	s := &scheduler.StackTurn{Turn: t, Journal: e.journal(), Writer: e.stateWriter(), Nested: scheduler.Nested{
-		CarryOut: func(ctx context.Context, h runlog.Header, wave int, in runstore.OperationInput) (runlog.Op, error) {
-			return e.executor().CarryOut(ctx, executor.Order{RunID: h.RunID, Wave: wave, Epoch: h.Epoch, In: runlog.StatusOpen}, in)
+		Execute: func(ctx context.Context, h runlog.Header, wave int, in runstore.OperationInput) (runlog.Op, error) {
+			return e.executor().Execute(ctx, executor.Invocation{RunID: h.RunID, Wave: wave, Epoch: h.Epoch, RunStatus: runlog.StatusOpen}, in)
 		},
-		Nurse: func(ctx context.Context, t *scheduler.Turn, opID string, child runlog.Header) (bool, error) {
-			return deploymentRun(e).deploymentTurn(t).Nurse(ctx, opID, child)
+		CheckChild: func(ctx context.Context, t *scheduler.Turn, opID string, child runlog.Header) (bool, error) {
+			return deploymentRun(e).deploymentTurn(t).CheckChild(ctx, opID, child)
 		},
 	}}
 	return s.Decide(t.Request.Stacks[0].Acting(ctx, t.Header.RunID))
@@ -213,13 +213,13 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 	file.BeginAssets(l)
 	// Another process may have recovered the run in the meantime, and later runs may have changed the stack. If the state was loaded
 	// before those changes, the conditional save fails. If it was loaded after them, this check prevents the save.
-	if now, err := e.runs().Standing(ctx, h.RunID); err != nil || now.Result != "" {
+	if now, err := e.runs().UncachedHeader(ctx, h.RunID); err != nil || now.Result != "" {
 		if err != nil {
 			return Settled{}, err
 		}
 		return e.closeRecovered(ctx, now, now.Result)
 	}
-	if err := e.stateWriter().Fold(ctx, &h, file, ops, l); err != nil {
+	if err := e.stateWriter().ApplyResults(ctx, &h, file, ops, l); err != nil {
 		return Settled{}, err
 	}
 	if err := e.stateWriter().Save(ctx, l, h, file.Interim(l)); err != nil {
@@ -232,8 +232,8 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 		}
 	}
 	// A stack without state has nothing to roll back. It was destroyed after the run had lost its lock, or nothing was created.
-	if h.Command == runlog.CommandDeploy && l.Stands != nil {
-		if err := (planner.Pending{Objects: e.Objects, Runs: e.runs(), Journal: e.journal()}).Leave(ctx, ops); err != nil {
+	if h.Command == runlog.CommandDeploy && l.Persisted != nil {
+		if err := (planner.NestedJournals{Objects: e.Objects, Runs: e.runs(), Journal: e.journal()}).Write(ctx, ops); err != nil {
 			return Settled{}, err
 		}
 		if err := e.journal().AppendInterrupted(ctx, h, file.Plan, file.Initial, ops); err != nil {
@@ -258,7 +258,7 @@ func (e stackRun) unlock(ctx context.Context, h runlog.Header) error {
 	if h.Kind != runlog.KindStack || h.Command == runlog.CommandPlan {
 		return nil
 	}
-	defer e.notifier().Ring(ctx, h)
+	defer e.notifier().Notify(ctx, h)
 	if err := e.locker().Leave(ctx, lock.RunOf(h)); err != nil {
 		return err
 	}

@@ -139,7 +139,7 @@ func (e *Engine) Sweep(ctx context.Context) (Swept, error) {
 			out.Waiting = append(out.Waiting, h.RunID)
 		}
 	}
-	left := lock.Sweeper{States: e.states(), Runs: e.runs(), Clock: e.Clock, Desk: e.locker(), Vault: e.Vault, Unlock: e.unlock}
+	left := lock.Sweeper{States: e.states(), Runs: e.runs(), Clock: e.Clock, Locker: e.locker(), Vault: e.Vault, Unlock: e.unlock}
 	failed(left.Locks(ctx))
 	out.Emptied, err = left.Vaults(ctx)
 	failed(err)

@@ -18,7 +18,7 @@ func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskRepor
 // taskRunner executes tasks.
 func (e *Engine) taskRunner() statecmd.Runner {
 	return statecmd.Runner{
-		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Desk: e.locker(), Mover: e.mover(),
+		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Locker: e.locker(), Mover: e.mover(),
 		Reports: orReleased(e.TaskReports, e.Reports), Linger: e.sleepRealTime, Close: e.closeHeader,
 	}
 }
@@ -50,7 +50,7 @@ func (e taskRun) conclude(ctx context.Context, h *runlog.Header) (runlog.Result,
 }
 
 func (e taskRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, error) {
-	return Settled{RunID: h.RunID, Settled: true}, e.taskRunner().Settle(ctx, h)
+	return Settled{RunID: h.RunID, Settled: true}, e.taskRunner().Recover(ctx, h)
 }
 
 func (e taskRun) abandon(ctx context.Context, h runlog.Header) error {

@@ -26,7 +26,7 @@ func (e *Engine) Unstarted(ctx context.Context, in PlannerInput) (OperationStatu
 	if err != nil {
 		return none, fmt.Errorf("reading %s of run %s: %w", in.Op, in.RunID, err)
 	}
-	why := runlog.OpError{Kind: provider.KindFailed, Code: scheduler.NotStarted, Message: scheduler.RefusalText(in.Refusal.Error, in.Refusal.Cause)}
+	why := runlog.OpError{Kind: provider.KindFailed, Code: scheduler.NotStarted, Message: scheduler.StartErrorText(in.Refusal.Error, in.Refusal.Cause)}
 	stale := op.ChildRun == "" || op.Status.Ended() || op.Epoch != in.Epoch || h.Status != runlog.StatusOpen
 	if !stale && (op.Error == nil || *op.Error != why) {
 		op.Error = &why

@@ -20,7 +20,7 @@ var storeAnswers = answers{broken: errStore, throttled: errStore, refused: errSt
 func (p *process) callStore(store string, c intercept.Call, stale, do func() error) error {
 	kind := reads
 	switch {
-	case c.Echo != nil:
+	case c.RetryError != nil:
 		kind = writes | conditional
 	case c.Writes:
 		kind = writes
@@ -28,7 +28,7 @@ func (p *process) callStore(store string, c intercept.Call, stale, do func() err
 		kind = reads | lists
 	}
 	a := storeAnswers
-	a.echo, a.stale = c.Echo, stale
+	a.echo, a.stale = c.RetryError, stale
 	return p.call(kind, store+"."+c.Name, strings.TrimSpace(c.Run+" "+c.Of), a, do)
 }
 
@@ -47,7 +47,7 @@ func (w *world) objectsOf(p *process) objectstore.Store {
 			err := do(w.objects)
 			if err == nil {
 				body, _ := c.Entry.([]byte)
-				w.watchObject(c.Of, was.Body, body, c.Echo != nil)
+				w.watchObject(c.Of, was.Body, body, c.RetryError != nil)
 				w.watchWrite(p, c, was.Body, body)
 			}
 			return err

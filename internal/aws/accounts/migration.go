@@ -39,7 +39,7 @@ func (f facts) Identifiers(ctx context.Context, account, region, typeName string
 	if typeName == "AWS::SQS::Queue" { // only queues must be listed to find a name; this avoids needing a Cloud Control permission
 		urls, err := awscall.All(ctx, sqs.NewListQueuesPaginator(sqs.NewFromConfig(cfg), &sqs.ListQueuesInput{MaxResults: aws.Int32(1000)}),
 			func(page *sqs.ListQueuesOutput) []string { return page.QueueUrls })
-		return urls, client.Refused("sqs:ListQueues", err)
+		return urls, client.WrapError("sqs:ListQueues", err)
 	}
 	pages := cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(cfg), &cloudcontrol.ListResourcesInput{TypeName: &typeName})
 	ids, err := awscall.All(ctx, pages, func(page *cloudcontrol.ListResourcesOutput) (ids []string) {
@@ -48,5 +48,5 @@ func (f facts) Identifiers(ctx context.Context, account, region, typeName string
 		}
 		return ids
 	})
-	return ids, client.Refused("cloudformation:ListResources of "+typeName, err)
+	return ids, client.WrapError("cloudformation:ListResources of "+typeName, err)
 }

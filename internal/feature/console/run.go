@@ -24,7 +24,7 @@ const routineAttempts = 3
 const examineEvery = 10_000
 
 type watchedRun struct {
-	*timeline.Chronicle
+	*timeline.Timeline
 	// reading is a random ID for this copy of the timeline. The revisions of different copies are not comparable.
 	reading string
 	// sources caches the source locations as resolved in the user's checkout.
@@ -74,10 +74,10 @@ func lineOf(e runlog.Event) line {
 // watch refreshes and returns the timeline of a run. The caller must call release, even after an error.
 func (s *Server) watch(ctx context.Context, id string) (w *watchedRun, release func(), err error) {
 	w, release = s.runs.hold(id)
-	if w.Chronicle == nil {
-		*w = watchedRun{Chronicle: timeline.New(id), reading: rand.Text(), sources: map[string]string{}}
+	if w.Timeline == nil {
+		*w = watchedRun{Timeline: timeline.New(id), reading: rand.Text(), sources: map[string]string{}}
 	}
-	if err = w.ReadOn(ctx, s.plane.Log()); errors.Is(err, runlog.ErrNotFound) {
+	if err = w.Refresh(ctx, s.plane.Log()); errors.Is(err, runlog.ErrNotFound) {
 		err = clientError{http.StatusNotFound, "There is no run " + id + " here."}
 	}
 	if now := s.now(); err == nil && now-w.examined > examineEvery {
@@ -92,7 +92,7 @@ func (s *Server) run(ctx context.Context, r *http.Request) (any, error) {
 	if w.Revision == 0 {
 		return nil, err
 	}
-	n := update{Reading: w.reading, Revision: w.Revision, Now: s.now(), Over: w.Over()}
+	n := update{Reading: w.reading, Revision: w.Revision, Now: s.now(), Over: w.Finished()}
 	if err != nil {
 		n.Problem = errorText(err)
 	}
@@ -112,7 +112,7 @@ func (s *Server) run(ctx context.Context, r *http.Request) (any, error) {
 }
 
 func (s *Server) changes(n *update, w *watchedRun, since int) {
-	report := s.options.Reader.Diagnose(w.Chronicle)
+	report := s.options.Reader.Diagnose(w.Timeline)
 	report.Causes = slices.DeleteFunc(report.Causes, func(c diagnosis.Cause) bool { return c.Retrying && c.Attempts <= routineAttempts })
 	report.Causes = report.Causes[:min(len(report.Causes), causesSent)]
 	n.Report = &report

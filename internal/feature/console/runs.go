@@ -40,7 +40,7 @@ type heading struct {
 
 func headingOf(h *timeline.Run) heading {
 	return heading{
-		ID: h.RunID, Parent: h.Parent, Command: h.Command, Standing: h.Standing(), Stack: h.Stack, Owner: h.Owner,
+		ID: h.RunID, Parent: h.Parent, Command: h.Command, Standing: h.DisplayStatus(), Stack: h.Stack, Owner: h.Owner,
 		Start: millis(h.CreatedAt), Opened: millis(h.StartedAt), End: millis(h.FinishedAt), Counts: h.Counts, Failure: h.Failure,
 	}
 }

@@ -23,7 +23,7 @@ type Report struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
 	// Status is the result of the run, or its current status if it has not ended.
-	Standing string `json:"standing"`
+	Status string `json:"standing"`
 	// Causes begins with the root cause, which is the earliest. It is empty if nothing went wrong.
 	Causes []Cause `json:"causes"`
 	// Aftermath describes what happened after the failure, in one sentence for each stack.
@@ -49,9 +49,9 @@ type Cause struct {
 	// Property is the path in the template that the planner rejected.
 	Property string `json:"property,omitempty"`
 	// ServiceError is the error that the service or a handler returned for the last of Attempts. Detail is Slipway's own explanation.
-	Said     *runlog.OpError `json:"said,omitempty"`
-	Attempts int             `json:"attempts,omitempty"`
-	Detail   string          `json:"detail,omitempty"`
+	ServiceError *runlog.OpError `json:"said,omitempty"`
+	Attempts     int             `json:"attempts,omitempty"`
+	Detail       string          `json:"detail,omitempty"`
 	// Retrying is true if the run is still retrying the operation.
 	Retrying bool `json:"retrying,omitempty"`
 	// Advice says what to do. Commands are the matching commands for a POSIX shell.
@@ -84,10 +84,10 @@ type Reader struct {
 }
 
 // Diagnose returns the report for a run.
-func (rd Reader) Diagnose(c *timeline.Chronicle) Report {
+func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 	top := c.Runs[0]
 	rd.stacks = *c.Stacks()
-	report := Report{RunID: top.RunID, Command: top.Command, Standing: top.Standing(), Causes: []Cause{}}
+	report := Report{RunID: top.RunID, Command: top.Command, Status: top.DisplayStatus(), Causes: []Cause{}}
 	// Visit child runs first, so that a stack's failure is not reported as a cause if a child run already explains it.
 	explained := map[string]bool{}
 	for _, r := range slices.Backward(c.Runs) {
@@ -146,7 +146,7 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	return Cause{
 		Kind: f.kind, Summary: fmt.Sprintf("%s %s %s: %s", verb, op.Action, op.Name, f.why), Time: time.UnixMilli(cmp.Or(op.End, op.Start)).UTC(),
 		RunID: r.RunID, Operation: op.ID, Stack: r.Stack.Name, LogicalID: op.LogicalID, Type: op.Type, Origin: op.Origin,
-		Said: op.Error, Attempts: op.Attempt, Retrying: op.End == 0, Advice: f.advice, Commands: append(f.commands, next),
+		ServiceError: op.Error, Attempts: op.Attempt, Retrying: op.End == 0, Advice: f.advice, Commands: append(f.commands, next),
 	}
 }
 

@@ -69,7 +69,7 @@ func check(t *testing.T, err error) {
 }
 
 // failed deploys resources, and destroys them if that has succeeded. It returns the chronicle of the run that has not.
-func failed(t *testing.T, resources string, aws refusing) *timeline.Chronicle {
+func failed(t *testing.T, resources string, aws refusing) *timeline.Timeline {
 	ctx, dir := t.Context(), t.TempDir()
 	for name, text := range map[string]string{"manifest.json": manifest, "shop.json": `{"Resources": {` + resources + `}}`, "in.json": `{"Resources": {` + twins + `}}`} {
 		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
@@ -85,7 +85,7 @@ func failed(t *testing.T, resources string, aws refusing) *timeline.Chronicle {
 		h, err := p.Wait(ctx, id)
 		check(t, err)
 		if c := timeline.New(id); h.Result != runlog.ResultSucceeded {
-			check(t, c.ReadOn(ctx, p.Log()))
+			check(t, c.Refresh(ctx, p.Log()))
 			return c
 		}
 	}
@@ -119,7 +119,7 @@ func TestFromAFailedRunToItsCause(t *testing.T) {
 	} {
 		report := Reader{Checkout: fstest.MapFS{"lib/shop.ts": {}}}.Diagnose(failed(t, c.resources, c.aws))
 		root := report.Causes[0]
-		if root.Kind != c.kind || root.LogicalID != "Jobs1" || root.Source == "" || c.aws.create != nil && !strings.Contains(root.Said.Message, c.aws.create.Message) {
+		if root.Kind != c.kind || root.LogicalID != "Jobs1" || root.Source == "" || c.aws.create != nil && !strings.Contains(root.ServiceError.Message, c.aws.create.Message) {
 			t.Errorf("%s: the root cause is %+v", c.kind, root)
 		}
 		for _, cause := range report.Causes {
@@ -129,7 +129,7 @@ func TestFromAFailedRunToItsCause(t *testing.T) {
 				fmt.Fprintln(&got, "  $", timeless)
 			}
 		}
-		fmt.Fprintf(&got, "%s %q\n\n", report.Standing, report.Aftermath)
+		fmt.Fprintf(&got, "%s %q\n\n", report.Status, report.Aftermath)
 	}
 	golden.Check(t, "testdata/causes.txt", got.String())
 }

@@ -46,7 +46,7 @@ func (r Resources) AddFile(body []byte) error {
 	}
 	return entries(text, func(id string, value json.RawMessage) error {
 		var s tasks.Selector
-		if json.Unmarshal(value, &s.Called) != nil && json.Unmarshal(value, &s.Identifier) != nil {
+		if json.Unmarshal(value, &s.Name) != nil && json.Unmarshal(value, &s.Identifier) != nil {
 			return fmt.Errorf("%s must be a string, or an object of strings", id)
 		}
 		return r.add(id, s)
@@ -56,19 +56,19 @@ func (r Resources) AddFile(body []byte) error {
 // Add adds an entry of the form "ID=VALUE".
 func (r Resources) Add(pair string) error {
 	id, name, _ := strings.Cut(pair, "=")
-	return r.add(id, tasks.Selector{Called: name})
+	return r.add(id, tasks.Selector{Name: name})
 }
 
 func (r Resources) add(id string, s tasks.Selector) (err error) {
-	id, s.Called = strings.TrimSpace(id), strings.TrimSpace(s.Called)
+	id, s.Name = strings.TrimSpace(id), strings.TrimSpace(s.Name)
 	if _, twice := r[id]; twice {
 		return fmt.Errorf("%s is named twice", id)
 	}
-	if id == "" || s.Called == "" && len(s.Identifier) == 0 {
-		return fmt.Errorf("%q needs a logical ID and the resource's name or ID", id+s.Called)
+	if id == "" || s.Name == "" && len(s.Identifier) == 0 {
+		return fmt.Errorf("%q needs a logical ID and the resource's name or ID", id+s.Name)
 	}
-	if tag, byTag := strings.CutPrefix(s.Called, "tag:"); byTag {
-		s.Called = ""
+	if tag, byTag := strings.CutPrefix(s.Name, "tag:"); byTag {
+		s.Name = ""
 		s.Tags, err = Tags(tag)
 	}
 	r[id] = s

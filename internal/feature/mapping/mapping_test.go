@@ -13,7 +13,7 @@ import (
 func TestMappingsAreReadAsPeopleWriteThem(t *testing.T) {
 	got := Resources{}
 	err := errors.Join(got.AddFile([]byte("\ufeff{\"A\": \" a \", // first\r\n\"B\": {\"Name\": \"b\"},}")), got.Add("Kid/C=tag:k=v=w"))
-	want := Resources{"A": {Called: "a"}, "B": {Identifier: map[string]string{"Name": "b"}}, "Kid/C": {Tags: map[string]string{"k": "v=w"}}}
+	want := Resources{"A": {Name: "a"}, "B": {Identifier: map[string]string{"Name": "b"}}, "Kid/C": {Tags: map[string]string{"k": "v=w"}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v", got, err)
 	}

@@ -72,7 +72,7 @@ func Read(ctx context.Context, path string) (File, error) {
 }
 
 // CheckTarget returns an error if the plan was created for another account or region, or differs in whether AWS is simulated.
-func (f File) For(account, region string, simulated bool) error {
+func (f File) CheckTarget(account, region string, simulated bool) error {
 	place := func(account, region string, simulated bool) string {
 		if simulated {
 			account += " of the simulated AWS"
@@ -90,7 +90,7 @@ func (f File) For(account, region string, simulated bool) error {
 }
 
 // CheckAccount returns an error if the plan has a stack outside the given account. An empty account allows all.
-func (f File) Within(account string) error {
+func (f File) CheckAccount(account string) error {
 	for _, v := range f.Plan {
 		if account != "" && v.Account != account {
 			return diag.Diagnostics{{
@@ -104,7 +104,7 @@ func (f File) Within(account string) error {
 }
 
 // CheckFresh returns an error if the current plan has other changes or other inputs than the saved one.
-func (f File) Holds(now []plan.StackView) error {
+func (f File) CheckFresh(now []plan.StackView) error {
 	key := func(v plan.StackView) string { return v.Account + " " + v.Region + " " + v.Stack }
 	saved := map[string]plan.StackView{}
 	for _, v := range f.Plan {

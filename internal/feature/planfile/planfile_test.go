@@ -14,7 +14,7 @@ func TestAPlanHoldsOnlyForWhatItShows(t *testing.T) {
 	}
 	a, b := stack("A", diff.ActionUpdate), stack("B", diff.ActionUpdate)
 	f := File{Plan: []plan.StackView{a, b}}
-	if err := f.Holds(f.Plan); err != nil {
+	if err := f.CheckFresh(f.Plan); err != nil {
 		t.Error(err)
 	}
 	for want, now := range map[string][]plan.StackView{
@@ -22,7 +22,7 @@ func TestAPlanHoldsOnlyForWhatItShows(t *testing.T) {
 		"would not be deployed":                           {a},
 		"does not have this stack":                        {a, b, stack("C", diff.ActionUpdate)},
 	} {
-		if err := f.Holds(now); err == nil || !strings.Contains(err.Error(), want) {
+		if err := f.CheckFresh(now); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

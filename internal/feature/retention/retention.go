@@ -25,7 +25,7 @@ import (
 
 // MinAge is the minimum age of anything that is deleted. A run's header keeps its upload from being admitted twice, and the notification
 // of an upload can be redelivered for more than a day.
-const Youngest = 48 * time.Hour
+const MinAge = 48 * time.Hour
 
 const (
 	ownPrefix        = "slipway/"
@@ -75,7 +75,7 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 		Found: Found{Runs: []string{}, Templates: []string{}}, objects: objects, log: log,
 		expired: map[string]runlog.Header{}, keys: map[string][]string{}, needed: map[string]bool{}, read: map[string]string{},
 	}
-	before := now.Add(-max(age, Youngest))
+	before := now.Add(-max(age, MinAge))
 	headers, err := log.ListRuns(ctx, runlog.Filter{})
 	if err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ type ImportInput struct {
 // Selector finds a live resource in one of three ways.
 type Selector struct {
 	// Name is a physical ID, a name or an ARN.
-	Called string `json:"called,omitempty"`
+	Name string `json:"called,omitempty"`
 	// Identifier has the properties of the primary identifier, as in a mapping file of cdk import.
 	Identifier map[string]string `json:"identifier,omitempty"`
 	Tags       map[string]string `json:"tags,omitempty"`

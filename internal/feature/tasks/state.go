@@ -41,7 +41,7 @@ type Edit struct {
 	// To is the new logical ID.
 	To string `json:"to,omitempty"`
 	// Fields names the fields that change.
-	Members []string `json:"members,omitempty"`
+	Fields []string `json:"members,omitempty"`
 }
 
 // The values of Edit.Action.
@@ -58,7 +58,7 @@ func (e Edit) Detail() string {
 	if e.To != "" {
 		return "to " + e.To
 	}
-	return strings.Join(e.Members, ", ")
+	return strings.Join(e.Fields, ", ")
 }
 
 // PullInput is the input of StatePull.

@@ -56,7 +56,7 @@ func (r *Run) read(ctx context.Context, log Log) (l poll) {
 }
 
 // Refresh reads new headers and events. After an error, the timeline has everything that could be read, and Refresh may be called again.
-func (c *Chronicle) ReadOn(ctx context.Context, log Log) error {
+func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 	var failure error
 	for done := 0; done < len(c.Runs); { // each round discovers the runs one level down
 		round := c.Runs[done:]
@@ -85,7 +85,7 @@ func (c *Chronicle) ReadOn(ctx context.Context, log Log) error {
 	return failure
 }
 
-func (c *Chronicle) merge(r *Run, l poll) {
+func (c *Timeline) merge(r *Run, l poll) {
 	if l.header.Status != r.Status || l.header.Result != r.Result {
 		c.Revision++
 	}
@@ -107,8 +107,8 @@ func (c *Chronicle) merge(r *Run, l poll) {
 
 // FindAbandoned marks the runs whose process has died. dead is plane.Capabilities.Dead. It is nil for a plane that recovers such runs by
 // itself.
-func (c *Chronicle) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
-	if dead == nil || c.Over() {
+func (c *Timeline) FindAbandoned(ctx context.Context, dead func(context.Context) ([]runlog.Header, error)) error {
+	if dead == nil || c.Finished() {
 		return nil
 	}
 	list, err := dead(ctx)

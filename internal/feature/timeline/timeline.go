@@ -34,14 +34,14 @@ type Op struct {
 	Name   string `json:"name"`
 	Status Status `json:"status"`
 	// Start and End are in Unix milliseconds. StabilizingMs is the time from when the service accepted the request until End.
-	Start      int64           `json:"start,omitempty"`
-	End        int64           `json:"end,omitempty"`
-	Settling   int64           `json:"settling,omitempty"`
-	Attempt    int             `json:"attempt,omitempty"`
-	PhysicalID string          `json:"physicalId,omitempty"`
-	Child      string          `json:"child,omitempty"`
-	Message    string          `json:"message,omitempty"`
-	Error      *runlog.OpError `json:"error,omitempty"`
+	Start         int64           `json:"start,omitempty"`
+	End           int64           `json:"end,omitempty"`
+	StabilizingMs int64           `json:"settling,omitempty"`
+	Attempt       int             `json:"attempt,omitempty"`
+	PhysicalID    string          `json:"physicalId,omitempty"`
+	Child         string          `json:"child,omitempty"`
+	Message       string          `json:"message,omitempty"`
+	Error         *runlog.OpError `json:"error,omitempty"`
 
 	// Revision is the timeline's revision at the operation's last change.
 	Revision int `json:"-"`
@@ -64,7 +64,7 @@ type Run struct {
 func (r *Run) Op(id string) *Op { return r.byID[id] }
 
 // Timeline is the history of a run and all its descendants. It is not safe for concurrent use.
-type Chronicle struct {
+type Timeline struct {
 	// Runs begins with the run that was passed to New. A run whose header has not been read yet has no Status.
 	Runs []*Run
 	// Events are in the order in which they were read. Their outlines are removed.
@@ -76,14 +76,14 @@ type Chronicle struct {
 }
 
 // New returns an empty timeline for a run. Refresh fills it.
-func New(runID string) *Chronicle {
-	c := &Chronicle{byID: map[string]*Run{}}
+func New(runID string) *Timeline {
+	c := &Timeline{byID: map[string]*Run{}}
 	c.include(runID)
 	return c
 }
 
 // Stacks returns the stacks of the runs whose headers have been read, and the skipped ones whose accounts are known.
-func (c *Chronicle) Stacks() *addrs.Set {
+func (c *Timeline) Stacks() *addrs.Set {
 	stacks := &addrs.Set{}
 	for _, r := range c.Runs {
 		stacks.Add(r.Stack)
@@ -104,7 +104,7 @@ func (op *Op) name() string {
 	return op.Label(op.LogicalID)
 }
 
-func (c *Chronicle) include(runID string) {
+func (c *Timeline) include(runID string) {
 	if c.byID[runID] == nil {
 		c.byID[runID] = &Run{Header: runlog.Header{RunID: runID}, byID: map[string]*Op{}, position: position{seen: map[string]bool{}}}
 		c.Runs = append(c.Runs, c.byID[runID])
@@ -112,7 +112,7 @@ func (c *Chronicle) include(runID string) {
 }
 
 // changed returns the operation with the given ID, creating it if necessary, and marks it as changed in the current revision.
-func (c *Chronicle) changed(r *Run, id string) *Op {
+func (c *Timeline) changed(r *Run, id string) *Op {
 	op := r.byID[id]
 	if op == nil {
 		op = &Op{PlannedOp: runlog.PlannedOp{ID: id}, Run: r.RunID, Status: Pending}
@@ -132,7 +132,7 @@ var statusAfter = map[runlog.EventType]Status{
 }
 
 // add applies an event to the timeline.
-func (c *Chronicle) add(r *Run, e runlog.Event) {
+func (c *Timeline) add(r *Run, e runlog.Event) {
 	c.Revision++
 	if e.Outline != nil {
 		r.PlanRun = cmp.Or(r.PlanRun, e.Outline.PlanRun)
@@ -172,12 +172,12 @@ func (op *Op) apply(e runlog.Event, status Status) {
 		op.Error = e.Error
 	}
 	if ends {
-		op.End, op.Settling = e.Time.UnixMilli(), e.SettlingMs
+		op.End, op.StabilizingMs = e.Time.UnixMilli(), e.SettlingMs
 	}
 }
 
 // conclude gives a final status to the operations that a closed run has left open.
-func (c *Chronicle) conclude(r *Run, at time.Time) {
+func (c *Timeline) conclude(r *Run, at time.Time) {
 	c.Revision++
 	left := map[Status]Status{Pending: Skipped, Running: Unfinished, Retrying: Unfinished}
 	for _, op := range r.Ops {
@@ -188,12 +188,12 @@ func (c *Chronicle) conclude(r *Run, at time.Time) {
 }
 
 // Finished reports whether all runs have ended and have been read completely.
-func (c *Chronicle) Over() bool {
+func (c *Timeline) Finished() bool {
 	return !slices.ContainsFunc(c.Runs, func(r *Run) bool { return !r.over })
 }
 
 // DisplayStatus returns one word for the run: its result, or its current status if it has not ended.
-func (r *Run) Standing() string {
+func (r *Run) DisplayStatus() string {
 	switch {
 	case r.Result != "":
 		return runlog.Ending(r.Result, r.Failure)

@@ -35,10 +35,10 @@ func (l *log) Events(_ context.Context, _, after string) (list []runlog.Event, e
 	return list, nil
 }
 
-func (l *log) tell(t *testing.T, c *Chronicle, events ...runlog.Event) {
+func (l *log) tell(t *testing.T, c *Timeline, events ...runlog.Event) {
 	t.Helper()
 	l.events = append(l.events, events...)
-	if err := c.ReadOn(t.Context(), l); err != nil {
+	if err := c.Refresh(t.Context(), l); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -73,7 +73,7 @@ func TestNothingGoesOnInAClosedRun(t *testing.T) {
 		}
 	}
 	before := l.read
-	if l.tell(t, c); !c.Over() || l.read != before {
+	if l.tell(t, c); !c.Finished() || l.read != before {
 		t.Error("it is still being read")
 	}
 }

@@ -144,7 +144,7 @@ func Fits(called string, attributes map[string]any) bool {
 }
 
 // CanonicalID returns the physical ID that a deploy would store, for a resource that its service has also found by a name or an alias.
-func (d Described) Proper(id string, attributes map[string]any) string {
+func (d Described) CanonicalID(id string, attributes map[string]any) string {
 	if key := d.Type.PrimaryIdentifier; d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.Type.Name == "AWS::KMS::Key" {
 		return cmp.Or(Text(attributes[key[0]]), id)
 	}

@@ -68,7 +68,7 @@ type Signals struct {
 	// Count is how many instances must succeed. It is 0 if there is no policy.
 	Count int
 	// Timeout is how long to wait for signals. HealthTimeout is how long to wait for health checks.
-	Timeout, Patience time.Duration
+	Timeout, HealthTimeout time.Duration
 }
 
 // healthCheckDelay is added to a policy's timeout, because the first status checks finish minutes after an instance could have signalled.
@@ -85,7 +85,7 @@ func SignalsOf(policy map[string]any) (Signals, error) {
 	}{1, 5 * time.Minute}
 	group := struct{ MinSuccessfulInstancesPercent int }{100}
 	err := cmp.Or(read(policy, ResourceSignal, &signal), read(policy, groupCreation, &group))
-	return Signals{Count: Share(signal.Count, group.MinSuccessfulInstancesPercent), Timeout: signal.Timeout, Patience: signal.Timeout + healthCheckDelay}, err
+	return Signals{Count: Share(signal.Count, group.MinSuccessfulInstancesPercent), Timeout: signal.Timeout, HealthTimeout: signal.Timeout + healthCheckDelay}, err
 }
 
 // Share returns percent percent of all, rounded up.
@@ -121,7 +121,7 @@ func (r Rolling) Fits(maxSize int) error {
 }
 
 // BatchTimeout returns how long to wait for the instances of a batch to become healthy.
-func (r Rolling) Patience() time.Duration {
+func (r Rolling) BatchTimeout() time.Duration {
 	if r.WaitOnResourceSignals {
 		return cmp.Or(r.PauseTime, 5*time.Minute) + healthCheckDelay
 	}

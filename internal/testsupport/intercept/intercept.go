@@ -19,7 +19,7 @@ type Call struct {
 	// Entry is the value that the call writes: a header, an operation, or the body of an object.
 	Entry any
 	// RetryError is the error that a retry gets if the first attempt took effect. It is nil for an idempotent call.
-	Echo error
+	RetryError error
 }
 
 // Objects is an objectstore.Store whose calls go through a function. The function calls do to make the call on a store.
@@ -56,7 +56,7 @@ func (f Objects) Head(ctx context.Context, key string) (objectstore.Info, error)
 func (f Objects) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	c := Call{Name: "put", Of: key, Writes: true, Entry: body}
 	if cond != (objectstore.Condition{}) {
-		c.Echo = objectstore.ErrPrecondition
+		c.RetryError = objectstore.ErrPrecondition
 	}
 	return invoke(f, c, func(s objectstore.Store) (string, error) { return s.Put(ctx, key, body, cond) })
 }
@@ -65,7 +65,7 @@ func (f Objects) Put(ctx context.Context, key string, body []byte, cond objectst
 func (f Objects) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
 	c := Call{Name: "delete", Of: key, Writes: true}
 	if cond.IfMatch != "" {
-		c.Echo = objectstore.ErrNotFound
+		c.RetryError = objectstore.ErrNotFound
 	}
 	return f(c, func(s objectstore.Store) error { return s.Delete(ctx, key, cond) })
 }
@@ -77,7 +77,7 @@ func (f Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, e
 
 // CreateRun implements runlog.Store.
 func (f RunLog) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
-	c := Call{Name: "create run", Run: h.RunID, Writes: true, Entry: h, Echo: runlog.ErrExists}
+	c := Call{Name: "create run", Run: h.RunID, Writes: true, Entry: h, RetryError: runlog.ErrExists}
 	return invoke(f, c, func(s runlog.Store) (runlog.Header, error) { return s.CreateRun(ctx, h) })
 }
 
@@ -88,7 +88,7 @@ func (f RunLog) Header(ctx context.Context, runID string) (runlog.Header, error)
 
 // UpdateHeader implements runlog.Store.
 func (f RunLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
-	c := Call{Name: "update header", Of: string(h.Status) + " " + string(h.Result), Run: h.RunID, Writes: true, Entry: h, Echo: runlog.ErrConflict}
+	c := Call{Name: "update header", Of: string(h.Status) + " " + string(h.Result), Run: h.RunID, Writes: true, Entry: h, RetryError: runlog.ErrConflict}
 	return invoke(f, c, func(s runlog.Store) (runlog.Header, error) { return s.UpdateHeader(ctx, h) })
 }
 
@@ -110,7 +110,7 @@ func (f RunLog) Head(ctx context.Context, stack runlog.StackRef) (string, error)
 // PutOp implements runlog.Store.
 func (f RunLog) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
 	of := fmt.Sprintf("%s %s #%d", op.OpID, op.Status, op.Attempt)
-	c := Call{Name: "put op", Of: of, Run: runID, Writes: true, Entry: op, Echo: runlog.ErrConflict}
+	c := Call{Name: "put op", Of: of, Run: runID, Writes: true, Entry: op, RetryError: runlog.ErrConflict}
 	return invoke(f, c, func(s runlog.Store) (runlog.Op, error) { return s.PutOp(ctx, runID, in, op) })
 }
 

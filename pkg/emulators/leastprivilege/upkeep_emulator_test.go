@@ -36,7 +36,7 @@ func (w *world) upkeep() {
 	w.want(w.byCaller(tasks.StatePush, "", w.synthesized(app(w.T, "1")), push), runlog.ResultSucceeded, "the push")
 
 	env, then := w.env, time.Now().AddDate(-1, 0, 0)
-	env.JournalRetention = retention.Youngest
+	env.JournalRetention = retention.MinAge
 	janitor, id := controlplane.New(w.config("janitor"), env, nil), run.NewRunID(then)
 	_, err := janitor.Engine.Log.CreateRun(w.Context(), runlog.Header{RunID: id, Root: id, Kind: runlog.KindDeployment, Status: runlog.StatusClosed, CreatedAt: then, FinishedAt: then})
 	w.must(err)

@@ -76,7 +76,7 @@ type world struct {
 	planes   map[string]*controlplane.Plane
 	executor *asl.Executor
 	env      controlplane.Environment
-	rollouts hosted.Desk
+	rollouts hosted.Admitter
 	trigger  *trigger.Trigger
 	vaultKey string
 	bucket   *sdk.Client // as the administrator, who is not recorded

@@ -37,7 +37,7 @@ func groupLevel(ctx context.Context, c *call) (direct.Level, error) {
 		if err != nil || len(well) >= min(signals.Count, desired(g)) {
 			return direct.Settled, err
 		}
-		if c.Prolong(); c.Since("launched") > signals.Patience {
+		if c.Prolong(); c.Since("launched") > signals.HealthTimeout {
 			return direct.NotYet, direct.Broken(fmt.Sprintf("%d of %d instances are healthy after the time of the CreationPolicy", len(well), signals.Count), launchFailure(ctx, c))
 		}
 		return direct.Usable, nil

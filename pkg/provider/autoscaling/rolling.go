@@ -197,7 +197,7 @@ func (r rolling) advance(ctx context.Context, c *call) error {
 		percent = r.MinSuccessfulInstancesPercent
 	}
 	switch {
-	case (have < size || stuck) && c.Since(noteWaiting) <= r.Patience():
+	case (have < size || stuck) && c.Since(noteWaiting) <= r.BatchTimeout():
 		return direct.ErrWait
 	case have < resourcepolicy.Share(size, percent) || stuck:
 		failure := fmt.Sprintf("the rolling update has stopped: %d new instances have come up in time, and %d old ones are left", len(freshUp), len(old))

@@ -132,7 +132,7 @@ func checked(ctx context.Context, c *call) (direct.Level, error) {
 	if err != nil || passed[c.PhysicalID] {
 		return direct.Settled, err
 	}
-	if c.Prolong(); c.Since("running") > signals.Patience {
+	if c.Prolong(); c.Since("running") > signals.HealthTimeout {
 		return direct.NotYet, direct.Broken("the instance has not passed its status checks in the time of its CreationPolicy")
 	}
 	return direct.Usable, nil

@@ -50,7 +50,7 @@ func TestLostAnswersKeepTheContract(t *testing.T) {
 		var n atomic.Int64
 		return &objects.Store{Objects: intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
 			err := do(b)
-			if err == nil && c.Echo != nil && n.Add(1)%3 == 0 {
+			if err == nil && c.RetryError != nil && n.Add(1)%3 == 0 {
 				return do(b)
 			}
 			return err

@@ -56,7 +56,7 @@ func (c Client) Propose(ctx context.Context, name string, change cfn.Change) (st
 		}
 	}
 	if err != nil {
-		return "", Refused("cloudformation:CreateChangeSet", err)
+		return "", WrapError("cloudformation:CreateChangeSet", err)
 	}
 	return aws.ToString(out.Id), nil
 }
@@ -84,7 +84,7 @@ func (c Client) Proposal(ctx context.Context, id string) (cfn.Proposal, error) {
 			p.Edited = append(p.Edited, aws.ToString(r.LogicalResourceId))
 		}
 	}
-	return p, Refused("cloudformation:DescribeChangeSet", err)
+	return p, WrapError("cloudformation:DescribeChangeSet", err)
 }
 
 func edits(d types.ResourceChangeDetail) bool {
@@ -98,23 +98,23 @@ func (c Client) Execute(ctx context.Context, id string) error {
 	if awscall.Code(err) == "InvalidChangeSetStatus" {
 		return nil // an earlier request succeeded and its response was lost, or the next poll reports the problem
 	}
-	return Refused("cloudformation:ExecuteChangeSet", err)
+	return WrapError("cloudformation:ExecuteChangeSet", err)
 }
 
 // Delete implements cfn.Service.
 func (c Client) Delete(ctx context.Context, stack string) error {
 	_, err := c.API.DeleteStack(ctx, &sdk.DeleteStackInput{StackName: &stack})
-	return Refused("cloudformation:DeleteStack", err)
+	return WrapError("cloudformation:DeleteStack", err)
 }
 
 // Protect implements cfn.Service.
 func (c Client) Protect(ctx context.Context, stack string) error {
 	_, err := c.API.UpdateTerminationProtection(ctx, &sdk.UpdateTerminationProtectionInput{StackName: &stack, EnableTerminationProtection: aws.Bool(true)})
-	return Refused("cloudformation:UpdateTerminationProtection", err)
+	return WrapError("cloudformation:UpdateTerminationProtection", err)
 }
 
 // Publish implements cfn.Service.
 func (c Client) Publish(ctx context.Context, bucket, key string, body []byte) error {
 	_, err := c.S3.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(body), ExpectedBucketOwner: &c.Account})
-	return Refused("s3:PutObject in "+bucket, err)
+	return WrapError("s3:PutObject in "+bucket, err)
 }

@@ -31,7 +31,7 @@ type Client struct {
 var _ cfn.Service = Client{}
 
 // WrapError adds the action to an error. It returns diagnostics for a permanent error from AWS, and nil if err is nil.
-func Refused(action string, err error) error {
+func WrapError(action string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -61,7 +61,7 @@ func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
 		return nil, nil
 	}
 	if err != nil || len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete {
-		return nil, Refused("cloudformation:DescribeStacks", err)
+		return nil, WrapError("cloudformation:DescribeStacks", err)
 	}
 	from := out.Stacks[0]
 	s := &cfn.Stack{
@@ -89,7 +89,7 @@ func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
 func (c Client) Template(ctx context.Context, stack string) ([]byte, error) {
 	out, err := c.API.GetTemplate(ctx, &sdk.GetTemplateInput{StackName: &stack, TemplateStage: types.TemplateStageProcessed})
 	if err != nil {
-		return nil, Refused("cloudformation:GetTemplate", err)
+		return nil, WrapError("cloudformation:GetTemplate", err)
 	}
 	body := []byte(aws.ToString(out.TemplateBody))
 	if json.Valid(body) {
@@ -113,7 +113,7 @@ func (c Client) Resources(ctx context.Context, stack string) (map[string]string,
 			ids[aws.ToString(r.LogicalResourceId)] = aws.ToString(r.PhysicalResourceId)
 		}
 	}
-	return ids, Refused("cloudformation:ListStackResources", err)
+	return ids, WrapError("cloudformation:ListStackResources", err)
 }
 
 // Importers implements cfn.Service.
@@ -123,7 +123,7 @@ func (c Client) Importers(ctx context.Context, export string) ([]string, error) 
 	if isValidationError(err, "is not imported") {
 		return nil, nil
 	}
-	return all, Refused("cloudformation:ListImports", err)
+	return all, WrapError("cloudformation:ListImports", err)
 }
 
 // Owner implements cfn.Service.
@@ -133,7 +133,7 @@ func (c Client) Owner(ctx context.Context, typeName, physicalID string) (string,
 		return "", nil
 	}
 	if err != nil {
-		return "", Refused("cloudformation:DescribeStackResources", err)
+		return "", WrapError("cloudformation:DescribeStackResources", err)
 	}
 	for _, r := range out.StackResources {
 		left := r.ResourceStatus == types.ResourceStatusDeleteSkipped || r.ResourceStatus == types.ResourceStatusDeleteComplete
@@ -148,7 +148,7 @@ func (c Client) Owner(ctx context.Context, typeName, physicalID string) (string,
 func (c Client) Failure(ctx context.Context, stack string) (logicalID, reason string, err error) {
 	out, err := c.API.DescribeStackEvents(ctx, &sdk.DescribeStackEventsInput{StackName: &stack})
 	if err != nil {
-		return "", "", Refused("cloudformation:DescribeStackEvents", err)
+		return "", "", WrapError("cloudformation:DescribeStackEvents", err)
 	}
 	for _, e := range out.StackEvents { // newest first
 		message, own := aws.ToString(e.ResourceStatusReason), aws.ToString(e.PhysicalResourceId) == aws.ToString(e.StackId)

@@ -127,7 +127,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	switch {
 	case err != nil:
 		return err
-	case j.Walked && (now.Failure == nil || now.Failure.Reason != stop.Reason):
+	case j.ProgramEnded && (now.Failure == nil || now.Failure.Reason != stop.Reason):
 		return refusal("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway rollout show "+id+"` shows its result.")
 	case j.Pending != nil && j.Pending.Run != "":
 		return e.cancelRun(ctx, j.Pending.Run, by)

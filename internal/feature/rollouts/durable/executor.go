@@ -30,7 +30,7 @@ func (x InProcess) Ending(ctx context.Context, name string) (string, error) {
 	}
 	e, err := x.Executor.Describe(ctx, arn)
 	if errors.Is(err, asl.ErrNotFound) {
-		return "", ErrUnstarted
+		return "", ErrNotStarted
 	}
 	return strings.TrimSpace(string(e.Status) + " " + e.Cause), err
 }

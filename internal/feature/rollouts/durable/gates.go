@@ -105,7 +105,7 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 
 func (t *turn) evalPolicy(ctx context.Context, p order.Policy, input []byte) (any, error) {
 	if p.Language != "" {
-		return policy.Ask(ctx, p, input)
+		return policy.Evaluate(ctx, p, input)
 	}
 	f, err := t.Site.Function(ctx, t.order, order.Function{ARN: p.Name})
 	if err != nil {

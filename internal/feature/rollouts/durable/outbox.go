@@ -74,18 +74,18 @@ func (t *turn) deliver(ctx context.Context) error {
 			t.postpone(err)
 			return nil
 		}
-		j.Away = time.Time{}
+		j.UnavailableSince = time.Time{}
 	}
 	return nil
 }
 
 // postpone schedules the next delivery with exponential backoff: the delay is as long as the outage has lasted so far.
 func (t *turn) postpone(why error) {
-	if t.j.Away.IsZero() {
-		t.j.Away = t.now()
+	if t.j.UnavailableSince.IsZero() {
+		t.j.UnavailableSince = t.now()
 		t.warn("the receiver is unavailable, and its events are kept for a day: %v", why)
 	}
-	outage := t.now().Sub(t.j.Away)
+	outage := t.now().Sub(t.j.UnavailableSince)
 	t.j.Retry = t.now().Add(min(max(outage, time.Second), longestRetry))
 	if outage > maxOutage {
 		t.giveUp(why)

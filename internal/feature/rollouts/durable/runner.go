@@ -23,7 +23,7 @@ type Executions interface {
 }
 
 // ErrNotStarted means that there is no execution with the given name.
-var ErrUnstarted = errors.New("the execution was not started")
+var ErrNotStarted = errors.New("the execution was not started")
 
 // runner records which execution runs a rollout. It is stored only while the rollout is open, so the secrets in it are deleted when the
 // rollout ends.
@@ -62,7 +62,7 @@ func (e *Engine) start(ctx context.Context, id, name string) error {
 func (e *Engine) ensureRunning(ctx context.Context, id string, c *runner) (string, error) {
 	status, err := e.Executions.Ending(ctx, c.Execution)
 	switch {
-	case errors.Is(err, ErrUnstarted):
+	case errors.Is(err, ErrNotStarted):
 		return "", e.start(ctx, id, c.Execution)
 	case err != nil || status != "":
 		return status, err
@@ -72,7 +72,7 @@ func (e *Engine) ensureRunning(ctx context.Context, id string, c *runner) (strin
 
 // Reconcile keeps a rollout running in a control plane, where executions outlive processes. An execution that has ended before its
 // rollout was either stopped or unable to continue. In that case Reconcile aborts the rollout and starts another execution to close it.
-func (e *Engine) Tend(ctx context.Context, id string) error {
+func (e *Engine) Reconcile(ctx context.Context, id string) error {
 	c, etag, err := read[runner](ctx, e, openKey(id))
 	if err != nil || c == nil {
 		return err
@@ -93,7 +93,7 @@ func (e *Engine) Tend(ctx context.Context, id string) error {
 func (e *Engine) Sweep(ctx context.Context) error {
 	infos, err := e.Runs.Objects.List(ctx, openPrefix)
 	for _, info := range infos {
-		err = errors.Join(err, e.Tend(ctx, strings.TrimPrefix(info.Key, openPrefix)))
+		err = errors.Join(err, e.Reconcile(ctx, strings.TrimPrefix(info.Key, openPrefix)))
 	}
 	return err
 }

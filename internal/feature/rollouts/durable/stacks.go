@@ -62,7 +62,7 @@ func (t *turn) runOf(ctx context.Context, c builtin.Call) (runlog.Header, error)
 		h, err := t.Runs.Log.Header(ctx, p.Run)
 		absent := errors.Is(err, runlog.ErrNotFound)
 		recovered := h.Status == runlog.StatusClosed && h.Result == runlog.ResultFailed && h.Epoch > 0
-		if (absent || recovered) && p.Carrier != t.runner.Execution {
+		if (absent || recovered) && p.Execution != t.runner.Execution {
 			p.Run = ""
 			return h, &step{Kind: kindAgain}
 		}
@@ -75,7 +75,7 @@ func (t *turn) runOf(ctx context.Context, c builtin.Call) (runlog.Header, error)
 		return runlog.Header{}, err
 	}
 	if p.Run == "" {
-		p.Run, p.Carrier = state.DeploymentRunID(t.now(), uint32(t.random())), t.runner.Execution
+		p.Run, p.Execution = state.DeploymentRunID(t.now(), uint32(t.random())), t.runner.Execution
 		t.emit(story.Event{Type: story.RunStarted, Run: p.Run, Data: rollout.Data{Environment: need.Work.Environment, Service: need.Work.Service}})
 		if err := t.j.Save(ctx); err != nil {
 			return runlog.Header{}, err

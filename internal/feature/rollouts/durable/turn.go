@@ -53,7 +53,7 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 	if len(t.j.Events) == 0 {
 		t.emit(started(t.order))
 	}
-	if !t.j.Walked {
+	if !t.j.ProgramEnded {
 		if next, err = t.runProgram(ctx); err != nil {
 			return nil, err
 		}
@@ -95,7 +95,7 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	t.j.Walked, t.j.Pending = true, nil
+	t.j.ProgramEnded, t.j.Pending = true, nil
 	return nil, nil
 }
 
@@ -207,7 +207,7 @@ func (t *turn) close(ctx context.Context) error {
 	} else if t.j.Partial {
 		result = runlog.ResultPartial
 	}
-	if !t.summary.Over() {
+	if !t.summary.Finished() {
 		t.emit(story.Event{Type: story.Ended, Result: string(result)})
 	}
 	if err := t.flush(ctx); err != nil {

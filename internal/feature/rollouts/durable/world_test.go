@@ -156,7 +156,7 @@ func (w *world) begin(steps ...string) {
 func (w *world) tell(err error) {
 	w.t.Helper()
 	w.must(err)
-	w.must(w.engine.Tend(w.t.Context(), id))
+	w.must(w.engine.Reconcile(w.t.Context(), id))
 }
 
 func (w *world) decide(reply, result string) error {

@@ -23,13 +23,13 @@ import (
 const maxSkew = 15 * time.Minute
 
 // Admitter adds the "admit" action to a rollout engine: it checks and executes the messages that callers upload.
-type Desk struct {
+type Admitter struct {
 	Engine    *durable.Engine
 	Admission *admission.Desk
 }
 
 // Do performs the action that the payload names. A message that already has a receipt is not admitted again.
-func (d Desk) Do(ctx context.Context, in durable.Input) (any, error) {
+func (d Admitter) Do(ctx context.Context, in durable.Input) (any, error) {
 	if in.Action != "admit" {
 		return d.Engine.Do(ctx, in)
 	}
@@ -41,10 +41,10 @@ func (d Desk) Do(ctx context.Context, in durable.Input) (any, error) {
 	if err := d.admit(ctx, in.Upload); err != nil && !errors.As(err, &receipt.Refusal) {
 		return nil, err
 	}
-	return struct{}{}, log.Answer(ctx, in.Upload, receipt)
+	return struct{}{}, log.PutReceipt(ctx, in.Upload, receipt)
 }
 
-func (d Desk) admit(ctx context.Context, key string) error {
+func (d Admitter) admit(ctx context.Context, key string) error {
 	grant, err := d.Admission.Grant(ctx, key)
 	if err != nil {
 		return err
@@ -73,14 +73,14 @@ func (d Desk) admit(ctx context.Context, key string) error {
 	if err != nil {
 		return err
 	}
-	return d.Engine.Tend(ctx, m.Rollout)
+	return d.Engine.Reconcile(ctx, m.Rollout)
 }
 
 func unreadable(why string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "the message can't be read", Detail: why, Next: "Use the release of Slipway that the control plane has."}}
 }
 
-func (d Desk) begin(ctx context.Context, grant *admission.Grant, key string, m order.Message) error {
+func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string, m order.Message) error {
 	secrets, err := order.Unseal(ctx, d.Engine.Runs.Vault.Sealer, m.Sealed, key)
 	if errors.Is(err, secret.ErrSealed) {
 		return unreadable("its secrets were sealed with another key, or for another message")
@@ -102,7 +102,7 @@ func (d Desk) begin(ctx context.Context, grant *admission.Grant, key string, m o
 
 // authorize checks the admission policy for every stack of a rollout. A rollout without stacks requires a rule that covers all stacks.
 // Callers may always cancel their own rollouts.
-func (d Desk) authorize(ctx context.Context, grant *admission.Grant, id string, ask admission.Ask) error {
+func (d Admitter) authorize(ctx context.Context, grant *admission.Grant, id string, ask admission.Ask) error {
 	o, err := d.Engine.Order(ctx, id)
 	if err != nil || ask.Command == runlog.CommandCancel && grant.Sent(o.Origin.Upload) {
 		return err

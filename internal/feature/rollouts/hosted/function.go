@@ -23,7 +23,7 @@ import (
 // Serve is the entry point of the Lambda function.
 func Serve() {
 	isolated.Serve()
-	var desk Desk
+	var desk Admitter
 	controlplane.ServeOn(func(cfg aws.Config, env controlplane.Environment, logger *slog.Logger) (*controlplane.Plane, error) {
 		if env.RolloutStateMachine == "" || env.UploadsBucket == "" || env.VaultKey == "" {
 			return nil, fmt.Errorf("the environment variables %s, %s and %s are not all set",
@@ -38,14 +38,14 @@ func Serve() {
 }
 
 // New connects rollouts to a control plane. It makes no requests.
-func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Desk {
+func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Admitter {
 	uploads := &admission.Desk{
 		Engine: p.Engine, Bucket: s3.NewClient(cfg, ""), Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
 	}
 	p.Engine.Admission = uploads
 	clients := &controlplane.Accounts{Base: cfg, Own: env.Account()}
 	p.Engine.AssetTargets = accounts.NewAssetStorage(clients, env.OwnStorage)
-	return Desk{Admission: uploads, Engine: &durable.Engine{
+	return Admitter{Admission: uploads, Engine: &durable.Engine{
 		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: clients.Config}, Program: isolated.Run,
 		Executions: executions{client: sfn.NewFromConfig(cfg), machine: env.RolloutStateMachine, wake: p.Engine.Wake},
 	}}
@@ -70,7 +70,7 @@ func (x executions) Ending(ctx context.Context, name string) (string, error) {
 	arn := strings.Replace(x.machine, ":stateMachine:", ":execution:", 1) + ":" + name
 	out, err := x.client.DescribeExecution(ctx, &sfn.DescribeExecutionInput{ExecutionArn: &arn, IncludedData: types.IncludedDataMetadataOnly})
 	if _, absent := errors.AsType[*types.ExecutionDoesNotExist](err); absent {
-		return "", durable.ErrUnstarted
+		return "", durable.ErrNotStarted
 	}
 	if err != nil || out.Status == types.ExecutionStatusRunning || out.Status == types.ExecutionStatusPendingRedrive {
 		return "", err

@@ -33,7 +33,7 @@ const (
 )
 
 // ErrConcurrentWrite means that another process has written the journal since it was loaded.
-var ErrOvertaken = errors.New("another process has continued the rollout")
+var ErrConcurrentWrite = errors.New("another process has continued the rollout")
 
 // Entry is a completed call with its result.
 type Entry struct {
@@ -48,8 +48,8 @@ type Entry struct {
 type Pending struct {
 	Since time.Time `json:"since"`
 	// Run is the ID of the run that performs the call. Execution is the name of the execution that submitted the run.
-	Run     string `json:"run,omitempty"`
-	Carrier string `json:"carrier,omitempty"`
+	Run       string `json:"run,omitempty"`
+	Execution string `json:"carrier,omitempty"`
 	// Lease is acquired before a function is called. If the lease has ended, the outcome of the call is unknown.
 	Lease *runlog.Lease `json:"lease,omitempty"`
 }
@@ -61,12 +61,12 @@ type Head struct {
 	Logged int `json:"logged"`
 	Sent   int `json:"sent"`
 	// UnavailableSince is when the receiver's outage began. Retry is the time of the next attempt.
-	Away  time.Time `json:"away,omitzero"`
-	Retry time.Time `json:"retry,omitzero"`
+	UnavailableSince time.Time `json:"away,omitzero"`
+	Retry            time.Time `json:"retry,omitzero"`
 	// ProgramEnded is true once the program has succeeded or failed. Partial is true if something was left undone without failing the
 	// rollout.
-	Walked  bool `json:"walked,omitempty"`
-	Partial bool `json:"partial,omitempty"`
+	ProgramEnded bool `json:"walked,omitempty"`
+	Partial      bool `json:"partial,omitempty"`
 }
 
 type page struct {
@@ -152,7 +152,7 @@ func (j *Journal) Save(ctx context.Context) error {
 			j.saved, err = j.encode()
 			return err
 		}
-		if try == tries || errors.Is(err, ErrOvertaken) {
+		if try == tries || errors.Is(err, ErrConcurrentWrite) {
 			return fmt.Errorf("writing %s: %w", j.key(), err)
 		}
 	}
@@ -166,7 +166,7 @@ func (j *Journal) put(ctx context.Context, body []byte) (string, error) {
 	// The conflict may be with an earlier attempt of this write, whose response was lost.
 	obj, err := j.objects.Get(ctx, j.key())
 	if err == nil && !bytes.Equal(obj.Body, body) {
-		err = ErrOvertaken
+		err = ErrConcurrentWrite
 	}
 	return obj.ETag, err
 }

@@ -79,7 +79,7 @@ func Check(ctx context.Context, p order.Policy) (err error) {
 }
 
 // Evaluate evaluates a policy that has passed Check. input is an Input as JSON.
-func Ask(ctx context.Context, p order.Policy, input []byte) (answer any, err error) {
+func Evaluate(ctx context.Context, p order.Policy, input []byte) (answer any, err error) {
 	if p.Language == order.CEL {
 		return evalCEL(ctx, p, input)
 	}

@@ -18,7 +18,7 @@ func judged(t *testing.T, p order.Policy, tier, ledger string) string {
 	if err := Check(t.Context(), p); err != nil {
 		return err.Error()
 	}
-	answer, err := Ask(t.Context(), p, input)
+	answer, err := Evaluate(t.Context(), p, input)
 	if err != nil {
 		return err.Error()
 	}

@@ -88,7 +88,7 @@ type Receipt struct {
 }
 
 // PutReceipt stores the receipt for the message with the given object key. The first receipt wins.
-func (l Log) Answer(ctx context.Context, upload string, r Receipt) error {
+func (l Log) PutReceipt(ctx context.Context, upload string, r Receipt) error {
 	entry, err := entryOf(receiptOf(upload), "receipt", r)
 	if err != nil {
 		return err

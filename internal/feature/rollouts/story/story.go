@@ -65,7 +65,7 @@ type Summary struct {
 }
 
 // Finished reports whether the rollout has ended, so that no more events will follow.
-func (s *Summary) Over() bool { return !s.FinishedAt.IsZero() }
+func (s *Summary) Finished() bool { return !s.FinishedAt.IsZero() }
 
 // Add updates the summary with the next events.
 func (s *Summary) Add(events ...Event) {

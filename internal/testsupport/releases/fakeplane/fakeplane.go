@@ -52,7 +52,7 @@ func Config(transport http.RoundTripper) aws.Config {
 type Plane struct {
 	*controlplane.Plane
 	cloud    *fakeaws.Cloud
-	rollouts hosted.Desk
+	rollouts hosted.Admitter
 	executor *asl.Executor
 }
 

@@ -22,7 +22,7 @@ import (
 
 // callProvider calls the provider until the operation ends or the slice is over. It returns the operation for the caller to record. An
 // error means that the outcome is unknown, and that the operation stays open in the run log.
-func (e Executor) callProvider(ctx context.Context, o Order, input runstore.OperationInput, op runlog.Op, until time.Time) (runlog.Op, error) {
+func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore.OperationInput, op runlog.Op, until time.Time) (runlog.Op, error) {
 	req, before, err := requestOf(input, op)
 	if err != nil {
 		return op, err
@@ -83,8 +83,8 @@ func (e Executor) callProvider(ctx context.Context, o Order, input runstore.Oper
 			if ctx.Err() != nil {
 				return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
 			}
-			if provider.IsUndecided(err) && op.Doubts < retry.MaxDoubts {
-				return retry.Doubt(op, err, e.Clock.Now(), clock.Wall(e.Clock)), nil
+			if provider.IsUndecided(err) && op.Doubts < retry.MaxUnknownOutcomes {
+				return retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock)), nil
 			}
 			return e.fail(ctx, p, req, failedCall{
 				op: op, route: route, before: before, creates: input.Creates() && !deleting,
@@ -95,7 +95,7 @@ func (e Executor) callProvider(ctx context.Context, o Order, input runstore.Oper
 		if progress.Done && deleting && progress.Skipped == "" {
 			// Record that the old resource is deleted before creating the replacement.
 			op.Stage, op.Status, op.Handle = retry.StageDeleted, runlog.OpIntent, nil
-			if op, err = e.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
+			if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
 				return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 			}
 			return e.callProvider(ctx, o, input, op, until)
@@ -118,7 +118,7 @@ func (e Executor) callProvider(ctx context.Context, o Order, input runstore.Oper
 			return op, nil
 		}
 		// Record the handle before waiting, so that another process can resume polling if this one dies.
-		if op, err = e.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
+		if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
 			return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 		}
 		if left, err := e.sleep(ctx, req.Release, progress.RetryAfter); left || err != nil {

@@ -48,7 +48,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		return op, nil
 	}
 	perr = secrets.RedactQuoted(perr, req.Schema(), req.Properties, req.Previous)
-	op.Young = retry.Young(call.written, op.StartedAt) && provider.MayPass(perr)
+	op.Young = retry.RecentlyWritten(call.written, op.StartedAt) && provider.MayPass(perr)
 	if perr.Kind == provider.KindPropagation && !call.newAccess && !op.Young {
 		// Nothing that the operation relies on is new, so eventual consistency is not the cause and a retry would not help.
 		perr.Kind = provider.KindAccessDenied
@@ -121,7 +121,7 @@ var errRemains = errors.New("it still exists")
 // values.
 func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, req provider.Request, call failedCall, op runlog.Op) (runlog.Op, error) {
 	op.After = nil
-	if call.before == nil || !runstore.CodeTouched(op) || retry.Due(op) {
+	if call.before == nil || !runstore.MayHaveUpdated(op) || retry.Due(op) {
 		return op, nil
 	}
 	read := req
@@ -134,7 +134,7 @@ func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, 
 		return op, nil
 	}
 	after := *call.before
-	after.Properties = workingstate.Arrived(call.before.Properties, call.before.ObservedProperties, call.recorded, req.Properties, found.Properties)
+	after.Properties = workingstate.AppliedProperties(call.before.Properties, call.before.ObservedProperties, call.recorded, req.Properties, found.Properties)
 	if reflect.DeepEqual(after.Properties, call.before.Properties) {
 		return op, nil
 	}

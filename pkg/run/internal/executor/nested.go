@@ -55,7 +55,7 @@ func (e Executor) secretOutputs(ctx context.Context, input runstore.OperationInp
 		}
 	}
 	from := nested.StateOf(input.State(), input.Operation.LogicalID)
-	outputs, err := secrets.Relay{States: e.States, Vault: e.Sealing.Vault}.Take(ctx, input.Root, from, wanted...)
+	outputs, err := secrets.Relay{States: e.States, Vault: e.Sealing.Vault}.Read(ctx, input.Root, from, wanted...)
 	if err != nil {
 		return "", nil, err
 	}

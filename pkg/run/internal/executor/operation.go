@@ -51,11 +51,11 @@ type Executor struct {
 const leaseSlack = 30 * time.Second
 
 // Invocation says in which run and wave an operation is executed, and for how long.
-type Order struct {
+type Invocation struct {
 	RunID       string
 	Wave, Epoch int
 	// RunStatus is the status that the run must have: OPEN normally, and SETTLING during the recovery of an interrupted run.
-	In runlog.Status
+	RunStatus runlog.Status
 	// Slice is how long to poll the operation before leaving it to a later wave.
 	Slice time.Duration
 	// released is closed when an operation that is only waiting for AWS should return. It may be nil.
@@ -66,7 +66,7 @@ type Order struct {
 // operation that is still in flight. Execute is idempotent, and returns the recorded result of an attempt that has already ended.
 //
 // A provider's failure is reported in the returned operation. An error means that no result was recorded.
-func (e Executor) CarryOut(ctx context.Context, o Order, input runstore.OperationInput) (runlog.Op, error) {
+func (e Executor) Execute(ctx context.Context, o Invocation, input runstore.OperationInput) (runlog.Op, error) {
 	ctx = input.Acting(ctx, o.RunID)
 	defer e.AtWork.begin(o.RunID, input.Operation.ID)()
 	op, err := e.Log.Op(ctx, o.RunID, input.Operation.ID)
@@ -99,7 +99,7 @@ func (e Executor) CarryOut(ctx context.Context, o Order, input runstore.Operatio
 	}
 	op.Epoch, op.Wave = o.Epoch, o.Wave
 	op.Lease = runlog.Lease{Holder: e.Holder, Until: now.Add(o.Slice + leaseSlack)}
-	if op, err = e.Log.PutOp(ctx, o.RunID, o.In, op); err != nil {
+	if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
 		return runlog.Op{}, fmt.Errorf("recording the intent of %s: %w", input.Operation.ID, err)
 	}
 	if begins {
@@ -110,7 +110,7 @@ func (e Executor) CarryOut(ctx context.Context, o Order, input runstore.Operatio
 	if err != nil {
 		return runlog.Op{}, err
 	}
-	if runstore.CodeUnfinished(op) {
+	if runstore.NestedUnfinished(op) {
 		if op, err = unfinished(op, input); err != nil {
 			return runlog.Op{}, err
 		}
@@ -119,7 +119,7 @@ func (e Executor) CarryOut(ctx context.Context, o Order, input runstore.Operatio
 	if op.Status.Ended() {
 		op.FinishedAt = e.Clock.Now()
 	}
-	recorded, err := e.Log.PutOp(ctx, o.RunID, o.In, op)
+	recorded, err := e.Log.PutOp(ctx, o.RunID, o.RunStatus, op)
 	if err != nil {
 		return runlog.Op{}, fmt.Errorf("recording the result of %s: %w", input.Operation.ID, err)
 	}

@@ -29,7 +29,7 @@ type UploadPublisher interface {
 }
 
 // Publish publishes the asset of an operation. It is idempotent, and returns the recorded result of an attempt that has already ended.
-func (e Executor) Publish(ctx context.Context, o Order, input runstore.OperationInput, req request.Request) (runlog.Op, error) {
+func (e Executor) Publish(ctx context.Context, o Invocation, input runstore.OperationInput, req request.Request) (runlog.Op, error) {
 	planned := input.Operation
 	op, err := e.Log.Op(ctx, o.RunID, planned.ID)
 	if err != nil && !errors.Is(err, runlog.ErrNotFound) {

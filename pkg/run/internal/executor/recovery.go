@@ -81,5 +81,5 @@ func (e Executor) recover(ctx context.Context, h runlog.Header, op runlog.Op) (r
 		return runlog.Op{}, err
 	}
 	input.Attempt = op.Attempt
-	return e.CarryOut(ctx, Order{RunID: h.RunID, Wave: op.Wave, Epoch: h.Epoch, In: runlog.StatusSettling, Slice: recoverySlice}, input)
+	return e.Execute(ctx, Invocation{RunID: h.RunID, Wave: op.Wave, Epoch: h.Epoch, RunStatus: runlog.StatusSettling, Slice: recoverySlice}, input)
 }

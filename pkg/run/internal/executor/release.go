@@ -58,8 +58,8 @@ func (a *AtWork) released(runID string) <-chan struct{} {
 }
 
 // released returns the channel that is closed when a waiting operation should return. It is nil during recovery, where no wave follows.
-func (e Executor) released(o Order) <-chan struct{} {
-	if o.In == runlog.StatusSettling {
+func (e Executor) released(o Invocation) <-chan struct{} {
+	if o.RunStatus == runlog.StatusSettling {
 		return nil
 	}
 	return cmp.Or(o.released, e.AtWork.released(o.RunID))

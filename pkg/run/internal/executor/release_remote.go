@@ -25,19 +25,19 @@ const leastPause = 200 * time.Millisecond
 
 // ExecuteInWave is Execute for one of the concurrent operations of a wave. It returns early if another operation ends the wave, and it ends
 // the wave if its own operation unblocks one that is waiting.
-func (e Executor) InWave(ctx context.Context, o Order, input runstore.OperationInput) (runlog.Op, error) {
+func (e Executor) ExecuteInWave(ctx context.Context, o Invocation, input runstore.OperationInput) (runlog.Op, error) {
 	all, err := e.Waves.Inputs(ctx, o.RunID, o.Wave)
 	if err != nil {
 		return runlog.Op{}, err
 	}
 	if len(all.Awaited) == 0 || len(all.Operations) == 1 {
-		return e.CarryOut(ctx, o, input)
+		return e.Execute(ctx, o, input)
 	}
 	key, grace := runstore.WaveEndKey(o.RunID, o.Wave), gracePerOperation*time.Duration(len(all.Operations)-1)
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	o.released = e.watch(watching, key, grace)
-	op, err := e.CarryOut(ctx, o, input)
+	op, err := e.Execute(ctx, o, input)
 	if err == nil && isFinal(op) && e.unblocks(ctx, o.RunID, op.OpID, all.Awaited) {
 		_ = runstore.PutOnce(ctx, e.Waves.Objects, key, &waveEnd{At: e.Clock.Now().Add(clock.Wall(e.Clock)(grace))})
 	}

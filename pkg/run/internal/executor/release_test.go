@@ -76,7 +76,7 @@ func TestRecoveryWaitsAlthoughTheLastWaveOfTheRunHasEnded(t *testing.T) {
 		w.AtWork.Await("run", [][]string{{"fast"}}, 0)
 		w.release("run", runlog.Op{OpID: "fast", Status: runlog.OpSucceeded})
 		for status, want := range map[runlog.Status]bool{runlog.StatusOpen: true, runlog.StatusSettling: false} {
-			if left, err := w.sleep(t.Context(), w.released(Order{RunID: "run", In: status}), time.Minute); err != nil || left != want {
+			if left, err := w.sleep(t.Context(), w.released(Invocation{RunID: "run", RunStatus: status}), time.Minute); err != nil || left != want {
 				t.Errorf("in a run that is %s the operation is left: %v, %v; want %v", status, left, err, want)
 			}
 		}

@@ -56,7 +56,7 @@ func (l Locker) position(ctx context.Context, r Run) (ahead int, own string, err
 			others = append(others, info.Key)
 			continue
 		}
-		if err := runstore.Drop(ctx, l.Objects, info.Key); err != nil {
+		if err := runstore.Delete(ctx, l.Objects, info.Key); err != nil {
 			return 0, "", err
 		}
 	}
@@ -97,7 +97,7 @@ func (l Locker) waits(ctx context.Context, key string) (bool, error) {
 // join adds a run to the line. It is idempotent.
 func (l Locker) join(ctx context.Context, r Run) (arrival, error) {
 	at := l.Clock.Now().UTC().Truncate(time.Millisecond)
-	a := arrival{At: at, Until: at.Add(r.Patience)}
+	a := arrival{At: at, Until: at.Add(r.Timeout)}
 	if err := runstore.PutOnce(ctx, l.Objects, ArrivalKey(r.ID), &a); err != nil {
 		return a, err
 	}
@@ -114,5 +114,5 @@ func (l Locker) Leave(ctx context.Context, r Run) error {
 	if err != nil {
 		return err
 	}
-	return runstore.Drop(ctx, l.Objects, l.ticketKey(r, a))
+	return runstore.Delete(ctx, l.Objects, l.ticketKey(r, a))
 }

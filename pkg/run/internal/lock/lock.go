@@ -20,7 +20,7 @@ type Run struct {
 	// Owner and Operation are written into the lock.
 	Owner, Operation string
 	// Timeout is how long the run waits for the lock. With 0 or less it does not wait.
-	Patience time.Duration
+	Timeout time.Duration
 }
 
 // RunOf returns the Run of a header, with no timeout.
@@ -37,7 +37,7 @@ type Locker struct {
 	Waits func(ctx context.Context, runID string) (bool, error)
 	// RecoverHolder recovers the run that holds a lock if its execution has died. free means that the caller may try the lock again. wait
 	// is the number of seconds before the recovery can continue.
-	Settle func(ctx context.Context, current state.StandingLock) (free bool, wait int, err error)
+	RecoverHolder func(ctx context.Context, current state.StandingLock) (free bool, wait int, err error)
 	// Header reads a run from this engine's log.
 	Header func(ctx context.Context, runID string) (runlog.Header, error)
 }
@@ -53,7 +53,7 @@ type Result struct {
 	Held  *state.LockedError
 	Ahead int
 	// TimedOut is true if the run has waited for its whole timeout.
-	Late bool
+	TimedOut bool
 }
 
 // Take makes one attempt to take the lock, and does not wait. If the lock is held or other runs are ahead, a run with a timeout joins the
@@ -73,13 +73,13 @@ func (l Locker) Take(ctx context.Context, r Run) (Result, error) {
 	case held == nil && ahead == 0 && own == "":
 		return Result{Taken: true}, nil
 	case held == nil && ahead == 0:
-		return Result{Taken: true}, runstore.Drop(ctx, l.Objects, own)
+		return Result{Taken: true}, runstore.Delete(ctx, l.Objects, own)
 	case held != nil && held.Holder.Owner == r.Owner:
 		// An earlier attempt took the lock, and may have died before it deleted its ticket.
 		return Result{Taken: true}, l.Leave(ctx, r)
 	}
 	result := Result{Held: held, Ahead: ahead}
-	if r.Patience <= 0 {
+	if r.Timeout <= 0 {
 		return result, nil
 	}
 	a, err := l.join(ctx, r)
@@ -88,10 +88,10 @@ func (l Locker) Take(ctx context.Context, r Run) (Result, error) {
 	}
 	now := l.Clock.Now()
 	if !now.Before(a.Until) {
-		result.Late = true
+		result.TimedOut = true
 		return result, l.Leave(ctx, r)
 	}
-	result.Seconds = Pause(now.Sub(a.At))
+	result.Seconds = PollSeconds(now.Sub(a.At))
 	return result, nil
 }
 
@@ -138,7 +138,7 @@ func (l Locker) acquire(ctx context.Context, r Run) (held *state.LockedError, wa
 		if locked.Holder.Owner == r.Owner {
 			return nil, 0, l.renew(ctx, r)
 		}
-		free, wait, err := l.Settle(ctx, locked.Standing)
+		free, wait, err := l.RecoverHolder(ctx, locked.Standing)
 		if err != nil || wait > 0 {
 			return nil, wait, err
 		}
@@ -159,7 +159,7 @@ func (l Locker) renew(ctx context.Context, r Run) error {
 }
 
 // PollSeconds returns the number of seconds until the next check of a wait. It grows from 1 through 2, 3 and 5 to 10.
-func Pause(waited time.Duration) int {
+func PollSeconds(waited time.Duration) int {
 	for _, step := range []struct {
 		until   time.Duration
 		seconds int

@@ -11,7 +11,7 @@ import (
 )
 
 // Diagnostic explains why a run can't have the lock. It names the holder, and says how many runs are ahead.
-func (l Locker) InTheWay(ctx context.Context, stack string, result Result) *diag.Diagnostic {
+func (l Locker) Diagnostic(ctx context.Context, stack string, result Result) *diag.Diagnostic {
 	holder := l.holdingRun(ctx, result.Held)
 	d := &diag.Diagnostic{Severity: diag.Error, Stack: stack, Summary: "stack " + stack + " is locked", Next: "Run the command again when the other run is done, or let it wait with --wait-for-lock 10m."}
 	switch {
@@ -26,7 +26,7 @@ func (l Locker) InTheWay(ctx context.Context, stack string, result Result) *diag
 		d.Detail = strings.TrimPrefix(d.Detail+"; "+others(result.Ahead), "; ")
 		d.Next = "Run the command again with --wait-for-lock 10m: it takes its place in the line."
 	}
-	if result.Late {
+	if result.TimedOut {
 		d.Summary += ", and the time to wait is over"
 		d.Next = "Run the command again when the other run is done, or give it more time with --wait-for-lock."
 	}

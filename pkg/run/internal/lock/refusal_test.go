@@ -24,7 +24,7 @@ func TestWhyARunCannotHaveTheLock(t *testing.T) {
 		{"both", held, 2, false, "stack App is locked", "is locked by", "takes its place in the line"},
 		{"it has waited", held, 0, true, "stack App is locked, and the time to wait is over", "is locked by", "give it more time"},
 	} {
-		d := Locker{}.InTheWay(t.Context(), "App", Result{Held: c.held, Ahead: c.ahead, Late: c.waited})
+		d := Locker{}.Diagnostic(t.Context(), "App", Result{Held: c.held, Ahead: c.ahead, TimedOut: c.waited})
 		if d.Summary != c.summary || !strings.Contains(d.Detail, c.detail) || !strings.Contains(d.Next, c.next) || strings.Contains(d.Detail, "waiting for its lock") != (c.ahead > 0) {
 			t.Errorf("%s: %+v", c.name, d)
 		}
@@ -52,7 +52,7 @@ func TestForceUnlockIsAdvisedOnlyWhereNothingElseReleasesTheLock(t *testing.T) {
 	} {
 		info := state.LockInfo{Owner: c.owner, ExpiresAt: now.Add(c.left).UnixMilli()}
 		held := &state.LockedError{Holder: info, Standing: state.StandingLock{LockInfo: info}, Stack: "App", Now: now}
-		d := desk.InTheWay(t.Context(), "App", Result{Held: held})
+		d := desk.Diagnostic(t.Context(), "App", Result{Held: held})
 		text := d.Detail + " " + d.Next
 		if !strings.Contains(text, c.advice) || strings.Contains(text, "force-unlock") != strings.Contains(c.advice, "force-unlock") {
 			t.Errorf("%s: %s\nwant only the advice %s", c.name, text, c.advice)

@@ -29,7 +29,7 @@ type Sweeper struct {
 	States stackstate.Bucket
 	Runs   runstore.Runs
 	Clock  clock.Clock
-	Desk   Locker
+	Locker Locker
 	Vault  *secret.Vault // may be nil
 	// Unlock releases the lock of a closed run.
 	Unlock func(ctx context.Context, h runlog.Header) error
@@ -55,7 +55,7 @@ func (s Sweeper) Locks(ctx context.Context) error {
 		if h.Status != runlog.StatusClosed || h.Kind != runlog.KindStack || s.Clock.Now().Sub(h.FinishedAt) > sweptFor {
 			continue
 		}
-		failed(h.State(), s.Desk.Leave(ctx, RunOf(h)))
+		failed(h.State(), s.Locker.Leave(ctx, RunOf(h)))
 		closed[h.Owner] = h
 		if !slices.Contains(stacks, h.State()) {
 			stacks = append(stacks, h.State())

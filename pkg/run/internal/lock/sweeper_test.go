@@ -34,7 +34,7 @@ func TestTheSweepFindsTheLockAtTheNewAddressOfAMovedStack(t *testing.T) {
 	}
 	var unlocked []string
 	s := Sweeper{
-		States: stackstate.New(store, log), Runs: runstore.Runs{Store: log, Executions: allEnded{}}, Clock: clock.Real{}, Desk: Locker{Objects: objects},
+		States: stackstate.New(store, log), Runs: runstore.Runs{Store: log, Executions: allEnded{}}, Clock: clock.Real{}, Locker: Locker{Objects: objects},
 		Unlock: func(_ context.Context, h runlog.Header) error {
 			unlocked = append(unlocked, h.RunID)
 			return nil

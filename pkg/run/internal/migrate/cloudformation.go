@@ -47,7 +47,7 @@ func openHandover(ctx context.Context, s *statecmd.Session, command string) (con
 	if err := s.Memo(&h.memo); err != nil {
 		return nil, nil, err
 	}
-	ctx, h.in.Name, h.mark = h.root.Context(ctx), cmp.Or(h.in.Name, h.root.Name), h.root.Working.Stands.Handover()
+	ctx, h.in.Name, h.mark = h.root.Context(ctx), cmp.Or(h.in.Name, h.root.Name), h.root.Working.Persisted.Handover()
 	h.cfn = cfn.Driver{Service: cloudFormation(ctx, s), Attempt: "slipway-" + s.Request.RunID, Begun: h.memo.Begun}
 	switch {
 	case h.cfn.Service == nil:

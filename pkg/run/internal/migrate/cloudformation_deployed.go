@@ -27,7 +27,7 @@ type deployed struct {
 func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, err error) {
 	old, err := h.cfn.Stack(ctx, h.in.Name)
 	switch {
-	case err != nil, old == nil && h.root.Working.Stands != nil:
+	case err != nil, old == nil && h.root.Working.Persisted != nil:
 		return nil, err
 	case old == nil:
 		return nil, h.root.Refusal("", "CloudFormation has no stack "+h.in.Name+" in "+h.root.Region, "Name it with --cfn-stack-name, if it is called otherwise.")
@@ -125,7 +125,7 @@ func formerly(old *cfn.Stack, body []byte) (f state.Former) {
 // check refuses a stack that CloudFormation could not delete, or that already has state in Slipway.
 func (from deployed) check(ctx context.Context, d *stackDraft, old *cfn.Stack) error {
 	switch {
-	case d.Working.Stands != nil:
+	case d.Working.Persisted != nil:
 		return d.Refusal("", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation", "Destroy it, or remove its state with `slipway state rm`.")
 	case old == nil:
 		return d.Refusal("", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")

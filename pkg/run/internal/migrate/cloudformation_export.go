@@ -20,7 +20,7 @@ func ToCloudFormation(ctx context.Context, s *statecmd.Session) error {
 	if err != nil {
 		return err
 	}
-	if h.root.Working.Stands == nil {
+	if h.root.Working.Persisted == nil {
 		if there, err := h.cfn.Stack(ctx, h.in.Name); err != nil || !there.Steady() {
 			return cmp.Or(err, h.root.RequireDeployed())
 		}

@@ -91,7 +91,7 @@ func (h *handover) plan(ctx context.Context) (*exportPlan, error) {
 // undeployed refuses an app that differs from the state, because CloudFormation would assume that the resources match the template.
 func (h *handover) undeployed(ctx context.Context, d *stackDraft) (refused diag.Diagnostics, failure error) {
 	in := d.Input
-	in.Record, in.Kept = d.Working.Stands, func(id string, m intrinsic.Mark) (any, bool) {
+	in.Record, in.Kept = d.Working.Persisted, func(id string, m intrinsic.Mark) (any, bool) {
 		value, same, err := d.Places.Unchanged(ctx, id, m, d.Working.Record.Resources[id])
 		failure = errors.Join(failure, err)
 		return value, same

@@ -89,10 +89,10 @@ func (d *stackDraft) Apply(exports bool) {
 	maps.Copy(l.Record.Resources, d.Added)
 	for id, r := range d.Added {
 		r.Dependencies = slices.DeleteFunc(slices.Clone(r.Dependencies), func(on string) bool { return l.Record.Resources[on] == nil })
-		l.Mask(id, d.Wanted[id].Digests)
+		l.SetDigests(id, d.Wanted[id].Digests)
 		l.Release(r)
 	}
-	if l.Stands == nil {
+	if l.Persisted == nil {
 		d.Generation = d.Facts.Generation(d.Facts.Given)
 		l.Record.ExportNames, l.Record.OutputReads = l.Record.ExportList(nil), d.Facts.OutputsFrom
 		d.Generation = l.Protect(d.Generation, d.Requested.TerminationProtection)

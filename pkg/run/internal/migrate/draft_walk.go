@@ -57,7 +57,7 @@ func (w *drafter) draft(ctx context.Context, d *stackDraft) error {
 		return inStack(d, err)
 	}
 	t := d.Template
-	d.Places = d.Facts.Places(w.Session.Planner.Sealing, d.Requested, t, d.Working.Masked)
+	d.Places = d.Facts.Places(w.Session.Planner.Secrets, d.Requested, t, d.Working.Masked)
 	scope := d.Places.Scope()
 	d.Input = diff.Input{
 		Template: t, Conditions: d.Facts.Conditions, Dependencies: template.Dependencies(t, d.Facts.Conditions), Scope: scope,
@@ -87,7 +87,7 @@ func (w *drafter) draft(ctx context.Context, d *stackDraft) error {
 	d.incomplete = d.incomplete || len(d.Outputs.Unknown) > 0 || secrets.HasMask(d.Outputs.Values)
 	w.earlier.Add(d.Requested, d.Outputs, nil, nil)
 	hidden, err := d.Places.Outputs(ctx, w.Session.Request.VaultRun(), d.Outputs, scope.Resources, nil)
-	w.earlier.Promise(d.StackRef, hidden, d.Outputs.Exports)
+	w.earlier.AddSecrets(d.StackRef, hidden, d.Outputs.Exports)
 	return err
 }
 
@@ -124,10 +124,10 @@ func (w *drafter) gather(ctx context.Context, d *stackDraft) error {
 		return err
 	}
 	var problems diag.Diagnostics
-	d.Facts, d.Template, problems, err = s.Planner.Facts.Gather(ctx, s.Request, d.Requested, d.Template, l, identity.Pseudo(resolver.PseudoOf(d.Requested, l.Stands)), w.earlier)
+	d.Facts, d.Template, problems, err = s.Planner.Facts.Gather(ctx, s.Request, d.Requested, d.Template, l, identity.Pseudo(resolver.PseudoOf(d.Requested, l.Persisted)), w.earlier)
 	if d.Undecided = d.Facts.Undecided; err != nil || d.Undecided != "" {
 		d.Template = nil
-		s.Planner.Facts.Presume(ctx, d.Requested, w.earlier)
+		s.Planner.Facts.MarkPending(ctx, d.Requested, w.earlier)
 		return err
 	}
 	for name, value := range resolved {

@@ -44,7 +44,7 @@ func Import(ctx context.Context, s *statecmd.Session) error {
 		}
 		for _, id := range slices.Sorted(maps.Keys(d.Added)) {
 			e := describeEdit(d.Stack, tasks.Imported, id, d.Added[id])
-			e.Members = im.differing[d.Added[id]]
+			e.Fields = im.differing[d.Added[id]]
 			report.Edits = append(report.Edits, emitEdit(d.Stack, e))
 		}
 	}
@@ -123,7 +123,7 @@ func (im importer) checkUnusedEntries(ctx context.Context, root *stackDraft) err
 				refused = append(refused, d.Refusal(id, id+" is a nested stack", "Name its resources: "+resourceAddress(d.Name, id)+"/ID.")...)
 				continue
 			}
-			if !given || recorded == nil || recorded.PhysicalID == selector.Called {
+			if !given || recorded == nil || recorded.PhysicalID == selector.Name {
 				continue
 			}
 			q, err := im.search(ctx, d, d.Wanted[id])

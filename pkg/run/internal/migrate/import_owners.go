@@ -32,7 +32,7 @@ type adopter struct {
 }
 
 func newAdopter(s *statecmd.Session) *adopter {
-	return &adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Sealing.Secrets}, listed: map[string][]string{}, seen: map[[2]string]*found{}}
+	return &adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Secrets.Secrets}, listed: map[string][]string{}, seen: map[[2]string]*found{}}
 }
 
 // FromCloudFormation returns the entry for a resource that CloudFormation has created from the draft's template.
@@ -43,7 +43,7 @@ func (a *adopter) FromCloudFormation(ctx context.Context, d *stackDraft, want *w
 	}
 	f, err := q.byName(ctx, q.Derived())
 	if err == nil && f == nil {
-		f, err = q.selected(ctx, tasks.Selector{Called: physicalID})
+		f, err = q.selected(ctx, tasks.Selector{Name: physicalID})
 	}
 	if err != nil {
 		return nil, err
@@ -62,10 +62,10 @@ func (a *adopter) Apply(ctx context.Context, d *stackDraft) error {
 	if err != nil {
 		return err
 	}
-	if d.Working.Stands == nil && prefix != "" && prefix != d.Files().Prefix() {
+	if d.Working.Persisted == nil && prefix != "" && prefix != d.Files().Prefix() {
 		return d.Refusal("", "stack "+d.Name+" is deployed under the prefix "+prefix+" of this bucket", "Use that prefix.")
 	}
-	taken, err := s.Planner.Exports.GuardOwners(d.Context(ctx), s.Request, d.Requested, d.Working.Stands, d.Outputs, nil)
+	taken, err := s.Planner.Exports.GuardOwners(d.Context(ctx), s.Request, d.Requested, d.Working.Persisted, d.Outputs, nil)
 	if err = cmp.Or(err, taken.InStack(d.Name).Err()); err == nil {
 		d.Apply(true)
 		rec := d.Working.Record

@@ -82,15 +82,15 @@ func (q *search) selected(ctx context.Context, s tasks.Selector) (f *found, err 
 			return nil, q.refusal(q.Type.Name+" is not identified by "+strings.Join(slices.Sorted(maps.Keys(s.Identifier)), ", "), "Give "+strings.Join(key, ", ")+", or the physical ID as a text.")
 		}
 		for _, part := range key {
-			s.Called = strings.TrimPrefix(s.Called+"|"+s.Identifier[part], "|")
+			s.Name = strings.TrimPrefix(s.Name+"|"+s.Identifier[part], "|")
 		}
 	}
 	what := "with these tags"
 	if len(s.Tags) > 0 {
 		f, err = q.tagged(ctx, s.Tags)
 	} else {
-		what = strconv.Quote(s.Called)
-		f, err = q.byName(ctx, s.Called)
+		what = strconv.Quote(s.Name)
+		f, err = q.byName(ctx, s.Name)
 	}
 	if err == nil && f == nil {
 		err = q.refusal(fmt.Sprintf("there is no %s %s in account %s, %s", q.Type.Name, what, q.Account, q.Region),
@@ -140,7 +140,7 @@ func (q *search) tryIDs(ctx context.Context, nameOrID string) (*found, error) {
 		if f == nil || !physical.Fits(nameOrID, f.Attributes) {
 			continue
 		}
-		if proper := q.Proper(id, f.Attributes); proper != id {
+		if proper := q.CanonicalID(id, f.Attributes); proper != id {
 			better, err := q.read(ctx, proper)
 			return cmp.Or(better, f), err
 		}

@@ -25,7 +25,9 @@ type location struct {
 
 func (p location) String() string { return p.stack.Name + "." + p.id }
 
-func (p location) recorded() *state.Resource { return workingstate.Entry(p.stack.Working.Stands, p.id) }
+func (p location) recorded() *state.Resource {
+	return workingstate.Entry(p.stack.Working.Persisted, p.id)
+}
 
 // refactoring is one turn of a refactor.
 type refactoring struct {
@@ -124,7 +126,7 @@ func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedReso
 		// again.
 		moved.UnsettledProperties = []string{"ServiceToken"}
 	}
-	before, err := d.Places.As(ctx, from.stack.StackRef, from.stack.Working.Masked)
+	before, err := d.Places.ForStack(ctx, from.stack.StackRef, from.stack.Working.Masked)
 	if err != nil {
 		return nil, err
 	}

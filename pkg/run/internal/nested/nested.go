@@ -36,7 +36,7 @@ const OutputPrefix = "Outputs."
 const codeStackFailed = "StackFailed"
 
 // RunsHeldCleanup reports whether an operation runs the cleanup that the update of a nested stack has held back.
-func Finishes(op plan.Operation) bool {
+func RunsHeldCleanup(op plan.Operation) bool {
 	return op.Type == Type && op.Speculative && op.Action == plan.ActionDelete && plan.RoleOf(op.ID) == (plan.Role{Old: true})
 }
 
@@ -69,7 +69,7 @@ func StateOf(parent runlog.StateAddress, logicalID string) runlog.StateAddress {
 }
 
 // MustRun reports whether a nested stack has to run even if the properties of its resource are unchanged.
-func RunsAgain(req request.Request, parent runlog.StackRef, logicalID string) bool {
+func MustRun(req request.Request, parent runlog.StackRef, logicalID string) bool {
 	return slices.Contains(req.Again, runstore.StackID(RefOf(parent, logicalID)))
 }
 
@@ -117,7 +117,7 @@ func Topics(properties map[string]any, inherited []string) (arns []string, known
 }
 
 // WithProvider adds the provider of nested stacks to the providers of other resources. It returns nil if others is nil.
-func Among(others workingstate.Providers, own provider.Provider) workingstate.Providers {
+func WithProvider(others workingstate.Providers, own provider.Provider) workingstate.Providers {
 	if others == nil {
 		return nil
 	}

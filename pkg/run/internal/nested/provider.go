@@ -33,7 +33,7 @@ type Provider struct {
 	Vault   *secret.Vault // nil if no vault is configured
 	Fetcher Fetcher
 	// Recover ends an interrupted run that no process is working on.
-	Settle func(ctx context.Context, runID string) error
+	Recover func(ctx context.Context, runID string) error
 }
 
 var _ provider.Provider = Provider{}
@@ -75,7 +75,7 @@ func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Pro
 		Root: child.Root, Parent: a.RunID, Owner: state.Owner(child.Caller, child.RunID),
 		Status: runlog.StatusNew, CreatedAt: p.Clock.Now().UTC(),
 	}
-	h = p.Runs.Named(h)
+	h = p.Runs.WithExecutionName(h)
 	if _, err := p.Runs.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
 		return provider.Progress{}, asProviderError(fmt.Errorf("creating the run of nested stack %s: %w", h.Stack.Name, err))
 	}
@@ -104,7 +104,7 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, childHandle pr
 	case h.Status != runlog.StatusClosed:
 		parent, err := p.Runs.Header(ctx, acting.Of(ctx).RunID)
 		if err == nil && parent.Status == runlog.StatusSettling {
-			err = p.Settle(ctx, of.Run)
+			err = p.Recover(ctx, of.Run)
 		}
 		if err != nil {
 			return provider.Progress{}, asProviderError(err)

@@ -43,7 +43,7 @@ func (p Provider) childRequest(ctx context.Context, parentReq request.Request, i
 	switch {
 	case plan.RoleOf(in.Operation.ID) == (plan.Role{Undo: true}):
 		err = p.setRollback(ctx, a.RunID, parent, in.Operation, &req.Command, s.Passed)
-	case Finishes(in.Operation):
+	case RunsHeldCleanup(in.Operation):
 		req.Command = runlog.CommandDeploy
 		s.Passed.Of, err = p.childRunOf(ctx, a.RunID, parent, in.Operation.LogicalID)
 	case in.Operation.Action == plan.ActionDelete:

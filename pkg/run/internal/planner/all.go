@@ -37,7 +37,7 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 		if more.HasErrors() {
 			// The stack's account can't be read without the role.
 			diags = append(diags, inAccount(s, more)...)
-			planner.Facts.Presume(ctx, s, earlier)
+			planner.Facts.MarkPending(ctx, s, earlier)
 			continue
 		}
 		p, more, err := planner.Stack(ctx, req, s, command, earlier)
@@ -54,7 +54,7 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 		diags = append(diags, inAccount(s, more)...)
 		if undecided || more.HasErrors() {
 			// The stack's outputs are unknown. Later stacks that read them must not fail because of that.
-			planner.Facts.Presume(ctx, s, earlier)
+			planner.Facts.MarkPending(ctx, s, earlier)
 		}
 		if undecided {
 			plans = append(plans, p)
@@ -109,7 +109,7 @@ func Occupants(plans []*Stack) (accounts []string) {
 // announce records what a planned stack will publish, for the plans of later stacks.
 func (p *Stack) announce(s request.Stack, earlier *resolver.EarlierStacks) {
 	earlier.Add(s, p.Outputs, p.writes, p.View.Changes)
-	earlier.Promise(s.StackRef, p.hidden, p.Outputs.Exports)
+	earlier.AddSecrets(s.StackRef, p.hidden, p.Outputs.Exports)
 }
 
 // prefetch starts reading the template and the state of a stack in the background.

@@ -34,7 +34,7 @@ func Exchanges(plans []*Stack) []resolver.ExportExchange {
 }
 
 // NestedWithCleanup lists the nested stacks that have work left after a deploy whose cleanup was deferred, and their nested ancestors.
-func (p *Stack) Unfinished() (stacks []string) {
+func (p *Stack) NestedWithCleanup() (stacks []string) {
 	dropped := func(c diff.OutputChange) bool { return c.Kind == "remove" }
 	for _, inner := range p.Children {
 		if inner.View.Nested.Gone || !slices.ContainsFunc(inner.file.Plan.Operations, isCleanup) && !slices.ContainsFunc(inner.Outputs.Changes, dropped) {

@@ -66,7 +66,7 @@ func (c *comparison) gather(ctx context.Context) error {
 	if !t.Unexpanded && c.add(template.Validate(t)) {
 		return nil
 	}
-	f, expanded, more, err := c.Facts.Gather(ctx, c.req, c.stack, t, c.working, p.file.Identity.Pseudo(resolver.PseudoOf(c.stack, c.working.Stands)), c.earlier)
+	f, expanded, more, err := c.Facts.Gather(ctx, c.req, c.stack, t, c.working, p.file.Identity.Pseudo(resolver.PseudoOf(c.stack, c.working.Persisted)), c.earlier)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (c *comparison) gather(ctx context.Context) error {
 	}
 	p.file.TemplateKey = c.stack.TemplateKey
 	if c.macrosRan || expanded != t {
-		if p.expanded, p.file.TemplateKey, err = runstore.WrittenOut(expanded); err != nil {
+		if p.expanded, p.file.TemplateKey, err = runstore.EncodeTemplate(expanded); err != nil {
 			return err
 		}
 		c.template = expanded
@@ -97,22 +97,22 @@ func (c *comparison) compare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.places = c.facts.Places(c.Sealing, c.stack, t, ws.Masked)
+	c.places = c.facts.Places(c.Secrets, c.stack, t, ws.Masked)
 	var failure error
 	kept := func(id string, m intrinsic.Mark) (any, bool) {
-		value, same, err := c.places.Unchanged(ctx, id, m, ws.Stands.Resources[id])
+		value, same, err := c.places.Unchanged(ctx, id, m, ws.Persisted.Resources[id])
 		failure = errors.Join(failure, err)
 		return value, same
 	}
-	for recorded := ws.Stands; ; {
-		ws.Stands = orphans.Into(recorded)
+	for recorded := ws.Persisted; ; {
+		ws.Persisted = orphans.Into(recorded)
 		c.in = diff.Input{
-			Record: ws.Stands, Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
+			Record: ws.Persisted, Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
 			Schema: c.facts.Types.Lookup, Again: c.mustRun(),
 		}
 		var found, more diag.Diagnostics
-		if c.in.Recreate, found = c.recreated(o.RecreateVia, t, ws.Stands); found.HasErrors() {
+		if c.in.Recreate, found = c.recreated(o.RecreateVia, t, ws.Persisted); found.HasErrors() {
 			c.add(found)
 			return nil
 		}
@@ -136,7 +136,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		}
 		break
 	}
-	c.plan.file.Orphans = orphans.Fates
+	c.plan.file.Orphans = orphans.Decisions
 	c.pending, c.displaced = orphans.Pending(ws)
 	orphans.Show(&c.result, t)
 	c.add(orphans.Diags)
@@ -153,17 +153,17 @@ func (c *comparison) replaceable(recorded *state.Record) []diff.Change {
 
 // checkChanges reports the changes that can't be made, or that would lose data.
 func (c *comparison) checkChanges(ctx context.Context) error {
-	rec, changes := c.working.Stands, c.result.Changes
+	rec, changes := c.working.Persisted, c.result.Changes
 	if c.Providers != nil {
 		c.add(c.checkRoutes())
 	}
 	c.add(c.resourcePolicies())
-	c.add(c.places.InClear(c.result, rec))
-	c.add(c.places.Echoed(c.result, c.deps))
-	c.places.Answered = secrets.Responders(changes)
+	c.add(c.places.WarnClearText(c.result, rec))
+	c.add(c.places.CheckSSMValueReads(c.result, c.deps))
+	c.places.Available = secrets.Responders(changes)
 	if c.earlier != nil {
 		for _, id := range c.nestedStacks() {
-			c.places.Answered[id] = true // traceSecrets checks this after all stacks are planned
+			c.places.Available[id] = true // traceSecrets checks this after all stacks are planned
 		}
 	}
 	for _, change := range changes {
@@ -192,29 +192,29 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	ws, file := c.working, &c.plan.file
 	file.Facts, file.Parameters, file.StackTags, file.Masked = c.facts, c.facts.Given, c.stack.Tags, ws.Masked
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
-	unused := leftoverChanges(c.pending, ws.Stands, c.result.Changes)
+	unused := leftoverChanges(c.pending, ws.Persisted, c.result.Changes)
 	file.Assets = c.assets()
 	file.Plan = plan.Build(plan.Input{
-		Changes: c.result.Changes, Dependencies: c.result.Dependencies, Record: ws.Stands, Unchanged: c.result.Unchanged,
-		DeleteEdges: template.DeleteEdges(deployed(ws.Stands)), Leftovers: deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
+		Changes: c.result.Changes, Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
+		DeleteEdges: template.DeleteEdges(deployed(ws.Persisted)), Leftovers: deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes),
 	})
 	c.protectInUse(ctx)
-	file.Plan.Operations = append(file.Plan.Operations, customResourceCleanups(file.Plan, ws.Stands)...)
-	file.Plan = withNestedCleanups(c.plan.slots.initial.Order(file.Plan), ws.Stands)
+	file.Plan.Operations = append(file.Plan.Operations, customResourceCleanups(file.Plan, ws.Persisted)...)
+	file.Plan = withNestedCleanups(c.plan.slots.initial.Order(file.Plan), ws.Persisted)
 	if c.req.DeferCleanup {
 		file.Plan.Operations = slices.DeleteFunc(file.Plan.Operations, isCleanup)
 	}
 	if c.req.Cleanup {
 		file.Plan.Unchanged = 0 // the first run has counted them
 	}
-	file.hold(c.stack.Passed, ws.Stands)
+	file.hold(c.stack.Passed, ws.Persisted)
 	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged
 	for i, change := range c.plan.View.Changes {
 		c.plan.View.Changes[i].MayReplace = change.Action == diff.ActionUpdate && template.IsCustomResource(change.Type)
 	}
 	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
-	c.plan.current, c.plan.wanted = ws.Stands, c.redacted()
-	c.plan.View.Broadened = diff.Broadened(c.result.Changes, ws.Stands, c.plan.wanted)
+	c.plan.current, c.plan.wanted = ws.Persisted, c.redacted()
+	c.plan.View.Broadened = diff.Broadened(c.result.Changes, ws.Persisted, c.plan.wanted)
 	return nil
 }
 
@@ -234,11 +234,11 @@ func (c *comparison) redacted() map[string]map[string]any {
 func (c *comparison) planOutputs(ctx context.Context) error {
 	p := c.plan
 	p.Reads = append(p.Reads, c.earlier.ReferredTo(c.stack, c.result.Desired)...)
-	p.writes = writes(c.places, c.working.Stands, c.result)
+	p.writes = writes(c.places, c.working.Persisted, c.result)
 	if c.earlier != nil { // in a stack's own run, each nested stack is planned by its child run
 		var more diag.Diagnostics
-		p.nested, more = nestedIn(c.places, c.working.Stands, c.result)
-		p.added, p.removed = moveCandidates(c.facts.Types, c.stack.Name, c.result.Changes, c.working.Stands, c.result.Desired)
+		p.nested, more = nestedIn(c.places, c.working.Persisted, c.result)
+		p.added, p.removed = moveCandidates(c.facts.Types, c.stack.Name, c.result.Changes, c.working.Persisted, c.result.Desired)
 		p.desired = c.result.Desired
 		p.places, p.marks, p.needs = c.places, c.result.Secrets, append(p.needs, c.readsOfNested()...)
 		c.add(more)
@@ -259,7 +259,7 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 	}
 	p.importers = append(p.importers, importers...)
 	c.add(more)
-	more, err = c.Exports.GuardOwners(ctx, c.req, c.stack, c.working.Stands, p.Outputs, c.earlier)
+	more, err = c.Exports.GuardOwners(ctx, c.req, c.stack, c.working.Persisted, p.Outputs, c.earlier)
 	c.add(more)
 	return err
 }

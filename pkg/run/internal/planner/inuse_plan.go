@@ -69,7 +69,7 @@ func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[strin
 
 // handlerWaits reports whether an operation goes through Cloud Control, whose handlers wait as CloudFormation does.
 func (c *comparison) handlerWaits(op plan.Operation) bool {
-	route, _ := c.route(c.req.Options, c.working.Stands, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
+	route, _ := c.route(c.req.Options, c.working.Persisted, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
 	return route == provider.RouteCloudControl
 }
 
@@ -81,7 +81,7 @@ func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]pla
 			continue // this deploy replaces it
 		}
 		for _, user := range c.working.Sidecar.InUse[op.LogicalID] {
-			if _, stays := c.result.Desired[user]; stays && workingstate.Entry(c.working.Stands, user) != nil {
+			if _, stays := c.result.Desired[user]; stays && workingstate.Entry(c.working.Persisted, user) != nil {
 				byUser[user] = append(byUser[user], op)
 			}
 		}
@@ -92,7 +92,7 @@ func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]pla
 // deletesUsedBy returns the deletes that must not come before an operation has taken full effect, except those of earlier deploys.
 func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Operation) []plan.Operation {
 	switch {
-	case c.working.Stands == nil, !resourcetype.Of(op.Type).ServesOldConfiguration && op.Type != nested.Type:
+	case c.working.Persisted == nil, !resourcetype.Of(op.Type).ServesOldConfiguration && op.Type != nested.Type:
 		return nil
 	case op.Action == plan.ActionCreate && op.Type == nested.Type:
 		return nil
@@ -108,7 +108,7 @@ func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Op
 
 // stillUses reads a service or a distribution, and says why it may still need some resources. It returns "" if it does not.
 func (c *comparison) stillUses(ctx context.Context, user string, deletes []plan.Operation) string {
-	found, err := workingstate.LiveReader{Providers: c.Providers}.Read(ctx, c.stack.StackRef, c.working.Stands.Resources[user], provider.Request{Wait: provider.WaitFull})
+	found, err := workingstate.LiveReader{Providers: c.Providers}.Read(ctx, c.stack.StackRef, c.working.Persisted.Resources[user], provider.Request{Wait: provider.WaitFull})
 	switch {
 	case provider.IsNotFound(err):
 		return ""

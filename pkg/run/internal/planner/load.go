@@ -24,11 +24,11 @@ func (planner Planner) loadOwn(ctx context.Context, req request.Request, s *requ
 	if s.Passed != nil && ws.Sidecar.Next.Account == "" {
 		return ws, "", warnings, nil // a nested stack belongs to its parent's account
 	}
-	switch occupant, err = files.Occupant(ctx, ws.Stands, ws.Sidecar, req.Options.StateAccount); {
+	switch occupant, err = files.Occupant(ctx, ws.Persisted, ws.Sidecar, req.Options.StateAccount); {
 	case err != nil:
 		return nil, "", nil, err
 	case occupant == "" && final:
-		return ws, "", warnings, files.Confirm(ctx, ws.Stands != nil || ws.SidecarETag != "")
+		return ws, "", warnings, files.Confirm(ctx, ws.Persisted != nil || ws.SidecarETag != "")
 	case occupant == "":
 		return ws, "", warnings, nil
 	case final || s.Passed != nil || s.Account != planner.States.Account():
@@ -52,7 +52,7 @@ func (planner Planner) loadState(ctx context.Context, at runlog.StateAddress, le
 	if err != nil {
 		return nil, nil, err
 	}
-	ws = &workingstate.State{Stands: rec, StateETag: etag, Record: workingstate.CopyRecord(rec, at.StackRef), Sidecar: &state.Sidecar{}}
+	ws = &workingstate.State{Persisted: rec, StateETag: etag, Record: workingstate.CopyRecord(rec, at.StackRef), Sidecar: &state.Sidecar{}}
 	if stored, _, err := files.LoadSidecar(ctx); err == nil {
 		ws.Sidecar.Next = stored.Next
 		ws.Inherit(at.Account)

@@ -344,7 +344,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 		cp.View.Command = string(command)
 	}
 	warnings = append(warnings, cp.destroy(ws, destroys(req) && req.Options.DeleteRetained)...)
-	_, cp.removed = moveCandidates(nil, child.Name, cp.View.Changes, ws.Stands, nil)
+	_, cp.removed = moveCandidates(nil, child.Name, cp.View.Changes, ws.Persisted, nil)
 	for i := range cp.View.Changes {
 		c := &cp.View.Changes[i]
 		c.Retain = c.Retain || n.retained

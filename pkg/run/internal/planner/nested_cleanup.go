@@ -80,7 +80,7 @@ func dependencies(rec *state.Record, id string) []string {
 }
 
 // HasHeldCleanup reports whether a run of a nested stack, or of a stack nested in it, has held back any cleanup.
-func Unfinished(ctx context.Context, log runstore.Runs, from objectstore.Store, runID string) (bool, error) {
+func HasHeldCleanup(ctx context.Context, log runstore.Runs, from objectstore.Store, runID string) (bool, error) {
 	var file File
 	if err := runstore.Get(ctx, from, runstore.PlanKey(runID), &file); err != nil {
 		if runstore.IsAbsent(err) {
@@ -89,14 +89,14 @@ func Unfinished(ctx context.Context, log runstore.Runs, from objectstore.Store, 
 		return false, err
 	}
 	for _, op := range file.Held {
-		if !nested.Finishes(op) {
+		if !nested.RunsHeldCleanup(op) {
 			return true, nil
 		}
 		inner, err := log.Op(ctx, runID, op.LogicalID)
 		if err != nil || inner.ChildRun == "" {
 			return err != nil, nil //nolint:nilerr // the cleanup run checks again
 		}
-		if more, err := Unfinished(ctx, log, from, inner.ChildRun); err != nil || more {
+		if more, err := HasHeldCleanup(ctx, log, from, inner.ChildRun); err != nil || more {
 			return more, err
 		}
 	}

@@ -34,18 +34,18 @@ func publishedBy(rec *state.Record) *Published {
 
 // NestedJournals writes the rollback journals of nested stacks. A nested stack's successful run writes no journal while the parent run
 // continues. If the parent run then fails without reverting it, a later rollback needs the journal.
-type Pending struct {
+type NestedJournals struct {
 	Objects objectstore.Store
 	Runs    runstore.Runs
 	Journal workingstate.Journal
 }
 
-func (planner Planner) nestedJournals() Pending {
-	return Pending{Objects: planner.Objects, Runs: planner.Runs, Journal: planner.Journal}
+func (planner Planner) nestedJournals() NestedJournals {
+	return NestedJournals{Objects: planner.Objects, Runs: planner.Runs, Journal: planner.Journal}
 }
 
 // Write writes the rollback journals of all nested stacks that the given operations have created or updated, recursively.
-func (p Pending) Leave(ctx context.Context, ops map[string]runlog.Op) error {
+func (p NestedJournals) Write(ctx context.Context, ops map[string]runlog.Op) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		if op.Type != nested.Type || op.ChildRun == "" || op.Status != runlog.OpSucceeded || plan.RoleOf(id) != (plan.Role{}) || op.Action == string(plan.ActionDelete) {
@@ -60,7 +60,7 @@ func (p Pending) Leave(ctx context.Context, ops map[string]runlog.Op) error {
 
 // writeRun appends the changes of one run to its nested stack's rollback journal. If deep is true, it first writes the journals of the
 // stacks nested in that one.
-func (p Pending) writeRun(ctx context.Context, runID string, deep bool) error {
+func (p NestedJournals) writeRun(ctx context.Context, runID string, deep bool) error {
 	h, err := p.Runs.Header(ctx, runID)
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (p Pending) writeRun(ctx context.Context, runID string, deep bool) error {
 		return err
 	}
 	if deep {
-		if err := p.Leave(ctx, ops); err != nil {
+		if err := p.Write(ctx, ops); err != nil {
 			return err
 		}
 	}

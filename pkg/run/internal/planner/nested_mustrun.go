@@ -14,7 +14,7 @@ import (
 
 // NestedStacksToRun lists the nested stacks that have to run even if their template and parameters are unchanged, because another stack
 // needs one of their secret outputs or because they have work of their own. Only the plan of the whole deployment can detect that.
-func Replan(plans []*Stack) (stacks []string) {
+func NestedStacksToRun(plans []*Stack) (stacks []string) {
 	for _, p := range withNested(plans) {
 		if p.mustRun {
 			stacks = append(stacks, runstore.StackID(p.ref()))
@@ -27,7 +27,7 @@ func Replan(plans []*Stack) (stacks []string) {
 func (c *comparison) mustRun() map[string]bool {
 	ids := map[string]bool{}
 	for _, id := range c.nestedStacks() {
-		ids[id] = nested.RunsAgain(c.req, c.stack.StackRef, id)
+		ids[id] = nested.MustRun(c.req, c.stack.StackRef, id)
 	}
 	return ids
 }

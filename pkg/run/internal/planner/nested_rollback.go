@@ -65,17 +65,17 @@ func (planner Planner) planRevertedAndGone(ctx context.Context, req request.Requ
 
 // assumeReverted changes a working state to what it will be after a rollback. The caller must not save it.
 func assumeReverted(ws *workingstate.State, replay plan.Replay) {
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		return
 	}
-	ws.Stands = workingstate.CopyRecord(ws.Stands, runlog.StackRef{})
+	ws.Persisted = workingstate.CopyRecord(ws.Persisted, runlog.StackRef{})
 	for id, before := range workingstate.Restored(replay) {
 		if before == nil {
-			delete(ws.Stands.Resources, id)
+			delete(ws.Persisted.Resources, id)
 			continue
 		}
-		ws.Stands.Resources[id] = before
+		ws.Persisted.Resources[id] = before
 		ws.Cleanup = slices.DeleteFunc(ws.Cleanup, func(old state.OldHalf) bool { return workingstate.SameResource(old.Resource, before) })
 	}
-	ws.Record = workingstate.CopyRecord(ws.Stands, runlog.StackRef{})
+	ws.Record = workingstate.CopyRecord(ws.Persisted, runlog.StackRef{})
 }

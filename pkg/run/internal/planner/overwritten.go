@@ -18,7 +18,7 @@ import (
 //
 // The stack's deployment history reveals this: the cdkd run started before the last Slipway run and finished after it.
 func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddress, ws *workingstate.State) diag.Diagnostics {
-	if ws.Stands == nil || !ws.Unmatched || ws.Sidecar.Next.RunID == "" {
+	if ws.Persisted == nil || !ws.Unmatched || ws.Sidecar.Next.RunID == "" {
 		return nil
 	}
 	list, _, err := planner.States.Of(ref).LoadDeployments(ctx)
@@ -42,7 +42,7 @@ func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddr
 		Detail: fmt.Sprintf("run %s of cdkd began before run %s of Slipway, and saved after it", list.Runs[late].RunID, ours.RunID),
 		Next:   "Review the plan, which is based on the state that cdkd wrote. Let only one of the two tools work on a stack at a time.",
 	}
-	if lost := planner.unrecorded(ctx, ours.RunID, ws.Stands); len(lost) > 0 {
+	if lost := planner.unrecorded(ctx, ours.RunID, ws.Persisted); len(lost) > 0 {
 		d.Detail += "; these resources are now in no state: " + strings.Join(lost, ", ")
 		d.Next = "Delete these resources by hand, or import them with cdkd, before you deploy. " + d.Next
 	}

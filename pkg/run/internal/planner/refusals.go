@@ -56,7 +56,7 @@ func replacingPaths(c diff.Change) []string {
 // already deployed under another prefix of the state bucket. In a lenient plan these are warnings.
 func (planner Planner) checkClaims(ctx context.Context, s request.Stack, ws *workingstate.State, o request.Options) (diag.Diagnostics, error) {
 	severity := o.Severity()
-	if h := ws.Stands.Handover(); h != nil {
+	if h := ws.Persisted.Handover(); h != nil {
 		return h.Refusal(s.Name, severity), nil
 	}
 	files := planner.States.Of(s.State())
@@ -64,14 +64,14 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, ws *wor
 	if err != nil {
 		return nil, err
 	}
-	if moving || ws.Stands != nil && len(ws.Stands.Moves()) > 0 {
+	if moving || ws.Persisted != nil && len(ws.Persisted.Moves()) > 0 {
 		return diag.Diagnostics{{
 			Severity: severity, Summary: "resources of stack " + s.Name + " are being moved to or from another stack",
 			Detail: "cdkd refactor has begun the move and not finished it",
 			Next:   "Run cdkd refactor again to finish the move, or with --revert to revert it.",
 		}}, nil
 	}
-	if ws.Stands != nil {
+	if ws.Persisted != nil {
 		return nil, nil
 	}
 	prefix, err := files.PrefixOf(ctx)
@@ -99,7 +99,7 @@ func checkProtection(ws *workingstate.State, s request.Stack, o request.Options)
 // checkStackName refuses a new stack whose name is not valid in CloudFormation. It skips existing stacks, which keep their names, and
 // nested stacks, whose names are derived.
 func checkStackName(s request.Stack, ws *workingstate.State) diag.Diagnostics {
-	if ws.Stands != nil || s.Passed != nil || state.ValidStackName(s.Name) {
+	if ws.Persisted != nil || s.Passed != nil || state.ValidStackName(s.Name) {
 		return nil
 	}
 	return diag.Diagnostics{{

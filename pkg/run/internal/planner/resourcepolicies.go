@@ -19,7 +19,7 @@ import (
 
 // ResolveResourcePolicy resolves the UpdatePolicy or the CreationPolicy of a resource, and splits it as resourcepolicy.Split does. The
 // result is stored with the operation, so a secret in it is an error.
-func Followed(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any) (follow map[string]any, ignored []string, err error) {
+func ResolveResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any) (follow map[string]any, ignored []string, err error) {
 	if policy == nil {
 		return nil, nil, nil
 	}
@@ -77,7 +77,7 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 	report := func(severity diag.Severity, summary, detail, next string) {
 		diags = append(diags, diag.Diagnostic{Severity: severity, LogicalID: res.LogicalID, Path: name, Summary: summary, Detail: detail, Next: next})
 	}
-	follow, ignored, err := Followed(resolver, res, name, policy)
+	follow, ignored, err := ResolveResourcePolicy(resolver, res, name, policy)
 	if err != nil {
 		return diag.From(err)
 	}
@@ -119,7 +119,7 @@ func (c *comparison) throughCloudControl(res *template.Resource, policy string, 
 			return "as it has a property that its SDK provider can't set"
 		}
 	}
-	before, takenOver := workingstate.Entry(c.working.Stands, res.LogicalID), policy == "UpdatePolicy" && provider.SharesID(res.Type)
+	before, takenOver := workingstate.Entry(c.working.Persisted, res.LogicalID), policy == "UpdatePolicy" && provider.SharesID(res.Type)
 	if before != nil && !takenOver && cmp.Or(c.req.Options.RecreateVia[res.LogicalID], provider.Route(before.ProvisionedBy)) == provider.RouteCloudControl {
 		return "until --recreate-via-sdk-provider moves it"
 	}

@@ -100,7 +100,7 @@ func (c *comparison) checkRoutes() diag.Diagnostics {
 		if change.RecordOnly || change.Action != diff.ActionCreate && change.Action != diff.ActionUpdate && change.Action != diff.ActionReplace {
 			continue
 		}
-		route, err := c.route(c.req.Options, c.working.Stands, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
+		route, err := c.route(c.req.Options, c.working.Persisted, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
 		found := append(diag.From(err), checkImmutableProperties(change, c.req.Options.Severity())...)
 		if c.Closed && route == provider.RouteSDK && !provider.IsCustom(change.Type) && change.Type != nested.Type && coverage.Load()[change.Type] == nil {
 			found = append(found, diag.Diagnostic{

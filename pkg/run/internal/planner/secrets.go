@@ -94,9 +94,9 @@ func (s *secretTracer) follow(p *Stack, name, why string) {
 	}
 	s.seen[source{p, name}] = true
 	s.diags = append(s.diags, p.places.Missing(secrets.Need{Secret: name, Why: why}).InStack(p.View.Stack)...)
-	from, found := s.earlier.Promised(p.ref(), name)
+	from, found := s.earlier.Secret(p.ref(), name)
 	if id, output, ok := strings.Cut(name, "."+nested.OutputPrefix); ok {
-		from, found = s.earlier.Promised(p.ref(), resolver.OutputName(nested.RefOf(p.ref(), id).Name, p.View.Region, output))
+		from, found = s.earlier.Secret(p.ref(), resolver.OutputName(nested.RefOf(p.ref(), id).Name, p.View.Region, output))
 	}
 	if !found {
 		return

@@ -117,7 +117,7 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 		if err := c.compare(ctx); err != nil || c.diags.HasErrors() {
 			return err
 		}
-		s := newStackSlots(c.stack.StackRef, c.working.Stands, c.wantedSlots(), c.result.Changes)
+		s := newStackSlots(c.stack.StackRef, c.working.Persisted, c.wantedSlots(), c.result.Changes)
 		if round == 1 {
 			c.plan.slots.initial = s
 		}
@@ -127,15 +127,15 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 		}
 		if len(outcome.Edits) == 0 || round == slotRounds {
 			c.plan.file.Slots = edits
-			showSlotEdits(&c.result, c.working.Stands, edits, outcome.HeldBy)
+			showSlotEdits(&c.result, c.working.Persisted, edits, outcome.HeldBy)
 			c.reportSlots(outcome.Diags)
 			return nil
 		}
 		edits = append(edits, outcome.Edits...)
 		*c.working, c.diags = loaded, diags
-		c.working.Record, c.working.Masked = workingstate.CopyRecord(loaded.Stands, c.stack.StackRef), maps.Clone(loaded.Masked)
+		c.working.Record, c.working.Masked = workingstate.CopyRecord(loaded.Persisted, c.stack.StackRef), maps.Clone(loaded.Masked)
 		ApplySlotEdits(c.working, edits)
-		c.working.Stands = c.working.Record
+		c.working.Persisted = c.working.Record
 	}
 }
 
@@ -163,7 +163,7 @@ func (c *comparison) wantedSlots() map[string]wantedSlot {
 		if slot.Occupies(r.Type) {
 			w.Properties, w.ConstructPath = maps.Clone(properties), from.of(id).ConstructPath
 			w.ReadsNested = slices.ContainsFunc(w.Dependencies, func(on string) bool {
-				return workingstate.TypeOf(workingstate.Entry(c.working.Stands, on)) == nested.Type
+				return workingstate.TypeOf(workingstate.Entry(c.working.Persisted, on)) == nested.Type
 			})
 			for name, value := range properties {
 				w.Properties[name] = c.withPlaceholders(value, r.Properties[name], id+"."+name)

@@ -45,13 +45,13 @@ type Planner struct {
 	Macros     resolver.MacroRunner
 	Fetcher    nested.Fetcher
 	Exports    resolver.ExportGuard
-	Sealing    secrets.Vault
+	Secrets    secrets.Vault
 	Judge      plan.Judge
 	Targets    asset.TargetChecker
 	// CloudFormation is nil in the simulated AWS, which has none.
 	CloudFormation cfn.Connector
 	// RecoverFirst recovers an interrupted run of a stack before the stack's rollback journal is replayed.
-	SettledFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
+	RecoverFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
 	// Closed is true in the simulated AWS, which rejects everything that the schemas forbid. See diff.Input.Closed.
 	Closed bool
 
@@ -107,7 +107,7 @@ type Stack struct {
 // are returned as diagnostics. An error is the failure of a store, and the call can be retried.
 func (planner Planner) Stack(ctx context.Context, req request.Request, s request.Stack, command runlog.Command, earlier *resolver.EarlierStacks) (*Stack, diag.Diagnostics, error) {
 	if command == runlog.CommandRollback && (s.Passed == nil || earlier == nil) { // recovering a parent recovers its nested stacks
-		if diags, err := planner.SettledFirst(ctx, req, s); err != nil || diags.HasErrors() {
+		if diags, err := planner.RecoverFirst(ctx, req, s); err != nil || diags.HasErrors() {
 			return nil, diags.InStack(s.Name), err
 		}
 	}
@@ -128,7 +128,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	if warnings = append(warnings, claimed...); claimed.HasErrors() {
 		return nil, warnings.InStack(s.Name), nil
 	}
-	identity, err := planner.Identities.Identify(ctx, s.State(), ws.Stands, req.Options.StateFormat)
+	identity, err := planner.Identities.Identify(ctx, s.State(), ws.Persisted, req.Options.StateFormat)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, append(warnings, diags...).InStack(s.Name), err
@@ -136,8 +136,8 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	if s.Passed != nil {
 		identity.Parent, identity.LogicalID = s.Passed.Parent, s.Passed.LogicalID
 	}
-	p.file = File{Version: runstore.Version, Initial: ws.Stands == nil, Identity: identity}
-	from := &origins{tree: s.Constructs, record: ws.Stands}
+	p.file = File{Version: runstore.Version, Initial: ws.Persisted == nil, Identity: identity}
+	from := &origins{tree: s.Constructs, record: ws.Persisted}
 	defer p.display(from, req.PlanRun)
 	switch command {
 	case runlog.CommandDestroy:
@@ -180,13 +180,13 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		}
 		p.Binding.Journal = etag
 		p.file.Initial, p.file.Plan, p.file.Replay = false, replay.Plan, &replay
-		p.View.Changes, p.View.Replay = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Stands), replay.Entries
+		p.View.Changes, p.View.Replay = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Persisted), replay.Entries
 		if earlier != nil {
 			p.nested = nestedInReplay(replay)
 		}
-		return p, append(warnings, diags...).InStack(s.Name), planner.keepHeldSlotsInReplay(ctx, req, s, p, ws.Stands)
+		return p, append(warnings, diags...).InStack(s.Name), planner.keepHeldSlotsInReplay(ctx, req, s, p, ws.Persisted)
 	}
-	p.isNew = ws.Stands == nil
+	p.isNew = ws.Persisted == nil
 	if diags := checkStackName(s, ws); diags.HasErrors() {
 		return nil, append(warnings, diags...).InStack(s.Name), nil
 	}
@@ -214,9 +214,9 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 // true.
 func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagnostics {
 	decisions, orphans, diags := workingstate.OrphansOfDestroy(ws, deleteRetained)
-	p.file.Orphans, p.current = decisions, ws.Stands
+	p.file.Orphans, p.current = decisions, ws.Persisted
 	pending := slices.Concat(ws.Cleanup, orphans)
-	unused := leftoverChanges(pending, ws.Stands, nil)
+	unused := leftoverChanges(pending, ws.Persisted, nil)
 	for i := range unused {
 		unused[i].Retain = unused[i].Retain && !deleteRetained
 	}
@@ -224,14 +224,14 @@ func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagno
 		unused[len(ws.Cleanup)+i].DeletionPolicy, unused[len(ws.Cleanup)+i].UpdateReplacePolicy = o.Resource.DeletionPolicy, ""
 	}
 	p.View.Changes = append(p.View.Changes, unused...)
-	p.file.Plan = plan.BuildDestroy(ws.Stands, template.DeleteEdges(deployed(ws.Stands)), leftovers(pending, unused)...)
+	p.file.Plan = plan.BuildDestroy(ws.Persisted, template.DeleteEdges(deployed(ws.Persisted)), leftovers(pending, unused)...)
 	for i := range p.file.Plan.Operations {
 		op := &p.file.Plan.Operations[i]
 		if op.Action == plan.ActionForget && deleteRetained {
 			op.Action = plan.ActionDelete
 		}
 		if !plan.RoleOf(op.ID).Old {
-			was := workingstate.Entry(ws.Stands, op.LogicalID)
+			was := workingstate.Entry(ws.Persisted, op.LogicalID)
 			p.View.Changes = append(p.View.Changes, diff.Change{
 				LogicalID: op.LogicalID, Type: op.Type, Action: diff.ActionDelete, Stateful: was != nil && diff.Stateful(was),
 				Retain: op.Action == plan.ActionForget, DeletionPolicy: op.Policy,

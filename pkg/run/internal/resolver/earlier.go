@@ -27,7 +27,7 @@ type EarlierStacks struct {
 	exports map[string]PlannedExport   // by exportKey
 	outputs map[string]plannedOutput   // by outputKey
 	written map[string]Written         // SSM parameters and secrets, by NameOf
-	secrets map[string]Promised        // by secretKey
+	secrets map[string]PlannedSecret   // by secretKey
 	claims  map[string]diag.Diagnostic // by exportKey
 	custom  map[string]bool            // by runstore.StackID: whether the stack invokes a custom resource
 }
@@ -54,7 +54,7 @@ type plannedOutput struct {
 func NoEarlierStacks() *EarlierStacks {
 	return &EarlierStacks{
 		exports: map[string]PlannedExport{}, outputs: map[string]plannedOutput{},
-		written: map[string]Written{}, custom: map[string]bool{}, secrets: map[string]Promised{},
+		written: map[string]Written{}, custom: map[string]bool{}, secrets: map[string]PlannedSecret{},
 		claims: map[string]diag.Diagnostic{},
 	}
 }
@@ -159,7 +159,7 @@ func (e *EarlierStacks) Add(s request.Stack, outputs diff.OutputSet, writes map[
 
 // MarkPending marks everything that a stack's template publishes as pending. It replaces EarlierStacks.Add for a stack that has no plan. It
 // does nothing if the template can't be read.
-func (g Gatherer) Presume(ctx context.Context, s request.Stack, earlier *EarlierStacks) {
+func (g Gatherer) MarkPending(ctx context.Context, s request.Stack, earlier *EarlierStacks) {
 	if s.TemplateKey == "" {
 		return
 	}

@@ -43,7 +43,7 @@ type Lookups struct {
 	// Inventory lists resources, for imports and rehearsals.
 	Inventory Inventory
 	// ExternalStacks reads the stacks of CloudFormation and of other accounts. Without it, a reference sees only this state bucket.
-	ExternalStacks Beyond
+	ExternalStacks ExternalStacks
 	// Roles checks the RoleArn of a reference. The sandbox has no trust policies, and leaves it nil.
 	Roles Roles
 }

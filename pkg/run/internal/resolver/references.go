@@ -107,7 +107,7 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	if together {
 		// The deployment may be about to create the role. The stack's own run assumes it.
 		f.Reads = append(f.Reads, planned.by)
-		if _, hidden := r.earlier.Promised(of, OutputName(o.Stack, o.Region, o.Output)); hidden && o.RoleARN != "" {
+		if _, hidden := r.earlier.Secret(of, OutputName(o.Stack, o.Region, o.Output)); hidden && o.RoleARN != "" {
 			return crossAccountSecretError(o)
 		}
 		if planned.pending {

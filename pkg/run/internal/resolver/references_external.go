@@ -16,7 +16,7 @@ import (
 
 // ExternalStacks reads the stacks that have no state in this state bucket. In each method, account is the account of the stack that reads,
 // and role is the ARN of the role that it assumes for the request, or "".
-type Beyond interface {
+type ExternalStacks interface {
 	// CloudFormationExports returns the exports of a region, by name.
 	CloudFormationExports(ctx context.Context, account, region string) (map[string]any, error)
 	// CloudFormationOutputs returns the outputs of a stack, or nil if the stack does not exist.
@@ -62,7 +62,7 @@ func (r references) external(ctx context.Context, o intrinsic.StackOutput, missi
 
 // fetchExternal returns all outputs of a stack, or all exports of a region. It tries the state bucket of the role's account, and then
 // CloudFormation.
-func (r references) fetchExternal(ctx context.Context, aws Beyond, o intrinsic.StackOutput) (map[string]any, error) {
+func (r references) fetchExternal(ctx context.Context, aws ExternalStacks, o intrinsic.StackOutput) (map[string]any, error) {
 	var unread error
 	if o.RoleARN != "" {
 		// The role that the CDK creates for such a reference may describe CloudFormation stacks, but may not read any bucket.

@@ -19,7 +19,7 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 	var diags diag.Diagnostics
 	values := f.Foreign()
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if output, planned := earlier.Promised(reader, name); planned {
+		if output, planned := earlier.Secret(reader, name); planned {
 			f.hold(name, output.Output)
 			continue
 		}
@@ -28,7 +28,7 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 		}
 		var o secrets.Output
 		if from, ok := f.producers[name]; ok {
-			found, err := secrets.Relay{States: g.States, Vault: g.Sealing.Vault}.Take(ctx, root, from.stack, from.output)
+			found, err := secrets.Relay{States: g.States, Vault: g.Sealing.Vault}.Read(ctx, root, from.stack, from.output)
 			if err != nil {
 				return runstore.AsDiagnostics(err)
 			}
@@ -92,25 +92,25 @@ func (f Facts) revealed(prefix string, published map[string]any) map[string]any 
 }
 
 // PlannedSecret is a secret output that an earlier stack of the deployment will publish.
-type Promised struct {
+type PlannedSecret struct {
 	secrets.Output
 	By runlog.StackRef
 }
 
 // AddSecrets records the secret outputs of a planned stack. exports says which of them are exports.
-func (e *EarlierStacks) Promise(by runlog.StackRef, outputs secrets.Outputs, exports map[string]bool) {
+func (e *EarlierStacks) AddSecrets(by runlog.StackRef, outputs secrets.Outputs, exports map[string]bool) {
 	for name, o := range outputs {
-		e.secrets[secretKey(by, OutputName(by.Name, by.Region, name))] = Promised{o, by}
+		e.secrets[secretKey(by, OutputName(by.Name, by.Region, name))] = PlannedSecret{o, by}
 		if exports[name] {
-			e.secrets[secretKey(by, intrinsic.ExportPrefix+name)] = Promised{o, by}
+			e.secrets[secretKey(by, intrinsic.ExportPrefix+name)] = PlannedSecret{o, by}
 		}
 	}
 }
 
 // Secret returns the secret that a stack reads under an intrinsic.Foreign name, if an earlier stack of its account publishes it.
-func (e *EarlierStacks) Promised(reader runlog.StackRef, name string) (Promised, bool) {
+func (e *EarlierStacks) Secret(reader runlog.StackRef, name string) (PlannedSecret, bool) {
 	if e == nil {
-		return Promised{}, false
+		return PlannedSecret{}, false
 	}
 	p, ok := e.secrets[secretKey(reader, name)]
 	return p, ok

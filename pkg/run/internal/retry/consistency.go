@@ -9,6 +9,6 @@ const consistencyWindow = 2 * time.Minute
 // RecentlyWritten reports whether a write may not have been visible everywhere when an attempt began. The start of the attempt counts,
 // because a service may take minutes to report what it found missing then. The result depends only on the two times, so an operation that
 // is resumed after a crash gets no extra time. A scaled clock shows real time, so there consistencyPolicy runs out of tries first.
-func Young(written, began time.Time) bool {
+func RecentlyWritten(written, began time.Time) bool {
 	return !written.IsZero() && began.Sub(written) < consistencyWindow
 }

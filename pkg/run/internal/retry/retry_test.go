@@ -183,7 +183,7 @@ func TestThoseRefusedTogetherDoNotComeBackTogether(t *testing.T) {
 
 func TestPausesBetweenTheCallsOfAStepThatIsInDoubt(t *testing.T) {
 	pause := func(doubts int, cause error) time.Duration {
-		op := Doubt(runlog.Op{Doubts: doubts, Token: "t"}, cause, failedAt, real)
+		op := UnknownOutcome(runlog.Op{Doubts: doubts, Token: "t"}, cause, failedAt, real)
 		if op.Doubts != doubts+1 {
 			t.Errorf("doubt %d is counted as %d", doubts+1, op.Doubts)
 		}
@@ -197,7 +197,7 @@ func TestPausesBetweenTheCallsOfAStepThatIsInDoubt(t *testing.T) {
 	}
 	busy := &provider.Error{Kind: provider.KindThrottled, Undecided: true}
 	longest := time.Duration(0)
-	for n := range MaxDoubts {
+	for n := range MaxUnknownOutcomes {
 		got := pause(n, busy)
 		if got < time.Second || got > 30*time.Second {
 			t.Errorf("throttled for the time %d: a pause of %s", n+1, got)
@@ -226,7 +226,7 @@ func TestWhatIsNeverDecidedQuotesTheLastAnswer(t *testing.T) {
 		{provider.Error{Err: errors.New("the connection broke")}, "response: the connection broke"},
 		{provider.Error{}, "response: "},
 	} {
-		got := Unresolved(&c.err, MaxDoubts)
+		got := Unresolved(&c.err, MaxUnknownOutcomes)
 		if got.Kind != provider.KindTimeout || !strings.Contains(got.Message, "unknown 21 times") || !strings.HasSuffix(got.Message, c.want) {
 			t.Errorf("%+v", got)
 		}
@@ -245,7 +245,7 @@ func TestADeletionGoesAheadOnlySoOften(t *testing.T) {
 
 func TestWhatWasWrittenIsNewForTwoMinutes(t *testing.T) {
 	at := time.Unix(1e9, 0)
-	if !Young(at, at.Add(119*time.Second)) || Young(at, at.Add(2*time.Minute)) {
+	if !RecentlyWritten(at, at.Add(119*time.Second)) || RecentlyWritten(at, at.Add(2*time.Minute)) {
 		t.Fail()
 	}
 }

@@ -11,11 +11,11 @@ import (
 
 // MaxUnknownOutcomes is how many consecutive calls may have an unknown outcome before the operation fails. With delays of up to 30 seconds,
 // that takes about nine minutes.
-const MaxDoubts = 20
+const MaxUnknownOutcomes = 20
 
 // UnknownOutcome keeps an operation open after a call whose outcome is unknown, and sets the time of the next call. This is not a new
 // attempt: the executor repeats the call with the same idempotency token, or polls the same handle, to learn the outcome.
-func Doubt(op runlog.Op, cause error, now time.Time, wall func(time.Duration) time.Duration) runlog.Op {
+func UnknownOutcome(op runlog.Op, cause error, now time.Time, wall func(time.Duration) time.Duration) runlog.Op {
 	op.Doubts++
 	pause := doubling(time.Second, 30*time.Second)
 	var perr *provider.Error

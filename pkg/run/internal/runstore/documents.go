@@ -62,12 +62,12 @@ func Encode(key string, v any) ([]byte, error) {
 // PutOnce writes a document that never changes. If the document exists, because the step is a retry or a duplicate invocation was faster,
 // PutOnce keeps it and reads it into v.
 func PutOnce[T any](ctx context.Context, s objectstore.Store, key string, v *T) error {
-	_, err := PutOrTake(ctx, s, key, v)
+	_, err := PutOrGet(ctx, s, key, v)
 	return err
 }
 
 // PutOrGet is PutOnce, and also reports whether the document already existed.
-func PutOrTake[T any](ctx context.Context, s objectstore.Store, key string, v *T) (existed bool, err error) {
+func PutOrGet[T any](ctx context.Context, s objectstore.Store, key string, v *T) (existed bool, err error) {
 	body, err := Encode(key, v)
 	if err != nil {
 		return false, err
@@ -89,7 +89,7 @@ func PutOrTake[T any](ctx context.Context, s objectstore.Store, key string, v *T
 }
 
 // Delete deletes a document unconditionally. It succeeds if the document does not exist.
-func Drop(ctx context.Context, s objectstore.Store, key string) error {
+func Delete(ctx context.Context, s objectstore.Store, key string) error {
 	if err := s.Delete(ctx, key, objectstore.Condition{}); err != nil && !IsAbsent(err) {
 		return fmt.Errorf("removing %s: %w", key, err)
 	}

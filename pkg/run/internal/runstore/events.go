@@ -19,7 +19,7 @@ type EventWriter struct {
 	Clock  clock.Clock
 	Logger *slog.Logger
 	// Background, when set, runs work that no step has to wait for.
-	Beside func(do func())
+	Background func(do func())
 	// Origins, by logical ID, are added to the events that have no origin.
 	Origins map[string]construct.Origin
 }

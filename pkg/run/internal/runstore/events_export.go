@@ -19,9 +19,9 @@ func (w EventWriter) Export(ctx context.Context, h runlog.Header, end runlog.Eve
 	if !slices.ContainsFunc(events, func(ev runlog.Event) bool { return ev.ID == end.ID }) {
 		events = append(events, end)
 	}
-	if w.Beside != nil {
+	if w.Background != nil {
 		ctx = context.WithoutCancel(ctx)
-		w.Beside(func() { w.export(ctx, h, events, err) })
+		w.Background(func() { w.export(ctx, h, events, err) })
 		return
 	}
 	w.export(ctx, h, events, err)

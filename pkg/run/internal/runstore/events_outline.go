@@ -29,7 +29,7 @@ type Display struct {
 }
 
 // OutlineEvents adds a plan's outline to the event that announces the plan. Operations that don't fit go into further events.
-func (d Display) Outlined(first runlog.Event, p plan.Plan) []runlog.Event {
+func (d Display) OutlineEvents(first runlog.Event, p plan.Plan) []runlog.Event {
 	first.Total = len(p.Operations)
 	if first.Total > 0 {
 		first.Outline = &runlog.Outline{PlanRun: d.PlanRun}

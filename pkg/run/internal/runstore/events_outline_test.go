@@ -18,7 +18,7 @@ func TestALongOutlineComesInEventsThatFitIntoAnItem(t *testing.T) {
 	}
 	p.Operations = append(p.Operations, plan.Operation{ID: "Last", DependsOn: all})
 	told, before := 0, ""
-	for i, e := range (Display{}).Outlined(RunEvent(runlog.Header{}, 0, runlog.Planned), p) {
+	for i, e := range (Display{}).OutlineEvents(RunEvent(runlog.Header{}, 0, runlog.Planned), p) {
 		body, err := json.Marshal(e)
 		if err != nil || len(body) > 300<<10 || e.ID <= before || e.Subject() != "run" || (e.Type == runlog.Planned) != (i == 0) {
 			t.Errorf("event %s, %s, has %d bytes: %v", e.ID, e.Type, len(body), err)

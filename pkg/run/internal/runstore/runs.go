@@ -38,7 +38,7 @@ func (r Runs) Header(ctx context.Context, runID string) (runlog.Header, error) {
 
 // UncachedHeader reads a run's header from the store, even if this process has cached it. Use it for a check that must see a fence that is
 // already stored.
-func (r Runs) Standing(ctx context.Context, runID string) (h runlog.Header, err error) {
+func (r Runs) UncachedHeader(ctx context.Context, runID string) (h runlog.Header, err error) {
 	if r.Uncached != nil {
 		h, err = r.Uncached(ctx, runID)
 	} else {

@@ -12,7 +12,7 @@ import (
 // until its execution has started, because Step Functions never starts a second one under it.
 
 // WithExecutionName prepares the header of a new run whose execution the engine starts. A secret name is not stored in it yet.
-func (r Runs) Named(h runlog.Header) runlog.Header {
+func (r Runs) WithExecutionName(h runlog.Header) runlog.Header {
 	if h.SecretNames = r.Shared; !r.Shared {
 		h.Execution = ExecutionName(h, "", 0)
 	}

@@ -43,7 +43,7 @@ func KeepTemplate(ctx context.Context, s objectstore.Store, body []byte, what st
 }
 
 // EncodeTemplate encodes an expanded template, and returns the key to store it under.
-func WrittenOut(t *template.Template) (body []byte, key string, err error) {
+func EncodeTemplate(t *template.Template) (body []byte, key string, err error) {
 	if body, err = t.Encode(); err != nil {
 		return nil, "", fmt.Errorf("writing out the expanded template: %w", err)
 	}

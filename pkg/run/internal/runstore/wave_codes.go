@@ -6,19 +6,19 @@ import (
 )
 
 // MayHaveUpdated reports whether the operation is a failed update that may have changed its resource in part.
-func CodeTouched(op runlog.Op) bool {
+func MayHaveUpdated(op runlog.Op) bool {
 	return op.Status == runlog.OpFailed && op.Action == string(plan.ActionUpdate) && op.Error != nil &&
-		op.Error.Code != CodeUnresolvable && op.Error.Code != CodeNotInvoked && !op.NoEffect && !CodeUnfinished(op)
+		op.Error.Code != CodeUnresolvable && op.Error.Code != CodeNotInvoked && !op.NoEffect && !NestedUnfinished(op)
 }
 
 // NestedUnfinished reports whether the operation is a nested stack whose run has failed without restoring its previous state. The nested
 // stack's own rollback journal lists what can be reverted.
-func CodeUnfinished(op runlog.Op) bool {
+func NestedUnfinished(op runlog.Op) bool {
 	return op.Status == runlog.OpFailed && op.Error != nil && op.Error.Code == CodeStackUnfinished
 }
 
 // Postponed reports whether the operation is a delete that AWS will accept only hours later. It does not fail a deploy.
-func CodePostponed(op runlog.Op) bool {
+func Postponed(op runlog.Op) bool {
 	return op.Status == runlog.OpSkipped && op.Reason == ReasonReplicated
 }
 

@@ -8,7 +8,7 @@ import (
 
 func TestOnlyAFailureThatSaysSoLeavesAStackUnfinished(t *testing.T) {
 	says := &runlog.OpError{Code: CodeStackUnfinished}
-	if !CodeUnfinished(runlog.Op{Status: runlog.OpFailed, Error: says}) || CodeUnfinished(runlog.Op{Status: runlog.OpRunning, Error: says}) || CodeUnfinished(runlog.Op{Status: runlog.OpFailed}) {
+	if !NestedUnfinished(runlog.Op{Status: runlog.OpFailed, Error: says}) || NestedUnfinished(runlog.Op{Status: runlog.OpRunning, Error: says}) || NestedUnfinished(runlog.Op{Status: runlog.OpFailed}) {
 		t.Fail()
 	}
 }

@@ -78,7 +78,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 		return "", err
 	}
 	if ws.StateETag != h.StateETag || cut != nil {
-		if err := c.Fold(ctx, h, file, ops, ws); err != nil {
+		if err := c.ApplyResults(ctx, h, file, ops, ws); err != nil {
 			return "", err
 		}
 		if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {

@@ -39,12 +39,12 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	if err != nil {
 		return err
 	}
-	if err := (secrets.Relay{States: c.States, Vault: c.Sealing.Vault}).Give(ctx, h.Root, ws, hidden); err != nil {
+	if err := (secrets.Relay{States: c.States, Vault: c.Sealing.Vault}).Publish(ctx, h.Root, ws, hidden); err != nil {
 		return err
 	}
 	outputs, warnings := diff.Carry(in, set)
 	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
-	exports := outputExports(set, ws.Stands, outputs)
+	exports := outputExports(set, ws.Persisted, outputs)
 	dropped := map[string]any{}
 	if req.DeferCleanup {
 		maps.Copy(dropped, ws.Record.Exports())
@@ -55,7 +55,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		outputs[name], exports[name] = value, true
 	}
 	exported := ws.Record.ExportList(exports)
-	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || !sameImports(ws.Record, file.Facts) || ws.Stands == nil ||
+	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || !sameImports(ws.Record, file.Facts) || ws.Persisted == nil ||
 		exported != nil && !slices.Equal(ws.Record.ExportNames, exported) {
 		ws.Record.Outputs, ws.Record.ExportNames = outputs, exported
 		ws.Record.DropOutputDetails()

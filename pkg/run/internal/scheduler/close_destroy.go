@@ -83,7 +83,7 @@ func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *work
 	if err := c.deleteInstanceFiles(ctx, ws, h.State()); err != nil {
 		return err
 	}
-	if ws.Stands != nil {
+	if ws.Persisted != nil {
 		if err := c.States.Of(h.State()).Delete(ctx, ws.StateETag); err != nil {
 			return err
 		}
@@ -98,12 +98,12 @@ func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *work
 
 // deleteInstanceFiles deletes the token and instance files that cdkd stores next to a state. It runs before the state is deleted.
 func (c Closer) deleteInstanceFiles(ctx context.Context, ws *workingstate.State, ref runlog.StateAddress) error {
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		return nil
 	}
 	var both errgroup.Group
 	both.Go(func() error { return c.States.Of(ref).DeleteTokens(ctx) })
-	if ws.Stands.StackInstanceID != "" {
+	if ws.Persisted.StackInstanceID != "" {
 		both.Go(func() error { return c.States.Of(ref).DeleteInstance(ctx) })
 	}
 	return both.Wait()
@@ -146,11 +146,11 @@ func (c Closer) retained(file planner.File, ops map[string]runlog.Op) ([]state.R
 // reportDestroyed updates cdkd's files after a destroy: it frees the stack's name and lists the retained resources. cdkd uses both only to
 // check names, so an error is only a warning.
 func (c Closer) reportDestroyed(ctx context.Context, h *runlog.Header, ws *workingstate.State, kept []state.Retained) {
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		return
 	}
 	problems := []error{c.States.Of(h.State()).Unregister(ctx)}
-	if ws.Stands.StackInstanceID != "" {
+	if ws.Persisted.StackInstanceID != "" {
 		problems = append(problems, c.States.Of(h.State()).KeepRetained(ctx, kept))
 	}
 	for _, err := range problems {

@@ -42,7 +42,7 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 		return nil
 	}
 	if !rolledBack {
-		if err := c.pending().Leave(ctx, ops); err != nil {
+		if err := c.pending().Write(ctx, ops); err != nil {
 			return err
 		}
 	}
@@ -88,7 +88,7 @@ func (c Closer) finishCancelled(ctx context.Context, h runlog.Header, file plann
 	if plan.Phase(h.Phase) == plan.PhaseRollback {
 		return nil
 	}
-	if err := c.pending().Leave(ctx, ops); err != nil {
+	if err := c.pending().Write(ctx, ops); err != nil {
 		return err
 	}
 	return c.Journal.AppendInterrupted(ctx, h, file.Plan, file.Initial, ops)

@@ -15,8 +15,8 @@ import (
 )
 
 // pending returns the writer of the rollback journals of nested stacks.
-func (c Closer) pending() planner.Pending {
-	return planner.Pending{Objects: c.Objects, Runs: c.Runs, Journal: c.Journal}
+func (c Closer) pending() planner.NestedJournals {
+	return planner.NestedJournals{Objects: c.Objects, Runs: c.Runs, Journal: c.Journal}
 }
 
 // countNested adds up the counts of the runs of nested stacks.
@@ -71,7 +71,7 @@ func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *st
 
 // restorePublished restores the outputs, exports and imports that a nested stack had before the run that was rolled back.
 func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ws *workingstate.State) error {
-	if file.Before == nil || ws.Stands == nil {
+	if file.Before == nil || ws.Persisted == nil {
 		return nil
 	}
 	was := file.Before

@@ -78,7 +78,7 @@ func partOfUnfinishedReplacement(planned plan.Operation, replacements map[string
 func postponed(file planner.File, ops map[string]runlog.Op) map[string]bool {
 	var ids []string
 	for id, op := range ops {
-		if runstore.CodePostponed(op) {
+		if runstore.Postponed(op) {
 			ids = append(ids, id)
 		}
 	}
@@ -135,7 +135,7 @@ func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
 		switch op := ops[id]; {
 		case op.Status == runlog.OpSucceeded && op.Reason != "" && op.Reason != workingstate.ReasonUnchanged:
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.Reason})
-		case runstore.CodePostponed(op):
+		case runstore.Postponed(op):
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 				Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.PhysicalID + " is not deleted yet", Detail: op.Reason,
 				Next: "Run the command again in a few hours. It deletes the resource once AWS allows that.",
@@ -147,7 +147,7 @@ func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
 // warnLeftovers adds a warning for each resource that still exists and waits for the next run's cleanup.
 func warnLeftovers(h *runlog.Header, ws *workingstate.State, file planner.File, ops map[string]runlog.Op) {
 	for _, old := range ws.Cleanup {
-		if file.InUse[old.LogicalID] != nil || runstore.CodePostponed(ops[old.LogicalID+plan.OldSuffix]) {
+		if file.InUse[old.LogicalID] != nil || runstore.Postponed(ops[old.LogicalID+plan.OldSuffix]) {
 			continue // it was left on purpose
 		}
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{

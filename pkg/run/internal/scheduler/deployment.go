@@ -23,7 +23,7 @@ import (
 type DeploymentTurn struct {
 	*Turn
 	// RecoverRun recovers the run of a stack whose execution has died. NeverStarted fails a run whose execution could not be started.
-	Settle       func(ctx context.Context, runID string) error
+	RecoverRun   func(ctx context.Context, runID string) error
 	NeverStarted func(ctx context.Context, h runlog.Header, why *runlog.OpError) error
 	// Linger sleeps in real time, even if the clock is scaled.
 	Linger func(ctx context.Context, d time.Duration) error
@@ -158,7 +158,7 @@ func CreateRun(ctx context.Context, log runstore.Runs, req request.Request, now 
 		RunID: req.RunID, Kind: runlog.KindStack, Command: req.Command, Stack: s.StackRef, AccountPrefix: s.AccountPrefix,
 		Root: req.Root, Parent: req.Root, Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: now.UTC(),
 	}
-	h = log.Named(h)
+	h = log.WithExecutionName(h)
 	if _, err := log.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
 		return h, fmt.Errorf("creating the run of stack %s: %w", s.Name, err)
 	}
@@ -179,7 +179,7 @@ func (t *DeploymentTurn) followStacks(ctx context.Context) (again map[string]boo
 			return nil, err
 		}
 		if child.Status != runlog.StatusClosed {
-			lost, err := t.Nurse(ctx, planned.ID, child)
+			lost, err := t.CheckChild(ctx, planned.ID, child)
 			if err != nil {
 				return nil, err
 			}
@@ -213,7 +213,7 @@ func (t *DeploymentTurn) followStacks(ctx context.Context) (again map[string]boo
 
 // CheckChild checks the execution of a stack's run that has not closed, and reports whether it must be started again. It recovers a run
 // whose execution has died, and fails one whose execution can't be started.
-func (t *DeploymentTurn) Nurse(ctx context.Context, opID string, child runlog.Header) (lost bool, err error) {
+func (t *DeploymentTurn) CheckChild(ctx context.Context, opID string, child runlog.Header) (lost bool, err error) {
 	running, err := t.Runs.Running(ctx, child)
 	if err != nil {
 		return false, err
@@ -237,7 +237,7 @@ func (t *DeploymentTurn) Nurse(ctx context.Context, opID string, child runlog.He
 		}
 		return false, t.NeverStarted(ctx, now, t.Ops[opID].Error)
 	}
-	return false, t.Settle(ctx, child.RunID)
+	return false, t.RecoverRun(ctx, child.RunID)
 }
 
 // endStack records the end of a stack's run.

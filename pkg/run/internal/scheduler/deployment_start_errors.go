@@ -69,7 +69,7 @@ func startErrorOf(why *runlog.OpError) *startError {
 // Throttled reports whether Step Functions has rejected the start of an execution only because of a quota. Turn.Strike does not count such
 // starts for the duration of startPatience.
 func Throttled(name, cause string) bool {
-	name, _, _ = strings.Cut(RefusalText(name, cause), ":")
+	name, _, _ = strings.Cut(StartErrorText(name, cause), ":")
 	return strings.Contains(name, "Throttling") || strings.Contains(name, "ExecutionLimitExceeded")
 }
 
@@ -90,7 +90,7 @@ var serviceSuffix = lazy.Regexp(`\s*\(Service: [^;()]*;.*?Error Code: (\w+)[^()]
 
 // StartErrorText formats an error of Step Functions for users: "StepFunctions.AccessDeniedException: User … is not authorized to perform
 // …". It omits the request ID, so that repeated errors have the same text.
-func RefusalText(name, cause string) string {
+func StartErrorText(name, cause string) string {
 	if m := serviceSuffix().FindStringSubmatchIndex(cause); m != nil {
 		if name == "StepFunctions.AWSStepFunctionsException" {
 			name = "StepFunctions." + cause[m[2]:m[3]]

@@ -47,7 +47,7 @@ func (n Notifier) Await(ctx context.Context, runID string, decision int, token s
 		case err != nil:
 			return err
 		case !running:
-			n.Ring(ctx, h)
+			n.Notify(ctx, h)
 			return nil
 		}
 	}
@@ -55,7 +55,7 @@ func (n Notifier) Await(ctx context.Context, runID string, decision int, token s
 }
 
 // Notify wakes the parent of a run that has closed and released its lock. It only logs errors.
-func (n Notifier) Ring(ctx context.Context, h runlog.Header) {
+func (n Notifier) Notify(ctx context.Context, h runlog.Header) {
 	if n.Wake == nil || h.Parent == "" {
 		return
 	}

@@ -44,7 +44,7 @@ func (w StateWriter) Save(ctx context.Context, ws *workingstate.State, h runlog.
 			return err
 		}
 	}
-	return w.checkFirstSave(ctx, ws, h, saved.Stood)
+	return w.checkFirstSave(ctx, ws, h, saved.Existed)
 }
 
 // During a run, the state is saved when a quarter of the resources may have changed, or after a minute. Unsaved results are in the run log,
@@ -58,11 +58,11 @@ const (
 // Due reports whether a run in progress should save the state now. planned is the number of its operations. A stack's first state is saved
 // immediately, so that other tools see that the stack exists.
 func (w StateWriter) Due(ws *workingstate.State, planned int) bool {
-	if ws.Stands == nil || ws.StateETag == "" || ws.Urgent || len(ws.Conflicts) > 0 {
+	if ws.Persisted == nil || ws.StateETag == "" || ws.Urgent || len(ws.Conflicts) > 0 {
 		return true
 	}
-	few := max(len(ws.Stands.Resources), planned) / unsavedDivisor
-	return len(ws.Results.Pending) > max(few, w.Unsaved) || w.Clock.Now().Sub(time.UnixMilli(ws.Stands.LastModified)) >= maxSaveInterval
+	few := max(len(ws.Persisted.Resources), planned) / unsavedDivisor
+	return len(ws.Results.Pending) > max(few, w.Unsaved) || w.Clock.Now().Sub(time.UnixMilli(ws.Persisted.LastModified)) >= maxSaveInterval
 }
 
 // checkFirstSave checks, after a save that created the state file, that the run has not been fenced. The only condition of that save is
@@ -79,7 +79,7 @@ func (w StateWriter) Due(ws *workingstate.State, planned int) bool {
 //
 // The state is not simply deleted, because the process that fenced the run may already rely on it.
 func (w StateWriter) checkFirstSave(ctx context.Context, ws *workingstate.State, h runlog.Header, existed bool) error {
-	now, err := w.Runs.Standing(ctx, h.RunID)
+	now, err := w.Runs.UncachedHeader(ctx, h.RunID)
 	if err != nil {
 		return err
 	}
@@ -88,21 +88,21 @@ func (w StateWriter) checkFirstSave(ctx context.Context, ws *workingstate.State,
 	if !fenced && h.StateETag == "" {
 		return nil
 	}
-	for _, id := range slices.Sorted(maps.Keys(ws.Stands.Resources)) {
-		found, err := w.Live.Look(ctx, h.Stack, ws.Stands.Resources[id])
+	for _, id := range slices.Sorted(maps.Keys(ws.Persisted.Resources)) {
+		found, err := w.Live.Probe(ctx, h.Stack, ws.Persisted.Resources[id])
 		if err != nil {
 			return err
 		}
-		if !found.Exists || removed && found.Unread {
+		if !found.Exists || removed && found.Unreadable {
 			delete(ws.Record.Resources, id)
 		}
 	}
-	if len(ws.Record.Resources) != len(ws.Stands.Resources) {
+	if len(ws.Record.Resources) != len(ws.Persisted.Resources) {
 		if ws.StateETag, err = w.States.Of(h.State()).Save(ctx, ws.Record, ws.StateETag); err != nil {
 			return fmt.Errorf("reverting a part of the state of stack %s: %w", h.Stack.Name, err)
 		}
-		ws.Stands = ws.Record
-		ws.Record = workingstate.CopyRecord(ws.Stands, runlog.StackRef{})
+		ws.Persisted = ws.Record
+		ws.Record = workingstate.CopyRecord(ws.Persisted, runlog.StackRef{})
 	}
 	if !fenced {
 		return nil
@@ -117,7 +117,7 @@ func (w StateWriter) checkFirstSave(ctx context.Context, ws *workingstate.State,
 
 // ApplyResults applies the results that the state does not have yet. No operation may be in flight. These are the results that the last
 // decision had not saved, or all results if another tool has written the state since.
-func (w StateWriter) Fold(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
+func (w StateWriter) ApplyResults(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
 	byID := operationsByID(file.Plan)
 	var undo plan.Plan
 	switch err := runstore.Get(ctx, w.Objects, runstore.RollbackKey(h.RunID), &undo); {
@@ -135,7 +135,7 @@ func (w StateWriter) Fold(ctx context.Context, h *runlog.Header, file planner.Fi
 	foreign := ws.StateETag != h.StateETag || ws.StateETag == ""
 	ws.Results.Begin(last.Folded)
 	work := workingstate.Work{Ops: ops, ByID: byID, Recent: slices.Collect(maps.Values(ops))}
-	if _, err := ws.Fold(ctx, w.Live.LookerOf(h.Stack), work, foreign); err != nil {
+	if _, err := ws.ApplyResults(ctx, w.Live.ProbeFunc(h.Stack), work, foreign); err != nil {
 		return err
 	}
 	for _, id := range ws.Conflicts {

@@ -17,7 +17,7 @@ import (
 func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, ops map[string]runlog.Op, ws *workingstate.State) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		if !runstore.CodeTouched(op) || !retry.Due(op) {
+		if !runstore.MayHaveUpdated(op) || !retry.Due(op) {
 			continue
 		}
 		in, err := w.Waves.Operation(ctx, h.RunID, op.Wave, id)
@@ -29,12 +29,12 @@ func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, 
 			return err
 		}
 		if current := ws.Record.Resources[op.LogicalID]; workingstate.SameResource(current, before) {
-			found, err := w.Live.Look(ctx, h.Stack, current)
+			found, err := w.Live.Probe(ctx, h.Stack, current)
 			if err != nil || found.Properties == nil {
 				continue
 			}
 			after := *current
-			after.Properties = workingstate.Arrived(current.Properties, current.ObservedProperties, in.Recordable(), in.Properties, found.Properties)
+			after.Properties = workingstate.AppliedProperties(current.Properties, current.ObservedProperties, in.Recordable(), in.Properties, found.Properties)
 			if !reflect.DeepEqual(after.Properties, current.Properties) {
 				ws.Record.Resources[op.LogicalID], ws.Changed = &after, true
 			}

@@ -18,11 +18,11 @@ func TestWhenARecordIsSavedWhileItsRunGoesOn(t *testing.T) {
 	}{
 		{"a quarter is pending", func(l *workingstate.State) { l.Results.Pending = make([]string, 20) }, false},
 		{"more is", func(l *workingstate.State) { l.Results.Pending = make([]string, 21) }, true},
-		{"a minute has passed", func(l *workingstate.State) { l.Stands.LastModified -= 60_000 }, true},
-		{"it is the first", func(l *workingstate.State) { l.Stands, l.StateETag = nil, "" }, true},
+		{"a minute has passed", func(l *workingstate.State) { l.Persisted.LastModified -= 60_000 }, true},
+		{"it is the first", func(l *workingstate.State) { l.Persisted, l.StateETag = nil, "" }, true},
 		{"another tool has written", func(l *workingstate.State) { l.Conflicts = []string{"A"} }, true},
 	} {
-		l := &workingstate.State{Stands: &state.Record{LastModified: now.UnixMilli()}, StateETag: "1"}
+		l := &workingstate.State{Persisted: &state.Record{LastModified: now.UnixMilli()}, StateETag: "1"}
 		if c.change(l); (StateWriter{Clock: clock.NewFake(now)}).Due(l, 80) != c.due {
 			t.Errorf("%s: due is not %v", c.name, c.due)
 		}

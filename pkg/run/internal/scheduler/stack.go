@@ -116,7 +116,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 func (s *StackTurn) advance(ctx context.Context) (plan.Wave, error) {
 	for {
 		done := workingstate.Work{Ops: s.Ops, ByID: s.byID, Recent: s.Recent}
-		folded, err := s.working.Fold(ctx, s.Writer.Live.LookerOf(s.Header.Stack), done, s.foreign)
+		folded, err := s.working.ApplyResults(ctx, s.Writer.Live.ProbeFunc(s.Header.Stack), done, s.foreign)
 		if err != nil {
 			return plan.Wave{}, err
 		}

@@ -151,7 +151,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation) (runsto
 		return in, intrinsic.InResource(err, planned.LogicalID)
 	}
 	in.WantAttributes, in.Wait = s.File.Attributes[planned.LogicalID], s.waitFor(planned)
-	if !in.Nested() || !nested.RunsAgain(s.Request, s.Header.Stack, planned.LogicalID) {
+	if !in.Nested() || !nested.MustRun(s.Request, s.Header.Stack, planned.LogicalID) {
 		in.Operation = reassessed(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
 	}
 	if err := setResourcePolicy(resolver, res, &in); err != nil {
@@ -160,7 +160,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation) (runsto
 	if in.Signals, err = s.signalsOf(resolver, res, in, before); err != nil {
 		return in, err
 	}
-	if err := s.places.MissingAtTurn(in.Operation, marks, before, compared).Err(); err != nil {
+	if err := s.places.MissingAtStart(in.Operation, marks, before, compared).Err(); err != nil {
 		return in, err
 	}
 	if in.Operation.Action == plan.ActionCreate {
@@ -197,7 +197,7 @@ func (s *StackTurn) resolver(ctx context.Context) (*intrinsic.Resolver, error) {
 		s.places = s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.working.Masked)
 		scope := s.places.Scope()
 		var err error
-		if scope.Resources, err = s.places.Open(ctx, s.Header.Root, s.resources(), s.opsWithSecrets()); err != nil {
+		if scope.Resources, err = s.places.RevealAttributes(ctx, s.Header.Root, s.resources(), s.opsWithSecrets()); err != nil {
 			return nil, err
 		}
 		s.resolves = intrinsic.NewResolver(scope)
@@ -238,8 +238,8 @@ func nameFor(ws *workingstate.State, in *runstore.OperationInput, planned plan.O
 		}
 		return
 	}
-	if ws.Stands != nil && rec.Resources[planned.LogicalID] == nil {
-		rec.Retire(planned.LogicalID, ws.Stands.Resources[planned.LogicalID]) // it was removed after the last save
+	if ws.Persisted != nil && rec.Resources[planned.LogicalID] == nil {
+		rec.Retire(planned.LogicalID, ws.Persisted.Resources[planned.LogicalID]) // it was removed after the last save
 	}
 	if orphan >= 0 {
 		rec.Retire(planned.LogicalID, rec.Orphans[orphan].Resource) // earlier releases did not record its generation

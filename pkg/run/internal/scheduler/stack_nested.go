@@ -18,9 +18,9 @@ import (
 // Nested has the functions that a StackTurn needs for the runs of nested stacks.
 type Nested struct {
 	// Execute advances an operation on a nested stack. It only reads and writes stores, and never waits for the nested stack.
-	CarryOut func(ctx context.Context, h runlog.Header, wave int, in runstore.OperationInput) (runlog.Op, error)
+	Execute func(ctx context.Context, h runlog.Header, wave int, in runstore.OperationInput) (runlog.Op, error)
 	// CheckChild checks the run of a nested stack that has not closed, like DeploymentTurn.CheckChild.
-	Nurse func(ctx context.Context, t *Turn, opID string, child runlog.Header) (lost bool, err error)
+	CheckChild func(ctx context.Context, t *Turn, opID string, child runlog.Header) (lost bool, err error)
 }
 
 // followNested checks the runs of nested stacks that are in flight, and ends the operations of those that have closed. It returns items for
@@ -60,7 +60,7 @@ func (s *StackTurn) followNested(ctx context.Context) (again []step.Item, err er
 				continue
 			}
 		} else if !running {
-			lost, err := s.Nested.Nurse(ctx, s.Turn, id, h)
+			lost, err := s.Nested.CheckChild(ctx, s.Turn, id, h)
 			if err != nil {
 				return nil, err
 			}
@@ -117,7 +117,7 @@ func (s *StackTurn) startNested(ctx context.Context, items []step.Item) ([]step.
 // finishes reports whether an operation runs the deferred cleanup of an updated nested stack that is still in the state.
 func (s *StackTurn) finishes(planned plan.Operation) bool {
 	r := s.working.Record.Resources[planned.LogicalID]
-	return nested.Finishes(planned) && r != nil && r.ResourceType == planned.Type && r.PhysicalID == planned.PhysicalID
+	return nested.RunsHeldCleanup(planned) && r != nil && r.ResourceType == planned.Type && r.PhysicalID == planned.PhysicalID
 }
 
 // nothingToFinish reports whether an operation is the deferred cleanup of a nested stack that has nothing left to clean up.
@@ -135,7 +135,7 @@ func (s *StackTurn) nothingToFinish(ctx context.Context, planned plan.Operation)
 	if forward.ChildRun == "" {
 		return true, nil
 	}
-	more, err := planner.Unfinished(ctx, s.Runs, s.Objects, forward.ChildRun)
+	more, err := planner.HasHeldCleanup(ctx, s.Runs, s.Objects, forward.ChildRun)
 	return !more, err
 }
 
@@ -152,7 +152,7 @@ func (s *StackTurn) execute(ctx context.Context, wave int, id string) (runlog.Op
 	if err != nil {
 		return runlog.Op{}, err
 	}
-	op, err := s.Nested.CarryOut(ctx, s.Header, wave, in)
+	op, err := s.Nested.Execute(ctx, s.Header, wave, in)
 	if err != nil {
 		return op, fmt.Errorf("nested stack %s: %w", in.Operation.LogicalID, err)
 	}

@@ -23,7 +23,7 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 		}
 		done[id] = outcome
 	}
-	undo := plan.BuildRollback(workingstate.AsDone(s.File.Plan, s.Ops), done)
+	undo := plan.BuildRollback(workingstate.AsExecuted(s.File.Plan, s.Ops), done)
 	if err := runstore.PutOnce(ctx, s.Objects, runstore.RollbackKey(s.Header.RunID), &undo); err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 	s.Undo = &undo
 	s.switchToRollback(undo)
 	s.Decision.Phase = plan.PhaseRollback
-	s.Events.Write(ctx, s.File.Display.Outlined(runstore.RunEvent(s.Header, s.Number, runlog.RollbackStarted), undo)...)
+	s.Events.Write(ctx, s.File.Display.OutlineEvents(runstore.RunEvent(s.Header, s.Number, runlog.RollbackStarted), undo)...)
 	s.reportIrreversible(ctx, undo.Irreversible)
 	return nil
 }
@@ -45,7 +45,7 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 // reportIrreversible warns about each change that the rollback can't revert.
 func (s *StackTurn) reportIrreversible(ctx context.Context, list []plan.Irreversible) {
 	for _, i := range list {
-		d := workingstate.LeftAsItIs(i)
+		d := workingstate.IrreversibleWarning(i)
 		d.Stack = s.Header.Stack.Name
 		s.Header.Diagnostics = append(s.Header.Diagnostics, d)
 		ev := runstore.RunEvent(s.Header, s.Number, runlog.Warned)
@@ -80,7 +80,7 @@ func (s *StackTurn) undoInput(ctx context.Context, planned plan.Operation, in *r
 	if err := s.restoreSecrets(ctx, undone, in); err != nil {
 		return err
 	}
-	if runstore.CodeTouched(undone) {
+	if runstore.MayHaveUpdated(undone) {
 		if attempted, err := s.Waves.Operation(ctx, s.Header.RunID, undone.Wave, undone.OpID); err == nil {
 			in.Attempted = attempted.Properties
 		} else if !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {

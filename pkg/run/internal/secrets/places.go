@@ -33,7 +33,7 @@ type Places struct {
 	Masked   map[string]string // the sidecar's digests, by PlaceKey
 	// Available has the secret attributes whose values this run has, as "LogicalID.Attribute". While a stack is planned, it has the logical
 	// IDs of the resources that will return their secret attributes during the run.
-	Answered map[string]bool
+	Available map[string]bool
 }
 
 // Scope returns the scope in which the template's values are resolved. It marks secrets, and has no resources yet.

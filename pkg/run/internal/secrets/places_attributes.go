@@ -48,12 +48,12 @@ func (pl *Places) isNestedOutput(name string) bool {
 
 // RevealAttributes returns the resources with the secret attributes that the run's operations have received, and sets Available to those
 // attributes. The result is in clear text and must not be stored.
-func (pl *Places) Open(ctx context.Context, root string, concealed map[string]intrinsic.Resource, ops map[string]runlog.Op) (map[string]intrinsic.Resource, error) {
+func (pl *Places) RevealAttributes(ctx context.Context, root string, concealed map[string]intrinsic.Resource, ops map[string]runlog.Op) (map[string]intrinsic.Resource, error) {
 	if len(ops) == 0 {
 		return concealed, nil
 	}
 	resources := maps.Clone(concealed)
-	pl.Answered = map[string]bool{}
+	pl.Available = map[string]bool{}
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		r, recorded := resources[op.LogicalID]
@@ -72,7 +72,7 @@ func (pl *Places) Open(ctx context.Context, root string, concealed map[string]in
 		for attribute, value := range attributes {
 			// Only an attribute that has a digest is revealed. Any other would not be marked as secret, and so would not be redacted.
 			if name := op.LogicalID + "." + attribute; pl.isAttribute(name) {
-				r.Attributes[attribute], pl.Answered[name] = value, true
+				r.Attributes[attribute], pl.Available[name] = value, true
 			}
 		}
 		resources[op.LogicalID] = r

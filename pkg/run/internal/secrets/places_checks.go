@@ -16,7 +16,7 @@ import (
 
 // WarnClearText warns about NoEcho values that the state has in clear text, and that the deploy leaves there because it does not write
 // their resources. That happens when NoEcho is added to a parameter that is already deployed.
-func (pl *Places) InClear(result diff.Result, rec *state.Record) (diags diag.Diagnostics) {
+func (pl *Places) WarnClearText(result diff.Result, rec *state.Record) (diags diag.Diagnostics) {
 	if rec == nil {
 		return nil
 	}
@@ -57,7 +57,7 @@ func readable(recorded any) bool {
 
 // CheckSSMValueReads rejects a change that reads the Value of an SSM parameter which derives from a secret. The state stores "***" for that
 // attribute, so the change would fail in the middle of the deploy.
-func (pl *Places) Echoed(result diff.Result, references map[string][]template.Reference) (diags diag.Diagnostics) {
+func (pl *Places) CheckSSMValueReads(result diff.Result, references map[string][]template.Reference) (diags diag.Diagnostics) {
 	const attribute = "Value"
 	written := writtenBy(result.Changes)
 	for _, id := range slices.Sorted(maps.Keys(written)) {

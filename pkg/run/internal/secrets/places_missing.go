@@ -106,7 +106,7 @@ func (pl *Places) mustWrite(c diff.Change, before *state.Resource, path secret.P
 }
 
 // MissingAtStart is Missing for an operation that is about to start. It checks the changes that were unknown during planning.
-func (pl *Places) MissingAtTurn(op plan.Operation, marks []intrinsic.Mark, before *state.Resource, compared map[string]any) diag.Diagnostics {
+func (pl *Places) MissingAtStart(op plan.Operation, marks []intrinsic.Mark, before *state.Resource, compared map[string]any) diag.Diagnostics {
 	if len(marks) == 0 {
 		return nil
 	}
@@ -163,7 +163,7 @@ func (pl *Places) needed(name, why string) diag.Diagnostic {
 func (pl *Places) keeps(name string) bool {
 	if pl.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
-		return !pl.Answered[id] && !pl.Answered[name]
+		return !pl.Available[id] && !pl.Available[name]
 	}
 	return pl.NoEcho.Keeps(name)
 }

@@ -9,7 +9,7 @@ import (
 
 // ForStack returns a copy that compares this template's places with the digests of another stack, from which a resource is moved. A digest
 // includes the name of its stack, so it can only be recomputed for the parameters whose values this run has.
-func (pl *Places) As(ctx context.Context, other runlog.StackRef, masked map[string]string) (*Places, error) {
+func (pl *Places) ForStack(ctx context.Context, other runlog.StackRef, masked map[string]string) (*Places, error) {
 	as := *pl
 	if as.Masked = masked; other == pl.Stack.StackRef {
 		return &as, nil

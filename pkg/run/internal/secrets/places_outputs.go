@@ -27,7 +27,7 @@ func (pl *Places) Outputs(ctx context.Context, root string, set diff.OutputSet, 
 		var err error
 		if resolver == nil {
 			scope := pl.Scope()
-			if scope.Resources, err = pl.Open(ctx, root, WithoutMasked(maps.Clone(resources), pl.Masked), ops); err != nil {
+			if scope.Resources, err = pl.RevealAttributes(ctx, root, WithoutMasked(maps.Clone(resources), pl.Masked), ops); err != nil {
 				return nil, err
 			}
 			resolver = intrinsic.NewResolver(scope)

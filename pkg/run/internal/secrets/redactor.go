@@ -36,7 +36,7 @@ func (vault Vault) Resolve(ctx context.Context, v any) (secret.Resolved, error) 
 }
 
 // RedactorFor returns the Redactor for a resource of the stack in ctx. A reference that can't be resolved is treated as a secret.
-func (vault Vault) Veil(ctx context.Context, r *state.Resource) Redactor {
+func (vault Vault) RedactorFor(ctx context.Context, r *state.Resource) Redactor {
 	v := Redactor{record: r, plain: map[string]bool{}, resolved: map[string]any{}, named: map[string]string{}}
 	secret.Leaves(r.Properties, func(leaf any) any {
 		if text, ok := leaf.(string); ok && secret.HasReference(text) {

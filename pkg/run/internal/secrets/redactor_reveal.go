@@ -16,7 +16,7 @@ import (
 //
 // Only the dynamic references in the state are resolved, because anybody may have written another one into the live resource. The value
 // behind "***" is not stored anywhere, so it is taken from the same path of the properties that live returns.
-func (r *Redactor) Lift(properties map[string]any, live func() (map[string]any, error)) (map[string]any, error) {
+func (r *Redactor) Reveal(properties map[string]any, live func() (map[string]any, error)) (map[string]any, error) {
 	var taken []any
 	out, err := replaceSecrets(nil, properties, func(path secret.Path, text string) (any, error) {
 		if !strings.Contains(text, secret.Mask) {

@@ -29,11 +29,11 @@ func TestAVeilFollowsASecretThatHasMoved(t *testing.T) {
 		{`"{{resolve:ssm:gone}}"`, `"hush"`, `"{{resolve:ssm:gone}}"`, `null`},
 	} {
 		recorded, live := property(t, c.recorded), property(t, c.live)
-		veil := Vault{Resolvers: &Resolvers{}}.Veil(t.Context(), &state.Resource{Properties: recorded})
+		veil := Vault{Resolvers: &Resolvers{}}.RedactorFor(t.Context(), &state.Resource{Properties: recorded})
 		if got := veil.Properties(live); !reflect.DeepEqual(got, property(t, c.want)) {
 			t.Errorf("%s beside %s is shown as %v", c.live, c.recorded, got)
 		}
-		got, err := veil.Lift(recorded, func() (map[string]any, error) { return live, nil })
+		got, err := veil.Reveal(recorded, func() (map[string]any, error) { return live, nil })
 		if !reflect.DeepEqual(got["P"], property(t, c.lifted)["P"]) || err == nil && strings.Contains(veil.Failure(errors.New("not hush")).Error(), "hush") {
 			t.Errorf("%s beside %s is sent as %v, or quoted: %v", c.recorded, c.live, got, err)
 		}

@@ -54,7 +54,7 @@ type Relay struct {
 }
 
 // Publish puts the values into the deployment's vault and the digests into the working state, which the caller must save.
-func (r Relay) Give(ctx context.Context, root string, ws *workingstate.State, outputs Outputs) error {
+func (r Relay) Publish(ctx context.Context, root string, ws *workingstate.State, outputs Outputs) error {
 	digests := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(outputs)) {
 		o := outputs[name]
@@ -69,13 +69,13 @@ func (r Relay) Give(ctx context.Context, root string, ws *workingstate.State, ou
 			return fmt.Errorf("passing the output %s on: %w", name, err)
 		}
 	}
-	ws.Mask(outputsPlace, digests)
+	ws.SetDigests(outputsPlace, digests)
 	return nil
 }
 
 // Read returns the wanted outputs of a stack, with their values if the deployment's vault has them. It leaves out the outputs that have no
 // digest.
-func (r Relay) Take(ctx context.Context, root string, from runlog.StateAddress, wanted ...string) (Outputs, error) {
+func (r Relay) Read(ctx context.Context, root string, from runlog.StateAddress, wanted ...string) (Outputs, error) {
 	outputs := Outputs{}
 	if r.Vault == nil || len(wanted) == 0 {
 		return outputs, nil

@@ -121,7 +121,7 @@ func (c *driftCheck) send(ctx context.Context, st *Stack, r *revert, id string, 
 		found, err := p.Read(ctx, reading)
 		return found.Properties, err
 	})
-	if req.Properties, err = redactor.Lift(r.Update.Desired, live); err != nil {
+	if req.Properties, err = redactor.Reveal(r.Update.Desired, live); err != nil {
 		return provider.Progress{}, redactor.Failure(err)
 	}
 	req.Previous = maps.Clone(r.Update.Previous)

@@ -57,7 +57,7 @@ func (s *Session) acquire(ctx context.Context, ref runlog.StateAddress) error {
 	}
 	h := s.header
 	h.Stack, h.AccountPrefix = ref.StackRef, ref.AccountPrefix
-	attempt, err := s.runner.Desk.Take(ctx, lock.RunOf(h))
+	attempt, err := s.runner.Locker.Take(ctx, lock.RunOf(h))
 	limit := s.lockWait()
 	if ref == ownersLock {
 		limit += ownersLockWait
@@ -69,8 +69,8 @@ func (s *Session) acquire(ctx context.Context, ref runlog.StateAddress) error {
 		s.file.Held = append(s.file.Held, ref)
 		return nil
 	case attempt.Seconds == 0 && s.age() >= limit:
-		attempt.Late = limit > 0
-		return diag.Diagnostics{*s.runner.Desk.InTheWay(ctx, ref.Name, attempt)}
+		attempt.TimedOut = limit > 0
+		return diag.Diagnostics{*s.runner.Locker.Diagnostic(ctx, ref.Name, attempt)}
 	case attempt.Held != nil:
 		ev := runstore.RunEvent(h, 0, runlog.WaitingForLock)
 		ev.Message = "the lock is held by " + attempt.Held.Standing.Who()
@@ -87,7 +87,7 @@ func (s *Session) lockWait() time.Duration {
 // waitUntilFree makes a dry run wait for the locks of other runs, for as long as a real run would wait.
 func (s *Session) waitUntilFree(ctx context.Context, refs []runlog.StateAddress) error {
 	for _, ref := range refs {
-		if s.age() < s.lockWait() && !s.runner.Desk.Free(ctx, lock.Run{Stack: ref}) {
+		if s.age() < s.lockWait() && !s.runner.Locker.Free(ctx, lock.Run{Stack: ref}) {
 			return s.pause(ctx, 0)
 		}
 	}
@@ -96,7 +96,7 @@ func (s *Session) waitUntilFree(ctx context.Context, refs []runlog.StateAddress)
 
 // pause ends the turn with errLocked, and schedules the next one after at least the given number of seconds.
 func (s *Session) pause(ctx context.Context, seconds int) error {
-	s.again = time.Duration(max(seconds, lock.Pause(s.age()))) * time.Second
+	s.again = time.Duration(max(seconds, lock.PollSeconds(s.age()))) * time.Second
 	if err := s.runner.Linger(ctx, s.again/3); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 func (w *world) claim(command runlog.Command, stack string) string {
 	key, err := runstore.KeepTemplate(w.Context(), w.objects, []byte(`{"Resources":{"Logs":{"Type":"AWS::Logs::LogGroup"}}}`), "template")
 	w.must(err)
-	var in any = tasks.ImportInput{Resources: map[string]tasks.Selector{"Logs": {Called: "logs"}}}
+	var in any = tasks.ImportInput{Resources: map[string]tasks.Selector{"Logs": {Name: "logs"}}}
 	if command == tasks.StatePush {
 		in = tasks.PushInput{Stack: stack, Record: []byte(`{"version":8,"stackName":"` + stack + `","outputs":{},
 			"resources":{"Logs":{"physicalId":"logs","resourceType":"AWS::Logs::LogGroup","properties":{}}}}`)}

@@ -43,7 +43,7 @@ type Runner struct {
 	planner.Planner
 	Clock   clock.Clock
 	Events  runstore.EventWriter
-	Desk    lock.Locker
+	Locker  lock.Locker
 	Mover   stackstate.Mover
 	Reports Reports // nil if there is no caller to report to
 	// Approved has the ETags of the states that an approver has seen. It overrides request.Task.Seen.
@@ -125,7 +125,7 @@ func (r Runner) Preview(ctx context.Context, h runlog.Header, kind Kind, name st
 }
 
 // Recover ends a run whose execution was interrupted. The caller must have fenced the run's header.
-func (r Runner) Settle(ctx context.Context, h runlog.Header) error {
+func (r Runner) Recover(ctx context.Context, h runlog.Header) error {
 	s, err := r.resume(ctx, h, runstore.TaskKey(h.RunID))
 	if err != nil {
 		return err

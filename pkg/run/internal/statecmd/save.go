@@ -184,7 +184,7 @@ func remove(ctx context.Context, objects objectstore.Store, files stackstate.Fil
 		return err
 	}
 	err := errors.Join(
-		runstore.Drop(ctx, objects, files.JournalKey()),
+		runstore.Delete(ctx, objects, files.JournalKey()),
 		files.DeleteTokens(ctx), files.DeleteInstance(ctx),
 	)
 	if err == nil {

@@ -182,7 +182,7 @@ func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
 		if err != nil {
 			return nil, err
 		}
-		if inner.Working.Stands == nil {
+		if inner.Working.Persisted == nil {
 			continue
 		}
 		more, err := s.Family(ctx, inner)

@@ -55,7 +55,7 @@ func (st *Stack) loadOwn(ctx context.Context) error {
 	if !outermost && l.Sidecar.Next.Account == "" {
 		return nil // a nested stack belongs to its parent's account
 	}
-	occupant, err := st.Files().Occupant(ctx, l.Stands, l.Sidecar, s.Request.Options.StateAccount)
+	occupant, err := st.Files().Occupant(ctx, l.Persisted, l.Sidecar, s.Request.Options.StateAccount)
 	switch {
 	case err != nil:
 		return err
@@ -93,7 +93,7 @@ func (st *Stack) load(ctx context.Context) error {
 // check refuses a stack whose role can't be assumed, or whose state has changed since the dry run.
 func (st *Stack) check(ctx context.Context) error {
 	s, key, etag := st.session, runstore.StackID(st.StackRef), st.Working.StateETag
-	if h := st.Working.Stands.Handover(); h != nil && s.Request.Command == tasks.DriftRevert {
+	if h := st.Working.Persisted.Handover(); h != nil && s.Request.Command == tasks.DriftRevert {
 		return h.Refusal(st.Name, diag.Error) // The resources may belong to CloudFormation.
 	}
 	if _, checked := s.file.Report.Seen[key]; checked {
@@ -130,7 +130,7 @@ func (st *Stack) Context(ctx context.Context) context.Context {
 
 // Begin gives a new state its format version, its instance ID and its parent.
 func (st *Stack) Begin(ctx context.Context) error {
-	stackID, err := st.session.Planner.Identities.Identify(ctx, st.State(), st.Working.Stands, st.session.Request.Options.StateFormat)
+	stackID, err := st.session.Planner.Identities.Identify(ctx, st.State(), st.Working.Persisted, st.session.Request.Options.StateFormat)
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (st *Stack) Begin(ctx context.Context) error {
 
 // RequireDeployed returns an error if the stack has no state.
 func (st *Stack) RequireDeployed() error {
-	if st.Working.Stands != nil || st.Damage != nil {
+	if st.Working.Persisted != nil || st.Damage != nil {
 		return nil
 	}
 	return st.Refusal("", fmt.Sprintf("no state of stack %q in %s of account %s", st.Name, st.Region, st.Account), "`slipway state list` shows the stacks that have been deployed.")
@@ -152,7 +152,7 @@ func (st *Stack) RequireDeployed() error {
 // RequireIdle returns an error if an unfinished operation relies on the current state: a migration, a cdkd refactor, or a failed deploy
 // that was not rolled back.
 func (st *Stack) RequireIdle(ctx context.Context) error {
-	if h := st.Working.Stands.Handover(); h != nil {
+	if h := st.Working.Persisted.Handover(); h != nil {
 		return h.Refusal(st.Name, diag.Error)
 	}
 	moving, err := st.Files().Refactoring(ctx)
@@ -186,7 +186,7 @@ func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider
 
 // Redactor returns a redactor for the secrets of a resource in the state. It is safe for concurrent use.
 func (st *Stack) Redactor(ctx context.Context, r *state.Resource) secrets.Redactor {
-	return st.session.Planner.Sealing.Veil(st.Context(ctx), r)
+	return st.session.Planner.Secrets.RedactorFor(st.Context(ctx), r)
 }
 
 // Read reads a live resource, and redacts the values that are secret in its state. also names properties to read although the template does

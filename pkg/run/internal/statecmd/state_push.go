@@ -34,8 +34,8 @@ func Push(ctx context.Context, s *Session) error {
 	}
 	l := st.Working
 	problems := validateState(rec, st.StackRef)
-	if l.Stands != nil && !s.Request.Options.Force {
-		problems = append(problems, checkIsEdit(l.Stands, rec)...)
+	if l.Persisted != nil && !s.Request.Options.Force {
+		problems = append(problems, checkIsEdit(l.Persisted, rec)...)
 		err = st.RequireIdle(ctx)
 	}
 	if err := cmp.Or(problems.InStack(st.Name).Err(), err); err != nil {
@@ -44,7 +44,7 @@ func Push(ctx context.Context, s *Session) error {
 	if err := checkOthers(ctx, s, st, rec); err != nil {
 		return err
 	}
-	if l.Stands == nil && l.Generation == nil {
+	if l.Persisted == nil && l.Generation == nil {
 		// The state was deleted by hand, and its sidecar may still have the parameters.
 		l.Inherit(st.Account)
 		st.Generation = *cmp.Or(l.Generation, &st.Generation)
@@ -173,10 +173,10 @@ func requireUnowned(ctx context.Context, s *Session, st *Stack, rec *state.Recor
 // or exchanges for another one.
 func replaceEdits(st *Stack, rec *state.Record) []tasks.Edit {
 	l, edits := st.Working, []tasks.Edit{}
-	if l.Stands == nil {
+	if l.Persisted == nil {
 		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Added}))
-	} else if fields := slices.DeleteFunc(changedFields(l.Stands, rec), func(name string) bool { return name == "resources" }); len(fields) > 0 {
-		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Changed, Members: fields}))
+	} else if fields := slices.DeleteFunc(changedFields(l.Persisted, rec), func(name string) bool { return name == "resources" }); len(fields) > 0 {
+		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Changed, Fields: fields}))
 	}
 	all := maps.Clone(l.Record.Resources)
 	maps.Copy(all, rec.Resources)
@@ -189,12 +189,12 @@ func replaceEdits(st *Stack, rec *state.Record) []tasks.Edit {
 		case now == nil:
 			e.Action = tasks.Forgotten
 		default:
-			if e.Members = changedFields(was, now); len(e.Members) == 0 {
+			if e.Fields = changedFields(was, now); len(e.Fields) == 0 {
 				continue
 			}
 		}
 		if was != nil && !workingstate.SameResource(was, now) {
-			l.Mask(id, nil)
+			l.SetDigests(id, nil)
 		}
 		edits = append(edits, recordEdit(st, id, all[id], e))
 	}

@@ -95,7 +95,7 @@ func (r *restoration) load(ctx context.Context, id string) error {
 
 // checkCurrent refuses to replace a state that something else relies on. --force skips it.
 func (r *restoration) checkCurrent(ctx context.Context) error {
-	st, current := r.stack, r.stack.Working.Stands
+	st, current := r.stack, r.stack.Working.Persisted
 	switch {
 	case st.Damage != nil:
 		return nil
@@ -162,7 +162,7 @@ func (r *restoration) apply() []tasks.Edit {
 	// The next deploy must not delete a resource that is in use again.
 	pending := len(l.Cleanup)
 	for _, res := range tracked(rec) {
-		l.DropOld(res)
+		l.DropCleanup(res)
 	}
 	var fields []string
 	if len(l.Cleanup) < pending {
@@ -181,7 +181,7 @@ func (r *restoration) apply() []tasks.Edit {
 		}
 	}
 	if len(fields) > 0 {
-		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Changed, Members: fields}))
+		edits = append(edits, recordEdit(st, "", nil, tasks.Edit{Action: tasks.Changed, Fields: fields}))
 	}
 	st.Generation, l.Record, l.Changed = gen, rec, len(edits) > 0
 	return edits

@@ -42,14 +42,14 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 	}
 	switch {
 	case plan.RoleOf(op.OpID).Old:
-		ws.DropOld(before)
+		ws.DropCleanup(before)
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
 		return ws.applyDelete(op, planned, before, ops[planned.Undoes], again, foreign)
 	default:
 		// If another tool has restored the earlier entry, the entry alone does not show a conflict. So foreign counts as again.
 		ws.applyWrite(op, planned, before, after, again || foreign)
 		if op.Action != string(plan.ActionRecord) && planned.Action != plan.ActionRecord && op.Reason != ReasonUnchanged && SameResource(ws.Record.Resources[op.LogicalID], after) {
-			ws.Mask(op.LogicalID, op.Masked)
+			ws.SetDigests(op.LogicalID, op.Masked)
 		}
 	}
 	return nil
@@ -80,7 +80,7 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 	orphaned := before
 	switch {
 	case equalResources(current, old):
-	case !again && SameResource(current, before) && (!foreign || equalResources(current, before) && ws.live(current).Unread):
+	case !again && SameResource(current, before) && (!foreign || equalResources(current, before) && ws.live(current).Unreadable):
 		// After a write by another tool, even an equal entry may be a newer resource with the same name. The case above therefore requires
 		// that the live resource can't be read.
 		orphaned = current
@@ -125,10 +125,10 @@ func (ws *State) applyWrite(op runlog.Op, planned plan.Operation, before, after 
 		return
 	}
 	if before != nil && !SameResource(before, after) && leavesOld(planned, op, after) {
-		ws.AddOld(id, before)
+		ws.AddCleanup(id, before)
 	}
 	// A resource in use must not be cleaned up. It may have the same name as one that was awaiting deletion.
-	ws.DropOld(after)
+	ws.DropCleanup(after)
 	ws.Record.Resources[id] = after
 	ws.Changed = true
 }
@@ -189,7 +189,7 @@ func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, forei
 // create under its logical ID.
 func (ws *State) addRemnant(id string, r *state.Resource) {
 	n := len(ws.Cleanup)
-	if ws.AddOld(id, r); len(ws.Cleanup) > n {
+	if ws.AddCleanup(id, r); len(ws.Cleanup) > n {
 		ws.Cleanup[n].Remnant = true
 	}
 }
@@ -201,7 +201,7 @@ func SameResource(a, b *state.Resource) bool {
 }
 
 // AddCleanup adds a resource to those that await deletion. It is idempotent.
-func (ws *State) AddOld(id string, r *state.Resource) {
+func (ws *State) AddCleanup(id string, r *state.Resource) {
 	for _, old := range ws.Cleanup {
 		if old.LogicalID == id && SameResource(old.Resource, r) {
 			return
@@ -212,7 +212,7 @@ func (ws *State) AddOld(id string, r *state.Resource) {
 }
 
 // DropCleanup removes a resource from those that await deletion.
-func (ws *State) DropOld(r *state.Resource) {
+func (ws *State) DropCleanup(r *state.Resource) {
 	if r == nil {
 		return
 	}

@@ -82,17 +82,17 @@ func (ws *State) storedAssets() (*state.AssetUse, error) {
 		*use = *ws.Sidecar.Assets
 	}
 	digest, err := ws.persistedDigest()
-	if err != nil || ws.Stands == nil || use.Describes(digest) {
+	if err != nil || ws.Persisted == nil || use.Describes(digest) {
 		return use, err
 	}
 	// The other tool may have retained the resources that it removed.
 	for id, names := range use.Resources {
-		if ws.Stands.Resources[id] == nil {
+		if ws.Persisted.Resources[id] == nil {
 			use.Retained.Names = assetname.Union(use.Retained.Names, names)
 		}
 	}
-	if len(ws.Stands.Orphans)+len(ws.Sidecar.Retained) > 0 {
-		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, ws.Stands.LastModified)
+	if len(ws.Persisted.Orphans)+len(ws.Sidecar.Retained) > 0 {
+		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, ws.Persisted.LastModified)
 	}
 	use.StateDigests, use.Incomplete = []string{digest}, true
 	return use, nil
@@ -111,8 +111,8 @@ func (ws *State) retainedIDs() []string {
 			ids = append(ids, id)
 		}
 	}
-	if ws.Stands != nil {
-		for id, r := range ws.Stands.Resources {
+	if ws.Persisted != nil {
+		for id, r := range ws.Persisted.Resources {
 			check(id, r)
 		}
 	}
@@ -125,15 +125,15 @@ func (ws *State) retainedIDs() []string {
 // retainAssets keeps the assets of a resource permanently.
 func (ws *State) retainAssets(use *state.AssetUse, id string) {
 	use.Retained.Names = assetname.Union(use.Retained.Names, use.Resources[id], use.Resources[""])
-	if use.Incomplete && ws.Stands != nil {
-		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, ws.Stands.LastModified)
+	if use.Incomplete && ws.Persisted != nil {
+		use.Retained.PublishedBefore = max(use.Retained.PublishedBefore, ws.Persisted.LastModified)
 	}
 }
 
 // propertiesChanged reports whether the save adds a resource or changes the properties of one.
 func (ws *State) propertiesChanged() bool {
 	for id, r := range ws.Record.Resources {
-		if was := Entry(ws.Stands, id); was != r && (was == nil || !reflect.DeepEqual(was.Properties, r.Properties)) {
+		if was := Entry(ws.Persisted, id); was != r && (was == nil || !reflect.DeepEqual(was.Properties, r.Properties)) {
 			return true
 		}
 	}
@@ -185,7 +185,7 @@ func mergeAssets(all ...map[string][]string) map[string][]string {
 // assetsNeedWrite reports whether the lists must be saved even if nothing else has changed. That happens only at the end of a deploy
 // that changes no resource, such as the first one after an upgrade.
 func (ws *State) assetsNeedWrite(use *state.AssetUse) bool {
-	return ws.Assets.Deployed && ws.Assets.Template != nil && ws.Stands != nil && !reflect.DeepEqual(use, ws.Sidecar.Assets)
+	return ws.Assets.Deployed && ws.Assets.Template != nil && ws.Persisted != nil && !reflect.DeepEqual(use, ws.Sidecar.Assets)
 }
 
 // SaveRetainedAssets must be called before the state and the sidecar are deleted. It stores the assets of the resources that outlive
@@ -196,8 +196,8 @@ func (ws *State) SaveRetainedAssets(ctx context.Context, files stackstate.Files)
 		return err
 	}
 	var ids []string
-	if ws.Stands != nil {
-		ids = slices.Collect(maps.Keys(ws.Stands.Resources))
+	if ws.Persisted != nil {
+		ids = slices.Collect(maps.Keys(ws.Persisted.Resources))
 	} else if ws.StateETag != "" { // the state is damaged
 		ids = slices.Collect(maps.Keys(use.Resources))
 	}

@@ -33,7 +33,7 @@ func (ws *State) Rename(from, to string) {
 		}
 	}
 	ws.Record.Resources[to] = ws.Record.Resources[from]
-	ws.Mask(to, digests)
+	ws.SetDigests(to, digests)
 	ws.remove(from, to)
 }
 
@@ -43,7 +43,7 @@ func (ws *State) Forget(id string) { ws.remove(id) }
 // remove deletes a logical ID from the state. The resources that depended on it then depend on the IDs in instead.
 func (ws *State) remove(id string, instead ...string) {
 	delete(ws.Record.Resources, id)
-	ws.Mask(id, nil)
+	ws.SetDigests(id, nil)
 	for other, r := range ws.Record.Resources {
 		if at := slices.Index(r.Dependencies, id); at >= 0 {
 			same := *r

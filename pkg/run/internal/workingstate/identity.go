@@ -43,7 +43,7 @@ func (id Identity) Begin(ws *State) {
 	if id.Ends {
 		ws.AdoptReceiver()
 	}
-	if ws.Stands != nil || id.Version == 0 {
+	if ws.Persisted != nil || id.Version == 0 {
 		return
 	}
 	ws.Record.Version, ws.Record.StackInstanceID, ws.Record.StackIDFromInstance = id.Version, id.Instance, id.StackID

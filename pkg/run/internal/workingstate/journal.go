@@ -63,7 +63,7 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 			return seg, err
 		}
 		switch {
-		case op.Status == runlog.OpSucceeded, runstore.CodeUnfinished(op): // a nested stack's own journal has its progress
+		case op.Status == runlog.OpSucceeded, runstore.NestedUnfinished(op): // a nested stack's own journal has its progress
 			done, err := completed(op, before)
 			if err != nil {
 				return seg, err
@@ -170,5 +170,5 @@ func (j Journal) Pop(ctx context.Context, ref runlog.StateAddress, r *plan.Repla
 			return len(journal.Segments), err
 		}
 	}
-	return 0, fmt.Errorf("taking replayed segments out of the rollback journal of j %s: %w", ref.Name, state.ErrModified)
+	return 0, fmt.Errorf("taking replayed segments out of the rollback journal of stack %s: %w", ref.Name, state.ErrModified)
 }

@@ -15,7 +15,7 @@ import (
 func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 	o := plan.Outcome{
 		Succeeded: op.Status == runlog.OpSucceeded && op.Reason != ReasonUnchanged,
-		Touched:   runstore.CodeTouched(op),
+		Touched:   runstore.MayHaveUpdated(op),
 		Gone:      op.Status == runlog.OpFailed && op.Action == string(plan.ActionReplace) && op.Stage == retry.StageDeleted,
 	}
 	if op.Action != string(plan.ActionReplace) {
@@ -34,7 +34,7 @@ func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 }
 
 // AsExecuted returns the plan with the actions that were actually taken. A possible replacement may have turned out to be an update.
-func AsDone(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
+func AsExecuted(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
 	p.Operations = slices.Clone(p.Operations)
 	for i, planned := range p.Operations {
 		if op, ok := ops[planned.ID]; ok && planned.Kind == plan.KindResource && op.Action != "" {
@@ -46,7 +46,7 @@ func AsDone(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
 }
 
 // IrreversibleWarning returns the warning for a change that a rollback can't revert.
-func LeftAsItIs(i plan.Irreversible) diag.Diagnostic {
+func IrreversibleWarning(i plan.Irreversible) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Warning, LogicalID: i.LogicalID,
 		Summary: "the rollback leaves " + i.LogicalID + " as it is now", Detail: i.Reason,

@@ -35,7 +35,7 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAd
 		return replay, "", nil, err
 	}
 	replay = plan.BuildReplay(plan.ReplayInput{
-		Journal: journal, Record: ws.Stands, Leftovers: ws.Leftovers(), Lives: lives,
+		Journal: journal, Record: ws.Persisted, Leftovers: ws.Leftovers(), Lives: lives,
 		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
 	})
 	return replay, etag, replayWarnings(replay), nil
@@ -65,11 +65,11 @@ func (j Journal) existingOldResources(ctx context.Context, ref runlog.StackRef, 
 	key := func(r *state.Resource) string { return r.ResourceType + " " + r.PhysicalID }
 	lives := map[string]bool{}
 	for _, old := range plan.OldHalves(journal) {
-		found, err := j.Live.Look(ctx, ref, old)
+		found, err := j.Live.Probe(ctx, ref, old)
 		if err != nil {
 			return nil, err
 		}
-		lives[key(old)] = found.Exists && (!found.Unread || old.UpdateReplacePolicy == "Retain" ||
+		lives[key(old)] = found.Exists && (!found.Unreadable || old.UpdateReplacePolicy == "Retain" ||
 			slices.ContainsFunc(ws.Cleanup, func(h state.OldHalf) bool { return SameResource(h.Resource, old) }))
 	}
 	return func(r *state.Resource) bool { return lives[key(r)] }, nil
@@ -79,7 +79,7 @@ func (j Journal) existingOldResources(ctx context.Context, ref runlog.StackRef, 
 func replayWarnings(r plan.Replay) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, i := range r.Plan.Irreversible {
-		diags = append(diags, LeftAsItIs(i))
+		diags = append(diags, IrreversibleWarning(i))
 	}
 	for _, id := range slices.Sorted(maps.Keys(r.Undone)) {
 		undone := r.Undone[id]

@@ -34,7 +34,7 @@ func (ws *State) Unused(name string) []state.Orphan {
 
 // Release stops tracking a resource as an orphan or as one that awaits deletion. The resource stays in AWS.
 func (ws *State) Release(r *state.Resource) {
-	ws.DropOld(r)
+	ws.DropCleanup(r)
 	if left := slices.DeleteFunc(slices.Clone(ws.Record.Orphans), func(o state.Orphan) bool { return SameResource(o.Resource, r) }); len(left) < len(ws.Record.Orphans) {
 		ws.Record.Orphans, ws.Changed = left, true
 	}

@@ -33,7 +33,7 @@ func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state
 
 // Probe finds out whether a resource of the state exists. A resource that no provider can read is assumed to exist, so that it stays
 // tracked.
-func (reader LiveReader) Look(ctx context.Context, ref runlog.StackRef, r *state.Resource) (Live, error) {
+func (reader LiveReader) Probe(ctx context.Context, ref runlog.StackRef, r *state.Resource) (Live, error) {
 	found, err := reader.Read(ctx, ref, r, provider.Request{})
 	switch {
 	case err == nil:
@@ -41,14 +41,14 @@ func (reader LiveReader) Look(ctx context.Context, ref runlog.StackRef, r *state
 	case provider.IsNotFound(err):
 		return Live{}, nil
 	case provider.IsUnsupported(err):
-		return Live{Exists: true, Unread: true}, nil
+		return Live{Exists: true, Unreadable: true}, nil
 	}
 	return Live{}, fmt.Errorf("looking at %s %s: %w", r.ResourceType, r.PhysicalID, err)
 }
 
 // ProbeFunc returns Probe for one stack, as State.ApplyResults takes it.
-func (reader LiveReader) LookerOf(ref runlog.StackRef) func(context.Context, *state.Resource) (Live, error) {
-	return func(ctx context.Context, r *state.Resource) (Live, error) { return reader.Look(ctx, ref, r) }
+func (reader LiveReader) ProbeFunc(ref runlog.StackRef) func(context.Context, *state.Resource) (Live, error) {
+	return func(ctx context.Context, r *state.Resource) (Live, error) { return reader.Probe(ctx, ref, r) }
 }
 
 // AppliedProperties returns the properties of a resource after an update that may have been applied in part. It starts from before, and
@@ -57,7 +57,7 @@ func (reader LiveReader) LookerOf(ref runlog.StackRef) func(context.Context, *st
 // sent are the properties of the update, and recorded is their redacted form. A value that differs between the two is not taken over.
 // observed is what the service reported before the update. A property counts as removed only if the service reported it then and no longer
 // does.
-func Arrived(before, observed, recorded, sent, live map[string]any) map[string]any {
+func AppliedProperties(before, observed, recorded, sent, live map[string]any) map[string]any {
 	out := make(map[string]any, len(before))
 	for name, value := range before {
 		_, stays := sent[name]

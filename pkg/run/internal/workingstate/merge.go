@@ -17,7 +17,7 @@ import (
 // If a resource's entry is neither the one from before an operation nor the one after it, the live resources decide. The results are
 // applied to a copy, which notes the resources that it needs to know about. ApplyResults reads those with probe and starts over, until none
 // is missing. If a read fails, it returns the error instead of guessing, and the caller retries the step.
-func (ws *State) Fold(ctx context.Context, probe func(context.Context, *state.Resource) (Live, error), w Work, foreign bool) (bool, error) {
+func (ws *State) ApplyResults(ctx context.Context, probe func(context.Context, *state.Resource) (Live, error), w Work, foreign bool) (bool, error) {
 	if !foreign && !slices.ContainsFunc(w.Recent, func(op runlog.Op) bool { return op.Status.Ended() && !ws.Results.has(op) }) {
 		return false, nil
 	}
@@ -46,7 +46,7 @@ func (ws *State) Fold(ctx context.Context, probe func(context.Context, *state.Re
 type Live struct {
 	Exists bool
 	// Unreadable is true if no provider can read the resource. It is then assumed to exist.
-	Unread bool
+	Unreadable bool
 	// Properties are those that the service reports. They are nil if the resource can't be read.
 	Properties map[string]any
 }
@@ -113,7 +113,7 @@ func (ws *State) resolveConflict(op runlog.Op, planned plan.Operation, before, o
 		ws.addRemnant(id, ours)
 	case oursLive.Exists:
 		if theirsLive.Exists && leavesOld(planned, op, ours) {
-			ws.AddOld(id, theirs)
+			ws.AddCleanup(id, theirs)
 		}
 		ws.set(op, ours)
 	case !theirsLive.Exists:
@@ -127,14 +127,14 @@ func (ws *State) set(op runlog.Op, r *state.Resource) {
 	switch {
 	case r != nil:
 		ws.Record.Resources[id] = r
-		ws.DropOld(r)
+		ws.DropCleanup(r)
 	case ws.Record.Resources[id] == nil:
 		return
 	default:
 		delete(ws.Record.Resources, id)
 	}
 	ws.Changed = true
-	ws.Mask(id, nil)
+	ws.SetDigests(id, nil)
 }
 
 // merged returns the entry for a resource that both this run and another tool have written. If the properties differ, ours win unless the

@@ -10,14 +10,14 @@ import (
 // keepGenerations records which generations of generated names have been used, before the state is saved. It covers the resources that have
 // left the state, and the replacements that a rollback has reverted.
 func (ws *State) keepGenerations() {
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		return
 	}
 	if ws.Record.StackInstanceID == "" {
 		ws.keepRetained()
 		return
 	}
-	for id, was := range ws.Stands.Resources {
+	for id, was := range ws.Persisted.Resources {
 		now := ws.Record.Resources[id]
 		if now == was {
 			continue
@@ -37,22 +37,22 @@ func (ws *State) keepGenerations() {
 // KeepNames prepares an earlier version of the state for replacing the current one. It copies which generated names have been used since,
 // because the resources with those names may still exist.
 func (ws *State) KeepNames(earlier *state.Record) {
-	if ws.Stands == nil || ws.Stands.StackInstanceID != earlier.StackInstanceID {
+	if ws.Persisted == nil || ws.Persisted.StackInstanceID != earlier.StackInstanceID {
 		return
 	}
-	for id, high := range ws.Stands.RetiredNameGenerations {
+	for id, high := range ws.Persisted.RetiredNameGenerations {
 		if r := earlier.Resources[id]; r == nil {
 			earlier.Retire(id, &state.Resource{NameGeneration: high})
 		} else if high > max(r.NameGeneration, r.NameGenerationHigh) {
 			r.NameGenerationHigh = high
 		}
 	}
-	(&State{Stands: ws.Stands, Record: earlier, Sidecar: ws.Sidecar}).keepGenerations()
+	(&State{Persisted: ws.Persisted, Record: earlier, Sidecar: ws.Sidecar}).keepGenerations()
 }
 
 // keepRetained lists the logical IDs of retained resources in the sidecar, for a state whose format has no name generations.
 func (ws *State) keepRetained() {
-	for id, was := range ws.Stands.Resources {
+	for id, was := range ws.Persisted.Resources {
 		if ws.Record.Resources[id] == nil && diff.Retained(was.DeletionPolicy) && !slices.Contains(ws.Sidecar.Retained, id) {
 			ws.Sidecar.Retained = append(slices.Clone(ws.Sidecar.Retained), id)
 			slices.Sort(ws.Sidecar.Retained)
@@ -62,13 +62,13 @@ func (ws *State) keepRetained() {
 
 // adoptSuperseded adds the old resources that cdkd's replacements have left in the state to Cleanup.
 func (ws *State) adoptSuperseded() {
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		return
 	}
-	for _, s := range ws.Stands.Superseded {
-		if !SameResource(ws.Stands.Resources[s.LogicalID], s.Resource) {
+	for _, s := range ws.Persisted.Superseded {
+		if !SameResource(ws.Persisted.Resources[s.LogicalID], s.Resource) {
 			changed := ws.CleanupChanged
-			ws.AddOld(s.LogicalID, s.Resource)
+			ws.AddCleanup(s.LogicalID, s.Resource)
 			ws.CleanupChanged = changed
 		}
 	}

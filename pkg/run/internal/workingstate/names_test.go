@@ -17,8 +17,8 @@ func TestRecordsAreComparedWithoutTheirHighestGeneration(t *testing.T) {
 func TestOnlyWhatHasLeftIsNotedAsRetained(t *testing.T) {
 	kept := &state.Resource{DeletionPolicy: "Retain"}
 	l := &State{
-		Stands: &state.Record{Resources: map[string]*state.Resource{"Stays": kept, "Left": kept, "Deleted": {}}},
-		Record: &state.Record{Resources: map[string]*state.Resource{"Stays": kept}}, Sidecar: &state.Sidecar{},
+		Persisted: &state.Record{Resources: map[string]*state.Resource{"Stays": kept, "Left": kept, "Deleted": {}}},
+		Record:    &state.Record{Resources: map[string]*state.Resource{"Stays": kept}}, Sidecar: &state.Sidecar{},
 	}
 	if l.keepGenerations(); !slices.Equal(l.Sidecar.Retained, []string{"Left"}) {
 		t.Error(l.Sidecar.Retained)

@@ -28,7 +28,7 @@ type OrphanDecision struct {
 	LogicalID  string `json:"logicalId"`
 	Type       string `json:"type"`
 	PhysicalID string `json:"physicalId"`
-	Fate       string `json:"fate"`
+	Action     string `json:"fate"`
 }
 
 func (f OrphanDecision) matches(o state.Orphan) bool {
@@ -36,14 +36,14 @@ func (f OrphanDecision) matches(o state.Orphan) bool {
 }
 
 func decisionFor(o state.Orphan, action string) OrphanDecision {
-	return OrphanDecision{LogicalID: o.LogicalID, Type: o.Resource.ResourceType, PhysicalID: o.Resource.PhysicalID, Fate: action}
+	return OrphanDecision{LogicalID: o.LogicalID, Type: o.Resource.ResourceType, PhysicalID: o.Resource.PhysicalID, Action: action}
 }
 
 // OrphanAdoption is what a deploy does with the orphans of its stack.
 type OrphanAdoption struct {
-	stack   string
-	Fates   []OrphanDecision
-	adopted map[string]*state.Resource // by logical ID
+	stack     string
+	Decisions []OrphanDecision
+	adopted   map[string]*state.Resource // by logical ID
 	// tried are the resources that Swap has considered.
 	tried map[*state.Resource]bool
 	Diags diag.Diagnostics
@@ -80,14 +80,14 @@ func (a *OrphanAdoption) Release(changes []diff.Change, orphans []state.Orphan) 
 		}
 		released = true
 		delete(a.adopted, c.LogicalID)
-		swapped := func(f OrphanDecision) bool { return f.LogicalID == c.LogicalID && f.Fate == orphanSwap }
-		if slices.ContainsFunc(a.Fates, swapped) {
-			a.Fates = slices.DeleteFunc(a.Fates, swapped)
+		swapped := func(f OrphanDecision) bool { return f.LogicalID == c.LogicalID && f.Action == orphanSwap }
+		if slices.ContainsFunc(a.Decisions, swapped) {
+			a.Decisions = slices.DeleteFunc(a.Decisions, swapped)
 			continue
 		}
 		for _, o := range orphans {
 			if o.LogicalID == c.LogicalID {
-				a.Fates = slices.DeleteFunc(a.Fates, func(f OrphanDecision) bool { return f.matches(o) })
+				a.Decisions = slices.DeleteFunc(a.Decisions, func(f OrphanDecision) bool { return f.matches(o) })
 				a.tried[o.Resource] = true
 				a.keep(o, "it can't be updated to match the template")
 			}
@@ -123,14 +123,14 @@ func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 // orphan that no longer exists is dropped, and the resource is created.
 func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, ws *State) (OrphanAdoption, error) {
 	a := OrphanAdoption{stack: s.Name, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}}
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		return a, nil
 	}
-	for _, o := range ws.Stands.Orphans {
-		wanted, recorded := t.Resources[o.LogicalID], ws.Stands.Resources[o.LogicalID]
+	for _, o := range ws.Persisted.Orphans {
+		wanted, recorded := t.Resources[o.LogicalID], ws.Persisted.Resources[o.LogicalID]
 		switch {
 		case SameResource(recorded, o.Resource):
-			a.Fates = append(a.Fates, decisionFor(o, orphanDrop))
+			a.Decisions = append(a.Decisions, decisionFor(o, orphanDrop))
 			continue
 		case !t.Live(o.LogicalID, conditions) || recorded != nil:
 			a.keep(o, "the template has nothing to take its place")
@@ -139,16 +139,16 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 			a.keep(o, "the template has a "+wanted.Type+" in its place")
 			continue
 		}
-		now, err := live.Look(ctx, s.StackRef, o.Resource)
+		now, err := live.Probe(ctx, s.StackRef, o.Resource)
 		if err != nil {
 			return a, err
 		}
 		if now.Exists {
-			a.Fates = append(a.Fates, decisionFor(o, orphanAdopt))
+			a.Decisions = append(a.Decisions, decisionFor(o, orphanAdopt))
 			a.adopted[o.LogicalID] = o.Resource
 			continue
 		}
-		a.Fates = append(a.Fates, decisionFor(o, orphanDrop))
+		a.Decisions = append(a.Decisions, decisionFor(o, orphanDrop))
 		a.Diags = append(a.Diags, diag.Diagnostic{
 			Severity: diag.Warning, LogicalID: o.LogicalID,
 			Summary: "an orphan of " + o.LogicalID + " is gone",
@@ -169,7 +169,7 @@ func orphanWarning(stack string, o state.Orphan, why string) diag.Diagnostic {
 // ApplyOrphanDecisions applies a plan's decisions about orphans. It must be called before any result is applied, and is idempotent.
 func ApplyOrphanDecisions(ws *State, decisions []OrphanDecision) {
 	for _, f := range decisions {
-		if f.Fate == orphanSwap {
+		if f.Action == orphanSwap {
 			swap(ws, f)
 			continue
 		}
@@ -178,14 +178,14 @@ func ApplyOrphanDecisions(ws *State, decisions []OrphanDecision) {
 			continue
 		}
 		o := ws.Record.Orphans[at]
-		switch f.Fate {
+		switch f.Action {
 		case orphanAdopt:
 			if ws.Record.Resources[f.LogicalID] != nil {
 				continue // another tool has added a resource with this logical ID
 			}
 			ws.Record.Resources[f.LogicalID] = o.Resource
 		case orphanCleanup:
-			ws.AddOld(f.LogicalID, o.Resource)
+			ws.AddCleanup(f.LogicalID, o.Resource)
 		}
 		ws.Record.Orphans = slices.Delete(slices.Clone(ws.Record.Orphans), at, at+1)
 		ws.Changed = true
@@ -197,7 +197,7 @@ func ApplyOrphanDecisions(ws *State, decisions []OrphanDecision) {
 func RevertAdoptions(ws *State, decisions []OrphanDecision, now time.Time) (changed bool) {
 	for _, f := range decisions {
 		r := ws.Record.Resources[f.LogicalID]
-		if f.Fate == orphanAdopt && r != nil && f.matches(state.Orphan{LogicalID: f.LogicalID, Resource: r}) {
+		if f.Action == orphanAdopt && r != nil && f.matches(state.Orphan{LogicalID: f.LogicalID, Resource: r}) {
 			ws.Orphan(f.LogicalID, now)
 			changed = true
 		}
@@ -207,12 +207,12 @@ func RevertAdoptions(ws *State, decisions []OrphanDecision, now time.Time) (chan
 
 // OrphansOfDestroy decides what a destroy does with orphans. They stay, unless deleteRetained is true.
 func OrphansOfDestroy(ws *State, deleteRetained bool) (decisions []OrphanDecision, deleted []state.OldHalf, diags diag.Diagnostics) {
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		return nil, nil, nil
 	}
-	for _, o := range ws.Stands.Orphans {
+	for _, o := range ws.Persisted.Orphans {
 		if !deleteRetained {
-			diags = append(diags, orphanWarning(ws.Stands.StackName, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
+			diags = append(diags, orphanWarning(ws.Persisted.StackName, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
 			continue
 		}
 		decisions, deleted = append(decisions, decisionFor(o, orphanCleanup)), append(deleted, state.OldHalf{LogicalID: o.LogicalID, Resource: o.Resource})

@@ -32,12 +32,12 @@ func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog
 			continue
 		}
 		a.tried[o.Resource] = true
-		now, err := live.Look(ctx, stack, o.Resource)
+		now, err := live.Probe(ctx, stack, o.Resource)
 		if err != nil {
 			return false, err
 		}
-		if now.Exists && !now.Unread {
-			a.adopted[o.LogicalID], a.Fates, swapped = o.Resource, append(a.Fates, decisionFor(o, orphanSwap)), true
+		if now.Exists && !now.Unreadable {
+			a.adopted[o.LogicalID], a.Decisions, swapped = o.Resource, append(a.Decisions, decisionFor(o, orphanSwap)), true
 		}
 	}
 	return swapped, nil
@@ -46,8 +46,8 @@ func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog
 // Pending returns the resources that await deletion once the swaps are made, and those of them that were in use until now.
 func (a *OrphanAdoption) Pending(ws *State) (all, displaced []state.OldHalf) {
 	all = slices.DeleteFunc(slices.Clone(ws.Cleanup), func(old state.OldHalf) bool { return a.adopted[old.LogicalID] == old.Resource })
-	for _, f := range a.Fates {
-		if current := ws.Record.Resources[f.LogicalID]; f.Fate == orphanSwap && current != nil {
+	for _, f := range a.Decisions {
+		if current := ws.Record.Resources[f.LogicalID]; f.Action == orphanSwap && current != nil {
 			displaced = append(displaced, state.OldHalf{LogicalID: f.LogicalID, Resource: current})
 		}
 	}
@@ -63,10 +63,10 @@ func swap(ws *State, f OrphanDecision) {
 			continue
 		}
 		if current != nil {
-			ws.AddOld(f.LogicalID, current)
+			ws.AddCleanup(f.LogicalID, current)
 		}
 		ws.Record.Orphans = slices.DeleteFunc(slices.Clone(ws.Record.Orphans), f.matches)
 		ws.Record.Resources[f.LogicalID], ws.Changed = o.Resource, true
-		ws.Mask(f.LogicalID, nil)
+		ws.SetDigests(f.LogicalID, nil)
 	}
 }

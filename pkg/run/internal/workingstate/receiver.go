@@ -12,12 +12,12 @@ const signalReceiver = "SignalReceiver"
 
 // AdoptReceiver schedules the deletion of the CloudFormation stack that receives the signals of the stack's instances.
 func (ws *State) AdoptReceiver() {
-	if ws.Stands == nil || ws.Stands.SignalReceiver == "" {
+	if ws.Persisted == nil || ws.Persisted.SignalReceiver == "" {
 		return
 	}
 	changed := ws.CleanupChanged
-	ws.AddOld(signalReceiver, &state.Resource{
-		PhysicalID: ws.Stands.SignalReceiver, ResourceType: "AWS::CloudFormation::Stack", ProvisionedBy: string(provider.RouteCloudControl),
+	ws.AddCleanup(signalReceiver, &state.Resource{
+		PhysicalID: ws.Persisted.SignalReceiver, ResourceType: "AWS::CloudFormation::Stack", ProvisionedBy: string(provider.RouteCloudControl),
 	})
 	ws.CleanupChanged, ws.Receiver = changed, true
 }

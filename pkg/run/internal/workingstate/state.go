@@ -33,7 +33,7 @@ type State struct {
 	// Record is the state with the changes that have not been saved yet. It is never nil.
 	Record *state.Record
 	// Persisted is the state as it was loaded or last saved. It is nil if the stack has none.
-	Stands    *state.Record
+	Persisted *state.Record
 	StateETag string
 	// digest caches the digest of the state that digested points to.
 	digested    *state.Record
@@ -79,7 +79,7 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 	case err != nil:
 		return nil, err
 	default:
-		ws.Stands, ws.StateETag = rec, etag
+		ws.Persisted, ws.StateETag = rec, etag
 	}
 	digest, err := ws.persistedDigest()
 	if err != nil {
@@ -91,31 +91,31 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 		if err := ws.loadSidecar(ctx, files); err != nil {
 			return nil, err
 		}
-		if ws.Generation = ws.Sidecar.For(digest); ws.Generation != nil || ws.Stands == nil {
+		if ws.Generation = ws.Sidecar.For(digest); ws.Generation != nil || ws.Persisted == nil {
 			break
 		}
 	}
-	if ws.Generation == nil && ws.Stands != nil {
+	if ws.Generation == nil && ws.Persisted != nil {
 		ws.Inherit(files.Account)
 	}
 	ws.Masked = map[string]string{}
 	if ws.Generation != nil {
 		maps.Copy(ws.Masked, ws.Generation.Masked)
 	}
-	ws.Cleanup = ws.Sidecar.Pending(ws.Stands)
+	ws.Cleanup = ws.Sidecar.Pending(ws.Persisted)
 	ws.adoptSuperseded()
-	ws.Record = CopyRecord(ws.Stands, files.StackRef)
+	ws.Record = CopyRecord(ws.Persisted, files.StackRef)
 	return ws, nil
 }
 
 // persistedDigest returns the digest of Persisted.
 func (ws *State) persistedDigest() (string, error) {
-	if ws.digested == ws.Stands && ws.digest != "" {
+	if ws.digested == ws.Persisted && ws.digest != "" {
 		return ws.digest, nil
 	}
-	digest, err := state.Digest(ws.Stands)
+	digest, err := state.Digest(ws.Persisted)
 	if err == nil {
-		ws.digested, ws.digest = ws.Stands, digest
+		ws.digested, ws.digest = ws.Persisted, digest
 	}
 	return digest, err
 }
@@ -151,7 +151,7 @@ func CopyRecord(rec *state.Record, ref runlog.StackRef) *state.Record {
 
 // Saved describes a save. First is true if the stack had no state before. Existed is true if the same state was already stored, because a
 // response was lost or another process wrote it.
-type Saved struct{ First, Stood bool }
+type Saved struct{ First, Existed bool }
 
 // Save writes the sidecar and then the state. It writes only the sidecar if the state is unchanged, and nothing if both are. gen is what
 // the sidecar will store about this state.
@@ -187,12 +187,12 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 		if err != nil {
 			return done, err
 		}
-		done = Saved{First: ws.StateETag == "", Stood: saved.Stood}
+		done = Saved{First: ws.StateETag == "", Existed: saved.Stood}
 		ws.StateETag = saved.StateETag
-		ws.Stands = ws.Record
-		ws.digested, ws.digest = ws.Stands, saved.Digest
+		ws.Persisted = ws.Record
+		ws.digested, ws.digest = ws.Persisted, saved.Digest
 		ws.Generation, ws.Unmatched = ws.Sidecar.For(ws.digest), false
-		ws.Record = CopyRecord(ws.Stands, runlog.StackRef{})
+		ws.Record = CopyRecord(ws.Persisted, runlog.StackRef{})
 	case ws.CleanupChanged || ws.generationChanged(gen) || ws.assetsNeedWrite(assets):
 		ws.Sidecar.Assets = assets
 		if err := ws.setGeneration(gen); err != nil {
@@ -212,7 +212,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 
 // generationChanged reports whether gen differs from what the sidecar has about the persisted state.
 func (ws *State) generationChanged(gen state.Generation) bool {
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		return false
 	}
 	was := state.Generation{}
@@ -225,7 +225,7 @@ func (ws *State) generationChanged(gen state.Generation) bool {
 
 // setGeneration makes gen the sidecar's description of the persisted state, for a save in which the state does not change.
 func (ws *State) setGeneration(gen state.Generation) error {
-	if ws.Stands == nil {
+	if ws.Persisted == nil {
 		ws.Sidecar.Next.Account = gen.Account // the resources to clean up must not be taken for those of another account
 		return nil
 	}
@@ -244,7 +244,7 @@ func (ws *State) setGeneration(gen state.Generation) error {
 
 // SetDigests replaces the digests of a resource's secret places. digests is keyed by path. The digest of a credential that AWS returns only
 // once is kept while the state has it as "***", because an update does not return it again.
-func (ws *State) Mask(id string, digests map[string]string) {
+func (ws *State) SetDigests(id string, digests map[string]string) {
 	kept := ""
 	if r := Entry(ws.Record, id); r != nil {
 		if name, once := provider.SecretAttribute(r.ResourceType); once && r.Attributes[name] == secret.Mask {

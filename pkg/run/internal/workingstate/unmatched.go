@@ -24,7 +24,7 @@ func (ws *State) Inherit(account string) {
 	}
 	gen := LastGiven(last)
 	gen.Account = cmp.Or(gen.Account, account)
-	if ws.Stands == nil || !state.HasInstanceStackID(ws.Stands.Version) {
+	if ws.Persisted == nil || !state.HasInstanceStackID(ws.Persisted.Version) {
 		gen.TerminationProtection = last.TerminationProtection // this format of the state does not store it
 	}
 	ws.Generation, ws.Unmatched = &gen, true
