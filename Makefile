@@ -219,7 +219,7 @@ models: ## regenerate the API models of the services that direct providers call 
 
 json-schemas: ## regenerate the JSON Schemas of documents and files in cli/schemas
 	SLIPWAY_TEST_UPDATE=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./cli/command
-	SLIPWAY_TEST_UPDATE=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./pkg/admission ./pkg/state ./pkg/synth ./internal/feature/rollouts/order
+	SLIPWAY_TEST_UPDATE=1 $(GO) test -count=1 -run '^TestJSONSchemas$$' ./pkg/admission ./pkg/state ./pkg/synth ./internal/feature/rollouts/spec
 
 clean: ## remove what the build made
 	rm -rf bin dist .cache/demo infra/cdk.out

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 )
@@ -62,7 +62,7 @@ func newRunsCarry(env *environment, global *globalFlags) *cobra.Command {
 				if carry == nil {
 					return diag.Errorf("this command works only with --local or --direct", "")
 				}
-				if order.ValidID(args[0]) {
+				if spec.ValidID(args[0]) {
 					return env.followRollout(ctx, plane, views.NewRolloutDocument(args[0]), false)
 				}
 				follower, _ := env.follower(plane, "Run "+args[0], views.Expectation{})

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/planfile"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -211,7 +211,7 @@ var documents = map[string]struct {
 	"checks":    {views.DoctorDocument{}, []string{"doctor"}},
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},
 	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},
-	"rollouts":  {[]story.Summary{}, []string{"rollout list"}},
+	"rollouts":  {[]eventlog.Summary{}, []string{"rollout list"}},
 	"rollout":   {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel"}},
 	"schemas":   {[]views.SchemaEntry{}, []string{"schema"}},
 	"outputs":   {map[string]map[string]any{}, []string{"outputs"}}, // and --outputs-file

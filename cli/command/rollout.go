@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 )
 
@@ -28,8 +28,8 @@ ROLLOUT is a rollout ID, its last digits, or "latest".`,
 	subcommandsOnly(cmd)
 	cmd.AddCommand(newRolloutValidate(env, global), newRolloutAssemble(env), newRolloutRun(env, global),
 		newRolloutList(env, global), newRolloutShow(env, global), newRolloutWatch(env, global), newRolloutCancel(env, global),
-		newRolloutDecide(env, global, order.Approve, "Approve a rollout that is waiting for approval"),
-		newRolloutDecide(env, global, order.Reject, "Reject a rollout that is waiting for approval"))
+		newRolloutDecide(env, global, spec.Approve, "Approve a rollout that is waiting for approval"),
+		newRolloutDecide(env, global, spec.Reject, "Reject a rollout that is waiting for approval"))
 	return cmd
 }
 
@@ -66,7 +66,7 @@ func (env *environment) aboutRollout(cmd *cobra.Command, global *globalFlags, do
 }
 
 func findRollout(ctx context.Context, p Plane, word string) (string, error) {
-	ids, err := story.Log{Store: p.Log()}.IDs(ctx)
+	ids, err := eventlog.Log{Store: p.Log()}.IDs(ctx)
 	if err != nil {
 		return "", fmt.Errorf("listing the rollouts: %w", err)
 	}
@@ -84,7 +84,7 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 
 // readOn adds the events of a rollout that have come since it was last read.
 func readOn(ctx context.Context, p Plane, r *views.RolloutDocument) error {
-	events, err := story.Log{Store: p.Log()}.Events(ctx, r.ID, len(r.Events))
+	events, err := eventlog.Log{Store: p.Log()}.Events(ctx, r.ID, len(r.Events))
 	r.Events = append(r.Events, events...)
 	r.Add(events...)
 	return err

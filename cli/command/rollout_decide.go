@@ -8,12 +8,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
 // newRolloutDecide is `slipway rollout approve` and `slipway rollout reject`.
 func newRolloutDecide(env *environment, global *globalFlags, result, short string) *cobra.Command {
-	d := order.Decision{Result: result}
+	d := spec.Decision{Result: result}
 	cmd := &cobra.Command{
 		Use:   result + " ROLLOUT",
 		Short: short,

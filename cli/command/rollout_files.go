@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -36,13 +36,13 @@ func (f *driverFlags) read(ctx context.Context) ([]rollout.Driver, error) {
 	return drivers, nil
 }
 
-func readPolicies(ctx context.Context, names []string) ([]order.Policy, error) {
-	var policies []order.Policy
+func readPolicies(ctx context.Context, names []string) ([]spec.Policy, error) {
+	var policies []spec.Policy
 	for _, name := range names {
-		p := order.Policy{Name: name}
+		p := spec.Policy{Name: name}
 		if !strings.HasPrefix(name, "arn:") {
-			p = order.Policy{Name: filepath.Base(name), Language: strings.TrimPrefix(strings.ToLower(filepath.Ext(name)), ".")}
-			if p.Language != order.CEL && p.Language != order.Rego {
+			p = spec.Policy{Name: filepath.Base(name), Language: strings.TrimPrefix(strings.ToLower(filepath.Ext(name)), ".")}
+			if p.Language != spec.CEL && p.Language != spec.Rego {
 				return nil, usage(name+" is not a valid policy", "--policy takes a .cel or .rego file, or the ARN of a function.")
 			}
 			source, err := readText(ctx, name)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -41,13 +41,13 @@ func (f *flowFlags) register(fs *pflag.FlagSet) {
 }
 
 // order reads the files of a rollout.
-func (f *flowFlags) order(ctx context.Context, flow string) (o *order.Order, err error) {
-	o = &order.Order{Name: filepath.Base(flow), Organization: "1", VersionSet: versionsOf(nil)}
+func (f *flowFlags) order(ctx context.Context, flow string) (o *spec.Order, err error) {
+	o = &spec.Order{Name: filepath.Base(flow), Organization: "1", VersionSet: versionsOf(nil)}
 	if err := readDocument(ctx, flow, &o.Flow); err != nil {
 		return nil, err
 	}
 	environments := map[string]any{}
-	for name := range order.Members(o.Flow, "environments") {
+	for name := range spec.Members(o.Flow, "environments") {
 		environments[name] = map[string]any{} // the plane's own account and region
 	}
 	o.Environments = environments
@@ -64,14 +64,14 @@ func (f *flowFlags) order(ctx context.Context, flow string) (o *order.Order, err
 	return o, err
 }
 
-func (f *flowFlags) functions() (map[string]order.Function, error) {
-	functions := map[string]order.Function{}
+func (f *flowFlags) functions() (map[string]spec.Function, error) {
+	functions := map[string]spec.Function{}
 	for _, text := range f.Functions {
 		name, target, _ := strings.Cut(text, "=")
 		if _, twice := functions[name]; twice || name == "" || target == "" {
 			return nil, usage(fmt.Sprintf("--function can't be %q", text), "It takes NAME=ARN or NAME=PROGRAM, and each name once.")
 		}
-		one := order.Function{Repeatable: slices.Contains(f.Repeatable, name)}
+		one := spec.Function{Repeatable: slices.Contains(f.Repeatable, name)}
 		var err error
 		if strings.HasPrefix(target, "arn:") {
 			one.ARN = target
@@ -90,9 +90,9 @@ func (f *flowFlags) functions() (map[string]order.Function, error) {
 
 // needsApp reports whether a flow or a stage has built-in steps that are about stacks.
 func needsApp(flow any) bool {
-	steps, _ := order.Members(flow)["steps"].([]any)
+	steps, _ := spec.Members(flow)["steps"].([]any)
 	return slices.ContainsFunc(steps, func(step any) bool {
-		members := order.Members(step)
+		members := spec.Members(step)
 		kind, _ := members["type"].(string)
 		return needsApp(step) || strings.HasPrefix(kind, rollout.StacksSteps) && members["url"] == nil && members["function"] == nil
 	})
@@ -100,7 +100,7 @@ func needsApp(flow any) bool {
 
 // addApp synthesizes the app where the flow needs one or --app names one, and tells the order of its stacks. It takes the values of
 // parameters out of the order: they are secrets. p may be nil.
-func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *flowFlags, o *order.Order) (asm *assembly.Assembly, s order.Secrets, err error) {
+func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *flowFlags, o *spec.Order) (asm *assembly.Assembly, s spec.Secrets, err error) {
 	values, err := f.values(o)
 	if err != nil || f.app.App == "" && !needsApp(o.Flow) {
 		return nil, s, err
@@ -108,11 +108,11 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 	if asm, err = env.synthesize(ctx, p, f.app, g); err != nil {
 		return nil, s, err
 	}
-	o.Stacks = order.StacksOf(asm)
+	o.Stacks = spec.StacksOf(asm)
 	if err := assignAccount(o, g.Account); err != nil {
 		return nil, s, err
 	}
-	stacks := order.Among(asm, o.Targets()...)
+	stacks := spec.Among(asm, o.Targets()...)
 	if f.VersionSet == "" {
 		o.VersionSet = versionsOf(stacks)
 	}
@@ -126,13 +126,13 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 }
 
 // assignAccount puts the environments that name neither an account nor a role into the account of --account.
-func assignAccount(o *order.Order, account string) error {
+func assignAccount(o *spec.Order, account string) error {
 	if account == "" {
 		return nil
 	}
 	targets := o.Targets()
 	for _, t := range targets {
-		where := order.Members(o.Environments, t.Environment)
+		where := spec.Members(o.Environments, t.Environment)
 		if where["account"] != nil || where["role"] != nil {
 			continue
 		}
@@ -149,14 +149,14 @@ func assignAccount(o *order.Order, account string) error {
 }
 
 // values takes the parameters out of the environments, and adds those of the command line.
-func (f *flowFlags) values(o *order.Order) (map[string][]given, error) {
+func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 	values := map[string][]given{}
-	for name, environment := range order.Members(o.Environments) {
-		written := order.Members(environment)["parameters"]
+	for name, environment := range spec.Members(o.Environments) {
+		written := spec.Members(environment)["parameters"]
 		if written == nil {
 			continue
 		}
-		delete(order.Members(environment), "parameters")
+		delete(spec.Members(environment), "parameters")
 		body, _ := format.Marshal(written) // it was JSON
 		list, problem := parseParameters(body)
 		if problem != "" {
@@ -170,7 +170,7 @@ func (f *flowFlags) values(o *order.Order) (map[string][]given, error) {
 	for _, text := range f.Parameters {
 		name, rest, _ := strings.Cut(text, "/")
 		list, err := parameterFlags{Values: []string{rest}}.readFlags()
-		if err != nil || order.Members(o.Environments, name) == nil {
+		if err != nil || spec.Members(o.Environments, name) == nil {
 			return nil, usage("--parameters takes ENVIRONMENT/KEY=VALUE or ENVIRONMENT/STACK:KEY=VALUE, where ENVIRONMENT is one of the rollout's environments", "For example: --parameters staging/Size=3")
 		}
 		values[name] = append(values[name], list...)

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 )
 
 func newRolloutList(env *environment, global *globalFlags) *cobra.Command {
@@ -40,12 +40,12 @@ func newRolloutList(env *environment, global *globalFlags) *cobra.Command {
 	return cmd
 }
 
-func newestRollouts(ctx context.Context, p Plane, limit int) ([]story.Summary, error) {
-	ids, err := story.Log{Store: p.Log()}.IDs(ctx)
+func newestRollouts(ctx context.Context, p Plane, limit int) ([]eventlog.Summary, error) {
+	ids, err := eventlog.Log{Store: p.Log()}.IDs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	list := make([]story.Summary, min(len(ids), limit))
+	list := make([]eventlog.Summary, min(len(ids), limit))
 	var reading errgroup.Group
 	reading.SetLimit(8)
 	for i := range list {

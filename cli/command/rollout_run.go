@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -95,7 +95,7 @@ func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
 	return token, err
 }
 
-func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, f *rolloutRunFlags, o *order.Order, token string) error {
+func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, f *rolloutRunFlags, o *spec.Order, token string) error {
 	rollouts, err := rolloutsOf(p)
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, 
 	}
 	o.CreatedAt = cmp.Or(p.Capabilities().Clock, env.clock).Now().UTC()
 	o.Origin.Commit = gitCommit(ctx)
-	o.ID, secrets.Token = order.NewID(o.CreatedAt), token
+	o.ID, secrets.Token = spec.NewID(o.CreatedAt), token
 	if err := rollouts.Begin(ctx, o, secrets, asm); err != nil {
 		return err
 	}

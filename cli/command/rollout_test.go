@@ -19,7 +19,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -178,7 +178,7 @@ func (e *example) killed(app string, most int) (kills int) {
 			life /= 3
 		}
 		if r.Approval != nil {
-			e.must(p.Capabilities().Rollouts.Decide(ctx, r.ID, order.Decision{Reply: r.Approval.Reply, Result: order.Approve}))
+			e.must(p.Capabilities().Rollouts.Decide(ctx, r.ID, spec.Decision{Reply: r.Approval.Reply, Result: spec.Approve}))
 		}
 	}
 	calls := e.calls()

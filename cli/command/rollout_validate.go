@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -62,7 +62,7 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 	return cmd
 }
 
-func (env *environment) flowProblems(ctx context.Context, o *order.Order, all bool) ([]rollout.Data, error) {
+func (env *environment) flowProblems(ctx context.Context, o *spec.Order, all bool) ([]rollout.Data, error) {
 	for _, p := range o.Policies {
 		if err := policy.Check(ctx, p); p.Language != "" && err != nil {
 			return nil, err

@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
@@ -55,7 +55,7 @@ func (u *upgrade) uploadsAreReadable() {
 		case "submissions":
 			document = &admission.Submission{}
 		case "rollouts":
-			document = &order.Message{}
+			document = &spec.Message{}
 		default:
 			continue
 		}

@@ -5,24 +5,24 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
 // RolloutDocument is a rollout with its events.
 type RolloutDocument struct {
-	story.Summary
-	Events []story.Event `json:"events"`
+	eventlog.Summary
+	Events []eventlog.Event `json:"events"`
 }
 
 // NewRolloutDocument is a rollout of which nothing has been read.
 func NewRolloutDocument(id string) *RolloutDocument {
-	return &RolloutDocument{Summary: story.Summary{ID: id, Status: story.Running}, Events: []story.Event{}}
+	return &RolloutDocument{Summary: eventlog.Summary{ID: id, Status: eventlog.Running}, Events: []eventlog.Event{}}
 }
 
 // Rollouts prints rollouts, one a line.
-func (s *Streams) Rollouts(list []story.Summary, asJSON bool) error {
+func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 	if asJSON {
 		return WriteJSON(s.Out, list)
 	}
@@ -54,7 +54,7 @@ func (s *Streams) RolloutProgress(r *RolloutDocument, shown int) {
 
 func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet bool) {
 	for _, e := range r.Events[shown:] {
-		if e.Type == story.Ended || quiet && e.Type != rollout.ApprovalRequested && e.Type != story.Warned {
+		if e.Type == eventlog.Ended || quiet && e.Type != rollout.ApprovalRequested && e.Type != eventlog.Warned {
 			continue
 		}
 		what, paint := strings.ReplaceAll(lastWord(e.Type), "_", " "), to.palette().dim
@@ -63,7 +63,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 			paint = to.palette().red
 		case strings.HasSuffix(what, "succeeded"):
 			paint = to.palette().green
-		case e.Type == rollout.ApprovalRequested || e.Type == story.Warned:
+		case e.Type == rollout.ApprovalRequested || e.Type == eventlog.Warned:
 			paint = to.palette().yellow
 		}
 		to.say(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))), 10)
@@ -74,15 +74,15 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 }
 
 // rolloutEvent is what an event is about.
-func rolloutEvent(id string, e story.Event) string {
+func rolloutEvent(id string, e eventlog.Event) string {
 	switch e.Type {
-	case story.Started:
+	case eventlog.Started:
 		return id + ", " + e.Message + ", by " + e.By
-	case story.RunStarted:
+	case eventlog.RunStarted:
 		return e.Run
-	case story.PolicyDecided:
+	case eventlog.PolicyDecided:
 		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" ", lastWord(e.Trigger), e.Data.Stage), e.Result+" by "+e.By, e.Message)
-	case story.ApprovalDecided:
+	case eventlog.ApprovalDecided:
 		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" by ", e.Result, e.By), e.Message)
 	}
 	return texts.JoinNonEmpty(": ", place(e.Data), e.Message, cmp.Or(e.Data.Error, e.Data.Reason))

@@ -7,8 +7,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/ownsite"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/localsite"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -19,13 +19,13 @@ import (
 type rollouts struct {
 	*durable.Engine
 	plane *Plane
-	site  ownsite.Site
+	site  localsite.Site
 }
 
 var _ plane.Rollouts = rollouts{}
 
 func (p *Plane) rollouts() rollouts {
-	site := ownsite.Site{Runs: p.Engine, Dir: p.RolloutDir, Accounts: p.Accounts}
+	site := localsite.Site{Runs: p.Engine, Dir: p.RolloutDir, Accounts: p.Accounts}
 	return rollouts{plane: p, site: site, Engine: &durable.Engine{
 		Runs: p.Engine, Site: site, Program: isolated.Run, Simulated: p.Accounts == nil,
 		Executions: durable.InProcess{Executor: p.executor, Machine: rolloutMachine},
@@ -58,9 +58,9 @@ func rests(why error) error {
 }
 
 // Begin implements plane.Rollouts.
-func (r rollouts) Begin(ctx context.Context, o *order.Order, secrets order.Secrets, asm *assembly.Assembly) error {
+func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error {
 	p := r.plane
-	o.Origin = order.Origin{Account: p.Account, Region: p.Region, Roles: p.Roles, OwnStorage: p.OwnStorage, Commit: o.Origin.Commit}
+	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Roles: p.Roles, OwnStorage: p.OwnStorage, Commit: o.Origin.Commit}
 	if p.Role != nil {
 		o.Origin.Role = p.Role.ARN
 	}

@@ -5,8 +5,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -21,14 +21,14 @@ type rollouts struct{ plane *Plane }
 var _ plane.Rollouts = rollouts{}
 
 // Begin implements plane.Rollouts.
-func (r rollouts) Begin(ctx context.Context, o *order.Order, secrets order.Secrets, asm *assembly.Assembly) (err error) {
+func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) (err error) {
 	p := r.plane
-	o.Origin = order.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit}
+	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit}
 	if p.Protocol == 0 {
 		o.Origin.Commit = ""
 	}
 	if asm != nil {
-		stacks := order.Among(asm, o.Targets()...)
+		stacks := spec.Among(asm, o.Targets()...)
 		// It refuses an assembly that has secret values in it.
 		if err := p.parameters(ctx, &admission.Submission{}, stacks, run.Submission{}); err != nil {
 			return err
@@ -40,17 +40,17 @@ func (r rollouts) Begin(ctx context.Context, o *order.Order, secrets order.Secre
 			return err
 		}
 	}
-	return r.send(ctx, order.Message{Rollout: o.ID, Caller: o.Caller, Order: o}, secrets)
+	return r.send(ctx, spec.Message{Rollout: o.ID, Caller: o.Caller, Order: o}, secrets)
 }
 
 // Decide implements plane.Rollouts.
-func (r rollouts) Decide(ctx context.Context, id string, d order.Decision) error {
-	return r.send(ctx, order.Message{Rollout: id, Caller: d.Name, Decision: &d}, order.Secrets{})
+func (r rollouts) Decide(ctx context.Context, id string, d spec.Decision) error {
+	return r.send(ctx, spec.Message{Rollout: id, Caller: d.Name, Decision: &d}, spec.Secrets{})
 }
 
 // Cancel implements plane.Rollouts.
 func (r rollouts) Cancel(ctx context.Context, id, by string) error {
-	return r.send(ctx, order.Message{Rollout: id, Caller: by, Cancel: true}, order.Secrets{})
+	return r.send(ctx, spec.Message{Rollout: id, Caller: by, Cancel: true}, spec.Secrets{})
 }
 
 // Attend implements plane.Rollouts.
@@ -60,11 +60,11 @@ func (rollouts) Attend(context.Context, string) (bool, error) { return false, ni
 func (rollouts) Detach(context.Context, string) error { return nil }
 
 // send uploads a message, starts the execution that admits it, and waits for the receipt.
-func (r rollouts) send(ctx context.Context, m order.Message, secrets order.Secrets) (err error) {
+func (r rollouts) send(ctx context.Context, m spec.Message, secrets spec.Secrets) (err error) {
 	p := r.plane
 	id := run.NewRunID(p.Clock.Now())
 	key := admission.RolloutKey(p.Who, id)
-	m.Version = order.Documents.Newest
+	m.Version = spec.Documents.Newest
 	if m.Sealed, err = secrets.Seal(ctx, p.Sealer, key); err != nil {
 		return err
 	}
@@ -80,9 +80,9 @@ func (r rollouts) send(ctx context.Context, m order.Message, secrets order.Secre
 		Severity: diag.Error, Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
 		Next: "Run `slipway doctor`. The request may still succeed: `slipway rollout show " + m.Rollout + "` shows whether it has.",
 	}}
-	var receipt *story.Receipt
+	var receipt *eventlog.Receipt
 	err = p.start(ctx, p.StartRollout, "message-"+id, input, late, func(ctx context.Context) (_ bool, err error) {
-		receipt, err = (story.Log{Store: p.Runs}).Receipt(ctx, key)
+		receipt, err = (eventlog.Log{Store: p.Runs}).Receipt(ctx, key)
 		return receipt != nil, err
 	})
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	decision "github.com/slipway-cdk/slipway/internal/feature/approval"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plane"
@@ -41,12 +41,12 @@ const (
 type staging struct {
 	*world
 	desk    hosted.Admitter
-	order   *order.Order
+	order   *spec.Order
 	carrier string
 }
 
 func newStaging(t *testing.T, steps ...string) *staging {
-	s := &staging{world: newWorld(t), order: &order.Order{ID: order.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600}}
+	s := &staging{world: newWorld(t), order: &spec.Order{ID: spec.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600}}
 	s.policy(rules)
 	uploads := s.plane.Engine.Admission.(*admission.Desk)
 	s.desk = hosted.Admitter{Admission: uploads, Engine: &durable.Engine{Runs: s.plane.Engine, Site: hosted.Site{Admission: uploads}, Executions: s, Program: isolated.Here}}
@@ -92,17 +92,17 @@ func (s *staging) of(who string) plane.Rollouts {
 func (s *staging) begin(who string) error {
 	asm := s.synthesized(webApp())
 	if s.order.Stacks == nil {
-		s.order.Stacks = order.StacksOf(asm)
+		s.order.Stacks = spec.StacksOf(asm)
 	}
-	return s.of(who).Begin(s.ctx, s.order, order.Secrets{Parameters: map[string]map[string]map[string]string{"production": {"web": {"Secret": password}}}}, asm)
+	return s.of(who).Begin(s.ctx, s.order, spec.Secrets{Parameters: map[string]map[string]map[string]string{"production": {"web": {"Secret": password}}}}, asm)
 }
 
 func (s *staging) approve(who string) error {
-	return s.of(who).Decide(s.ctx, s.order.ID, order.Decision{Reply: "reply-1", Result: order.Approve, Name: "somebody", ID: "forged"})
+	return s.of(who).Decide(s.ctx, s.order.ID, spec.Decision{Reply: "reply-1", Result: spec.Approve, Name: "somebody", ID: "forged"})
 }
 
 // stands lets the rollout go on until it waits or has ended. It checks its status or its failure, and how many stacks there are then.
-func (s *staging) stands(want string, stacks int) []story.Event {
+func (s *staging) stands(want string, stacks int) []eventlog.Event {
 	s.Helper()
 	var next struct{ Kind, Execution, RunID string }
 	for next.Kind != "PARK" && next.Kind != "ENDED" {
@@ -111,9 +111,9 @@ func (s *staging) stands(want string, stacks int) []story.Event {
 			s.must(s.world.StartExecution(s.ctx, next.Execution, []byte(`{"runId":"`+next.RunID+`"}`)))
 		}
 	}
-	events, err := story.Log{Store: s.plane.Log()}.Events(s.ctx, s.order.ID, 0)
+	events, err := eventlog.Log{Store: s.plane.Log()}.Events(s.ctx, s.order.ID, 0)
 	s.must(err)
-	var now story.Summary
+	var now eventlog.Summary
 	if now.Add(events...); !strings.Contains(string(toJSON(s, now)), want) || len(s.records()) != stacks {
 		s.Fatalf("it stands at %s with %v, want %s", toJSON(s, now), s.records(), want)
 	}
@@ -177,12 +177,12 @@ func TestWhatThePolicyForbidsEndsARolloutBeforeItsFirstStep(t *testing.T) {
 
 func TestAnOrderGetsNothingByWhatItClaims(t *testing.T) {
 	s := newStaging(t, `{"type":"own"}`)
-	for f, why := range map[order.Function]string{
+	for f, why := range map[spec.Function]string{
 		{Program: "true"}: "does not run its callers' programs",
 		{ARN: "arn:aws:lambda:eu-west-1:111111111111:function:f"}: "among its functions",
 		{ARN: "arn:aws:lambda:eu-west-1:333333333333:function:f"}: "a role of its account",
 	} {
-		s.order.Functions = map[string]order.Function{"f": f}
+		s.order.Functions = map[string]spec.Function{"f": f}
 		s.refused(s.begin(ann), why)
 	}
 	s.order.Functions, s.order.Callback = nil, "https://other.test/.acme.test"

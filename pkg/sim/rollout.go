@@ -10,8 +10,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
-	rollouts "github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	rollouts "github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -145,8 +145,8 @@ func (w *world) disturb() {
 	}
 }
 
-func (w *world) story() (s story.Summary, events []story.Event) {
-	events, err := story.Log{Store: w.log}.Events(context.Background(), rolloutID, 0)
+func (w *world) story() (s eventlog.Summary, events []eventlog.Event) {
+	events, err := eventlog.Log{Store: w.log}.Events(context.Background(), rolloutID, 0)
 	if err != nil {
 		panic(err) // memory does not fail
 	}

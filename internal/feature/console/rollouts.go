@@ -7,16 +7,16 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 )
 
 const rolloutsListed = 50
 
 type watchedRollout struct {
-	story.Summary
-	Events []story.Event `json:"events"`
+	eventlog.Summary
+	Events []eventlog.Event `json:"events"`
 }
 
 // readRollout reads the new events of a rollout and returns everything that is known about it.
@@ -26,7 +26,7 @@ func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, er
 	if w.Finished() {
 		return *w, nil
 	}
-	events, err := story.Log{Store: s.plane.Log()}.Events(ctx, id, len(w.Events))
+	events, err := eventlog.Log{Store: s.plane.Log()}.Events(ctx, id, len(w.Events))
 	if err != nil {
 		return *w, fmt.Errorf("reading rollout %s: %w", id, err)
 	}
@@ -36,11 +36,11 @@ func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, er
 }
 
 func (s *Server) listRollouts(ctx context.Context, _ *http.Request) (any, error) {
-	ids, err := story.Log{Store: s.plane.Log()}.IDs(ctx)
+	ids, err := eventlog.Log{Store: s.plane.Log()}.IDs(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing the rollouts: %w", err)
 	}
-	list := make([]story.Summary, min(len(ids), rolloutsListed))
+	list := make([]eventlog.Summary, min(len(ids), rolloutsListed))
 	var reading errgroup.Group
 	reading.SetLimit(8)
 	for i := range list {
@@ -65,11 +65,11 @@ func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 
 // decide approves or rejects the request that the page showed, and never a later one.
 func (s *Server) decide(ctx context.Context, r *http.Request) (any, error) {
-	var d order.Decision
+	var d spec.Decision
 	if err := decode(r, &d); err != nil {
 		return nil, err
 	}
-	if d.Reply == "" || d.Result != order.Approve && d.Result != order.Reject {
+	if d.Reply == "" || d.Result != spec.Approve && d.Result != spec.Reject {
 		return nil, clientError{http.StatusBadRequest, "a decision needs the reply channel of its request, and the result approve or reject"}
 	}
 	d.Name, d.ID = s.options.Caller, s.options.Caller

@@ -22,8 +22,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/remote"
 )
@@ -56,7 +56,7 @@ func (r *rolling) file(name, text string) string {
 }
 
 // rollout runs a command, after which the rollout must have a status; "" is any.
-func (r *rolling) rollout(status string, args ...string) (s story.Summary) {
+func (r *rolling) rollout(status string, args ...string) (s eventlog.Summary) {
 	r.Helper()
 	out, told, _ := slipwayIn(r.T, r.home, r.prefix, slices.Concat([]string{"rollout"}, args, r.where, []string{"--json"})...)
 	if err := json.Unmarshal(out, &s); err != nil || s.ID == "" || !strings.HasPrefix(s.Status, status) {
@@ -149,20 +149,20 @@ func TestARolloutCallsAFunctionAndIsClosedOutWhenItsExecutionIsStopped(t *testin
 func TestMotoCarriesARolloutThroughItsApproval(t *testing.T) {
 	w := newMotoWorld(t)
 	app := written(t, "Staged", `{"Resources":{"Jobs":{"Type":"AWS::SQS::Queue"}}}`)
-	o := &order.Order{ID: order.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600, Stacks: order.StacksOf(app)}
+	o := &spec.Order{ID: spec.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600, Stacks: spec.StacksOf(app)}
 	err := json.Unmarshal([]byte(`{"environments":{"staging":{},"production":{"region":"eu-west-1"}},"flow":{
 		"environments":{"staging":{"services":{"Staged":{}}},"production":{"services":{"Staged":{}}}},"steps":[
 		{"type":"com.slipway.steps.deploy","environment":"staging"},{"type":"com.gitlab.cd.steps.wait","seconds":12},
 		{"type":"com.gitlab.cd.steps.approval"},{"type":"com.slipway.steps.deploy","environment":"production"}]}}`), o)
 	rollouts := remote.Connect(w.cfg, w.descriptor, "AIDAANN").Capabilities().Rollouts
-	if err := errors.Join(err, rollouts.Begin(t.Context(), o, order.Secrets{}, app)); err != nil {
+	if err := errors.Join(err, rollouts.Begin(t.Context(), o, spec.Secrets{}, app)); err != nil {
 		t.Fatal(err)
 	}
-	var s story.Summary
+	var s eventlog.Summary
 	w.until("the rollout has ended", func(ctx context.Context) (bool, error) {
-		events, err := story.Log{Store: w.plane.Engine.Log}.Events(ctx, o.ID, 0)
+		events, err := eventlog.Log{Store: w.plane.Engine.Log}.Events(ctx, o.ID, 0)
 		if s.Add(events...); s.Approval != nil {
-			err = rollouts.Decide(ctx, o.ID, order.Decision{Reply: s.Approval.Reply, Result: order.Approve})
+			err = rollouts.Decide(ctx, o.ID, spec.Decision{Reply: s.Approval.Reply, Result: spec.Approve})
 		}
 		return s.Finished(), err
 	})

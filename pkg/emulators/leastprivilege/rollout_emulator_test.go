@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -55,24 +55,24 @@ func (w *world) rollout() {
 		{"principals":["*"],"stacks":["*"],"commands":["deploy","destroy","approve"],"functions":["*"],"roles":["`+role+`"]}]}`))
 
 	asm := w.synthesized(app(w.T, "150"))
-	o := &order.Order{
-		ID: "261129213124123456", Organization: "1", CreatedAt: time.Now(), ApprovalTimeout: 600, Stacks: order.StacksOf(asm),
-		Functions: map[string]order.Function{"f": {ARN: handlerFunction}},
+	o := &spec.Order{
+		ID: "261129213124123456", Organization: "1", CreatedAt: time.Now(), ApprovalTimeout: 600, Stacks: spec.StacksOf(asm),
+		Functions: map[string]spec.Function{"f": {ARN: handlerFunction}},
 	}
 	w.must(format.Unmarshal([]byte(`{"environments":{"e":{}},"flow":{"environments":{"e":{"services":{"web":{}}}},"steps":[
 		{"type":"com.slipway.steps.deploy","environment":"e"},{"type":"com.slipway.steps.verify","environment":"e"},
 		{"type":"com.slipway.steps.smoke","function":"f"},{"type":"com.gitlab.cd.steps.approval"},
 		{"type":"com.slipway.steps.destroy","environment":"e"}]}}`), o))
 	rollouts := p.Capabilities().Rollouts
-	w.must(rollouts.Begin(ctx, o, order.Secrets{Parameters: map[string]map[string]map[string]string{"e": {"web": {"Secret": "correct-horse"}}}}, asm))
-	var s story.Summary
+	w.must(rollouts.Begin(ctx, o, spec.Secrets{Parameters: map[string]map[string]map[string]string{"e": {"web": {"Secret": "correct-horse"}}}}, asm))
+	var s eventlog.Summary
 	for open := true; open; time.Sleep(100 * time.Millisecond) {
 		infos, err := w.rollouts.Engine.Runs.Objects.List(ctx, durable.Prefix+"open/")
 		w.must(err)
-		events, err := story.Log{Store: p.Log()}.Events(ctx, o.ID, 0)
+		events, err := eventlog.Log{Store: p.Log()}.Events(ctx, o.ID, 0)
 		w.must(err)
 		if s.Add(events...); s.Approval != nil {
-			w.must(rollouts.Decide(ctx, o.ID, order.Decision{Reply: s.Approval.Reply, Result: order.Approve}))
+			w.must(rollouts.Decide(ctx, o.ID, spec.Decision{Reply: s.Approval.Reply, Result: spec.Approve}))
 		}
 		open = len(infos) > 0
 	}

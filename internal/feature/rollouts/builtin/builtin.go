@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -52,7 +52,7 @@ type Inputs struct {
 
 // Work is a run on one stack.
 type Work struct {
-	order.Target
+	spec.Target
 	run.Submission
 }
 
@@ -61,7 +61,7 @@ type Need struct {
 	// Work is the run that the call starts. For a test of a stack output it is a plan of that stack, because a caller that may plan a
 	// stack may also read its outputs.
 	Work     *Work
-	Function *order.Function
+	Function *spec.Function
 	// Origin is the scheme, host and port of the URL to probe.
 	Origin string
 }
@@ -69,8 +69,8 @@ type Need struct {
 // options lists the fields of run.Options that a step may set.
 var options = []string{"concurrency", "noRollback", "replace", "forceStatefulRecreation", "disableValidation", "removeProtection", "skipFinalSnapshot", "wait"}
 
-// Need returns the access that the call requires. The error is an *order.Failure.
-func (c Call) Need(o *order.Order) (Need, error) {
+// Need returns the access that the call requires. The error is a *spec.Failure.
+func (c Call) Need(o *spec.Order) (Need, error) {
 	in := c.Inputs
 	sub := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}
 	switch {
@@ -86,7 +86,7 @@ func (c Call) Need(o *order.Order) (Need, error) {
 	case c.Function == Destroy:
 		sub = run.Submission{Command: runlog.CommandDestroy, Options: run.Options{WaitForLock: run.MaxWaitForLock}}
 	case c.Function != Verify && c.Function != Smoke && c.Function != Probe:
-		return Need{}, order.Failf("function_not_allowed", "there is no function %s", c.Function)
+		return Need{}, spec.Failf("function_not_allowed", "there is no function %s", c.Function)
 	}
 	sub.Caller = o.Caller + " by rollout " + o.ID
 	if err := readOptions(in.Options, &sub.Options); err != nil {
@@ -102,11 +102,11 @@ func (c Call) Need(o *order.Order) (Need, error) {
 func readOptions(given map[string]any, into *run.Options) error {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if !slices.Contains(options, name) {
-			return order.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(options, ", "))
+			return spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(options, ", "))
 		}
 		one, err := json.Marshal(map[string]any{name: given[name]})
 		if err != nil || input.Decode(one, into) != nil || into.Concurrency < 0 {
-			return order.Failf("step_invalid", "the option %s can't be %v", name, given[name])
+			return spec.Failf("step_invalid", "the option %s can't be %v", name, given[name])
 		}
 	}
 	switch into.Wait {
@@ -114,50 +114,50 @@ func readOptions(given map[string]any, into *run.Options) error {
 	case "default":
 		into.Wait = provider.WaitDefault
 	default:
-		return order.Failf("step_invalid", "the option wait can't be %s: it is full, default or none", into.Wait)
+		return spec.Failf("step_invalid", "the option wait can't be %s: it is full, default or none", into.Wait)
 	}
 	return nil
 }
 
 // checkNotShared rejects a stack that two environments would share because neither names an account or a region. Otherwise a deploy to
 // staging would change production.
-func checkNotShared(o *order.Order, t order.Target) error {
+func checkNotShared(o *spec.Order, t spec.Target) error {
 	for _, other := range o.Targets() {
 		if other.Place == t.Place && other.Environment != t.Environment && !t.Placed && !other.Placed {
-			return order.Failf("environment_invalid", "the environments %s and %s would have the same stack %s: say where each is with --environments",
+			return spec.Failf("environment_invalid", "the environments %s and %s would have the same stack %s: say where each is with --environments",
 				t.Environment, other.Environment, t.Place.Name)
 		}
 	}
 	return nil
 }
 
-// Declared returns the function that the spec declares under name. The error is an *order.Failure.
-func Declared(o *order.Order, name string) (order.Function, error) {
+// Declared returns the function that the spec declares under name. The error is a *spec.Failure.
+func Declared(o *spec.Order, name string) (spec.Function, error) {
 	f, ok := o.Functions[name]
 	if !ok {
-		return f, order.Failf("function_not_allowed", "the rollout has no function %s: give it one with --function %s=TARGET", name, name)
+		return f, spec.Failf("function_not_allowed", "the rollout has no function %s: give it one with --function %s=TARGET", name, name)
 	}
 	return f, nil
 }
 
-// Address returns the URL that a probe requests, which is in.Path below base, and its origin. The error is an *order.Failure.
+// Address returns the URL that a probe requests, which is in.Path below base, and its origin. The error is a *spec.Failure.
 func (in Inputs) Address(base string) (address, origin string, err error) {
 	if address = base; in.Path != "" {
 		address = strings.TrimRight(base, "/") + "/" + strings.TrimLeft(in.Path, "/")
 	}
 	if origin, err = web.Origin(address); err != nil {
-		return "", "", order.Failf("step_invalid", "the address can't be probed: %v", err)
+		return "", "", spec.Failf("step_invalid", "the address can't be probed: %v", err)
 	}
 	return address, origin, nil
 }
 
-// Checked applies check to each call and builds the result of the Check function. An *order.Failure from check becomes an entry of the
+// Checked applies check to each call and builds the result of the Check function. A *spec.Failure from check becomes an entry of the
 // result; any other error is returned.
 func Checked(calls []Call, check func(Call) error) (any, error) {
 	failures := []any{}
 	for i, c := range calls {
 		err := check(c)
-		if f, refused := errors.AsType[*order.Failure](err); refused {
+		if f, refused := errors.AsType[*spec.Failure](err); refused {
 			failures = append(failures, map[string]any{"index": i, "reason": f.Reason, "message": f.Message})
 		} else if err != nil {
 			return nil, err
@@ -167,7 +167,7 @@ func Checked(calls []Call, check func(Call) error) (any, error) {
 }
 
 // Offline returns a host that implements only the Check function, using nothing but the spec.
-func Offline(o *order.Order) rollout.Host {
+func Offline(o *spec.Order) rollout.Host {
 	return rollout.HostFunc(func(_ context.Context, c rollout.Call) (any, error) {
 		var in Inputs
 		if c.Input["function"] != Check || c.Argument("inputs", &in) != nil {

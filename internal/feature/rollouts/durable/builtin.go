@@ -9,7 +9,7 @@ import (
 	"net/http"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -69,10 +69,10 @@ func (t *turn) outputs(ctx context.Context, at runlog.StackRef) (map[string]any,
 	return rec.Outputs, nil
 }
 
-// unreadable converts a permanent error in reading a stack's state to an *order.Failure. Other errors are returned unchanged.
+// unreadable converts a permanent error in reading a stack's state to a *spec.Failure. Other errors are returned unchanged.
 func unreadable(err error) error {
 	if _, newer := errors.AsType[*state.VersionError](err); newer || state.IsDamaged(err) {
-		return order.Failf("record_unreadable", "%v", err)
+		return spec.Failf("record_unreadable", "%v", err)
 	}
 	return err
 }
@@ -91,13 +91,13 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 		}
 		value, ok := outputs[in.Output].(string)
 		if !ok {
-			return order.Failf("output_not_found", "%s in %s has no output %s", in.Service, in.Environment, in.Output)
+			return spec.Failf("output_not_found", "%s in %s has no output %s", in.Service, in.Environment, in.Output)
 		}
 		if t.Simulated {
 			t.warn("the output %s of %s is there and was not tested: the simulated AWS runs no code", in.Output, in.Service)
 			return nil
 		}
-		in.URL, need.Function = value, &order.Function{ARN: value}
+		in.URL, need.Function = value, &spec.Function{ARN: value}
 	}
 	if c.Function == builtin.Probe {
 		return t.probe(ctx, in)
@@ -122,11 +122,11 @@ func (t *turn) probe(ctx context.Context, in builtin.Inputs) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		return order.Failf("probe_failed", "%s does not respond: %v", origin, err)
+		return spec.Failf("probe_failed", "%s does not respond: %v", origin, err)
 	case status != want:
-		return order.Failf("probe_failed", "%s responds with status %d, and %d is expected", origin, status, want)
+		return spec.Failf("probe_failed", "%s responds with status %d, and %d is expected", origin, status, want)
 	case !bytes.Contains(body, []byte(in.Contains)):
-		return order.Failf("probe_failed", "the response of %s does not contain %q", origin, in.Contains)
+		return spec.Failf("probe_failed", "the response of %s does not contain %q", origin, in.Contains)
 	}
 	return nil
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -22,7 +22,7 @@ import (
 // call to Reconcile or Resume.
 
 // Begin stores a new rollout. It fails if the receiver, a function or a policy of the rollout can't be used.
-func (e *Engine) Begin(ctx context.Context, o *order.Order, secrets order.Secrets) error {
+func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets) error {
 	if err := e.usable(ctx, o); err != nil {
 		return err
 	}
@@ -44,18 +44,18 @@ func (e *Engine) Begin(ctx context.Context, o *order.Order, secrets order.Secret
 	return e.log().Append(ctx, o.ID, started(o))
 }
 
-func started(o *order.Order) story.Event {
-	return fitted(story.Event{Number: 1, Time: o.CreatedAt, Type: story.Started, Message: o.Name, By: o.Caller, Steps: story.Steps(o.Flow)})
+func started(o *spec.Order) eventlog.Event {
+	return fitted(eventlog.Event{Number: 1, Time: o.CreatedAt, Type: eventlog.Started, Message: o.Name, By: o.Caller, Steps: eventlog.Steps(o.Flow)})
 }
 
-func (e *Engine) usable(ctx context.Context, o *order.Order) error {
-	var functions []order.Function
+func (e *Engine) usable(ctx context.Context, o *spec.Order) error {
+	var functions []spec.Function
 	for _, name := range slices.Sorted(maps.Keys(o.Functions)) {
 		functions = append(functions, o.Functions[name])
 	}
 	for _, p := range o.Policies {
 		if p.Language == "" {
-			functions = append(functions, order.Function{ARN: p.Name})
+			functions = append(functions, spec.Function{ARN: p.Name})
 		} else if err := policy.Check(ctx, p); err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func (e *Engine) usable(ctx context.Context, o *order.Order) error {
 }
 
 // mayReport returns an error unless the rollout may send events to its receiver.
-func (e *Engine) mayReport(ctx context.Context, o *order.Order) error {
+func (e *Engine) mayReport(ctx context.Context, o *spec.Order) error {
 	origin, err := callback.Origin(o.Callback)
 	if err != nil {
 		return err
@@ -81,8 +81,8 @@ func (e *Engine) mayReport(ctx context.Context, o *order.Order) error {
 }
 
 // Order returns the spec that a rollout was started with.
-func (e *Engine) Order(ctx context.Context, id string) (*order.Order, error) {
-	o, _, err := read[order.Order](ctx, e, orderKey(id))
+func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
+	o, _, err := read[spec.Order](ctx, e, orderKey(id))
 	if err == nil && o == nil {
 		err = refusal("there is no rollout "+id, "", "`slipway rollout list` shows the rollouts.")
 	}
@@ -90,20 +90,20 @@ func (e *Engine) Order(ctx context.Context, id string) (*order.Order, error) {
 }
 
 // Decide records the decision on an approval request. The first decision wins.
-func (e *Engine) Decide(ctx context.Context, id string, d order.Decision) error {
+func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	j, now, err := e.journal(ctx, id)
 	if err != nil {
 		return err
 	}
 	next := "`slipway rollout show " + id + "` shows its status."
-	var stored *order.Decision
+	var stored *spec.Decision
 	switch {
-	case d.Result != order.Approve && d.Result != order.Reject:
+	case d.Result != spec.Approve && d.Result != spec.Reject:
 		return refusal("the decision neither approves nor rejects", "", "")
 	case now.Approval != nil && now.Approval.Reply == d.Reply:
 		stored, err = write(ctx, e, decisionKey(id, d.Reply), &d, "")
-	case slices.ContainsFunc(j.Events, func(e story.Event) bool { return e.Data.Reply == d.Reply }):
-		stored, _, err = read[order.Decision](ctx, e, decisionKey(id, d.Reply))
+	case slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reply == d.Reply }):
+		stored, _, err = read[spec.Decision](ctx, e, decisionKey(id, d.Reply))
 	}
 	switch {
 	case err != nil:
@@ -119,7 +119,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d order.Decision) error 
 // Cancel requests that a rollout stop. The current run is cancelled, a function call in progress is allowed to finish, and no new step
 // starts. Completed steps are not rolled back.
 func (e *Engine) Cancel(ctx context.Context, id, by string) error {
-	stop := order.Failf("cancelled", "%s has cancelled the rollout", by)
+	stop := spec.Failf("cancelled", "%s has cancelled the rollout", by)
 	if _, err := write(ctx, e, stopKey(id), stop, ""); err != nil {
 		return err
 	}
@@ -136,8 +136,8 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 }
 
 // Stopped returns the reason why the rollout was told to stop, or nil if it wasn't.
-func (e *Engine) Stopped(ctx context.Context, id string) (*order.Failure, error) {
-	stop, _, err := read[order.Failure](ctx, e, stopKey(id))
+func (e *Engine) Stopped(ctx context.Context, id string) (*spec.Failure, error) {
+	stop, _, err := read[spec.Failure](ctx, e, stopKey(id))
 	return stop, err
 }
 
@@ -152,10 +152,10 @@ func refusal(summary, detail, next string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
 }
 
-// asFailure converts diag.Diagnostics to an *order.Failure with the given code. Other errors are returned unchanged.
+// asFailure converts diag.Diagnostics to a *spec.Failure with the given code. Other errors are returned unchanged.
 func asFailure(code string, err error) error {
 	if list, ok := errors.AsType[diag.Diagnostics](err); ok && len(list) > 0 {
-		return order.Failf(code, "%s", strings.TrimSpace(fmt.Sprintf("%v. %s", list, list[0].Next)))
+		return spec.Failf(code, "%s", strings.TrimSpace(fmt.Sprintf("%v. %s", list, list[0].Next)))
 	}
 	return err
 }

@@ -26,11 +26,11 @@ import (
 	"math/rand/v2"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -55,12 +55,12 @@ type Engine struct {
 // permissions before the first step and again at every use. A denial is a diag.Diagnostics; any other error is treated as transient.
 type Site interface {
 	// MayWork returns an error unless the rollout may submit the run. Request builds the request for the run.
-	MayWork(ctx context.Context, o *order.Order, w builtin.Work) error
-	Request(ctx context.Context, o *order.Order, w builtin.Work, runID string) (run.Request, error)
+	MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error
+	Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error)
 	// MayReach returns an error unless the rollout may send HTTP requests to the origin.
-	MayReach(ctx context.Context, o *order.Order, origin string) error
+	MayReach(ctx context.Context, o *spec.Order, origin string) error
 	// Function returns a callable function, or an error if the rollout may not call it.
-	Function(ctx context.Context, o *order.Order, f order.Function) (invoke.Function, error)
+	Function(ctx context.Context, o *spec.Order, f spec.Function) (invoke.Function, error)
 	// Release frees what the site has kept for a rollout that has ended.
 	Release(id string) error
 }
@@ -75,7 +75,7 @@ func orderKey(id string) string           { return Prefix + id + "/order.json" }
 func stopKey(id string) string            { return Prefix + id + "/stop.json" }
 func decisionKey(id, reply string) string { return Prefix + id + "/decisions/" + reply + ".json" }
 
-func (e *Engine) log() story.Log { return story.Log{Store: e.Runs.Log} }
+func (e *Engine) log() eventlog.Log { return eventlog.Log{Store: e.Runs.Log} }
 
 func (e *Engine) random() uint64 {
 	if e.Random == nil {
@@ -85,8 +85,8 @@ func (e *Engine) random() uint64 {
 }
 
 // journal loads the journal of a rollout and summarizes its events.
-func (e *Engine) journal(ctx context.Context, id string) (*journal.Journal, story.Summary, error) {
-	var s story.Summary
+func (e *Engine) journal(ctx context.Context, id string) (*journal.Journal, eventlog.Summary, error) {
+	var s eventlog.Summary
 	j, err := journal.Load(ctx, e.Runs.Objects, Prefix+id+"/journal/", fmt.Sprintf("%016x", e.random()))
 	if err == nil {
 		s.Add(j.Events...)
@@ -102,7 +102,7 @@ func read[T any](ctx context.Context, e *Engine, key string) (*T, string, error)
 	}
 	v := new(T)
 	if err == nil {
-		err = order.Documents.Decode(key, obj.Body, v)
+		err = spec.Documents.Decode(key, obj.Body, v)
 	}
 	if err != nil {
 		return nil, "", fmt.Errorf("reading %s: %w", key, err)
@@ -113,7 +113,7 @@ func read[T any](ctx context.Context, e *Engine, key string) (*T, string, error)
 // write stores a document if the current one has the given ETag or, if etag is "", if none exists. It returns the document that is
 // current afterwards. If the condition fails, that is another writer's document, or nil.
 func write[T any](ctx context.Context, e *Engine, key string, v *T, etag string) (*T, error) {
-	body, err := order.Documents.Encode(v)
+	body, err := spec.Documents.Encode(v)
 	if err == nil {
 		_, err = e.Runs.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: etag == "", IfMatch: etag})
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -39,10 +39,10 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	}
 	call := builtin.Call{Function: name}
 	if err := c.Argument("inputs", &call.Inputs); err != nil {
-		return nil, order.Failf("program_failed", "%s: the inputs of %s: %v", c.At, name, err)
+		return nil, spec.Failf("program_failed", "%s: the inputs of %s: %v", c.At, name, err)
 	}
 	answer, err := t.builtin(ctx, call)
-	if failed, ok := errors.AsType[*order.Failure](err); ok {
+	if failed, ok := errors.AsType[*spec.Failure](err); ok {
 		return map[string]any{"failure": failed}, nil
 	}
 	return answer, err
@@ -56,9 +56,9 @@ func (t *turn) calling(ctx context.Context) bool {
 
 // call invokes a function under a lease. It invokes the function at most once, unless the function is repeatable (idempotent). read
 // converts the function's output to the result of the call.
-func (t *turn) call(ctx context.Context, f order.Function, inputs any, read func([]byte, error) (any, error)) (any, error) {
+func (t *turn) call(ctx context.Context, f spec.Function, inputs any, read func([]byte, error) (any, error)) (any, error) {
 	if t.j.Pending.Lease != nil && !f.Repeatable {
-		return nil, order.Failf("outcome_unknown", "the rollout was interrupted while it called %s, which is not repeatable: check what that call did", f)
+		return nil, spec.Failf("outcome_unknown", "the rollout was interrupted while it called %s, which is not repeatable: check what that call did", f)
 	}
 	do, err := t.Site.Function(ctx, t.order, f)
 	if err != nil {
@@ -81,9 +81,9 @@ func (t *turn) call(ctx context.Context, f order.Function, inputs any, read func
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case calling.Err() != nil:
-		return nil, order.Failf("function_failed", "%s did not respond within %s", f, callTime)
+		return nil, spec.Failf("function_failed", "%s did not respond within %s", f, callTime)
 	}
-	return nil, order.Failf("function_failed", "%s has failed: %v", f, err)
+	return nil, spec.Failf("function_failed", "%s has failed: %v", f, err)
 }
 
 // output parses a function's response as JSON. An empty response counts as an empty object.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -48,18 +48,18 @@ func (t *turn) sleep(c rollout.Call) error {
 func (t *turn) approval(ctx context.Context) (any, error) {
 	request := *t.summary.Approval
 	key := decisionKey(t.order.ID, request.Reply)
-	d, _, err := read[order.Decision](ctx, t.Engine, key)
+	d, _, err := read[spec.Decision](ctx, t.Engine, key)
 	if err == nil && d == nil {
 		if left := t.left(time.Duration(t.order.ApprovalTimeout) * time.Second); left > 0 {
 			return nil, pause(kindPark, left)
 		}
 		// The write is conditional, so a concurrent decision either wins or is rejected as too late.
-		d, err = write(ctx, t.Engine, key, &order.Decision{Reply: request.Reply, Result: expired}, "")
+		d, err = write(ctx, t.Engine, key, &spec.Decision{Reply: request.Reply, Result: expired}, "")
 	}
 	if err != nil {
 		return nil, err
 	}
-	t.emit(story.Event{Type: story.ApprovalDecided, Data: request, Result: d.Result, By: d.Name, Message: d.Comment})
+	t.emit(eventlog.Event{Type: eventlog.ApprovalDecided, Data: request, Result: d.Result, By: d.Name, Message: d.Comment})
 	if d.Result == expired {
 		return nil, nil
 	}
@@ -80,8 +80,8 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 	}
 	policyCtx, cancel := context.WithTimeout(ctx, policyTime)
 	defer cancel()
-	decided := story.Event{
-		Type: story.PolicyDecided, Trigger: in.Trigger,
+	decided := eventlog.Event{
+		Type: eventlog.PolicyDecided, Trigger: in.Trigger,
 		Data: rollout.Data{Stage: in.Environment.Tier, Resource: in.Resource, DecisionID: fmt.Sprintf("%s-%d", t.order.ID, c.Seq)},
 	}
 	for _, p := range t.order.Policies {
@@ -103,11 +103,11 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 	return map[string]any{"verdict": decided.Result, "decision_id": decided.Data.DecisionID}, nil
 }
 
-func (t *turn) evalPolicy(ctx context.Context, p order.Policy, input []byte) (any, error) {
+func (t *turn) evalPolicy(ctx context.Context, p spec.Policy, input []byte) (any, error) {
 	if p.Language != "" {
 		return policy.Evaluate(ctx, p, input)
 	}
-	f, err := t.Site.Function(ctx, t.order, order.Function{ARN: p.Name})
+	f, err := t.Site.Function(ctx, t.order, spec.Function{ARN: p.Name})
 	if err != nil {
 		return nil, err
 	}

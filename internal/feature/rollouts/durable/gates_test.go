@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
 func refused(t *testing.T, err error, why string) {
@@ -22,13 +22,13 @@ func TestADecisionIsForOneRequestAndTheFirstStands(t *testing.T) {
 	play(t, func(w *world) {
 		w.begin(approval, approval)
 		synctest.Wait()
-		refused(t, w.decide("reply-2", order.Approve), "does not wait for this")
+		refused(t, w.decide("reply-2", spec.Approve), "does not wait for this")
 		for range 2 {
-			w.tell(w.decide("reply-1", order.Approve))
+			w.tell(w.decide("reply-1", spec.Approve))
 			synctest.Wait()
 		}
-		refused(t, w.decide("reply-1", order.Reject), "decided already")
-		w.tell(w.decide("reply-2", order.Reject))
+		refused(t, w.decide("reply-1", spec.Reject), "decided already")
+		w.tell(w.decide("reply-2", spec.Reject))
 		if s := w.ends("approval_denied", "ann"); !s.FinishedAt.Equal(s.StartedAt) {
 			t.Errorf("it has heard of it after %s", s.FinishedAt.Sub(s.StartedAt))
 		}
@@ -42,7 +42,7 @@ func TestAnApprovalEndsAtItsDeadline(t *testing.T) {
 		if s := w.ends("approval_unavailable", "7200 seconds"); s.FinishedAt.Sub(s.StartedAt) != 2*time.Hour {
 			t.Errorf("it has waited for %s", s.FinishedAt.Sub(s.StartedAt))
 		}
-		refused(t, w.decide("reply-1", order.Approve), "expired")
+		refused(t, w.decide("reply-1", spec.Approve), "expired")
 		refused(t, w.engine.Cancel(w.t.Context(), id, "ann"), "can't be cancelled any more")
 	})
 }
@@ -68,11 +68,11 @@ func TestTheStrictestPolicyCountsAndIsRecordedByName(t *testing.T) {
 			}
 			return `{"verdict":"allow"}`, nil
 		}
-		w.order.Policies = []order.Policy{{Name: "f"}, {Name: "p", Language: order.CEL, Source: `size(ledger) == 0 ? "allow" :
+		w.order.Policies = []spec.Policy{{Name: "f"}, {Name: "p", Language: spec.CEL, Source: `size(ledger) == 0 ? "allow" :
 			approval == null ? "require_approval" : approval.actor.name == "ann" ? "allow" : "deny"`}}
 		w.begin(stage("staging", wait("0")), stage("production", wait("0")))
 		time.Sleep(time.Minute)
-		w.tell(w.decide("reply-1", order.Approve))
+		w.tell(w.decide("reply-1", spec.Approve))
 		w.ends("SUCCEEDED", "")
 		var decisions []string
 		_, events := w.story()
@@ -89,7 +89,7 @@ func TestTheStrictestPolicyCountsAndIsRecordedByName(t *testing.T) {
 
 func TestAPolicyThatDoesNotAnswerLetsNothingPass(t *testing.T) {
 	play(t, func(w *world) {
-		w.function, w.order.Policies = func(string) (string, error) { return "", errors.New("away") }, []order.Policy{{Name: "f"}}
+		w.function, w.order.Policies = func(string) (string, error) { return "", errors.New("away") }, []spec.Policy{{Name: "f"}}
 		w.begin(wait("0"))
 		if s := w.ends("policy_verdict_unknown", "deployment_requested"); s.FinishedAt.Sub(s.StartedAt) != time.Minute {
 			t.Errorf("it has waited for %s", s.FinishedAt.Sub(s.StartedAt))

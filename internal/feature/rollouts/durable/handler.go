@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
@@ -65,7 +65,7 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	switch {
 	case in.Action == "sweep":
 		return struct{}{}, e.Sweep(ctx)
-	case in.Action != "advance" && in.Action != "park" || !order.ValidID(in.Rollout):
+	case in.Action != "advance" && in.Action != "park" || !spec.ValidID(in.Rollout):
 		return nil, &run.HandlerError{Name: run.ErrorBadRequest, Err: errors.New("the payload has no action on a rollout")}
 	case in.Action == "park":
 		return struct{}{}, e.park(ctx, in)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -40,7 +40,7 @@ func (t *turn) flush(ctx context.Context) error {
 // fails a step.
 func (t *turn) deliver(ctx context.Context) error {
 	j := t.j
-	if t.order.Callback == "" || !slices.ContainsFunc(j.Events[j.Sent:], story.Event.Reported) {
+	if t.order.Callback == "" || !slices.ContainsFunc(j.Events[j.Sent:], eventlog.Event.Reported) {
 		j.Sent = len(j.Events)
 		return nil
 	}

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -30,7 +30,7 @@ func TestT84ADuplicatedCompletionIsIgnored(t *testing.T) {
 		w.ends("SUCCEEDED", "")
 		w.reported("step_started step_succeeded rollout_succeeded")
 		_, events := w.story()
-		printed := slices.DeleteFunc(events, func(e story.Event) bool { return e.Type != story.Printed })
+		printed := slices.DeleteFunc(events, func(e eventlog.Event) bool { return e.Type != eventlog.Printed })
 		if got := fmt.Sprint(w.calls); got != `[{"n":0} {"n":1} {"n":2}]` || len(printed) != 3 {
 			t.Errorf("the calls are %s, and printed is %v", got, printed)
 		}
@@ -83,7 +83,7 @@ func TestARolloutHaltsWhenItIsNotWhatItWas(t *testing.T) {
 			w.begin(own, wait("60"), own)
 			synctest.Wait()
 			change(w)
-			body, _ := order.Documents.Encode(w.order)
+			body, _ := spec.Documents.Encode(w.order)
 			_, err := w.engine.Runs.Objects.Put(w.t.Context(), orderKey(id), body, objectstore.Condition{})
 			w.must(err)
 			w.ends(reason, "program")

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -82,7 +82,7 @@ func (e *Engine) Reconcile(ctx context.Context, id string) error {
 		if err != nil || status == "" {
 			return err
 		}
-		if _, err := write(ctx, e, stopKey(id), order.Failf("aborted", "the execution of the rollout has ended as %s", status), ""); err != nil {
+		if _, err := write(ctx, e, stopKey(id), spec.Failf("aborted", "the execution of the rollout has ended as %s", status), ""); err != nil {
 			return err
 		}
 	}

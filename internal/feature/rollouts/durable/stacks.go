@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -44,7 +44,7 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 	case h.Result != runlog.ResultSucceeded && stop != nil:
 		return nil, stop
 	case h.Result == runlog.ResultFailed:
-		return nil, order.Failf("run_failed", "%s; `slipway runs show %s` shows the details", cause(h), h.RunID)
+		return nil, spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details", cause(h), h.RunID)
 	case h.Result == runlog.ResultPartial:
 		t.j.Partial = true
 		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
@@ -76,7 +76,7 @@ func (t *turn) runOf(ctx context.Context, c builtin.Call) (runlog.Header, error)
 	}
 	if p.Run == "" {
 		p.Run, p.Execution = state.DeploymentRunID(t.now(), uint32(t.random())), t.runner.Execution
-		t.emit(story.Event{Type: story.RunStarted, Run: p.Run, Data: rollout.Data{Environment: need.Work.Environment, Service: need.Work.Service}})
+		t.emit(eventlog.Event{Type: eventlog.RunStarted, Run: p.Run, Data: rollout.Data{Environment: need.Work.Environment, Service: need.Work.Service}})
 		if err := t.j.Save(ctx); err != nil {
 			return runlog.Header{}, err
 		}
@@ -95,7 +95,7 @@ func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog
 		return runlog.Header{}, asFailure("run_failed", err)
 	}
 	if len(req.Stacks) != 1 || req.Stacks[0].StackRef != w.Place {
-		return runlog.Header{}, order.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", w.Place.Name)
+		return runlog.Header{}, spec.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", w.Place.Name)
 	}
 	if w.Command == runlog.CommandDeploy {
 		if err := t.checkDependencies(ctx, w.Target, req.Stacks[0].DependsOn); err != nil {
@@ -110,7 +110,7 @@ func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog
 
 // checkDependencies rejects a stack if one of its dependencies belongs only to other environments and is not deployed in this one. ids
 // are the IDs of the stack's dependencies.
-func (t *turn) checkDependencies(ctx context.Context, target order.Target, ids []string) error {
+func (t *turn) checkDependencies(ctx context.Context, target spec.Target, ids []string) error {
 	for _, other := range t.order.Targets() {
 		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}
 		if !slices.Contains(ids, other.Stack.ID) || other.Stack.Region != "" || other.Place == here {
@@ -124,7 +124,7 @@ func (t *turn) checkDependencies(ctx context.Context, target order.Target, ids [
 		case err != nil:
 			return err
 		case etag == "":
-			return order.Failf("stack_not_found", "%s depends on the stack %s, which is not deployed in %s: add it to the services there",
+			return spec.Failf("stack_not_found", "%s depends on the stack %s, which is not deployed in %s: add it to the services there",
 				target.Service, other.Stack.Path, target.Environment)
 		}
 	}
@@ -163,7 +163,7 @@ func (t *turn) unchanged(ctx context.Context, runID string) error {
 		}
 	}
 	if len(differences) > 0 {
-		return order.Failf("stack_differs", "the stack %s is not deployed as the assembly has it: %s", views[0].Stack, strings.Join(differences, ", "))
+		return spec.Failf("stack_differs", "the stack %s is not deployed as the assembly has it: %s", views[0].Stack, strings.Join(differences, ", "))
 	}
 	return err
 }

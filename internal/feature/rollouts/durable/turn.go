@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -31,10 +31,10 @@ const (
 // turn is one invocation of a rollout: it replays the journal and continues the program until a call has to wait.
 type turn struct {
 	*Engine
-	order   *order.Order
+	order   *spec.Order
 	runner  *runner
 	j       *journal.Journal
-	summary story.Summary
+	summary eventlog.Summary
 	began   time.Time
 	printed int
 }
@@ -77,7 +77,7 @@ func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
 // runProgram runs the program. It returns the step that the program waits for, or nil if the program has succeeded or failed.
 func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	job := isolated.Job{Drivers: t.order.Program(), Arguments: t.order.Arguments(), Recorded: t.j.Replay()}
-	var err error = order.Failf("program_changed", "the rollout was started with a program that differs from this release's")
+	var err error = spec.Failf("program_changed", "the rollout was started with a program that differs from this release's")
 	if rollout.Hash(job.Drivers) == t.order.Hash {
 		err = t.Program(ctx, job, rollout.HostFunc(t.execute), t.print)
 	}
@@ -88,9 +88,9 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 		if n := len(t.j.Entries); failed.Lost && n > 0 {
 			failed.Message += "; its last recorded call was at " + t.j.Entries[n-1].At
 		}
-		err = order.Failf(failed.Code, "%s", failed.Message)
+		err = spec.Failf(failed.Code, "%s", failed.Message)
 	}
-	if failed, ok := errors.AsType[*order.Failure](err); ok {
+	if failed, ok := errors.AsType[*spec.Failure](err); ok {
 		t.emit(t.summary.CloseOut(failed.Reason, failed.Message)...)
 	} else if err != nil {
 		return nil, err
@@ -100,17 +100,17 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 }
 
 // execute executes and records a call that is not in the journal yet. Any error stops the program: a *step until the next turn, an
-// *order.Failure permanently.
+// *spec.Failure permanently.
 func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if c.Seq >= maxCalls {
-		return nil, order.Failf("program_too_long", "%s: the program has made %d calls", c.At, maxCalls)
+		return nil, spec.Failf("program_too_long", "%s: the program has made %d calls", c.At, maxCalls)
 	}
 	if c.Kind == rollout.KindReport || c.Kind == rollout.KindRequest {
 		e, err := c.Event()
 		if err != nil {
-			return nil, order.Failf("program_failed", "%s: %v", c.At, err)
+			return nil, spec.Failf("program_failed", "%s: %v", c.At, err)
 		}
-		t.emit(story.Event{Type: e.Type, Data: e.Data})
+		t.emit(eventlog.Event{Type: e.Type, Data: e.Data})
 		return t.record(c, rollout.Accepted()) // the outbox delivers the event later
 	}
 	if t.j.Pending == nil {
@@ -168,7 +168,7 @@ func (t *turn) record(c rollout.Call, answer any) (any, error) {
 }
 
 // emit numbers events and adds them to the journal.
-func (t *turn) emit(events ...story.Event) {
+func (t *turn) emit(events ...eventlog.Event) {
 	for _, e := range events {
 		if e.Number = len(t.j.Events) + 1; e.Time.IsZero() {
 			e.Time = t.now()
@@ -179,24 +179,24 @@ func (t *turn) emit(events ...story.Event) {
 	}
 }
 
-func fitted(e story.Event) story.Event {
+func fitted(e eventlog.Event) eventlog.Event {
 	e.Data, e.Message, e.By = callback.Fit(e.Data), texts.Fit(e.Message, callback.MaxText), texts.Fit(e.By, callback.MaxText)
 	return e
 }
 
 func (t *turn) warn(text string, args ...any) {
-	t.emit(story.Event{Type: story.Warned, Message: fmt.Sprintf(text, args...)})
+	t.emit(eventlog.Event{Type: eventlog.Warned, Message: fmt.Sprintf(text, args...)})
 }
 
 // print emits a line that a driver printed. Lines before a pending call are dropped, because the turn that began the call emitted them.
 func (t *turn) print(line string) {
 	if t.printed++; t.j.Pending == nil && t.printed <= maxPrinted {
-		t.emit(story.Event{Type: story.Printed, Message: line})
+		t.emit(eventlog.Event{Type: eventlog.Printed, Message: line})
 	}
 }
 
-func (t *turn) secrets(ctx context.Context) (order.Secrets, error) {
-	return order.Unseal(ctx, t.Runs.Vault.Sealer, t.runner.Sealed, openKey(t.order.ID))
+func (t *turn) secrets(ctx context.Context) (spec.Secrets, error) {
+	return spec.Unseal(ctx, t.Runs.Vault.Sealer, t.runner.Sealed, openKey(t.order.ID))
 }
 
 // close finishes a rollout that has nothing left to do or to send. It emits the result and deletes the rollout's secrets.
@@ -208,7 +208,7 @@ func (t *turn) close(ctx context.Context) error {
 		result = runlog.ResultPartial
 	}
 	if !t.summary.Finished() {
-		t.emit(story.Event{Type: story.Ended, Result: string(result)})
+		t.emit(eventlog.Event{Type: eventlog.Ended, Result: string(result)})
 	}
 	if err := t.flush(ctx); err != nil {
 		return err

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/asl"
@@ -58,7 +58,7 @@ type world struct {
 	t        testing.TB
 	engine   *Engine
 	executor *asl.Executor
-	order    *order.Order
+	order    *spec.Order
 	receiver *callbacktest.Receiver
 
 	// function is f and every policy that is a function. status, when set and not 0, answers a request in place of the receiver.
@@ -90,9 +90,9 @@ func newWorld(t testing.TB) *world {
 			Vault: &secret.Vault{Sealer: &secret.KeyFile{Path: filepath.Join(t.TempDir(), "key")}},
 		},
 	}
-	w.order = &order.Order{
+	w.order = &spec.Order{
 		ID: id, Organization: "3", CreatedAt: time.Now(), Environments: map[string]any{}, Callback: "https://receiver.test",
-		ApprovalTimeout: 7200, PolicyTimeout: 60, Functions: map[string]order.Function{"f": {ARN: "f"}},
+		ApprovalTimeout: 7200, PolicyTimeout: 60, Functions: map[string]spec.Function{"f": {ARN: "f"}},
 	}
 	return w
 }
@@ -126,11 +126,11 @@ func (w *world) RoundTrip(req *http.Request) (*http.Response, error) {
 	return w.receiver.RoundTrip(req)
 }
 
-func (*world) HolderAlive(context.Context, string) bool             { return true }
-func (*world) MayReach(context.Context, *order.Order, string) error { return nil }
-func (*world) Release(string) error                                 { return nil }
+func (*world) HolderAlive(context.Context, string) bool            { return true }
+func (*world) MayReach(context.Context, *spec.Order, string) error { return nil }
+func (*world) Release(string) error                                { return nil }
 
-func (w *world) Function(context.Context, *order.Order, order.Function) (invoke.Function, error) {
+func (w *world) Function(context.Context, *spec.Order, spec.Function) (invoke.Function, error) {
 	return func(_ context.Context, input []byte) ([]byte, error) {
 		w.mu.Lock()
 		w.calls = append(w.calls, string(input))
@@ -149,7 +149,7 @@ func (w *world) driver(lines ...string) {
 func (w *world) begin(steps ...string) {
 	w.t.Helper()
 	w.must(format.Unmarshal([]byte(`{"steps":[`+strings.Join(steps, ",")+`]}`), &w.order.Flow))
-	w.tell(w.engine.Begin(w.t.Context(), w.order, order.Secrets{Token: token}))
+	w.tell(w.engine.Begin(w.t.Context(), w.order, spec.Secrets{Token: token}))
 }
 
 // tell lets the rollout hear of what somebody has done.
@@ -160,7 +160,7 @@ func (w *world) tell(err error) {
 }
 
 func (w *world) decide(reply, result string) error {
-	return w.engine.Decide(w.t.Context(), id, order.Decision{Reply: reply, Result: result, Name: "ann", ID: "1"})
+	return w.engine.Decide(w.t.Context(), id, spec.Decision{Reply: reply, Result: result, Name: "ann", ID: "1"})
 }
 
 func (w *world) executions(status asl.Status) []asl.Execution {
@@ -169,7 +169,7 @@ func (w *world) executions(status asl.Status) []asl.Execution {
 	return list
 }
 
-func (w *world) story() (s story.Summary, events []story.Event) {
+func (w *world) story() (s eventlog.Summary, events []eventlog.Event) {
 	events, err := w.engine.log().Events(w.t.Context(), id, 0)
 	w.must(err)
 	s.Add(events...)
@@ -177,7 +177,7 @@ func (w *world) story() (s story.Summary, events []story.Event) {
 }
 
 // ends waits for the end. It checks the result, or the reason and a part of the message of the failure.
-func (w *world) ends(how, message string) story.Summary {
+func (w *world) ends(how, message string) eventlog.Summary {
 	w.t.Helper()
 	for _, x := range w.executions(asl.StatusRunning) {
 		_, err := w.executor.Wait(w.t.Context(), x.ARN)

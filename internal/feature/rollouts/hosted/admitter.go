@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -33,11 +33,11 @@ func (d Admitter) Do(ctx context.Context, in durable.Input) (any, error) {
 	if in.Action != "admit" {
 		return d.Engine.Do(ctx, in)
 	}
-	log := story.Log{Store: d.Engine.Runs.Log}
+	log := eventlog.Log{Store: d.Engine.Runs.Log}
 	if given, err := log.Receipt(ctx, in.Upload); err != nil || given != nil {
 		return struct{}{}, err
 	}
-	var receipt story.Receipt
+	var receipt eventlog.Receipt
 	if err := d.admit(ctx, in.Upload); err != nil && !errors.As(err, &receipt.Refusal) {
 		return nil, err
 	}
@@ -49,12 +49,12 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	if err != nil {
 		return err
 	}
-	var m order.Message
+	var m spec.Message
 	switch err = grant.Read(ctx, &m); {
 	case err != nil:
-	case m.Version != order.Documents.Newest:
-		err = unreadable(fmt.Sprintf("its version is %d, and this control plane reads version %d", m.Version, order.Documents.Newest))
-	case !order.ValidID(m.Rollout):
+	case m.Version != spec.Documents.Newest:
+		err = unreadable(fmt.Sprintf("its version is %d, and this control plane reads version %d", m.Version, spec.Documents.Newest))
+	case !spec.ValidID(m.Rollout):
 		err = unreadable("it names no rollout")
 	case m.Order != nil:
 		err = d.begin(ctx, grant, key, m)
@@ -80,8 +80,8 @@ func unreadable(why string) error {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "the message can't be read", Detail: why, Next: "Use the release of Slipway that the control plane has."}}
 }
 
-func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string, m order.Message) error {
-	secrets, err := order.Unseal(ctx, d.Engine.Runs.Vault.Sealer, m.Sealed, key)
+func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string, m spec.Message) error {
+	secrets, err := spec.Unseal(ctx, d.Engine.Runs.Vault.Sealer, m.Sealed, key)
 	if errors.Is(err, secret.ErrSealed) {
 		return unreadable("its secrets were sealed with another key, or for another message")
 	}
@@ -93,7 +93,7 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 		return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is dated in the future", Next: "Set the clock of this machine."}}
 	}
 	o.ID, o.Caller = m.Rollout, grant.Caller(m.Caller)
-	o.Origin = order.Origin{
+	o.Origin = spec.Origin{
 		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,
 		Commit: o.Origin.Commit,
 	}
@@ -109,7 +109,7 @@ func (d Admitter) authorize(ctx context.Context, grant *admission.Grant, id stri
 	}
 	targets := o.Targets()
 	if len(targets) == 0 {
-		targets = []order.Target{{Place: runlog.StackRef{Name: "*", Account: o.Origin.Account, Region: o.Origin.Region}}}
+		targets = []spec.Target{{Place: runlog.StackRef{Name: "*", Account: o.Origin.Account, Region: o.Origin.Region}}}
 	}
 	for _, t := range targets {
 		ask.Stack = t.Place

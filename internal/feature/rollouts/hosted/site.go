@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -22,7 +22,7 @@ type Site struct {
 var _ durable.Site = Site{}
 
 // MayWork implements durable.Site.
-func (s Site) MayWork(ctx context.Context, o *order.Order, w builtin.Work) error {
+func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {
 		return err
@@ -31,7 +31,7 @@ func (s Site) MayWork(ctx context.Context, o *order.Order, w builtin.Work) error
 }
 
 // Request implements durable.Site.
-func (s Site) Request(ctx context.Context, o *order.Order, w builtin.Work, runID string) (run.Request, error) {
+func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error) {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {
 		return run.Request{}, err
@@ -44,7 +44,7 @@ func (s Site) Request(ctx context.Context, o *order.Order, w builtin.Work, runID
 }
 
 // MayReach implements durable.Site.
-func (s Site) MayReach(ctx context.Context, o *order.Order, origin string) error {
+func (s Site) MayReach(ctx context.Context, o *spec.Order, origin string) error {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func (s Site) MayReach(ctx context.Context, o *order.Order, origin string) error
 }
 
 // Function implements durable.Site.
-func (s Site) Function(ctx context.Context, o *order.Order, f order.Function) (invoke.Function, error) {
+func (s Site) Function(ctx context.Context, o *spec.Order, f spec.Function) (invoke.Function, error) {
 	if f.Program != "" {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "a control plane does not run its callers' programs", Next: "Name the ARN of a Lambda function, or add --direct.",

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/story"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -70,16 +70,16 @@ type Head struct {
 }
 
 type page struct {
-	Writer  string        `json:"writer"`
-	Entries []Entry       `json:"entries"`
-	Events  []story.Event `json:"events"`
-	Head    Head          `json:"head"`
+	Writer  string           `json:"writer"`
+	Entries []Entry          `json:"entries"`
+	Events  []eventlog.Event `json:"events"`
+	Head    Head             `json:"head"`
 }
 
 // Journal is one process's copy of a rollout's journal. Entries and Events are append-only. It is not safe for concurrent use.
 type Journal struct {
 	Entries []Entry
-	Events  []story.Event
+	Events  []eventlog.Event
 	Head
 
 	objects        objectstore.Store
@@ -116,7 +116,7 @@ func Load(ctx context.Context, objects objectstore.Store, prefix, writer string)
 		if obj.Key != j.key() {
 			return nil, &format.DamagedError{File: j.key(), Reason: "the journal has a gap there"}
 		}
-		if err := order.Documents.Decode(obj.Key, obj.Body, &p); err != nil {
+		if err := spec.Documents.Decode(obj.Key, obj.Body, &p); err != nil {
 			return nil, err
 		}
 		j.Entries, j.Events, j.Head = append(j.Entries, p.Entries...), append(j.Events, p.Events...), p.Head
@@ -129,7 +129,7 @@ func Load(ctx context.Context, objects objectstore.Store, prefix, writer string)
 func (j *Journal) key() string { return fmt.Sprintf("%s%06d.json", j.prefix, j.number) }
 
 func (j *Journal) encode() ([]byte, error) {
-	return order.Documents.Encode(page{j.writer, j.Entries[j.entries:], j.Events[j.events:], j.Head})
+	return spec.Documents.Encode(page{j.writer, j.Entries[j.entries:], j.Events[j.events:], j.Head})
 }
 
 // markStored notes that the current page is stored with this body and ETag, and moves on to the next page if it is full.

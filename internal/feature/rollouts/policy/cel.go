@@ -8,14 +8,14 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
 // maxCost limits an evaluation to about a tenth of a second. Kubernetes has the same limit for each of its expressions.
 const maxCost = 1_000_000
 
 // compileCEL compiles one expression, whose variables are the fields of Input.
-func compileCEL(p order.Policy) (cel.Program, error) {
+func compileCEL(p spec.Policy) (cel.Program, error) {
 	var variables []cel.EnvOption
 	for member := range reflect.TypeFor[Input]().Fields() {
 		variables = append(variables, cel.Variable(member.Tag.Get("json"), cel.DynType))
@@ -31,7 +31,7 @@ func compileCEL(p order.Policy) (cel.Program, error) {
 	return env.Program(tree, cel.CostLimit(maxCost), cel.InterruptCheckFrequency(100))
 }
 
-func evalCEL(ctx context.Context, p order.Policy, input []byte) (any, error) {
+func evalCEL(ctx context.Context, p spec.Policy, input []byte) (any, error) {
 	program, err := compileCEL(p)
 	if err != nil {
 		return nil, err

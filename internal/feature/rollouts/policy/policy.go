@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -61,13 +61,13 @@ func Verdict(answer any) (verdict, reason string) {
 }
 
 // Check returns diag.Diagnostics if a CEL or Rego policy can't be evaluated.
-func Check(ctx context.Context, p order.Policy) (err error) {
+func Check(ctx context.Context, p spec.Policy) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	switch p.Language {
-	case order.CEL:
+	case spec.CEL:
 		_, err = compileCEL(p)
-	case order.Rego:
+	case spec.Rego:
 		_, err = evalRego(ctx, p, []byte("{}"))
 	default:
 		err = fmt.Errorf("there is no language %q", p.Language)
@@ -79,8 +79,8 @@ func Check(ctx context.Context, p order.Policy) (err error) {
 }
 
 // Evaluate evaluates a policy that has passed Check. input is an Input as JSON.
-func Evaluate(ctx context.Context, p order.Policy, input []byte) (answer any, err error) {
-	if p.Language == order.CEL {
+func Evaluate(ctx context.Context, p spec.Policy, input []byte) (answer any, err error) {
+	if p.Language == spec.CEL {
 		return evalCEL(ctx, p, input)
 	}
 	return evalRego(ctx, p, input)

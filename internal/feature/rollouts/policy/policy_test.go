@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
 // judged is the verdict of a policy on a stage after some others, with its reason, or why there is none.
-func judged(t *testing.T, p order.Policy, tier, ledger string) string {
+func judged(t *testing.T, p spec.Policy, tier, ledger string) string {
 	in := Input{Ledger: json.RawMessage(ledger), Time: "2026-12-25T10:00:00Z"}
 	in.Environment.Tier = tier
 	input, _ := json.Marshal(in)
@@ -29,14 +29,14 @@ func judged(t *testing.T, p order.Policy, tier, ledger string) string {
 func TestPoliciesJudge(t *testing.T) {
 	const ten = "[0,1,2,3,4,5,6,7,8,9].all(x, "
 	for language, others := range map[string]map[string]string{
-		order.CEL: {
+		spec.CEL: {
 			`approval == null ? "require_approval" : "allow"`:                      "require_approval",
 			`{"verdict": timestamp(time).getDayOfWeek() != 5, "reason": "Friday"}`: "deny Friday",
 			`[true]`:                                "unknown",
 			"true &&\nno":                           "p:2:1: undeclared reference",
 			strings.Repeat(ten, 8) + "true))))))))": "cost limit",
 		},
-		order.Rego: {
+		spec.Rego: {
 			"package rollout\nverdict := \"deny\"\nreason := input.time":    "deny 2026",
 			"package rollout\nverdict := \"allow\" if input.approval.actor": "unknown",
 			"package other\nverdict := \"allow\"":                           "not of the package rollout",
@@ -44,14 +44,14 @@ func TestPoliciesJudge(t *testing.T) {
 		},
 	} {
 		t.Run(language, func(t *testing.T) {
-			if _, err := exec.LookPath("opa"); err != nil && language == order.Rego {
+			if _, err := exec.LookPath("opa"); err != nil && language == spec.Rego {
 				t.Skip("Rego needs the program opa, which is not installed")
 			}
 			example, err := os.ReadFile("../../../../examples/rollout/staging-first." + language)
 			if err != nil {
 				t.Fatal(err)
 			}
-			p := order.Policy{Name: "p", Language: language, Source: string(example)}
+			p := spec.Policy{Name: "p", Language: language, Source: string(example)}
 			got := []string{judged(t, p, "", "[]"), judged(t, p, "production", "[]"), judged(t, p, "production", `[{"environment":"staging","outcome":"healthy"}]`)}
 			if strings.Join(got, " ") != "allow deny allow" {
 				t.Errorf("the example says %q", got)
@@ -68,7 +68,7 @@ func TestPoliciesJudge(t *testing.T) {
 
 func TestRegoIsRefusedWithoutItsProgram(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	if got := judged(t, order.Policy{Language: order.Rego}, "", "[]"); !strings.Contains(got, "need the program opa") {
+	if got := judged(t, spec.Policy{Language: spec.Rego}, "", "[]"); !strings.Contains(got, "need the program opa") {
 		t.Error(got)
 	}
 }

@@ -10,12 +10,12 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
 // evalRego evaluates the Rego package "rollout" with the opa program. The policy has no access to the network or to environment
 // variables.
-func evalRego(ctx context.Context, p order.Policy, input []byte) (any, error) {
+func evalRego(ctx context.Context, p spec.Policy, input []byte) (any, error) {
 	dir, err := os.MkdirTemp("", "slipway-policy-")
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package story
+package eventlog
 
 import (
 	"context"
@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -50,7 +50,7 @@ func (l Log) Append(ctx context.Context, id string, events ...Event) error {
 }
 
 func entryOf(run, id string, v any) (runlog.Event, error) {
-	body, err := order.Documents.Encode(v)
+	body, err := spec.Documents.Encode(v)
 	return runlog.Event{Version: runlog.EventVersion, RunID: run, ID: id, Message: string(body)}, err
 }
 
@@ -61,7 +61,7 @@ func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) 
 	var out []Event
 	for i, entry := range entries {
 		var e Event
-		if err := order.Documents.Decode("an event of rollout "+id, []byte(entry.Message), &e); err != nil {
+		if err := spec.Documents.Decode("an event of rollout "+id, []byte(entry.Message), &e); err != nil {
 			return nil, err
 		}
 		if e.Number != known+i+1 {
@@ -103,5 +103,5 @@ func (l Log) Receipt(ctx context.Context, upload string) (*Receipt, error) {
 		return nil, err
 	}
 	r := &Receipt{}
-	return r, order.Documents.Decode("the receipt for "+upload, []byte(entries[0].Message), r)
+	return r, spec.Documents.Decode("the receipt for "+upload, []byte(entries[0].Message), r)
 }

@@ -1,4 +1,4 @@
-package order
+package spec
 
 import "github.com/slipway-cdk/slipway/pkg/format"
 

@@ -1,6 +1,6 @@
-// Package ownsite implements durable.Site for --local and --direct. A rollout may do whatever its caller may do, and its assembly is kept
+// Package localsite implements durable.Site for --local and --direct. A rollout may do whatever its caller may do, and its assembly is kept
 // in a directory on this machine.
-package ownsite
+package localsite
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/order"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -29,7 +29,7 @@ type Site struct {
 var _ durable.Site = Site{}
 
 // MayWork implements durable.Site. It checks that there are credentials for the stack's account.
-func (s Site) MayWork(ctx context.Context, o *order.Order, w builtin.Work) error {
+func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error {
 	if s.Runs.Roles == nil {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (s Site) MayWork(ctx context.Context, o *order.Order, w builtin.Work) error
 }
 
 // Request implements durable.Site.
-func (s Site) Request(ctx context.Context, o *order.Order, w builtin.Work, runID string) (run.Request, error) {
+func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error) {
 	asm, err := assembly.Read(s.folder(o.ID))
 	if err != nil {
 		return run.Request{}, diag.From(err)
@@ -59,14 +59,14 @@ func (s Site) Request(ctx context.Context, o *order.Order, w builtin.Work, runID
 	} else if w.Role != "" {
 		desk.Role = &run.Role{ARN: w.Role}
 	}
-	return desk.Prepare(ctx, asm, order.Among(asm, w.Target), w.Submission)
+	return desk.Prepare(ctx, asm, spec.Among(asm, w.Target), w.Submission)
 }
 
 // MayReach implements durable.Site.
-func (Site) MayReach(context.Context, *order.Order, string) error { return nil }
+func (Site) MayReach(context.Context, *spec.Order, string) error { return nil }
 
 // Function implements durable.Site.
-func (s Site) Function(_ context.Context, o *order.Order, f order.Function) (invoke.Function, error) {
+func (s Site) Function(_ context.Context, o *spec.Order, f spec.Function) (invoke.Function, error) {
 	if f.Program != "" {
 		if _, err := exec.LookPath(f.Program); err != nil {
 			return nil, diag.Errorf("the program of a function can't be run", err.Error())

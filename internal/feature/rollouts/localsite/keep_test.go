@@ -1,4 +1,4 @@
-package ownsite
+package localsite
 
 import (
 	"os"

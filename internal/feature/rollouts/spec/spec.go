@@ -1,6 +1,6 @@
-// Package order defines the inputs of a rollout: its immutable spec (Order), its secrets, and the decisions on its approval requests. It
+// Package spec defines the inputs of a rollout: its immutable spec (Order), its secrets, and the decisions on its approval requests. It
 // also resolves the services of a flow to stacks.
-package order
+package spec
 
 import (
 	"cmp"

@@ -1,6 +1,6 @@
-// Package story stores the events of rollouts in the run log and derives a rollout's status from them. A rollout is not a run and has no
+// Package eventlog stores the events of rollouts in the run log and derives a rollout's status from them. A rollout is not a run and has no
 // header in the run log, so the recovery of interrupted runs never touches it.
-package story
+package eventlog
 
 import (
 	"strings"

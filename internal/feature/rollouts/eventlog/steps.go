@@ -1,4 +1,4 @@
-package story
+package eventlog
 
 import (
 	"encoding/json"
