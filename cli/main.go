@@ -1,4 +1,4 @@
-// The command line under the name of its folder; cli/slipway is the same under its own.
+// Command cli is the same program as cli/slipway, which builds to a binary named slipway.
 package main
 
 import (

@@ -1,10 +1,9 @@
-// Infra is the CDK app of Slipway's control plane: one stack that holds what the functions of package
-// controlplane need and the state machines of package statemachine. Its template serves every
-// installation: what differs between two is in the template's parameters.
+// Infra is the CDK app of Slipway's control plane. Its one stack has the resources that the functions of package controlplane need, and
+// the state machines of package statemachine. Every installation uses the same template, with different parameters.
 //
 //	make synth
 //
-// The context value "dist" names the directory of the functions' archives, ../dist without it.
+// The context value "dist" names the directory of the functions' archives. The default is ../dist.
 //
 // The control plane reports the version of its source. -ldflags "-X main.release=1.2.3" sets another.
 package main

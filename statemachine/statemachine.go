@@ -1,9 +1,9 @@
-// Package statemachine embeds the state machines of Slipway: the one definition that Step Functions and the
-// local executor (pkg/asl) both run. Functions and machines stand in them as ${Name} placeholders.
+// Package statemachine embeds Slipway's state machines. Step Functions and the local executor (pkg/asl) run the same definitions, which
+// refer to functions and state machines with ${Name} placeholders.
 //
-// A task whose role is not yet in effect fails with States.TaskFailed, and as a name to retry that stands for every error
-// but a timeout. Before it stands what another call cannot help, with no attempts: the engine's own refusals, and a function
-// that died or panicked, which the Lambda runtime for Go names by the type of the panic's value.
+// A task whose IAM role has not propagated yet fails with States.TaskFailed. In a retrier, that name matches every error except a
+// timeout. An earlier retrier with zero attempts therefore lists the errors that a retry can't fix: the engine's own rejections, and a
+// function that died or panicked. The Lambda runtime for Go names a panic after the type of its value.
 //
 // The first retrier of a task is for throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
 // StartExecution as StepFunctions.AWSStepFunctionsException, like every error that the API does not list. The items of a wave give up
@@ -18,7 +18,7 @@ import _ "embed"
 //go:embed run.asl.json
 var Run []byte
 
-// Settle is the definition that settles a run whose execution has died.
+// Settle is the state machine that recovers a run whose execution has died.
 //
 //go:embed settle.asl.json
 var Settle []byte

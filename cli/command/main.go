@@ -1,5 +1,5 @@
-// Package command is the command line: it reads flags, asks the engine through Plane, and picks a view; package views prints. Each
-// command is one file.
+// Package command implements the command line. It parses flags, calls the engine through Plane, and chooses a view, which package views
+// prints. Each command has its own file.
 package command
 
 import (

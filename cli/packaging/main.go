@@ -1,4 +1,4 @@
-// Packaging writes what a package holds beside the program into the folders man and completions of the one that it is given.
+// Packaging writes the man pages and shell completions of a release into the subdirectories man and completions of the given directory.
 package main
 
 import (

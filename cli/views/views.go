@@ -1,10 +1,9 @@
-// Package views owns every byte that the slipway command prints: plans, progress, results, tables, JSON
-// documents, diagnostics and questions. It computes nothing that the engine decides and knows no flags; a
-// command hands it contract types and says which shape is wanted.
+// Package views renders all output of the slipway command: plans, progress, results, tables, JSON documents, diagnostics and prompts. It
+// makes none of the engine's decisions and knows no flags. A command passes it the data and chooses the format.
 //
-// Data goes to Streams.Out, progress and problems to Streams.Err. Colour and cursor moves are used on a
-// terminal only, and a status is always also a word. Every text that comes from a template, an app or a lock
-// file loses its control characters here (Clean), so no caller has to remember it.
+// Data goes to Streams.Out. Progress and problems go to Streams.Err. Colour and cursor movement are used only on a terminal, and a status
+// is always shown as a word too. The package removes control characters from all text that comes from a template, an app or a lock file
+// (see Clean), so callers don't have to.
 package views
 
 import (
@@ -69,7 +68,7 @@ type Streams struct {
 	Verbose bool
 	// Quiet leaves out progress: warnings, failures and results stay.
 	Quiet bool
-	// Told, when set, is called with every problem that is printed.
+	// Told is an optional callback that receives every diagnostic that is printed.
 	Told func(diag.Diagnostic)
 	// CompleteCommands, when set, adds flags to the commands that a message suggests in backquotes.
 	CompleteCommands func(message string) string

@@ -1,5 +1,5 @@
-// The janitor function settles runs whose execution has died: one that it is told of, or all that it finds. Its payload is run.SettleInput, its
-// environment that of package controlplane.
+// The janitor function recovers runs whose execution has died: either the run in its payload, or all that it finds. Its payload is
+// run.SettleInput. Package controlplane defines its environment variables.
 package main
 
 import (

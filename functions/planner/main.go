@@ -1,5 +1,5 @@
-// The planner function opens runs, decides their waves and closes them. Its payload is run.PlannerInput, its
-// environment that of package controlplane.
+// The planner function opens runs, chooses their waves and closes them. Its payload is run.PlannerInput. Package controlplane defines its
+// environment variables.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// The provisioner function carries out one operation on one resource. Its payload is run.ProvisionInput, its
-// environment that of package controlplane.
+// The provisioner function performs one operation on one resource. Its payload is run.ProvisionInput. Package controlplane defines its
+// environment variables.
 package main
 
 import (

@@ -1,5 +1,4 @@
-// The publisher function publishes one asset. Its payload is run.PublishInput, its
-// environment that of package controlplane.
+// The publisher function publishes one asset. Its payload is run.PublishInput. Package controlplane defines its environment variables.
 package main
 
 import (

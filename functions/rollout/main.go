@@ -1,5 +1,5 @@
-// The rollout function admits messages about rollouts, advances them by replay, and closes out those whose execution has died. Its
-// payload is durable.Input, its environment that of package controlplane.
+// The rollout function admits messages about rollouts, advances rollouts by replay, and closes those whose execution has died. Its
+// payload is durable.Input. Package controlplane defines its environment variables.
 package main
 
 import (

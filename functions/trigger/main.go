@@ -1,5 +1,5 @@
-// The trigger function starts a deployment for an archive that was put into an inbox. Its payload is trigger.Event, as
-// EventBridge sends it; its environment UPLOADS_BUCKET, STATE_BUCKET and RUN_STATE_MACHINE_ARN.
+// The trigger function starts a deployment when an archive is uploaded to an inbox. Its payload is trigger.Event, from EventBridge. It
+// reads the environment variables UPLOADS_BUCKET, STATE_BUCKET and RUN_STATE_MACHINE_ARN.
 package main
 
 import (

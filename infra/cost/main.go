@@ -1,10 +1,10 @@
-// Cost computes what a deploy through the control plane costs, and what it costs when nothing is deployed, from counts
-// and prices, and prints both as tables. docs/self-hosting.md has the first one.
+// Cost prints two tables: the cost of a deploy through the control plane, and the cost of an idle control plane. docs/self-hosting.md has
+// the first table.
 //
 //	go run ./infra/cost infra/testdata/counts.json
 //
-// The counts are made by package leastprivilege; durations, which an emulator cannot tell, are assumptions of this
-// program and printed as such. Prices are those of package prices.
+// Package leastprivilege produces the request counts, and package prices has the prices. An emulator can't measure durations, so this
+// program assumes them and prints its assumptions.
 package main
 
 import (

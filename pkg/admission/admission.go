@@ -34,7 +34,7 @@ const submissionLife = 24 * time.Hour
 // maxAuditedStacks keeps a header within an item of DynamoDB, where callers can read it. The runs of further stacks still name them.
 const maxAuditedStacks = 500
 
-// Desk admits the uploads of one bucket.
+// Desk is the admitter for one uploads bucket: it checks each upload against the admission policy and turns it into a run.
 type Desk struct {
 	Engine *run.Engine
 	Bucket upload.ObjectAPI

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Who is a caller: a principal, or an inbox.
+// Who identifies a caller, which is a principal or an inbox.
 type Who struct{ Principal, Inbox string }
 
 func (w Who) String() string {
@@ -26,7 +26,7 @@ func (w Who) String() string {
 	return w.Principal
 }
 
-// Ask is one stack that somebody wants something done to.
+// Ask is a caller's request for one stack.
 type Ask struct {
 	Who     Who
 	Command runlog.Command

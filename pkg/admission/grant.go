@@ -20,8 +20,8 @@ func RolloutKey(who, id string) string {
 	return uploadsPrefix + who + "/" + rolloutsPrefix + id + ".json"
 }
 
-// Grant is what the policy allows the sender of such a message now. A rollout acts long after its message, and asks anew each time.
-// Refusals are diag.Diagnostics.
+// Grant is what the policy currently allows the sender of a rollout message to do. A rollout acts long after its message, so it checks
+// the policy again each time. A denial is returned as diag.Diagnostics.
 type Grant struct{ a admitting }
 
 // Grant reads the policy for whoever has uploaded the message under a key. One whom it has no rule for is refused.

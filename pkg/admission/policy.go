@@ -1,9 +1,8 @@
-// Package admission decides who may have what deployed by a control plane, and makes runs of the uploads that may.
+// Package admission decides who may deploy what through a control plane, and turns the permitted uploads into runs.
 //
-// Who has put an upload into the bucket is proven by where it is: IAM lets each caller write below its own prefix only
-// (uploads/{aws:userid}/…), and whoever may write below inbox/{name}/ stands for that inbox. What they may ask for is
-// said by one document on the server, slipway/policy.json in the state bucket, which no caller can reach. What an
-// upload says itself can only ask for less.
+// The key of an upload proves who uploaded it. IAM lets each caller write only below its own prefix (uploads/{aws:userid}/…), and anyone
+// who may write below inbox/{name}/ acts as that inbox. The admission policy defines what each of them may request. It is
+// slipway/policy.json in the state bucket, which callers can't access. The content of an upload can only narrow these permissions.
 //
 //	the caller                                     the control plane
 //	pack the assembly ──> uploads/{who}/assemblies/{digest}.zip
@@ -40,7 +39,8 @@ const PolicyKey = "slipway/policy.json"
 // policyVersion is the version of policies that this release reads.
 const policyVersion = 1
 
-// Policy is a list of rules. A stack may be worked on if one rule allows all of it: who, what, where, and how.
+// Policy is the admission policy, a list of rules. A request for a stack is allowed if a single rule allows all of it: the caller, the
+// command, the target and the options.
 type Policy struct {
 	Version int    `json:"version"`
 	Rules   []Rule `json:"rules"`

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Publisher publishes assets out of admitted archives, reading no more of them than the assets that are not there yet.
+// Publisher publishes assets from admitted archives. It reads only the assets that are not published yet.
 type Publisher struct {
 	Desk   *Desk
 	Bucket asset.Bucket

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// Report is what the control plane tells a caller of a run: see ReportKey.
+// Report is what the control plane returns to the caller of a run. See ReportKey.
 type Report struct {
 	RunID string `json:"runId"`
 	// Plans are the redacted plans of a plan run, Outputs those of a stack's run.
@@ -41,8 +41,8 @@ type ReportAPI interface {
 	PutObject(context.Context, *sdk.PutObjectInput, ...func(*sdk.Options)) (*sdk.PutObjectOutput, error)
 }
 
-// Reports writes reports into the caller's own prefix, where it and nobody else reads them. Inboxes get none: whoever
-// may put something there may do nothing else.
+// Reports writes each report below the caller's own prefix, which no other caller can read. Inboxes get no reports, because their
+// uploaders have no other permission.
 type Reports struct {
 	API     ReportAPI
 	Bucket  string

@@ -49,8 +49,7 @@ func SubmissionKey(who, runID string) string {
 // of a stack's run.
 func ReportKey(who, runID string) string { return uploadsPrefix + who + "/reports/" + runID + ".json" }
 
-// Submission is what a caller uploads to have something done: one for each run. It is read once, when the run is
-// admitted.
+// Submission is the request that a caller uploads for one run. It is read once, when the run is admitted.
 type Submission struct {
 	Version int            `json:"version"`
 	RunID   string         `json:"runId"`

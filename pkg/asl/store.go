@@ -71,11 +71,12 @@ var (
 	ErrHistoryGap = errors.New("events do not continue the history")
 )
 
-// Store keeps executions and their histories. One that outlives the process may keep no histories, since no execution is
-// carried on by them: it ignores all events, and History returns none. Every method is atomic and durable when it returns nil, and may
-// be called by several goroutines and, where the store outlives the process, by several processes. A call
-// whose error is none of ErrNotFound, ErrNotRunning and ErrHistoryGap may be repeated. Inputs and outputs are kept
-// byte for byte, times to the microsecond at least.
+// Store stores executions and their histories. A persistent store may omit histories, because no execution is resumed from one. It then
+// ignores all events, and History returns none.
+//
+// Every method is atomic, and its effect is durable when it returns nil. Methods are safe for concurrent use, in a persistent store also
+// by several processes. A call can be retried after any error other than ErrNotFound, ErrNotRunning and ErrHistoryGap. Inputs and outputs
+// are stored byte for byte, and times with at least microsecond precision.
 //
 // The conformance suite is asltest.RunStore, for a store without histories with asltest.Remember.
 type Store interface {

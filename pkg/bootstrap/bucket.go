@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// Bucket is a bucket as it should be: private, encrypted, over TLS only, for its own account only.
+// Bucket is the desired configuration of a bucket: private, encrypted, and accessible only over TLS and from its own account.
 type Bucket struct {
 	Name, Region, Account string
 	// Versioned keeps what was overwritten: for records of stacks.

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/prices"
 )
 
-// Part is one kind of resource that a template makes.
+// Part is one kind of resource that a template creates.
 type Part struct {
 	Type  string `json:"type"`
 	Count int    `json:"count"`

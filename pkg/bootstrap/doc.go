@@ -1,7 +1,7 @@
-// Package bootstrap puts a control plane into an account: the buckets, which are made by API because they must be there
-// before anything can be deployed and outlive everything that is, and the assembly of the control plane's own stack,
-// which is then deployed like any other with --direct. CDK's bootstrap stack is not needed.
+// Package bootstrap installs a control plane in an account. It creates the buckets through the S3 API, because they must exist before any
+// deploy and outlive every stack. It also provides the cloud assembly of the control plane's own stack, which is deployed with --direct
+// like any other. The CDK's bootstrap stack is not needed.
 //
-// Every step looks at what is there and does what is missing: to repeat a bootstrap that was interrupted completes it,
-// and to repeat one with a newer assembly upgrades in place.
+// Every step is idempotent. Running bootstrap again completes an interrupted installation, and running it with a newer assembly upgrades
+// in place.
 package bootstrap

@@ -1,8 +1,8 @@
-// Package controlplane connects the engine to AWS: state in S3, the run log in DynamoDB, executions in Step
-// Functions, resources through Cloud Control. It is what the functions of a team's own control plane run;
-// nothing of the engine is written again here. Package local is its counterpart for --local.
+// Package controlplane connects the engine to AWS for the Lambda functions of a control plane: state in S3, the run log in DynamoDB,
+// executions in Step Functions, and resources through Cloud Control. It has no engine logic of its own. Package local is its counterpart
+// for --local.
 //
-// A stack is worked on under the execution role that the server's policy has chosen for it, in its own account or
-// in another. Without a role the control plane works in its own account only: a stack of another one is refused by
-// every client rather than deployed into the wrong one.
+// The engine changes a stack under the execution role that the admission policy chose, in the control plane's account or another one.
+// Without a role it works only in its own account. Every client then rejects a stack of another account, so that the stack is not
+// deployed to the wrong one.
 package controlplane

@@ -51,7 +51,7 @@ const (
 
 const journalDays = 90
 
-// Environment is what a function is told of the control plane that it belongs to.
+// Environment is the configuration that a function receives from its control plane.
 type Environment struct {
 	StateBucket       string
 	StateBucketRegion string // "" is the function's own

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// Handler is what a function does with a payload.
+// Handler handles the payload of one invocation.
 type Handler func(p *Plane, ctx context.Context, payload []byte) ([]byte, error)
 
 // The names of failures that are not the engine's. The state machines repeat neither.

@@ -39,7 +39,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// Options say where a plane works.
+// Options configure a Plane.
 type Options struct {
 	// Config has the caller's credentials and region.
 	Config aws.Config
@@ -64,7 +64,7 @@ type Options struct {
 	CDKStorage bool
 	// ImageBuilder is the command that container images are built with, as docker.
 	ImageBuilder string
-	// Carrier starts the processes of detached runs; without it a run can't be detached.
+	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier inprocess.Carrier
 	// WrapProvider, when set, decorates every provider. Tests inject faults with it.
 	WrapProvider func(provider.Provider) provider.Provider

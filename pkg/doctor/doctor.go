@@ -1,7 +1,6 @@
-// Package doctor looks whether an account is fit for Slipway: whose the credentials are, the state bucket, the control
-// plane and its release, what the caller may do, what the execution roles lack for their stacks, and whether the control plane's own
-// resources are as they were deployed.
-// It also checks the asset storage, the concurrency limit, the admission policy and its other accounts. It changes nothing.
+// Package doctor checks whether an account is ready for Slipway. It checks the credentials, the state bucket, the control plane and its
+// release, the caller's permissions, the permissions that execution roles lack for their stacks, and drift in the control plane's own
+// resources. It also checks the asset storage, the concurrency limit, the admission policy and its other accounts. It changes nothing.
 package doctor
 
 import (
@@ -45,7 +44,7 @@ const (
 	Unknown = finding.Unknown
 )
 
-// Patient is what is looked at.
+// Patient is the target of the checks: an account with its state bucket and control plane.
 type Patient struct {
 	Config aws.Config
 	Bucket statebucket.Choice

@@ -10,8 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Carrier starts another process that calls Carry for a run, and returns a channel that is closed when that process
-// has ended.
+// Carrier starts a background process that executes a run by calling Carry. It returns a channel that is closed when that process exits.
 type Carrier func(ctx context.Context, runID string) (ended <-chan struct{}, err error)
 
 // Carry carries a run that was submitted to be detached, and returns when it has ended. The execution is made by name,

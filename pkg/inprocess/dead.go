@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// SettleDead ends the runs whose process is gone, so that what they have left can be looked at: Submit does so itself.
+// SettleDead recovers the runs whose process has died, so that their results can be inspected. Submit does this automatically.
 func (p *Plane) SettleDead(ctx context.Context) error { return p.settleDead(ctx) }
 
 // settleDead ends the runs whose process is gone. In the control plane Step Functions tells of an execution

@@ -1,7 +1,6 @@
-// Package inprocess carries runs in this process: the control plane's own state machines and handlers, over whatever
-// stores and providers the engine has. The planes of --local and --direct are this with different parts: it knows what
-// is common to them, which is how a run is submitted, carried, handed to a process of its own, followed, cancelled, and
-// settled when the process that has carried it is gone.
+// Package inprocess executes runs in this process, with the control plane's own state machines and handlers and the engine's stores and
+// providers. It has what --local and --direct share: submitting, executing, detaching, following and cancelling a run, and recovering it
+// after its process has died.
 package inprocess
 
 import (
@@ -30,7 +29,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Holder is this process as executions and leases name it, and what is known of others.
+// Holder identifies this process in executions and leases, and reports whether other processes are alive.
 type Holder interface {
 	Name() string
 	// Alive reports whether the process of that name may still be at work.
@@ -40,7 +39,8 @@ type Holder interface {
 // lookAgain is how long after a look for dead runs a command that carries its plan out does without another one.
 const lookAgain = 10 * time.Second
 
-// Plane carries runs. Its exported members are set before Start and not changed after. It is safe for concurrent use.
+// Plane executes runs in this process. Set its exported fields before Start, and don't change them afterwards. It is safe for concurrent
+// use.
 type Plane struct {
 	// Engine does the work. Start makes it ask this plane for its executions.
 	Engine *run.Engine
@@ -65,7 +65,7 @@ type Plane struct {
 	// Clock is the engine's.
 	Clock  clock.Clock
 	Logger *slog.Logger
-	// Carrier starts the processes of detached runs; without it a run can't be detached.
+	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier Carrier
 	// Invoking, when set, returns the context for an invocation of a function, such as "slipway-planner".
 	Invoking func(ctx context.Context, function string) context.Context

@@ -12,9 +12,8 @@ import (
 	"github.com/gofrs/flock"
 )
 
-// Process is this process as executions and leases name it. It holds an exclusive lock on a file of its own
-// for as long as it lives; the operating system drops the lock with the process, however it ends. Whoever
-// can take the lock of a process's file therefore knows that the process is dead.
+// Process identifies this process in executions and leases. It holds an exclusive lock on a file of its own, which the operating system
+// releases however the process ends. If another process can acquire that lock, this one is dead.
 type Process struct {
 	name string
 	dir  string
@@ -23,7 +22,7 @@ type Process struct {
 
 var _ Holder = (*Process)(nil)
 
-// Liveness is what this machine knows of a process.
+// Liveness says whether a process is alive, as far as this machine can tell.
 type Liveness int
 
 // What is known of a process: Unknown is one that has no file here. It may have ended orderly, or be on another machine.

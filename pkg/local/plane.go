@@ -1,6 +1,5 @@
-// Package local is the plane of --local: the control plane's own state machines and handlers, run in this
-// process over one SQLite file and the sandbox. Nothing of the engine is written again here: this package
-// only connects its parts.
+// Package local implements --local. It runs the control plane's own state machines and handlers in this process, against one SQLite file
+// and the sandbox. It only connects these parts, and has no engine logic of its own.
 package local
 
 import (
@@ -46,7 +45,7 @@ type Options struct {
 	Logger   *slog.Logger
 	// ImageBuilder is the command that container images are built with, as docker.
 	ImageBuilder string
-	// Carrier starts the processes of detached runs; without it a run can't be detached.
+	// Carrier starts the background process of a detached run. If it is nil, runs can't be detached.
 	Carrier inprocess.Carrier
 	// Clock tells the time; nil is this machine's clock. It may go back.
 	Clock clock.Clock

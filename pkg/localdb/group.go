@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// Group writes what several callers want to write at the same time in one transaction: a commit costs more than most of what is
-// committed. Who comes alone does not wait for others. NewGroup makes one; it is safe for concurrent use.
+// Group combines concurrent writes into one transaction (group commit), because a commit costs more than most writes. A single writer
+// does not wait for others. Create one with NewGroup. It is safe for concurrent use.
 type Group struct {
 	db      *sql.DB
 	mu      sync.Mutex

@@ -1,6 +1,5 @@
-// Package localdb opens the one SQLite file that --local keeps everything in: objects and the run log. It
-// holds the schema and what it takes to share the file between processes; the tables' meaning belongs to
-// objectstore/local and runlog/local.
+// Package localdb opens the SQLite file in which --local stores objects and the run log. It defines the schema and lets several processes
+// share the file. Packages objectstore/local and runlog/local use the tables.
 package localdb
 
 import (

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Mark tells a kind of SQLite file from every other one: by the application id and the user version in its header
+// Mark identifies a kind of SQLite file by the application ID and the user version in its header
 // (https://www.sqlite.org/fileformat.html#application_id).
 type Mark struct {
 	Application int32

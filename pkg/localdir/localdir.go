@@ -1,5 +1,5 @@
-// Package localdir looks after the folder of --local as a whole: that several processes may use it, that it stays out of
-// Git, that it can be started over. What the files in it mean is the matter of the packages that write them.
+// Package localdir manages the directory of --local. It lets several processes share the directory, keeps it out of Git, and resets it.
+// Other packages define the files in it.
 package localdir
 
 import (
@@ -39,7 +39,7 @@ const (
 	lookAgain = 10 * time.Millisecond
 )
 
-// Folder is a folder in use. Any number of processes may use one at once; nobody starts it over meanwhile.
+// Folder is a directory that is in use. Any number of processes can use it at once, and it can't be reset while they do.
 type Folder struct{ lock *flock.Flock }
 
 // Open makes the folder if it is not there (mode 0700), keeps it out of Git, ends a StartOver that was interrupted, and

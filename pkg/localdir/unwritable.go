@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Unwritable is a failure to write in the folder, told so that somebody can help: it is a diagnostic in itself.
+// Unwritable is a failure to write to the directory. It is also a diagnostic that tells the user what to do.
 type Unwritable struct {
 	diag.Diagnostic
 	cause error

@@ -1,5 +1,5 @@
-// Package plane says what the places can do where runs happen: a control plane (package remote), the account itself with
-// --direct (package direct), and the simulated AWS of --local (package local). The command line knows nothing else of them.
+// Package plane defines the interface that the three modes implement: a control plane (package remote), --direct (package direct) and
+// --local (package local). The command line uses the modes through this interface.
 package plane
 
 import (
@@ -21,33 +21,33 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-// Plane is where runs happen.
+// Plane executes runs in one of the three modes.
 type Plane interface {
 	// Identity returns the account and region that environment-agnostic stacks go to.
 	Identity(ctx context.Context) (account, region string, err error)
-	// Submit hands in a run over the given stacks (in dependency order, ends of DependsOn included) and
-	// starts it. It returns the id of the deployment run as soon as it is durable.
+	// Submit creates and starts a run over the given stacks, which are in dependency order and include the targets of DependsOn. It
+	// returns the ID of the deployment's run as soon as the run is stored durably.
 	Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, req run.Submission) (runID string, err error)
 	// Wait returns the header of a run once it is CLOSED. When ctx ends first it returns its error and the
 	// run goes on.
 	Wait(ctx context.Context, runID string) (runlog.Header, error)
-	// Cancel asks a run to end, as run.Engine.Cancel does. A run that nothing carries any more is settled.
+	// Cancel requests that a run end, as run.Engine.Cancel does. If nothing executes the run any more, Cancel recovers it.
 	Cancel(ctx context.Context, runID, by string) error
 	// PlanViews returns the redacted plans that a plan run has computed, in stack order.
 	PlanViews(ctx context.Context, runID string) ([]plan.StackView, error)
-	// Log is the run log: headers, events.
+	// Log returns the run log.
 	Log() runlog.Store
-	// States reads and unlocks stack records.
+	// States returns the store for reading state and removing locks.
 	States() *state.Store
-	// Capabilities are what not every plane can do.
+	// Capabilities returns the features that only some modes have.
 	Capabilities() Capabilities
-	// Close ends the plane's processes. Runs that are still going are left to be settled.
+	// Close ends the plane's processes. Unfinished runs are left for later recovery.
 	Close() error
 }
 
-// Capabilities are what only some planes can do, or need. What is nil or zero is not there.
+// Capabilities are the features and settings that only some modes have. A nil or zero field means that the mode lacks it.
 type Capabilities struct {
-	// Reports stand in for the records of a plane whose records are out of reach, as a control plane's are.
+	// Reports replace reading the state in a mode whose callers can't access it, such as a control plane.
 	Reports Reports
 	// Queries are answered by a control plane that is newer than release 0.2.0.
 	Queries Queries
@@ -55,31 +55,30 @@ type Capabilities struct {
 	WatchDelays func(notice func(message string))
 	// Simulation is what the plane deploys to, where that is simulated.
 	Simulation *Simulation
-	// Carry carries a detached run to its end, in a plane whose runs end with the process that carries them. SettleDead ends
-	// the runs whose process is gone.
+	// Carry executes a detached run to its end, in a mode whose runs depend on a local process. SettleDead recovers the runs whose
+	// process has died.
 	Carry      func(ctx context.Context, runID string) error
 	SettleDead func(ctx context.Context) error
 	// Dead lists those runs, and changes nothing.
 	Dead func(ctx context.Context) ([]runlog.Header, error)
-	// TaskReport returns what a command that works on records has reported, once its run has ended.
+	// TaskReport returns the report of a command that works on state, after its run has ended.
 	TaskReport func(ctx context.Context, runID string) (request.TaskReport, error)
 	// Rollouts take a version through environments in stages.
 	Rollouts Rollouts
-	// Ready waits for what the plane has been looking for since it was opened, and returns what the user should know of it.
+	// Ready waits for the lookups that began when the plane was opened, and returns their diagnostics.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
-	// WatchUploads has uploads shown: watch is called before each of them, sent with how many bytes of how many are there,
-	// end when it is over.
+	// WatchUploads registers progress callbacks. The plane calls watch before each upload, sent with the uploaded and total bytes, and
+	// end when the upload is over.
 	WatchUploads func(watch func() (sent func(done, total int64), end func()))
-	// Explain returns an error of the plane with the reason that lies behind it, where the plane knows one. It works on a
-	// closed plane, too.
+	// Explain adds the underlying cause to an error of the plane, if the cause is known. It also works after Close.
 	Explain func(error) error
-	// Published lists the storage of assets whose users all have their records where this plane has them.
+	// Published lists the asset storage that is used only by stacks whose state is in this plane's store.
 	Published func(ctx context.Context) ([]unused.Storage, error)
 	// Clock times the events of the plane's runs, where that is not the machine's clock.
 	Clock clock.Clock
-	// FollowEvery is the least time between two looks at a run, where every look is a request.
+	// FollowEvery is the minimum interval between polls of a run, in a mode where each poll is a request.
 	FollowEvery time.Duration
-	// Remembers: a run that this process has submitted is looked at without a request.
+	// Remembers is true if polling a run that this process submitted needs no request.
 	Remembers bool
 }
 
@@ -87,11 +86,11 @@ type Capabilities struct {
 type Reports interface {
 	// Outputs returns the outputs that a stack's run has reported to this caller, nil when there are none.
 	Outputs(ctx context.Context, runID string) (map[string]any, error)
-	// Link is where the run can be looked at in AWS's own console, "" where that is not known.
+	// Link returns the URL of the run in the AWS console, or "" if it is not known.
 	Link(runID string, command runlog.Command) string
 }
 
-// Queries are what a control plane answers without running a stack. A refusal is diag.Diagnostics.
+// Queries are the requests that a control plane serves without running a stack. A denial is returned as diag.Diagnostics.
 type Queries interface {
 	// Review stores a decision on a run that waits for approval, and returns the request with the plans that the caller may see.
 	Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error)
@@ -101,9 +100,9 @@ type Queries interface {
 	Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error)
 }
 
-// Simulation is a simulated AWS that can be looked into.
+// Simulation gives access to the sandbox.
 type Simulation struct {
 	List func(ctx context.Context, f sandbox.Filter) ([]sandbox.Resource, error)
-	// StartOver removes the simulated AWS and all records of it. The plane is of no use after it.
+	// StartOver deletes the sandbox and all its state. The plane can't be used afterwards.
 	StartOver func(ctx context.Context) error
 }

@@ -7,16 +7,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// Rollouts is what the command line does with the rollouts of a plane; it reads of them in the run log. Each call returns when what
-// it asks for is durable. A refusal is diag.Diagnostics.
+// Rollouts starts and controls rollouts. The command line reads their progress from the run log. Each call returns once the request is
+// stored durably. A denial is returned as diag.Diagnostics.
 type Rollouts interface {
 	// Begin records a rollout with its assembly, which is nil where it has no stacks. It completes the order's Origin.
 	Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error
 	Decide(ctx context.Context, id string, d spec.Decision) error
 	Cancel(ctx context.Context, id, by string) error
-	// Attend is called again and again by who follows a rollout. Where processes carry rollouts and none carries this one, the
-	// caller's does from then on. It reports whether that is busy with it: not after its end, nor while it waits for a decision.
+	// Attend is called repeatedly while a command follows a rollout. In a mode where local processes execute rollouts, the calling
+	// process takes over a rollout that no process is executing. Attend reports whether it is busy with the rollout, which is false after
+	// the end and while the rollout waits for a decision.
 	Attend(ctx context.Context, id string) (bool, error)
-	// Detach sees to it that a rollout goes on without this process.
+	// Detach makes a rollout continue without this process.
 	Detach(ctx context.Context, id string) error
 }

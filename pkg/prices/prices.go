@@ -1,9 +1,9 @@
-// Package prices is the table of what AWS charges for the parts of a control plane: list prices of us-east-1 in US dollars,
-// without the free tiers.
+// Package prices lists what AWS charges for the parts of a control plane: list prices for us-east-1 in US dollars, without the free
+// tiers.
 //
-// They were compared on 2026-11-30 with stored copies of public pages. AWS's own pages have, in a copy, the price of state
-// transitions and of keys; they load the other tables when they are shown, so that no copy has them, and those prices are
-// as several price guides of 2025 and 2026 agree on. No price was found to be another one.
+// The prices were compared with stored copies of public pages on 2026-11-30, and none differed. The copies of AWS's own pages have the
+// prices of state transitions and keys. Those pages load their other tables dynamically, so the other prices are those on which several
+// price guides of 2025 and 2026 agree.
 package prices
 
 // Price is what one unit costs.

@@ -1,6 +1,6 @@
-// Package remote is the command line's side of a control plane: it uploads what is to be done, starts the execution
-// that admits it, and follows the run in the run log. It may do no more than any caller of the control plane, so the
-// records of stacks are out of its reach: it reads what the control plane reports to it.
+// Package remote is the command line's client for a control plane. It uploads a request, starts the execution that admits it, and follows
+// the run in the run log. It has only a caller's permissions, so it can't read the state of stacks. It reads the control plane's reports
+// instead.
 package remote
 
 import (
@@ -35,8 +35,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
 
-// Starter starts executions of a state machine. An execution of the name that is there already, with the same
-// input or an older one, is success.
+// Starter starts executions of a state machine. It succeeds if an execution with that name already exists, even with an older input.
 type Starter interface {
 	StartExecution(ctx context.Context, name string, input []byte) error
 }

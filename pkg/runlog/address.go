@@ -11,7 +11,7 @@ type StateAddress struct {
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
 }
 
-// Named returns the address of a stack that is stored beside this one, such as a nested stack.
+// Named returns the address of another stack with the same account, region and prefix, such as a nested stack.
 func (a StateAddress) Named(name string) StateAddress {
 	a.Name = name
 	return a

@@ -2,8 +2,8 @@ package runlog
 
 import "strings"
 
-// A run that was cut short has the result FAILED. These summaries of its failure tell it from one in which something went
-// wrong. They are stored, so their words stay.
+// A run that was stopped early has the result FAILED. These failure summaries distinguish it from a run with an error. They are stored,
+// so their text must not change.
 const (
 	// SummaryCancelled may be followed by who has cancelled the run.
 	SummaryCancelled = "the run was cancelled"
@@ -20,7 +20,7 @@ func (f *Failure) NotBegun() bool { return f != nil && f.Summary == SummaryNotBe
 // Cancelled reports whether the run has ended because somebody has cancelled it.
 func (h Header) Cancelled() bool { return h.Failure.Cancelled() }
 
-// Ending is what people are told of a run's end: CANCELLED, NOT BEGUN, or else its result.
+// Ending returns the outcome to display: CANCELLED, NOT BEGUN, or the run's result.
 func Ending(r Result, f *Failure) string {
 	switch {
 	case f.Cancelled():

@@ -11,9 +11,9 @@ var documents = format.Document{Member: "v", Newest: EventVersion}
 // Encode renders a Header, an Op or an Event for a store.
 func Encode(entry any) ([]byte, error) { return documents.Encode(entry) }
 
-// Decode reads a *Header, an *Op or an *Event that a store has under the name file. One that this program can't read is
-// refused with an error of package format; a handle of a newer release makes an operation such a one, since nobody else
-// could say what became of its call.
+// Decode decodes a *Header, an *Op or an *Event that is stored under the name file. It returns an error of package format for an entry
+// that this release can't read. That includes an operation with a handle from a newer release, because only that release can determine
+// the operation's outcome.
 func Decode(file string, body []byte, entry any) error {
 	if err := documents.Decode(file, body, entry); err != nil {
 		return err

@@ -10,15 +10,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/construct"
 )
 
-// EventVersion is the version of the event format. It grows when a member changes its meaning; new members
-// do not change it.
+// EventVersion is the version of the event format. It increases when a field changes its meaning, but not when a field is added.
 const EventVersion = 1
 
 // EventType names what an event reports.
 type EventType string
 
-// The event types. A run's story is RUN_STARTED, PLANNED, then waves and operations, then exactly one
-// RUN_FINISHED.
+// The event types. A run emits RUN_STARTED, PLANNED, the events of waves and operations, and then exactly one RUN_FINISHED.
 const (
 	RunStarted     EventType = "RUN_STARTED"
 	Planned        EventType = "PLANNED"
@@ -32,11 +30,11 @@ const (
 	OpRetry        EventType = "RESOURCE_RETRYING"
 	AssetStarted   EventType = "ASSET_STARTED"
 	AssetPublished EventType = "ASSET_PUBLISHED"
-	AssetSkipped   EventType = "ASSET_SKIPPED" // not published, which is no failure; Message says why
+	AssetSkipped   EventType = "ASSET_SKIPPED" // not published, which is not a failure; Message says why
 	AssetFailed    EventType = "ASSET_FAILED"
 	StackStarted   EventType = "STACK_STARTED" // ChildRun names the run to follow
 	StackFinished  EventType = "STACK_FINISHED"
-	// WaitingForLock: somebody else works on the stack; Message says who, and at which place this run waits.
+	// WaitingForLock reports that the stack is locked. Message has the holder and this run's place in the queue.
 	WaitingForLock EventType = "WAITING_FOR_LOCK"
 	// ApprovalRequested and Queued report that a deployment waits for an approval, or in the control plane's queue. Message has the details.
 	ApprovalRequested EventType = "APPROVAL_REQUESTED"
@@ -51,10 +49,10 @@ const (
 	DriftChecked EventType = "DRIFT_CHECKED"
 )
 
-// Event is one line of a run's story. It carries metadata, never a property value.
+// Event is one entry in a run's timeline. It has metadata, and never a property value.
 type Event struct {
 	Version int `json:"v"`
-	// ID orders the events of one run and makes a repeated one recognisable: see EventID.
+	// ID orders the events of one run and identifies duplicates. See EventID.
 	ID        string    `json:"id"`
 	Type      EventType `json:"type"`
 	Time      time.Time `json:"time"`
@@ -83,7 +81,7 @@ type Event struct {
 	Failure  *Failure `json:"failure,omitempty"`
 	// Origin is where in the app the resource comes from.
 	construct.Origin
-	// SettlingMs is the part of DurationMs after the service had taken the call, while the resource was waited for.
+	// SettlingMs is the part of DurationMs that was spent waiting for the resource to stabilize after the service accepted the request.
 	SettlingMs int64 `json:"settlingMs,omitempty"`
 	// Outline is what is going to be done (on PLANNED, ROLLBACK_STARTED and PLANNED_MORE).
 	Outline *Outline `json:"outline,omitempty"`
@@ -103,8 +101,8 @@ func (e Event) Subject() string {
 	return strings.Join(parts[min(1, len(parts)):max(len(parts)-2, 1)], ".")
 }
 
-// InOrder puts events of any number of runs in the order in which they happened. At equal times a start comes before an end, and the
-// end of a run comes last. Stores have events by id, which tells repeated ones apart.
+// InOrder sorts the events of any number of runs by time. At equal times, a start precedes an end, and the end of a run comes last.
+// Stores order events by ID instead, which they use to detect duplicates.
 func InOrder(events []Event) {
 	slices.SortStableFunc(events, func(a, b Event) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(rank(a), rank(b)), cmp.Compare(a.ID, b.ID))

@@ -6,9 +6,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Forgetter is a Store that deletes what it has of closed runs. Both calls may be repeated, and go on where they were interrupted.
+// Forgetter is a Store that can delete closed runs. Both methods are idempotent, and finish an interrupted deletion.
 type Forgetter interface {
-	// ForgetEvents deletes the events of a run but for its last: whoever follows the run waits for that.
+	// ForgetEvents deletes all events of a run except the last, which followers of the run wait for.
 	ForgetEvents(ctx context.Context, runID string) error
 	// Forget deletes all of a run, its header last.
 	Forget(ctx context.Context, h Header) error

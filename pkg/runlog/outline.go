@@ -5,7 +5,7 @@ import "github.com/slipway-cdk/slipway/pkg/construct"
 // PlannedMore carries the rest of an Outline that is too long for one event.
 const PlannedMore EventType = "PLANNED_MORE"
 
-// Outline is a plan as everybody may know it who can follow its run: names and order, never a value.
+// Outline is the part of a plan that every follower of the run may see: names and order, but no values.
 type Outline struct {
 	// PlanRun is the run whose plan was shown before this one began.
 	PlanRun    string      `json:"planRun,omitempty"`

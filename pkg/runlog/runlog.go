@@ -1,10 +1,12 @@
-// Package runlog is the contract of the run log: what every run is doing and has done. It holds a header per
-// run, the operation journal (intent, handle and result of every operation), the events that people follow,
-// and for every stack the run that is on it now. The implementations are DynamoDB (control plane), objects
-// in the state bucket (--direct) and one SQLite file (--local); runlogtest is the suite that all of them pass.
+// Package runlog defines the run log, which records the progress and history of every run. It has a header for each run, the operation
+// journal (the intent, handle and result of each operation), the events that users follow, and the current run of each stack. The
+// implementations are DynamoDB (control plane), objects in the state bucket (--direct) and a SQLite file (--local). All of them pass the
+// conformance suite in runlogtest.
 //
-// There is no resource property in a header or an event. An operation's record holds the resolved record of
-// its resource, as state does, with secrets already replaced.
+// To fence a run is to raise its epoch, so that the store rejects operations from the processes that were executing it. Recovery does
+// this first.
+//
+// Headers and events have no resource properties. An operation has the state entry of its resource, with secrets redacted.
 package runlog
 
 import (
@@ -17,23 +19,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Errors that callers decide on. Every other error is a failure of the store and may be retried.
+// Errors that callers handle. Any other error is a failure of the store, and the call can be retried.
 var (
 	ErrNotFound = errors.New("run log entry not found")
 	// ErrExists: CreateRun found a header under that id.
 	ErrExists = errors.New("run already exists")
-	// ErrConflict: the entry's version is another one than the caller has read.
+	// ErrConflict means that the entry has changed since the caller read it.
 	ErrConflict = errors.New("run log entry changed meanwhile")
-	// ErrFenced: the run is no longer OPEN, or its epoch is past the caller's: the caller is a late
-	// process of a run that somebody else is settling, and must stop without touching anything.
+	// ErrFenced means that the run's status or epoch is not the one that the caller expects. Another process is recovering the run, and
+	// the caller must stop without changing anything.
 	ErrFenced = errors.New("run is fenced: another process is recovering it")
 )
 
-// Status is where a run stands.
+// Status is the stage of a run's lifecycle.
 type Status string
 
-// A run is NEW when it is requested, OPEN while it holds its lock and works, SETTLING when a janitor has
-// fenced it, and CLOSED once its result stands. It only ever moves forward.
+// A run is NEW when it is requested, OPEN while it holds its lock and works, SETTLING while it is being recovered after a fence, and
+// CLOSED once its result is final. The status never moves backward.
 const (
 	StatusNew      Status = "NEW"
 	StatusOpen     Status = "OPEN"
@@ -58,14 +60,14 @@ type Command string
 const (
 	CommandDeploy  Command = "deploy"
 	CommandDestroy Command = "destroy"
-	// CommandRollback undoes what failed deploys have done, as the stack's rollback journal tells.
+	// CommandRollback reverts the changes of failed deploys that the stack's rollback journal lists.
 	CommandRollback Command = "rollback"
 	CommandPlan     Command = "plan" // compute and store the plan view, touch nothing
 	// CommandCancel cancels another run, for a caller that can't do it itself; it has nothing to do with stacks.
 	CommandCancel Command = "cancel"
 )
 
-// Kind tells a run over one stack's resources from a run over a deployment's assets and stacks.
+// Kind distinguishes the run of one stack from the run of a deployment, which covers assets and stacks.
 type Kind string
 
 // The kinds of run.
@@ -121,8 +123,8 @@ type Header struct {
 	// Decision is the number of the last decision of Next; Waves how many of them were waves.
 	Decision int `json:"decision"`
 	Waves    int `json:"waves"`
-	// Execution is the name of the state machine execution that carries the run now.
-	// If SecretNames is set, it is empty until that execution has started.
+	// Execution is the name of the state machine execution that currently executes the run. If SecretNames is set, it is empty until that
+	// execution has started.
 	Execution string `json:"execution,omitempty"`
 	// SecretNames is true if callers can't compute the names of the executions that the control plane starts for the run.
 	SecretNames bool `json:"secretNames,omitempty"`
@@ -135,7 +137,7 @@ type Header struct {
 	// StateETag and SidecarETag are those of the last save by this run.
 	StateETag   string `json:"stateEtag,omitempty"`
 	SidecarETag string `json:"sidecarEtag,omitempty"`
-	// Phase is where the engine stands: forward, cleanup, rollback.
+	// Phase is the engine's current phase: forward, cleanup or rollback.
 	Phase string `json:"phase,omitempty"`
 
 	CreatedAt  time.Time `json:"createdAt"`
@@ -150,7 +152,7 @@ type Header struct {
 	Version int64 `json:"-"`
 }
 
-// OpStatus is where an operation stands.
+// OpStatus is the stage of an operation's lifecycle.
 type OpStatus string
 
 // The life of an operation: INTENT (recorded before the call), RUNNING (the provider gave a handle), then
@@ -166,14 +168,14 @@ const (
 // Ended reports whether the operation has its result.
 func (s OpStatus) Ended() bool { return s == OpSucceeded || s == OpFailed || s == OpSkipped }
 
-// Lease is how long the holder may still be working on an operation. Once it has ended, or the holder is
-// known to be dead, nobody else can be.
+// Lease limits how long its holder may work on an operation. Once it has expired, or the holder is known to be dead, no process is
+// working on the operation.
 type Lease struct {
 	Holder string    `json:"holder"`
 	Until  time.Time `json:"until"`
 }
 
-// OpError is a failed operation, masked.
+// OpError is the error of a failed operation, with secrets redacted.
 type OpError struct {
 	Kind      provider.Kind `json:"kind"`
 	Code      string        `json:"code,omitempty"`
@@ -194,9 +196,9 @@ type Op struct {
 	Wave      int      `json:"wave"`
 	Status    OpStatus `json:"status"`
 	Lease     Lease    `json:"lease,omitzero"`
-	// Before is the resource's state record when the intent was written; absent when there was none.
+	// Before is the resource's state entry when the intent was written. It is absent if there was none.
 	Before json.RawMessage `json:"before,omitempty"`
-	// After is the state record that the result leads to; absent when the resource is gone.
+	// After is the resource's state entry after the operation. It is absent if the resource was deleted.
 	After json.RawMessage `json:"after,omitempty"`
 	// Masked are keyed digests of the secrets that After holds as "***", by path: what the sidecar will hold.
 	Masked map[string]string `json:"masked,omitempty"`
@@ -204,9 +206,9 @@ type Op struct {
 	Attributes string `json:"attributes,omitempty"`
 	// PhysicalID is what the operation has made or is working on, as soon as it is known.
 	PhysicalID string `json:"physicalId,omitempty"`
-	// Doubts counts the calls in a row after which it was not known what the step had come to.
+	// Doubts counts the consecutive calls whose outcome was unknown.
 	Doubts int `json:"doubts,omitempty"`
-	// Doubt is the kind of the last of them.
+	// Doubt is the error kind of the last call with an unknown outcome.
 	Doubt provider.Kind `json:"doubt,omitempty"`
 	// Drifted names the properties that differed from the drift baseline before an update. It is nil if the resource was not read.
 	Drifted []string `json:"drifted,omitzero"`
@@ -220,7 +222,8 @@ type Op struct {
 	Error     *OpError  `json:"error,omitempty"`
 	// NoEffect is true if the operation has failed and is known to have changed nothing (provider.Error.NoEffect).
 	NoEffect bool `json:"noEffect,omitempty"`
-	// Young: the operation has failed, and what it refers to was written so shortly before that the refusal may come from that.
+	// Young is true if the failure may be due to eventual consistency, because a resource that the operation refers to was written just
+	// before.
 	Young bool `json:"young,omitempty"`
 	// Failures counts the failed attempts before this one, by kind.
 	Failures map[provider.Kind]int `json:"failures,omitempty"`
@@ -229,18 +232,19 @@ type Op struct {
 	ChildRun   string    `json:"childRun,omitempty"`
 	StartedAt  time.Time `json:"startedAt,omitzero"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
-	Folded     bool      `json:"folded,omitempty"`
+	// Folded is unused: the engine neither sets nor reads it.
+	Folded bool `json:"folded,omitempty"`
 	// AcceptedAt is when the attempt has first got a handle to poll.
 	AcceptedAt time.Time `json:"acceptedAt,omitzero"`
 
 	Version int64 `json:"-"`
 }
 
-// Filter narrows ListRuns. Zero members do not narrow.
+// Filter narrows ListRuns. Fields with the zero value match everything.
 type Filter struct {
-	Stack StackRef // matched by the members that are set
+	Stack StackRef // matched by the fields that are set
 	Root  string
-	// Open leaves out the runs that are CLOSED. Finding the others takes no longer for all the closed ones there are.
+	// Open excludes CLOSED runs. The cost of such a listing does not grow with the number of closed runs.
 	Open  bool
 	Limit int
 }
@@ -258,7 +262,7 @@ type Store interface {
 	// ListRuns returns headers, newest first.
 	ListRuns(ctx context.Context, f Filter) ([]Header, error)
 
-	// SetHead records which run is on a stack now; Head returns it, or "" when there was none.
+	// SetHead records the current run of a stack. Head returns it, or "" if there is none.
 	SetHead(ctx context.Context, stack StackRef, runID string) error
 	Head(ctx context.Context, stack StackRef) (string, error)
 
@@ -271,8 +275,8 @@ type Store interface {
 	// Ops returns every operation record of a run, ordered by id.
 	Ops(ctx context.Context, runID string) ([]Op, error)
 
-	// Append stores events. An event whose ID the run already has is dropped: ids are deterministic, so a
-	// repeated step does not tell its story twice.
+	// Append stores events, and ignores an event whose ID the run already has. IDs are deterministic, so a retried step emits no
+	// duplicates.
 	Append(ctx context.Context, events ...Event) error
 	// Events returns the events of a run whose ID is greater than after, ordered by id.
 	Events(ctx context.Context, runID, after string) ([]Event, error)

@@ -2,7 +2,7 @@ package runlog
 
 import "context"
 
-// Standing returns the header of a run as it stands in a store, also where this process remembers another one.
+// Standing reads the header of a run from the store itself, bypassing any cache.
 func Standing(ctx context.Context, s Store, runID string) (Header, error) {
 	if log, remembers := s.(interface {
 		Standing(ctx context.Context, runID string) (Header, error)
@@ -12,7 +12,7 @@ func Standing(ctx context.Context, s Store, runID string) (Header, error) {
 	return s.Header(ctx, runID)
 }
 
-// Some returns some operations of a run, those that there are, and maybe others: from a store that can't tell them apart, all.
+// Some returns the existing operations with the given IDs. If the store can't select by ID, it returns all operations of the run.
 func Some(ctx context.Context, s Store, runID string, ids []string) ([]Op, error) {
 	if log, chooses := s.(interface {
 		Some(ctx context.Context, runID string, ids []string) ([]Op, error)

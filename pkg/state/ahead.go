@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 )
 
-// AheadOfPlan asks at once for the files that a plan of a stack reads one after the other, where the store can be asked ahead.
+// AheadOfPlan prefetches the files that planning a stack reads, if the store supports prefetching.
 func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.Context {
 	keys := append(s.recordKeys(stack, region), s.JournalKey(stack, region), s.pendingMovesKey(), s.instanceKey(stack, region))
 	if s.usesRegistry() {
@@ -15,23 +15,23 @@ func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.C
 	return ahead.Read(ctx, s.Objects, keys...)
 }
 
-// AheadOfWork does the same for the files that a step of a run reads under the stack's lock, and the lock.
+// AheadOfWork prefetches the stack's lock and the files that a step of a run reads under it.
 func (s *Store) AheadOfWork(ctx context.Context, stack, region string) context.Context {
 	return ahead.Read(ctx, s.Objects, append(s.recordKeys(stack, region), s.LockKey(stack, region))...)
 }
 
-// AheadOfMore does the same for a step that remembers the record, and only looks whether it still stands.
+// AheadOfMore prefetches the lock and the state's ETag, for a step that has cached the state and only checks that it is current.
 func (s *Store) AheadOfMore(ctx context.Context, stack, region string) context.Context {
 	return ahead.Look(ahead.Read(ctx, s.Objects, s.LockKey(stack, region)), s.Objects, s.StateKey(stack, region))
 }
 
-// AheadOfEnd does the same for what the end of a run reads beside that: the journal, the exports index that the commands of a region
-// share, and the list of the stack's runs.
+// AheadOfEnd prefetches the other files that the end of a run reads: the rollback journal, the exports index of the command's region, and
+// the index of the stack's runs.
 func (s *Store) AheadOfEnd(ctx context.Context, commandRegion, stack, region string) context.Context {
 	return ahead.Read(ctx, s.Objects, s.JournalKey(stack, region), s.ExportsKey(commandRegion), s.deploymentsKey(stack, region, "index.json"))
 }
 
-// AheadOfIdle does the same for a deploy that expects to write nothing: which record stands, and what its end reads.
+// AheadOfIdle prefetches the state's ETag and the files of AheadOfEnd, for a deploy that expects no changes.
 func (s *Store) AheadOfIdle(ctx context.Context, commandRegion, stack, region string) context.Context {
 	return ahead.Look(s.AheadOfEnd(ctx, commandRegion, stack, region), s.Objects, s.StateKey(stack, region))
 }

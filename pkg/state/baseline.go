@@ -39,7 +39,8 @@ func keysChecksum(observed map[string]any) string {
 	return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(strings.Join(slices.Sorted(maps.Keys(observed)), ","))))
 }
 
-// BaselineRefused reports whether nobody knows where the live model of the resource has secrets: it may be neither recorded nor shown.
+// BaselineRefused reports whether it is unknown which live properties of the resource are secret. They must then be neither stored nor
+// shown.
 func (r *Resource) BaselineRefused() bool {
 	_, stands := r.Extra[refused]
 	return stands

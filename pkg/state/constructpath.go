@@ -7,10 +7,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// constructPath is the member in which cdkd keeps aws:cdk:path, for display.
+// constructPath is the field in which cdkd stores aws:cdk:path, for display.
 const constructPath = "constructPath"
 
-// ConstructPath is the path of the resource's construct when it was last written; "" where that is not known, and for nil.
+// ConstructPath returns the construct path that the resource had when it was last written. It returns "" if that is unknown or r is nil.
 func (r *Resource) ConstructPath() string {
 	var path string
 	if r == nil || json.Unmarshal(r.Extra[constructPath], &path) != nil {
@@ -19,7 +19,7 @@ func (r *Resource) ConstructPath() string {
 	return path
 }
 
-// SetConstructPath records a path. An empty one leaves what is known.
+// SetConstructPath records a construct path. It ignores an empty one.
 func (r *Resource) SetConstructPath(path string) {
 	raw, err := format.Marshal(path)
 	if err != nil || path == "" {

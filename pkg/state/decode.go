@@ -11,10 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Decode reads state.json. It accepts versions 1 to NewestVersion and a missing version, and returns a
-// *VersionError for any other. A record whose members do not have the shape that the format gives them is
-// refused with a *DamagedError that names every such member: read as empty, it would make a deploy create
-// what already stands, or replace it.
+// Decode reads state.json. It accepts versions 1 to NewestVersion and a missing version, and returns a *VersionError for any other. If
+// fields have the wrong type, it returns a *DamagedError that names all of them. Reading such a field as empty would make a deploy create
+// or replace a resource that already exists.
 func Decode(data []byte) (*Record, error) {
 	d := decoder{severity: diag.Error}
 	rec, err := d.record(data)
@@ -27,7 +26,7 @@ func Decode(data []byte) (*Record, error) {
 	return rec, nil
 }
 
-// Check returns what Decode would refuse the record for, or nil.
+// Check returns the error that Decode would return.
 //
 // Deprecated: Use the error of [Decode].
 func Check(data []byte) error {
@@ -35,9 +34,8 @@ func Check(data []byte) error {
 	return err
 }
 
-// DecodeLenient reads a damaged record for a command that changes nothing, such as diff: what has the wrong
-// shape is read as empty or left out, with a warning each. What it returns must never be saved or deployed
-// against. Text that is not JSON and an unsupported version remain errors.
+// DecodeLenient reads damaged state for a read-only command such as diff. A field of the wrong type is read as empty or omitted, with a
+// warning. The result must never be saved or used for a deploy. Invalid JSON and an unsupported version are still errors.
 func DecodeLenient(data []byte) (*Record, diag.Diagnostics, error) {
 	d := decoder{severity: diag.Warning}
 	rec, err := d.record(data)
@@ -47,7 +45,7 @@ func DecodeLenient(data []byte) (*Record, diag.Diagnostics, error) {
 	return rec, d.found, nil
 }
 
-// DecodeResource reads one resource record, refusing a damaged one as Decode does.
+// DecodeResource reads one resource entry, with the checks of Decode.
 func DecodeResource(data []byte) (*Resource, error) {
 	d := decoder{severity: diag.Error}
 	var v any
@@ -81,7 +79,7 @@ func (r *Resource) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// decoder collects what is wrong with a record; severity decides whether that refuses it.
+// decoder collects the problems in a state file. severity determines whether they are errors or warnings.
 type decoder struct {
 	severity diag.Severity
 	stack    string
@@ -120,7 +118,7 @@ func notJSON(what string, err error) error {
 }
 
 func (d *decoder) record(data []byte) (*Record, error) {
-	// The text is read once, into plain values: records reach megabytes.
+	// Parse the text only once, because state files can have several megabytes.
 	var v any
 	if err := unmarshal(data, &v); err != nil {
 		return nil, notJSON("the state", err)
@@ -214,7 +212,7 @@ func (d *decoder) object(m map[string]any, name string, required bool, logicalID
 	return o
 }
 
-// extra encodes the members that the struct known has no field for.
+// extra encodes the keys that the struct known has no field for.
 func (d *decoder) extra(m map[string]any, known any, logicalID, path string) map[string]json.RawMessage {
 	var extra map[string]json.RawMessage
 	names := fieldNames(known)
@@ -251,7 +249,7 @@ func (d *decoder) resources(m map[string]any) map[string]*Resource {
 	return out
 }
 
-// resource reads one resource record. It returns nil for one that cannot be used at all.
+// resource reads one resource entry. It returns nil if the entry is unusable.
 func (d *decoder) resource(v any, there bool, logicalID, path string) *Resource {
 	m, ok := v.(map[string]any)
 	if !ok {
@@ -321,7 +319,7 @@ func (d *decoder) strings(m map[string]any, name, logicalID, path string) []stri
 	return out
 }
 
-// list reads a list of objects whose members are all strings; read says whether one is complete.
+// list reads a list of objects whose fields are all strings. read converts one and reports whether it is complete.
 func list[T any](d *decoder, m map[string]any, name, members string, read func(func(string) string) (T, bool)) []T {
 	v, there := m[name]
 	if !there {
@@ -393,7 +391,7 @@ func (d *decoder) orphans(m map[string]any) []Orphan {
 	return out
 }
 
-// milliseconds reads a timestamp. A record is not refused over one: it decides nothing.
+// milliseconds reads a timestamp. An invalid one is not an error, because no decision depends on it.
 func milliseconds(v any) int64 {
 	n, _ := v.(json.Number)
 	return integer(json.RawMessage(n))

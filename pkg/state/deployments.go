@@ -56,7 +56,7 @@ type DeploymentCounts struct {
 	Skipped int `json:"skipped,omitempty"`
 }
 
-// DeploymentError is the error of an event, masked.
+// DeploymentError is the error of an event, with secrets redacted.
 type DeploymentError struct {
 	Name         string `json:"name"`
 	Message      string `json:"message"`
@@ -148,8 +148,8 @@ func DecodeEvents(data []byte) ([]DeploymentEvent, error) {
 	return out, nil
 }
 
-// WriteDeployment stores the story of one run in cdkd's format, adds run to the index, and removes the events
-// of runs that the index no longer names. It may be repeated. run.EventCount is set here.
+// WriteDeployment stores the events of one run in cdkd's format, adds run to the index, and deletes the events of runs that have dropped
+// out of the index. It is idempotent. It sets run.EventCount.
 func (s *Store) WriteDeployment(ctx context.Context, stack, region string, events []DeploymentEvent, run DeploymentRun) error {
 	fail := func(err error) error {
 		return fmt.Errorf("writing the deployment events of stack %s in %s: %w", stack, Region(region), err)
@@ -245,7 +245,7 @@ func (s *Store) deriveDeployments(ctx context.Context, stack, region string) (*D
 		}
 		events, err := s.LoadDeploymentEvents(ctx, stack, region, runID)
 		if err != nil {
-			continue // one unreadable story does not hide the others
+			continue // one unreadable event file does not hide the others
 		}
 		run := DeploymentRun{RunID: runID, Result: "UNKNOWN", EventCount: len(events)}
 		for _, e := range events {

@@ -12,13 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Digest is the SHA-256, in hex, of what a record says, whoever wrote it and when: of its encoding with
-// members in order and without version and lastModified. nil, the absent record, has the digest "". Two
-// records have one digest exactly if they state the same.
+// Digest returns the SHA-256 of the state's content, in hex. It hashes the encoding with sorted keys and without version and
+// lastModified, so two states have the same digest exactly if they have the same content, whichever tool wrote them. The digest of nil is
+// "".
 //
-// It is what binds a sidecar to a record. An ETag cannot: it is known only after the write, and in a bucket
-// with SSE-KMS it says nothing about the content
-// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html).
+// The digest binds a sidecar to a state. An ETag can't do that: it is known only after the write, and with SSE-KMS it does not depend on
+// the content (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html).
 func Digest(r *Record) (string, error) {
 	if r == nil {
 		return "", nil
@@ -54,8 +53,8 @@ func (r *Record) hasExtra() bool {
 	return false
 }
 
-// inOrder encodes a record with the members of every object sorted, so that their order inside Extra does not matter. The values of
-// resources, which are nearly all of a record, are sorted as they are.
+// inOrder encodes the state with the keys of every object sorted, so that their order in Extra does not matter. Resource values, which
+// are most of the state, need no extra pass because encoding sorts them.
 func (r *Record) inOrder() ([]byte, error) {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {
@@ -78,7 +77,7 @@ func (r *Record) inOrder() ([]byte, error) {
 	if err != nil || !bytes.Contains(body, []byte(`\ufffd`)) {
 		return body, err
 	}
-	// A text that is no UTF-8 is encoded otherwise once it has been read back.
+	// A string that is not valid UTF-8 is encoded differently after a round trip.
 	var read any
 	if err := unmarshal(body, &read); err != nil {
 		return nil, err
@@ -86,7 +85,7 @@ func (r *Record) inOrder() ([]byte, error) {
 	return format.Marshal(read)
 }
 
-// members are those that MarshalJSON writes.
+// members returns the fields that MarshalJSON writes.
 func (r *Resource) members() (map[string]any, error) {
 	all, known := map[string]any{}, fieldNames(resourceJSON{})
 	for field, value := range reflect.ValueOf(r.plain()).Fields() {
@@ -108,7 +107,7 @@ func (r *Resource) members() (map[string]any, error) {
 	return all, nil
 }
 
-// reread decodes what a value is encoded as.
+// reread encodes a value and decodes the result.
 func reread(v json.Marshaler, into any) error {
 	body, err := v.MarshalJSON()
 	if err != nil {

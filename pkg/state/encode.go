@@ -60,9 +60,9 @@ type orphanJSON struct {
 	State      *Resource `json:"state"`
 }
 
-// Encode renders state.json (docs/state-format.md#state-file): two spaces of indent, no trailing newline, no HTML escaping.
-// Empty resources, outputs, properties and attributes are written as {}; every other empty member is left
-// out. It writes Version as it stands; Save sets it.
+// Encode renders state.json (docs/state-format.md#state-file) with an indent of two spaces, no trailing newline and no HTML escaping.
+// Empty resources, outputs, properties and attributes are written as {}, and other empty fields are omitted. Encode writes Version
+// unchanged. Save sets it.
 func (r *Record) Encode() ([]byte, error) {
 	line, err := r.MarshalJSON()
 	if err != nil {
@@ -81,8 +81,8 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 	return withExtra(r.plain(), r.Extra)
 }
 
-// plain is the record as a struct of plain values. encoding/json checks and copies whatever a MarshalJSON
-// returns, at every level, so it is only used where a member of Extra needs it.
+// plain returns the state as a struct of plain values. encoding/json validates and copies the result of MarshalJSON at every level, so a
+// resource uses that method only if its Extra requires it.
 func (r *Record) plain() recordJSON {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {
@@ -102,8 +102,7 @@ func (r *Record) plain() recordJSON {
 	}
 }
 
-// MarshalJSON implements json.Marshaler: a resource record as it stands in state.json, in the rollback
-// journal and in the operation journal.
+// MarshalJSON implements json.Marshaler. state.json, the rollback journal and the operation journal all use this encoding.
 func (r *Resource) MarshalJSON() ([]byte, error) {
 	return withExtra(r.plain(), r.Extra)
 }

@@ -10,30 +10,30 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Errors that callers decide on.
+// Errors that callers handle.
 var (
-	// ErrNotFound: no record, sidecar, journal, index or lock stands under that name.
+	// ErrNotFound means that the state, sidecar, journal, index or lock does not exist.
 	ErrNotFound = errors.New("not found in the state store")
-	// ErrModified: what stands there is not what the caller has read, and not what it was about to write.
+	// ErrModified means that the stored file is neither what the caller read nor what it was about to write.
 	ErrModified = errors.New("modified by another process since it was read")
-	// ErrLockLost: the lock is no longer the caller's. It must stop without writing anything.
+	// ErrLockLost means that the caller no longer holds the lock. It must stop without writing anything.
 	ErrLockLost = errors.New("the stack lock was lost")
 )
 
-// IsNotFound reports whether err says that nothing stands there.
+// IsNotFound reports whether err wraps ErrNotFound.
 func IsNotFound(err error) bool { return errors.Is(err, ErrNotFound) }
 
-// IsModified reports whether err says that somebody else has written in between.
+// IsModified reports whether err wraps ErrModified.
 //
 // Deprecated: Use errors.Is with [ErrModified].
 func IsModified(err error) bool { return errors.Is(err, ErrModified) }
 
-// VersionError is a file in a format version that this Slipway does not know. It is never read as far as it
-// goes: a member that is ignored may be the one that matters.
+// VersionError reports a file whose format version this release does not know. Such a file is not read partially, because an ignored
+// field could be essential.
 type VersionError struct {
 	File    string // "state record", "rollback journal", "exports index", "sidecar"
 	Stack   string
-	Version string // as it stands in the file
+	Version string // as written in the file
 	Known   int    // the highest version that can be read
 }
 
@@ -46,7 +46,7 @@ func (e *VersionError) Error() string {
 	return fmt.Sprintf("the %s%s has the %s, and this Slipway reads up to %d: upgrade Slipway", e.File, of, e.version(), e.Known)
 }
 
-// Newer reports whether the file is in order and only too new; else its version is none at all.
+// Newer reports whether the version is valid but too new. Otherwise it is not a valid version.
 func (e *VersionError) Newer() bool {
 	n, err := strconv.Atoi(e.Version)
 	return err == nil && n > e.Known
@@ -69,8 +69,7 @@ func (e *VersionError) Unwrap() error {
 	}
 }
 
-// DamagedError is a file whose content does not have the shape of its format. Its Diagnostics name every
-// member that is wrong.
+// DamagedError reports a file that does not match its format. Its Diagnostics name every invalid field.
 type DamagedError struct {
 	Diagnostics diag.Diagnostics
 }
@@ -87,8 +86,8 @@ func IsDamaged(err error) bool {
 	return errors.As(err, &d)
 }
 
-// Printable returns s without control characters and without the invisible ones that reorder text: what
-// others have written into a lock or a record must not reach a terminal as commands (docs/state-format.md#lock).
+// Printable removes control characters, and invisible characters that reorder text, from s. Text that others wrote to a lock or to the
+// state must not control the terminal (docs/state-format.md#lock).
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.Is(unicode.Cf, r) || r == '\u2028' || r == '\u2029' || r == unicode.ReplacementChar {

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// ExportOwners names the stacks that export these names, in the region of self and its account. It goes by the index of
-// indexRegion, and believes the records: a name that the index does not have is free.
+// ExportOwners returns the other stacks that export these names in the region and account of self. It looks names up in the index of
+// indexRegion and confirms them in the state. A name that is not in the index is free.
 //
 // Deprecated: Use [Store.ExportOwnersIn].
 func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []string, self Ref, account string) (map[string]Ref, error) {
@@ -84,18 +84,19 @@ func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string,
 	return owners, nil
 }
 
-// surelyExports reports whether a stack exports a name. State that does not tell exports from outputs may have an output of that name.
+// surelyExports reports whether a stack definitely exports a name. In state that does not list its exports, a name that is valid for an
+// output may be only an output.
 func (r *Record) surelyExports(name string) bool {
 	_, exported := r.Exports()[name]
 	return exported && (r.ExportNames != nil || !plainName().MatchString(name))
 }
 
-// plainName is what outputs can be called.
+// plainName matches valid output names.
 var plainName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
 var arnAccount = lazy.Regexp(`^arn:[a-z0-9-]+:[a-z0-9-]+:[a-z0-9-]*:([0-9]{12}):`)
 
-// account is that of the stack's resources, as an ARN of one of them tells; "" where none does.
+// account returns the account in the ARN of one of the stack's resources, or "" if none has an ARN.
 func (r *Record) account() string {
 	for _, res := range r.Resources {
 		for _, v := range append([]any{res.PhysicalID}, res.Attributes["Arn"]) {

@@ -20,9 +20,8 @@ import (
 // IndexVersion is the version of the exports index and of the deployments index. A higher one is refused.
 const IndexVersion = 1
 
-// ExportsIndex is exports.json (docs/state-format.md#outputs-and-exports): every output, by name, of the stacks that were
-// deployed by commands of one region. It is a cache of what the records say and nothing is decided by it
-// alone.
+// ExportsIndex is exports.json (docs/state-format.md#outputs-and-exports). It has the outputs, by name, of the stacks that commands in
+// one region have deployed. It is a cache of the state files, and no decision depends on it alone.
 type ExportsIndex struct {
 	IndexVersion int               `json:"indexVersion"`
 	Region       string            `json:"region"`
@@ -39,7 +38,7 @@ func (v *ExportsIndex) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainExportsIndex)(v), &v.Extra)
 }
 
-// Export is one output and the stack that it is of.
+// Export is one output and the stack that produces it.
 type Export struct {
 	// Value is nil where the producer could not resolve the output: cdkd then writes no value.
 	Value          any                        `json:"value,omitzero"`
@@ -84,13 +83,13 @@ const (
 	readsAtOnce     = 16
 )
 
-// LoadExports returns the exports index of a region and its ETag. A missing or damaged one is rebuilt from
-// the records of that region, in memory: the ETag is then that of the damaged file, or "".
+// LoadExports returns the exports index of a region and its ETag. It rebuilds a missing or damaged index in memory from that region's
+// state files. The ETag is then that of the damaged file, or "".
 func (s *Store) LoadExports(ctx context.Context, region string) (*ExportsIndex, string, error) {
 	return s.loadExports(ctx, region, Ref{})
 }
 
-// loadExports is LoadExports for a caller that knows the exports of one stack: its record is not read.
+// loadExports is like LoadExports, but a rebuild skips the stack known, whose exports the caller already has.
 func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*ExportsIndex, string, error) {
 	obj, err := s.Objects.Get(ctx, s.ExportsKey(region))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
@@ -121,10 +120,9 @@ func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*Exp
 	return x, obj.ETag, nil
 }
 
-// UpdateExports makes the index of indexRegion, the region of the command that runs
-// (docs/state-format.md#outputs-and-exports), say exactly exports of the stack; nil takes the stack out. It does not write
-// when nothing changes. A concurrent update is merged, in up to five attempts. The index is a cache: a caller warns about
-// an error and goes on.
+// UpdateExports replaces the stack's exports in the index of indexRegion, which is the command's region
+// (docs/state-format.md#outputs-and-exports). nil removes them. It writes nothing if the index is unchanged, and merges with concurrent
+// updates in up to five attempts. The index is a cache, so the caller should treat an error as a warning.
 func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region string, exports map[string]any) error {
 	return s.changeExports(ctx, indexRegion, Ref{stack, Region(region)}, func(x *ExportsIndex) {
 		for name, e := range x.Exports {
@@ -225,7 +223,7 @@ func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, na
 			continue
 		}
 		e := Export{Value: value, ProducerStack: r.ref.Stack, ProducerRegion: r.ref.Region}
-		// Best effort: the answer does not depend on it.
+		// This update is best effort. The result does not depend on it.
 		indexed := e
 		indexed.Value = r.rec.ResolvedExports()[name]
 		_ = s.changeExports(ctx, indexRegion, Ref{}, func(x *ExportsIndex) { x.Exports[name] = indexed })
@@ -272,7 +270,7 @@ func (s *Store) storedExports(ctx context.Context, region string) (*ExportsIndex
 	return x, nil
 }
 
-// scanned is one record as a search sees it: err says what is wrong with it, rec is what can be read, without its resources.
+// scanned is one state file that a search has read. rec is its readable part, without resources, and err is its problem, if any.
 type scanned struct {
 	ref           Ref
 	rec           *Record
@@ -280,7 +278,7 @@ type scanned struct {
 	importsUnread bool
 }
 
-// scan reads every record of a scope but one, in the order of List. Records that vanish meanwhile are left out.
+// scan reads the state of every stack in the scope except but, in the order of List. It skips state that is deleted meanwhile.
 func (s *Store) scan(ctx context.Context, scope Scope, but Ref) ([]scanned, error) {
 	refs, err := s.List(ctx)
 	if err != nil {

@@ -11,13 +11,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// The versions of state.json that matter to a writer. What each one has added is told in docs/compatibility.md.
+// The versions of state.json that matter to a writer. docs/compatibility.md lists what each one added.
 const (
 	// NewestVersion is the highest version that Slipway reads and writes.
 	NewestVersion = 18
-	// DefaultVersion is what a new stack's record gets.
+	// DefaultVersion is the version of a new stack's state.
 	DefaultVersion = 16
-	// OldestNewVersion is the lowest that a new stack's record can get: for teams whose cdkd reads no more.
+	// OldestNewVersion is the lowest version that a new stack can get. It is for teams with an older cdkd.
 	OldestNewVersion = SchemaVersion
 
 	versionExportNames   = 9
@@ -28,10 +28,10 @@ const (
 	versionReferenceSent = 18
 )
 
-// FormatVariable is the environment variable that says which version the record of a new stack gets.
+// FormatVariable is the environment variable that sets the version of a new stack's state.
 const FormatVariable = "SLIPWAY_STATE_FORMAT"
 
-// ParseFormat reads the value of FormatVariable; "" is 0, which leaves the choice open.
+// ParseFormat parses the value of FormatVariable. It returns 0, meaning unset, for "".
 func ParseFormat(value string) (int, error) {
 	if value = strings.TrimSpace(value); value == "" {
 		return 0, nil
@@ -43,8 +43,7 @@ func ParseFormat(value string) (int, error) {
 	return version, nil
 }
 
-// CheckNewVersion refuses a version that no new record can get. The two newest belong to members that Slipway does not
-// write, so a new record has no use for them.
+// CheckNewVersion rejects a version that a new stack can't get. The two newest versions only add fields that Slipway does not write.
 func CheckNewVersion(version int) error {
 	if version < OldestNewVersion || version > DefaultVersion {
 		return noNewVersion(strconv.Itoa(version))
@@ -60,22 +59,21 @@ func noNewVersion(value string) error {
 	}
 }
 
-// NamesExports reports whether a record of this version lists which of its outputs are exports.
+// NamesExports reports whether state of this version lists which outputs are exports.
 func NamesExports(version int) bool { return version >= versionExportNames }
 
-// MarksNoEcho reports whether a record of this version tells where NoEcho values stand as "***".
+// MarksNoEcho reports whether state of this version lists where "***" replaces NoEcho values.
 func MarksNoEcho(version int) bool { return version >= versionNoEchoLeaves }
 
-// HasInstance reports whether a stack whose first record is of this version gets an instance id.
+// HasInstance reports whether a stack that is created with this version gets an instance ID.
 func HasInstance(version int) bool { return version >= versionInstance }
 
-// HasInstanceStackID reports whether AWS::StackId of a stack whose first record is of this version is made from its
-// instance id.
+// HasInstanceStackID reports whether a stack that is created with this version derives AWS::StackId from its instance ID.
 func HasInstanceStackID(version int) bool { return version >= versionStackID }
 
-// written is the version that a record is saved in: the one that it came in, so that no tool that would do harm to its
-// members can open it again. The two newest are only for members of theirs, and what is older than the first version
-// that Slipway has written becomes that one.
+// written returns the version in which the state is saved. That is normally the version that was read, so that older tools, which would
+// damage its fields, still can't open it. The two newest versions are kept only while their fields are present, and a version below
+// SchemaVersion is raised to it.
 func (r *Record) written() int {
 	if r.Version < versionNoEchoMacs {
 		return max(r.Version, SchemaVersion)
@@ -92,7 +90,7 @@ func (r *Record) written() int {
 	return version
 }
 
-// eachResource visits every resource record that the record holds, live, orphaned or superseded.
+// eachResource visits every resource entry: live, orphaned or superseded.
 func (r *Record) eachResource(visit func(*Resource)) {
 	for _, res := range r.Resources {
 		visit(res)
@@ -105,8 +103,8 @@ func (r *Record) eachResource(visit func(*Resource)) {
 	}
 }
 
-// Members of a resource record that describe the values which were last sent or read, by cdkd's own means. Once
-// Slipway has sent others they would say something false: cdkd would skip a change, or find one that is none.
+// cdkd uses these fields to describe the values that it last sent or read. They become wrong when Slipway sends other values, and cdkd
+// would then miss a change or report a false one.
 var (
 	describeSent = []string{
 		"referenceProvenance", "maskedPropertyFingerprints", "maskedPropertyInputFingerprints",
@@ -117,15 +115,15 @@ var (
 	describeOutputs = []string{"outputReferenceProvenance", "skippedOutputs", "conditionVerdicts", "nestedSsmNamesChecked"}
 )
 
-// refused names the mark of a resource whose live model may not be recorded, and refusedWhy its reason.
+// refused is the field that marks a resource whose live properties must not be stored. refusedWhy has the reason.
 const (
 	refused       = "observedBaselineRefused"
 	refusedWhy    = "observedBaselineRefusalReason"
 	refusedByCdkd = "incomplete-resolution"
 )
 
-// AfterUpdate is what of a resource's record outlives an update in place: who and how old the resource is, and the
-// members that neither tool of today knows. What described the values before is left out.
+// AfterUpdate copies to next the fields that survive an in-place update: the metadata, the name generations and unknown fields. It omits
+// the fields that described the previous values.
 func (r *Resource) AfterUpdate(next *Resource) {
 	next.Metadata = r.Metadata
 	next.NameGeneration, next.NameGenerationHigh = r.NameGeneration, r.NameGenerationHigh
@@ -138,11 +136,11 @@ func (r *Resource) AfterUpdate(next *Resource) {
 		delete(next.Extra, refusedWhy)
 		return
 	}
-	// It could not be told where a secret sits in the live model, and an update has not changed that.
+	// The positions of secrets in the live properties were unknown, and an update does not change that.
 	next.ObservedProperties = nil
 }
 
-// DropOutputDetails removes what described the outputs before, and what only the deploy that wrote them could know.
+// DropOutputDetails removes cdkd's fields that described the previous outputs, or that only the deploy which wrote them could know.
 func (r *Record) DropOutputDetails() { r.Extra = without(r.Extra, setOf(describeOutputs)) }
 
 func setOf(names []string) map[string]bool {
@@ -153,7 +151,7 @@ func setOf(names []string) map[string]bool {
 	return set
 }
 
-// Exports are the outputs that other stacks may import: those that the record lists, and all where it lists none.
+// Exports returns the outputs that other stacks may import: those in ExportNames, or all outputs if that is nil.
 func (r *Record) Exports() map[string]any {
 	if r.ExportNames == nil {
 		return r.Outputs
@@ -167,7 +165,7 @@ func (r *Record) Exports() map[string]any {
 	return out
 }
 
-// Superseded is the old half of a replacement that awaits its deletion, as cdkd records it.
+// Superseded is a replaced resource that has not been deleted yet, in cdkd's format.
 type Superseded struct {
 	LogicalID string
 	Resource  *Resource
@@ -187,7 +185,7 @@ func (s Superseded) MarshalJSON() ([]byte, error) {
 	return withExtra(supersededJSON{LogicalID: s.LogicalID, State: s.Resource}, s.Extra)
 }
 
-// Retire notes that a resource has left the stack, so that the next one of its logical id gets another name.
+// Retire records that a resource has left the stack, so that the next resource with its logical ID gets a different name.
 func (r *Record) Retire(logicalID string, res *Resource) {
 	if r.StackInstanceID == "" || res == nil {
 		return
@@ -203,8 +201,8 @@ func (r *Record) Retire(logicalID string, res *Resource) {
 	r.RetiredNameGenerations[logicalID] = high
 }
 
-// ExportList is how the record lists these exports: sorted, never nil, so that the list is written where it is empty, too.
-// Where the record's version can't tell exports from outputs it is nil.
+// ExportList returns the value of ExportNames for these exports. It is sorted and not nil, so that an empty list is written too. It is
+// nil only if the state's version can't list exports.
 func (r *Record) ExportList(exports map[string]bool) []string {
 	if !NamesExports(r.Version) {
 		return nil

@@ -6,23 +6,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Handover marks the record of a stack that is on its way from or to CloudFormation. Both may name its resources then, so nothing
-// but the command that has begun it acts on the record.
+// Handover marks the state of a stack that is being migrated from or to CloudFormation. Both tools may refer to its resources meanwhile,
+// so only the command that started the migration may act on the state.
 type Handover struct {
 	Version int `json:"version"`
-	// Command is "import" or "export", and RunID the run that has begun it.
+	// Command is "import" or "export". RunID is the run that started the migration.
 	Command string `json:"command"`
 	RunID   string `json:"runId"`
-	// Stacks are those of CloudFormation, parents first: IDs of what is to go, names of what is to come.
+	// Stacks are the CloudFormation stacks, parents first: the IDs of those to be deleted, or the names of those to be created.
 	Stacks []string `json:"stacks,omitempty"`
-	// Resources is a digest of what the stack that is to go had when it was recorded.
+	// Resources is a digest of the resources that the stack to be deleted had when the mark was written.
 	Resources string `json:"resources,omitempty"`
-	// Decided: it can only be finished. Undoing: it can only be taken back.
+	// Decided means that the migration can only be finished. Undoing means that it can only be rolled back.
 	Decided bool `json:"decided,omitempty"`
 	Undoing bool `json:"undoing,omitempty"`
 }
 
-// HandoverVersion is the version of the marks that this release writes, and can go on with.
+// HandoverVersion is the version of the Handover marks that this release writes and can resume.
 const HandoverVersion = 1
 
 const (
@@ -30,7 +30,7 @@ const (
 	formerMember   = "slipwayFormerly"
 )
 
-// Handover is the record's mark, nil for none or no record. One that can't be read has no version.
+// Handover returns the migration mark, or nil if there is none or r is nil. An unreadable mark has version 0.
 func (r *Record) Handover() *Handover {
 	if r == nil || r.Extra[handoverMember] == nil {
 		return nil
@@ -45,7 +45,7 @@ func (r *Record) Handover() *Handover {
 // SetHandover marks the record; nil removes the mark.
 func (r *Record) SetHandover(h *Handover) { r.Extra = withMember(r.Extra, handoverMember, h, h != nil) }
 
-// Refusal is the answer to other work on the stack.
+// Refusal returns the diagnostic for any other command on the stack.
 func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostics {
 	way, again := "to", "slipway export "+OutermostStack(stack)
 	if h.Command == "import" {
@@ -58,13 +58,14 @@ func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostic
 	}}
 }
 
-// Former is what AWS::StackName and AWS::StackId were while CloudFormation had the stack. They stay, since names are made of them.
+// Former has the values that AWS::StackName and AWS::StackId had under CloudFormation. They are kept because resource names derive from
+// them.
 type Former struct {
 	StackID   string `json:"stackId,omitempty"`
 	StackName string `json:"stackName,omitempty"`
 }
 
-// Former is zero for a stack that CloudFormation never had.
+// Former returns the zero value for a stack that CloudFormation never managed.
 func (r *Record) Former() Former {
 	var f Former
 	if r == nil || r.Extra[formerMember] == nil || unmarshal(r.Extra[formerMember], &f) != nil {
@@ -73,5 +74,5 @@ func (r *Record) Former() Former {
 	return f
 }
 
-// SetFormer notes it.
+// SetFormer records the stack's name and ID under CloudFormation.
 func (r *Record) SetFormer(f Former) { r.Extra = withMember(r.Extra, formerMember, f, f != Former{}) }

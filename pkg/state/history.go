@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Stored returns the record of a stack byte for byte, whatever is in it, or ErrNotFound.
+// Stored returns the raw bytes of a stack's state without validating them, or ErrNotFound.
 func (s *Store) Stored(ctx context.Context, stack, region string) ([]byte, error) {
 	data, _, _, err := s.read(ctx, stack, region)
 	return data, err
 }
 
-// DeploymentIDs lists the runs whose events stand beside the record of a stack, oldest first.
+// DeploymentIDs lists the runs whose events are stored with the stack's state, oldest first.
 func (s *Store) DeploymentIDs(ctx context.Context, stack, region string) ([]string, error) {
 	base := s.deploymentsKey(stack, region, "")
 	infos, err := s.Objects.List(ctx, base)
@@ -29,7 +29,7 @@ func (s *Store) DeploymentIDs(ctx context.Context, stack, region string) ([]stri
 	return ids, nil
 }
 
-// ForgetDeployments deletes the events of a run and of all before it, once the index names them no more. It may be repeated.
+// ForgetDeployments removes a run and all earlier runs from the index, and then deletes their events. It is idempotent.
 func (s *Store) ForgetDeployments(ctx context.Context, stack, region, newest string) error {
 	x, etag, err := s.LoadDeployments(ctx, stack, region)
 	if err != nil {

@@ -9,16 +9,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Unread is a stack of which it can't be told what it imports.
+// Unread is a stack whose imports could not be read completely.
 type Unread struct {
 	Stack, Region string
 	Err           error
 }
 
-// FindImporters lists the stacks whose last deploy has read one of the named exports of a stack; with no names, any of
-// its exports, and of those of the stacks nested in it. What is nested in the stack itself does not count. It reads every record, since a producer must not vanish under a consumer because a cache was stale
-// (docs/state-format.md#outputs-and-exports). A record that is damaged, or of a newer format, is asked for its imports
-// alone; unread are those where these may be more.
+// FindImporters lists the stacks whose last deploy read one of the named exports of a stack. With no names, it considers every export of
+// the stack and of its nested stacks. The stack's own nested stacks don't count as importers.
+//
+// It reads every state file, because a stale cache must not allow a producer to be deleted while it has a consumer
+// (docs/state-format.md#outputs-and-exports). From damaged or newer state it reads only the imports. unread lists the stacks that may
+// have more imports than could be read.
 func (s *Store) FindImporters(ctx context.Context, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
 	return s.FindImportersIn(ctx, Scope{}, stack, region, exportNames)
 }
@@ -60,7 +62,7 @@ func (s *Store) FindImportersIn(ctx context.Context, scope Scope, stack, region 
 	return found, unread, nil
 }
 
-// importsOf gives the imports of a record as far as they can be read, with an error where that is not all of them.
+// importsOf returns the readable imports of a stack, with an error if there may be more.
 func (s *Store) importsOf(ctx context.Context, r scanned) ([]Import, error) {
 	if r.rec != nil {
 		if r.importsUnread {
@@ -81,10 +83,10 @@ func (s *Store) importsOf(ctx context.Context, r scanned) ([]Import, error) {
 		return nil, r.err
 	}
 	d := decoder{severity: diag.Warning}
-	return d.imports(m), r.err // a newer format may tell more elsewhere
+	return d.imports(m), r.err // a newer format may list more imports elsewhere
 }
 
-// Importers is FindImporters where every record has to be readable.
+// Importers is like FindImporters, but fails if the imports of any stack can't be read.
 func (s *Store) Importers(ctx context.Context, stack, region string, exportNames []string) ([]Importer, error) {
 	found, unread, err := s.FindImporters(ctx, stack, region, exportNames)
 	if err != nil {

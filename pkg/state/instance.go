@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// The instance id is made once for the life of a stack and goes with its record. Names of resources and AWS::StackId
-// are made from it, as cdkd makes them, so that a stack of the same name in another account, region or time has others.
-// It is not shown to anybody: who knows it can tell the names that will be taken.
+// A stack's instance ID is generated once and is deleted with its state. Resource names and AWS::StackId are derived from it as in cdkd,
+// so a stack with the same name in another account or region, or at another time, gets different ones. The ID is never displayed, because
+// it would let others predict the names.
 
 // NewInstanceID makes the instance id of a new stack.
 func NewInstanceID() string { return uuid.NewString() }
@@ -28,7 +28,7 @@ func ValidInstanceID(s string) bool {
 	return err == nil && id.Version() == 4 && id.Variant() == uuid.RFC4122 && id.String() == s
 }
 
-// NameSuffix ends the generated name of a resource, by the stack's instance id and the resource's generation.
+// NameSuffix returns the suffix of a generated resource name, derived from the instance ID, the logical ID and the generation.
 func NameSuffix(instanceID, logicalID string, generation int) string {
 	text := instanceID + "\x00" + logicalID
 	if generation > 0 {
@@ -40,7 +40,7 @@ func NameSuffix(instanceID, logicalID string, generation int) string {
 
 const nameSuffixLength = 12
 
-// StackIDEnd is the last part of AWS::StackId for a stack whose record says stackIdFromInstance.
+// StackIDEnd returns the last part of AWS::StackId for a stack with StackIDFromInstance.
 func StackIDEnd(instanceID string) string {
 	sum := sha256.Sum256([]byte("AWS::StackId\x00" + instanceID))
 	id := uuid.UUID(sum[:16])
@@ -49,9 +49,9 @@ func StackIDEnd(instanceID string) string {
 	return id.String()
 }
 
-// NextGeneration is the generation of the resource that is about to be made under a logical id: the first for one that
-// the stack has never had, else the one after the highest that there was. replaced is the resource that it takes the
-// place of, or nil; a generation whose suffix stands in that one's physical id is passed over.
+// NextGeneration returns the name generation for the next resource with a logical ID: 0 if the stack never had one, and otherwise one
+// more than the highest so far. replaced is the resource being replaced, or nil. A generation is skipped if its suffix is in that
+// resource's physical ID.
 func (r *Record) NextGeneration(logicalID string, replaced *Resource) int {
 	next := 0
 	if was, left := r.RetiredNameGenerations[logicalID]; left {
@@ -66,8 +66,8 @@ func (r *Record) NextGeneration(logicalID string, replaced *Resource) int {
 	return next
 }
 
-// InstanceFile is stack-instance.json: the instance id of a stack from the start of its first deploy until its first
-// record, so that a repeated deploy finds it again. cdkd writes it.
+// InstanceFile is stack-instance.json, which cdkd writes. It holds a stack's instance ID from the start of the first deploy until state
+// is saved, so that a retried deploy uses the same ID.
 type InstanceFile struct {
 	StackInstanceID     string `json:"stackInstanceId"`
 	StackIDFromInstance bool   `json:"stackIdFromInstance"`
@@ -108,7 +108,7 @@ func (s *Store) LoadInstance(ctx context.Context, stack, region string) (Instanc
 	return head.InstanceFile, nil
 }
 
-// DeleteInstance removes stack-instance.json. Nothing there is success.
+// DeleteInstance removes stack-instance.json. It succeeds if there is none.
 func (s *Store) DeleteInstance(ctx context.Context, stack, region string) error {
 	return s.deleteFile(ctx, stack, region, "stack-instance.json")
 }

@@ -21,7 +21,7 @@ const (
 	ReasonInterrupted   = "interrupted"
 	ReasonRollingBack   = "auto-rollback-started"
 	ReasonRollbackClean = "auto-rollback-clean"
-	// ReasonPendingParent: a nested stack has succeeded, and the stack around it has not yet.
+	// ReasonPendingParent means that a nested stack has succeeded and its parent has not finished yet.
 	ReasonPendingParent = "nested-pending-parent"
 )
 
@@ -32,8 +32,8 @@ const (
 	ChangeDelete = "DELETE"
 )
 
-// Journal is rollback-journal.json (docs/state-format.md#rollback-journal): what failed deploys have done and nobody has undone or
-// completed yet. One segment per failed attempt, newest last.
+// Journal is rollback-journal.json (docs/state-format.md#rollback-journal). It lists the changes of failed deploys that have been neither
+// rolled back nor completed. It has one segment for each failed attempt, newest last.
 type Journal struct {
 	JournalVersion int                        `json:"journalVersion"`
 	StackName      string                     `json:"stackName"`
@@ -53,27 +53,27 @@ type Segment struct {
 	RoleARN       string               `json:"roleArn,omitempty"`
 	CdkdVersion   string               `json:"cdkdVersion,omitempty"`
 	Operations    []CompletedOperation `json:"operations"`
-	// FailedOperations is nil when the segment has no such member: an interrupted run.
+	// FailedOperations is nil if the field is absent, as for an interrupted run.
 	FailedOperations []FailedOperation `json:"failedOperations,omitzero"`
-	// PreviousOutputs and PreviousReads are what a nested stack's record said of other stacks before the attempt.
+	// PreviousOutputs and PreviousReads are a nested stack's outputs and cross-stack reads before the attempt.
 	PreviousOutputs *PreviousOutputs           `json:"previousOutputs,omitempty"`
 	PreviousReads   *PreviousReads             `json:"previousCrossStackReads,omitempty"`
 	Extra           map[string]json.RawMessage `json:"-"`
 }
 
-// PreviousOutputs are the outputs of a record.
+// PreviousOutputs are the outputs of an earlier state.
 type PreviousOutputs struct {
 	Outputs     map[string]any `json:"outputs"`
 	ExportNames []string       `json:"exportNames,omitzero"`
 }
 
-// PreviousReads are what a record says was read of other stacks.
+// PreviousReads are the cross-stack reads of an earlier state.
 type PreviousReads struct {
 	Imports     []Import     `json:"imports,omitempty"`
 	OutputReads []OutputRead `json:"outputReads,omitempty"`
 }
 
-// CompletedOperation is a change that was made. Properties are redacted as in the record.
+// CompletedOperation is a change that was made. Properties are redacted as in the state.
 type CompletedOperation struct {
 	LogicalID     string                     `json:"logicalId"`
 	ChangeType    string                     `json:"changeType"`
@@ -141,7 +141,7 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	return j, nil
 }
 
-// check refuses a journal that would read as if there was less to undo than there is.
+// check rejects a journal whose missing fields would hide changes that need a rollback.
 func (j *Journal) check() error {
 	if j.Segments == nil {
 		return errors.New("it has no list of segments")
@@ -208,9 +208,8 @@ func (s *Store) ListJournals(ctx context.Context) ([]Ref, error) {
 	return refs, nil
 }
 
-// ReplaceJournal writes the whole journal if its ETag is still the given one, "" meaning that none stands
-// there; else it returns ErrModified. A journal without segments is deleted instead. The caller holds the
-// stack's lock.
+// ReplaceJournal writes the whole journal if it still has the given ETag ("" means that it must not exist), and otherwise returns
+// ErrModified. A journal without segments is deleted instead. The caller holds the stack's lock.
 func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (string, error) {
 	if len(j.Segments) == 0 {
 		return "", s.DeleteJournal(ctx, j.StackName, j.Region, etag)
@@ -227,8 +226,8 @@ func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (st
 	return newETag, nil
 }
 
-// AppendSegment adds a segment as the newest one. A segment of the same run is replaced: a run that is
-// settled twice leaves one, and cdkd's "started" becomes "clean" in one write.
+// AppendSegment adds the newest segment, replacing any segment of the same run. Recovering a run twice therefore leaves one segment, and
+// cdkd's reason "started" becomes "clean" in one write.
 func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Segment) error {
 	if seg.Timestamp == 0 {
 		seg.Timestamp = s.now().UnixMilli()
@@ -254,8 +253,7 @@ func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Seg
 	return err
 }
 
-// DeleteJournal removes the journal; nothing there is success. With an ETag it is only removed if it is
-// still that one, else the error is ErrModified.
+// DeleteJournal removes the journal, and succeeds if there is none. If etag is set and does not match, it returns ErrModified.
 func (s *Store) DeleteJournal(ctx context.Context, stack, region, etag string) error {
 	err := s.Objects.Delete(ctx, s.JournalKey(stack, region), objectstore.Condition{IfMatch: etag})
 	if errors.Is(err, objectstore.ErrPrecondition) {

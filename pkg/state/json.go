@@ -41,9 +41,9 @@ func unmarshal(data []byte, into any) error {
 	return err
 }
 
-// withExtra encodes the struct v and appends the members of extra that v has no field for. Every type with an Extra is written by it and
-// read by intoWithExtra, so that a file of a newer version of either tool loses nothing when it is rewritten. They are given the type's
-// fields without its methods (plainSidecar for Sidecar): encoding a Sidecar would come back to its MarshalJSON.
+// withExtra encodes the struct v and appends the keys of extra that v has no field for. Every type with an Extra field is encoded this
+// way and decoded by intoWithExtra, so rewriting a file from a newer version of either tool loses nothing. Pass a type without methods,
+// such as plainSidecar for Sidecar, or MarshalJSON would recurse.
 func withExtra(v any, extra map[string]json.RawMessage) ([]byte, error) {
 	body, err := format.Marshal(v)
 	if err != nil || len(extra) == 0 {
@@ -70,7 +70,7 @@ func withExtra(v any, extra map[string]json.RawMessage) ([]byte, error) {
 	return append(body, tail[1:]...), nil
 }
 
-// intoWithExtra decodes data into the struct that v points to, and into extra the members that v has no field for.
+// intoWithExtra decodes data into the struct that v points to, and puts the keys that v has no field for into extra.
 func intoWithExtra(data []byte, v any, extra *map[string]json.RawMessage) error {
 	all, err := asObject(data)
 	if err != nil {
@@ -102,7 +102,7 @@ func without(all map[string]json.RawMessage, known map[string]bool) map[string]j
 	return extra
 }
 
-// namesByType has what fieldNames has answered: it is asked for every resource.
+// namesByType caches the results of fieldNames, which is called for every resource.
 var namesByType sync.Map
 
 // fieldNames lists the JSON names of a struct's fields. The list must not be changed.

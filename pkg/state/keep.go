@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// renewEvery leaves five more attempts before a lock's time is over.
+	// renewEvery leaves time for five more attempts before the lock expires.
 	renewEvery = LockTTL / 6
 	// renewRetry is the pause after a renewal that failed for another reason than loss.
 	renewRetry = 15 * time.Second
@@ -16,10 +16,9 @@ const (
 	staleMargin = LockTTL / 6
 )
 
-// Keep renews the lock in the background for as long as the caller works. The returned context ends with
-// ctx, with stop, and, its cause then being ErrLockLost, as soon as the lock is lost or cannot be renewed
-// any more well before its time is over: the work stops before the lock can go stale. stop waits until the
-// renewals have ended; it does not release the lock.
+// Keep renews the lock in the background while the caller works. The returned context ends with ctx or stop. It also ends, with the cause
+// ErrLockLost, if the lock is lost or can't be renewed well before it expires. stop waits for the renewals to end, and does not release
+// the lock.
 //
 // Deprecated: Call [Lock.Renew] before each step of the work.
 func (l *Lock) Keep(ctx context.Context) (kept context.Context, stop func()) {

@@ -17,10 +17,10 @@ func ValidStackName(name string) bool { return stackNamePattern().MatchString(na
 
 var stackNamePattern = lazy.Regexp(`^[A-Za-z][-A-Za-z0-9]{0,127}$`)
 
-// NestedStackName is the name under which the files of a nested stack stand (docs/state-format.md#keys).
+// NestedStackName returns the name under which a nested stack's files are stored (docs/state-format.md#keys).
 func NestedStackName(parent, logicalID string) string { return parent + "~" + logicalID }
 
-// OutermostStack is the name of the stack that a nested one is in, through all depths, and of any other stack its own.
+// OutermostStack returns the name of a nested stack's root stack. For any other stack it returns name.
 func OutermostStack(name string) string {
 	outermost, _, _ := strings.Cut(name, "~")
 	return outermost
@@ -57,7 +57,7 @@ func (s *Store) stackKey(stack, region, file string) string {
 	return s.prefix() + "/" + stack + "/" + Region(region) + "/" + file
 }
 
-// StateKey is the key of a stack's record.
+// StateKey is the key of a stack's state.
 func (s *Store) StateKey(stack, region string) string { return s.stackKey(stack, region, "state.json") }
 
 // LockKey is the key of a stack's lock.
@@ -73,8 +73,8 @@ func (s *Store) ExportsKey(region string) string {
 	return s.prefix() + "/_index/" + Region(region) + "/exports.json"
 }
 
-// SidecarKey is the key of a stack's sidecar. It is Slipway's own and so not under Prefix; a prefix other
-// than the default one becomes a part of it, since the same stack name may stand under both.
+// SidecarKey is the key of a stack's sidecar. cdkd does not share the file, so it is not below Prefix. The key includes a non-default
+// prefix, because the same stack name can exist under several prefixes.
 func (s *Store) SidecarKey(stack, region string) string {
 	base := "slipway/stacks/"
 	if p := s.prefix(); p != DefaultPrefix {
@@ -83,8 +83,7 @@ func (s *Store) SidecarKey(stack, region string) string {
 	return base + stack + "/" + Region(region) + "/sidecar.json"
 }
 
-// QueuePrefix is below what the runs that wait for a stack's lock leave their tickets. It is Slipway's own, like the
-// sidecar.
+// QueuePrefix is the prefix of the tickets of runs that wait for a stack's lock. Like the sidecar, they are not shared with cdkd.
 func (s *Store) QueuePrefix(stack, region string) string {
 	return strings.TrimSuffix(s.SidecarKey(stack, region), "sidecar.json") + "queue/"
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// LockTTL is how long a lock is good for after it was taken or renewed (docs/state-format.md#lock).
+// LockTTL is how long a lock is valid after it is acquired or renewed (docs/state-format.md#lock).
 const LockTTL = 30 * time.Minute
 
 // LockInfo is lock.json (docs/state-format.md#lock): milliseconds since 1970.
@@ -25,16 +25,16 @@ type LockInfo struct {
 	Operation string `json:"operation,omitempty"`
 }
 
-// Expired reports whether the lock's time was over at now.
+// Expired reports whether the lock has expired at now.
 func (i LockInfo) Expired(now time.Time) bool { return now.UnixMilli() >= i.ExpiresAt }
 
-// StandingLock is a lock as it was read: somebody's, and perhaps unreadable.
+// StandingLock is an existing lock as it was read from the store. Any process may hold it, and it may be unreadable.
 type StandingLock struct {
 	LockInfo
 	Stack  string
 	Region string
 	ETag   string
-	// Unreadable: the body is not a lock. It excludes everybody all the same (docs/state-format.md#lock).
+	// Unreadable is true if the body is not a valid lock. The stack still counts as locked (docs/state-format.md#lock).
 	Unreadable bool
 }
 
@@ -64,10 +64,9 @@ func (l *Lock) ETag() string {
 	return l.etag
 }
 
-// Acquire takes the lock of a stack, or returns a *LockedError that says who holds it. An expired lock is
-// not taken: cdkd up to 0.284 never renews its own, and the file does not tell which release has written it, so expired
-// does not mean dead. If the holder is a run of Slipway (RunOfOwner), the caller can recover that run, or use Attach
-// if it is the caller's own run.
+// Acquire acquires the lock of a stack, or returns a *LockedError that names the holder. It does not take over an expired lock, whose
+// holder may be alive: cdkd up to 0.284 never renews its locks, and the file does not say which release wrote it. If the holder is a
+// Slipway run (see RunOfOwner), the caller can recover that run, or use Attach if it is the caller's own.
 func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation string) (*Lock, error) {
 	now := s.now()
 	info := LockInfo{Owner: owner, Timestamp: now.UnixMilli(), ExpiresAt: now.Add(LockTTL).UnixMilli(), Operation: operation}
@@ -75,7 +74,7 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 	if err != nil {
 		return nil, fmt.Errorf("encoding the lock of stack %s: %w", stack, err)
 	}
-	// The lock may vanish between the refusal and the look at it; then it is tried again.
+	// Retry if the lock disappears between the failed write and the read.
 	for range 3 {
 		etag, err := s.Objects.Put(ctx, s.LockKey(stack, region), body, objectstore.Condition{IfNoneMatch: true})
 		if err == nil {
@@ -99,8 +98,8 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 	return nil, fmt.Errorf("locking stack %s in %s: the lock keeps appearing and vanishing: try again", stack, Region(region))
 }
 
-// Attach makes the lock that a run of the same owner string has taken this process's own: a run is carried
-// by many short processes. It returns ErrLockLost when the lock is somebody else's or gone.
+// Attach returns the existing lock of the given owner, because a run is executed by many short-lived processes. It returns ErrLockLost if
+// the lock has another owner or does not exist.
 func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	if errors.Is(err, ErrNotFound) {
@@ -115,9 +114,9 @@ func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock,
 	return s.holding(held), nil
 }
 
-// TakeOver replaces a lock that was read with one of the caller's, provided that it is still the same. The
-// caller must know that its run is dead or that it is the one who settles it. A lock that Slipway has not
-// written is refused with a *LockedError, expired or not: it takes a force-unlock.
+// TakeOver replaces a lock with the caller's own, if it has not changed since it was read. The caller must know that the lock's run is
+// dead, or be recovering that run. For a lock that Slipway did not write, expired or not, it returns a *LockedError: that needs a
+// force-unlock.
 //
 // Deprecated: Recover the run that holds the lock, which releases it, and then use [Store.Acquire].
 func (s *Store) TakeOver(ctx context.Context, from StandingLock, owner, operation string) (*Lock, error) {
@@ -152,8 +151,8 @@ func (s *Store) TakeOver(ctx context.Context, from StandingLock, owner, operatio
 	return nil, s.locked(held)
 }
 
-// Renew makes the lock good for another LockTTL. It returns ErrLockLost when the lock is not the caller's
-// any more; any other error leaves it as it was, and Renew may be repeated.
+// Renew extends the lock to LockTTL from now. It returns ErrLockLost if the caller no longer holds the lock. After any other error, Renew
+// can be retried.
 func (l *Lock) Renew(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -172,8 +171,7 @@ func (l *Lock) Renew(ctx context.Context) error {
 	}, false)
 }
 
-// Release gives the lock up. A lock that is gone already is success; one that is somebody else's stays and
-// is ErrLockLost.
+// Release releases the lock, and succeeds if it no longer exists. If another owner holds it, Release leaves it and returns ErrLockLost.
 func (l *Lock) Release(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -186,9 +184,8 @@ func (l *Lock) Release(ctx context.Context) error {
 	return err
 }
 
-// ifMine makes a conditional write. After a refusal it looks: an ETag that changed under the very same owner
-// string is this write's lost answer or a renewal by another process of the same run, and the write is
-// repeated against it.
+// ifMine makes a conditional write, and reads the lock if the condition fails. A new ETag with the same owner comes from this write after
+// a lost response, or from a renewal by another process of the run. The write is then retried with that ETag.
 func (l *Lock) ifMine(ctx context.Context, doing string, write func(etag string) error, goneIsFine bool) error {
 	lost := func(why string) error {
 		l.over = true
@@ -231,7 +228,7 @@ func (l *Lock) ifMine(ctx context.Context, doing string, write func(etag string)
 
 func (l *Lock) key() string { return l.store.LockKey(l.Stack, l.Region) }
 
-// ReadLock returns the lock that stands, or ErrNotFound.
+// ReadLock returns the current lock, or ErrNotFound.
 func (s *Store) ReadLock(ctx context.Context, stack, region string) (StandingLock, error) {
 	obj, err := s.Objects.Get(ctx, s.LockKey(stack, region))
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -247,8 +244,8 @@ func (s *Store) ReadLock(ctx context.Context, stack, region string) (StandingLoc
 	return held, nil
 }
 
-// ForceUnlock removes whatever lock stands, readable or not, and returns what it was; nil when there was
-// none. Where a version 1 record of the same region stands, its lock goes too.
+// ForceUnlock removes the lock, readable or not, and returns it, or nil if there was none. If version 1 state exists for the same region,
+// it removes that lock too.
 func (s *Store) ForceUnlock(ctx context.Context, stack, region string) (*StandingLock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	found := err == nil
@@ -274,8 +271,7 @@ func (s *Store) ForceUnlock(ctx context.Context, stack, region string) (*Standin
 	return &held, nil
 }
 
-// LockedRegions lists the regions in which a lock stands for the stack, also where a first deploy has died
-// before it saved a record.
+// LockedRegions lists the regions in which the stack is locked, including those where a first deploy died before it saved state.
 func (s *Store) LockedRegions(ctx context.Context, stack string) ([]string, error) {
 	base := s.prefix() + "/" + stack + "/"
 	infos, err := s.Objects.List(ctx, base)

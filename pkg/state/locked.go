@@ -11,7 +11,7 @@ type LockedError struct {
 	Holder LockInfo
 	Stack  string
 	Region string
-	// Standing is the lock as it was read.
+	// Standing is the existing lock as it was read.
 	Standing StandingLock
 	// Now is when it was read; the message counts from it.
 	Now time.Time
@@ -26,7 +26,7 @@ func AsLocked(err error) *LockedError {
 	return nil
 }
 
-// Expired reports whether the lock's time was over when it was read.
+// Expired reports whether the lock had expired when it was read.
 func (e *LockedError) Expired() bool { return !e.Standing.Unreadable && e.Holder.Expired(e.Now) }
 
 // Summary says who holds the lock, for what and since when.
@@ -56,7 +56,7 @@ func (e *LockedError) Error() string {
 	return fmt.Sprintf("%s, until %s (%s left): %s", what, stamp(e.Holder.ExpiresAt), round(until.Sub(e.Now)), advice)
 }
 
-// Who says who holds the lock, and for what.
+// Who describes the lock's holder and operation.
 func (l StandingLock) Who() string { return holder(l) }
 
 func holder(l StandingLock) string {

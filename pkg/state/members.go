@@ -11,10 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// The members that the versions after SchemaVersion have added. A wrong one refuses the record like any other: read as
-// absent, an instance id or a generation would give live resources other names, and so replace them.
+// This file decodes the fields that versions after SchemaVersion added. An invalid one is an error, as for any other field. Reading an
+// instance ID or a generation as absent would rename existing resources, and so replace them.
 
-// readable reports whether a record of a newer version says that this one can read it.
+// readable reports whether newer state declares that this release can read it.
 func readable(minReaderVersion any) bool {
 	n, ok := wholeNumber(minReaderVersion)
 	return ok && n >= 1 && n <= NewestVersion
@@ -33,7 +33,7 @@ func (d *decoder) members(m map[string]any, rec *Record) {
 	rec.ExportNames = d.exportNames(m)
 	rec.StackInstanceID = d.text(m, "stackInstanceId", false, "", "stackInstanceId")
 	if _, there := m["stackInstanceId"]; there && !ValidInstanceID(rec.StackInstanceID) {
-		// The value is not quoted: it may be one with a slip of the pen.
+		// The message omits the value, which may be the real ID with a typo.
 		d.report("", "stackInstanceId", "it must be a UUID of version 4 in lower case")
 	}
 	rec.StackIDFromInstance = d.isTrue(m, "stackIdFromInstance", "", "stackIdFromInstance")
@@ -78,8 +78,7 @@ func (d *decoder) resourceMembers(m map[string]any, res *Resource, logicalID str
 	}
 }
 
-// exportNames reads the list of exports. A damaged one that is only looked at names none: a plain output must not pass
-// for an export.
+// exportNames reads the list of exports. A lenient read treats a damaged list as empty, so that no plain output counts as an export.
 func (d *decoder) exportNames(m map[string]any) []string {
 	if _, there := m["exportNames"]; !there {
 		return nil

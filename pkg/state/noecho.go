@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// masked stands for a secret value in a record.
+// masked replaces a secret value in the state.
 const masked = "***"
 
-// MarkNoEcho notes where secrets that the template calls NoEcho stand as "***": in the properties, if they hold any, and in
-// the attributes, if their provider calls them secret.
+// MarkNoEcho records where "***" replaces NoEcho values. properties says that the properties have such values, and attributes that the
+// provider declared the attributes secret.
 func (r *Resource) MarkNoEcho(properties, attributes bool) {
 	r.NoEchoLeaves, r.NoEchoAttributeNames = nil, nil
 	if properties {

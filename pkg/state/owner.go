@@ -2,7 +2,7 @@ package state
 
 import "strings"
 
-// ownerMark separates who asked from the run that holds the lock.
+// ownerMark separates the caller from the run ID in an owner string.
 const ownerMark = ":slipway:"
 
 // Owner is the owner string of a run's lock: "user@host:slipway:{runID}", where cdkd writes

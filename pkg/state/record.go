@@ -1,7 +1,7 @@
-// Package state keeps what Slipway knows of each stack: the record of its resources (state.json), the lock,
-// the sidecar of what the record has no member for, the rollback journal and the exports index. Keys and JSON
-// are cdkd's (docs/state-format.md), so that either tool can work on the other's stacks; every write is
-// conditional. The package does no AWS call: it works on an objectstore.Store and a clock that it is given.
+// Package state stores what Slipway knows about each stack: its state (state.json, type Record), its lock, its sidecar with the data that
+// state.json has no field for, its rollback journal, and the exports index. Keys and JSON are in cdkd's format (docs/state-format.md), so
+// each tool can work on the other's stacks. Writes of the state, the sidecar, the journal and the lock are conditional. The package makes
+// no AWS calls itself. It uses the objectstore.Store and the clock that it is given.
 package state
 
 import (
@@ -11,7 +11,7 @@ import (
 // SchemaVersion is the lowest version of state.json that Slipway writes. It reads 1 to NewestVersion.
 const SchemaVersion = 8
 
-// Record is state.json: one deployed stack. Members that it does not know survive a round trip in Extra.
+// Record is the state of one deployed stack, state.json. Extra preserves unknown fields across a read and a write.
 type Record struct {
 	Version     int
 	StackName   string
@@ -20,21 +20,21 @@ type Record struct {
 	Outputs     map[string]any
 	Imports     []Import
 	OutputReads []OutputRead
-	// The three parent members are set together, on nested children only.
+	// The three parent fields are set together, and only for nested stacks.
 	ParentStack     string
 	ParentLogicalID string
 	ParentRegion    string
-	// Orphans are retained resources that a rollback has left standing.
+	// Orphans are the resources that a rollback retained.
 	Orphans []Orphan
-	// ExportNames are the outputs that other stacks may import. nil: not known, and so every one.
+	// ExportNames are the outputs that other stacks may import. nil means unknown, and then all outputs count.
 	ExportNames []string
-	// StackInstanceID is made once for the life of the stack; "" for one that had a record before there were such ids.
-	// StackIDFromInstance: AWS::StackId is made from it.
+	// StackInstanceID is generated once for the life of the stack. It is "" for a stack that predates instance IDs. StackIDFromInstance
+	// is true if AWS::StackId is derived from it.
 	StackInstanceID     string
 	StackIDFromInstance bool
 	// RetiredNameGenerations are the highest generations of the resources that have left the stack, by logical id.
 	RetiredNameGenerations map[string]int
-	// Superseded are old halves of replacements that cdkd has left to be deleted.
+	// Superseded are the replaced resources that cdkd has not deleted yet.
 	Superseded []Superseded
 	// TerminationProtection: the stack was deployed as a protected one.
 	TerminationProtection bool
@@ -45,12 +45,12 @@ type Record struct {
 	LastModified int64
 	Extra        map[string]json.RawMessage
 
-	// LegacyETag is set when the record was read from the version 1 key, which has no region. It is not part of the file.
-	// Save then writes the new key and removes the old one.
+	// LegacyETag is set if the state was read from the version 1 key, which has no region. It is not part of the file. Save then writes
+	// the new key and removes the old one.
 	LegacyETag string
 }
 
-// Resource is the record of one live resource.
+// Resource is the state entry of one resource.
 type Resource struct {
 	PhysicalID   string
 	ResourceType string
@@ -65,14 +65,14 @@ type Resource struct {
 	UpdateReplacePolicy string
 	// ProvisionedBy is "sdk" or "cc-api"; absent means sdk.
 	ProvisionedBy string
-	// NameGeneration says which of its generated names the resource has, NameGenerationHigh how far they have come when
-	// a rollback has gone back to an earlier one.
+	// NameGeneration selects the resource's generated name. NameGenerationHigh is the highest generation used, if a rollback has returned
+	// to an earlier one.
 	NameGeneration     int
 	NameGenerationHigh int
-	// UnsettledProperties are those that a failed update may have changed in AWS, and Properties may not tell.
+	// UnsettledProperties are the properties that a failed update may have changed in AWS, so that Properties may be wrong about them.
 	UnsettledProperties []string
-	// NoEchoLeaves are the positions in Properties at which "***" stands for the value of a NoEcho parameter: keys and
-	// indexes. NoEchoAttributeNames are the attributes that their provider calls secret.
+	// NoEchoLeaves are the paths (keys and indexes) in Properties where "***" replaces the value of a NoEcho parameter.
+	// NoEchoAttributeNames are the attributes that the provider declared secret.
 	NoEchoLeaves         [][]any
 	NoEchoAttributeNames []string
 	Extra                map[string]json.RawMessage
@@ -92,9 +92,8 @@ type OutputRead struct {
 	OutputName   string `json:"outputName"`
 }
 
-// Orphan is a resource that a rollback has left standing under DeletionPolicy Retain and that the next deploy
-// can adopt: in the file {"logicalId", "orphanedAt", "state"}, state being the record that the rollback took
-// out of resources.
+// Orphan is a resource that a rollback retained because of DeletionPolicy Retain, and that the next deploy can adopt. It is stored as
+// {"logicalId", "orphanedAt", "state"}, where state is the entry that the rollback removed from resources.
 type Orphan struct {
 	LogicalID string
 	// OrphanedAt is Unix milliseconds.

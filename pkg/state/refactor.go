@@ -19,7 +19,7 @@ type Move struct {
 
 const pendingMoves = "pendingMovesOut"
 
-// Moves are the unfinished moves out of the stack that its record tells of.
+// Moves returns the unfinished moves out of the stack.
 func (r *Record) Moves() []Move {
 	raw, there := r.Extra[pendingMoves]
 	if !there {
@@ -27,15 +27,14 @@ func (r *Record) Moves() []Move {
 	}
 	var moves []Move
 	if unmarshal(raw, &moves) != nil {
-		// Decode has refused what is no list of objects; a member of another type still is a move.
+		// Decode has checked that this is a list of objects. One with a field of the wrong type still counts as a move.
 		return []Move{{}}
 	}
 	return moves
 }
 
-// PendingMoves names the stacks whose resources `cdkd refactor` has begun to move and not finished, by the file that it
-// keeps for all of them. A file that may not be read, or says nothing that can be understood, names none: the records of
-// the stacks tell it as well.
+// PendingMoves returns the stacks with an unfinished `cdkd refactor`, from cdkd's shared file. If access is denied or the file is
+// invalid, it returns none, because each stack's state records its moves too.
 func (s *Store) PendingMoves(ctx context.Context) (map[Ref]bool, error) {
 	obj, err := s.Objects.Get(ctx, s.pendingMovesKey())
 	if errors.Is(err, objectstore.ErrNotFound) || denied(err) {
@@ -63,7 +62,7 @@ func (s *Store) PendingMoves(ctx context.Context) (map[Ref]bool, error) {
 
 func (s *Store) pendingMovesKey() string { return s.prefix() + "/_refactor/pending.json" }
 
-// denied reports whether a store has refused to show an object.
+// denied reports whether err is an access-denied error.
 func denied(err error) bool {
 	var coded interface{ ErrorCode() string }
 	if !errors.As(err, &coded) {

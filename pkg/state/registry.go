@@ -18,8 +18,7 @@ func registryKey(stack, region string) string {
 	return "_cdkd-registry/" + Region(region) + "/" + stack + ".json"
 }
 
-// PrefixOf names the prefix that a stack is deployed under, "" when no marker tells. One that may not be read, or can't be
-// understood, tells nothing.
+// PrefixOf returns the prefix that a stack is deployed under. It returns "" if the marker is missing, inaccessible or invalid.
 func (s *Store) PrefixOf(ctx context.Context, stack, region string) (string, error) {
 	if !s.usesRegistry() {
 		return "", nil
@@ -40,7 +39,7 @@ func (s *Store) PrefixOf(ctx context.Context, stack, region string) (string, err
 	return marker.Prefix, nil
 }
 
-// OwnPrefix is the prefix of this store's records, as a marker names it.
+// OwnPrefix returns this store's prefix, in the form that a marker uses.
 func (s *Store) OwnPrefix() string { return s.prefix() }
 
 // Unregister removes the marker of a stack that is gone, where it names this store's prefix.

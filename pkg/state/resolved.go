@@ -10,11 +10,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Resolved is a text among a resource's properties, or a record's outputs, with references to plain SSM parameters, and what they
-// came to when it was written.
+// Resolved is a string in properties or outputs that references plain SSM parameters, with its resolved value at the time of writing.
 //
-// cdkd compares what such a reference comes to; Slipway compares the reference, as CloudFormation does. So the file has the value
-// among the properties and the text beside them, and Resource.Properties has the text wherever the value still stands.
+// cdkd compares the resolved value, whereas Slipway compares the reference, as CloudFormation does. The file therefore has the value in
+// the properties, and the reference in a separate field. In memory, Resource.Properties has the reference wherever the stored value is
+// unchanged.
 type Resolved struct {
 	Path  []string `json:"path"`
 	Text  string   `json:"text"`
@@ -23,12 +23,12 @@ type Resolved struct {
 
 const resolvedMember = "slipwayResolved"
 
-// SetResolved notes what was sent, in the place of what was noted before.
+// SetResolved records the resolved values that were sent, replacing the previous ones.
 func (r *Resource) SetResolved(list []Resolved) {
 	r.Extra = withMember(r.Extra, resolvedMember, list, len(list) > 0)
 }
 
-// SetResolved notes what the outputs come to, and reports whether that is news.
+// SetResolved records the resolved values of the outputs, and reports whether they changed.
 func (r *Record) SetResolved(list []Resolved) (changed bool) {
 	was := resolvedAs(r.Outputs, r.Extra, true)
 	r.Extra = withMember(r.Extra, resolvedMember, list, len(list) > 0)
@@ -43,7 +43,7 @@ func (r *Resource) ResolvedProperties() map[string]any {
 // ResolvedExports are Exports as the file has them, and as cdkd expects them in the index.
 func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
 
-// withMember is a copy of the members with one more, or without it.
+// withMember returns the fields with one set, or removed if there is false. It does not modify its argument.
 func withMember(members map[string]json.RawMessage, name string, v any, there bool) map[string]json.RawMessage {
 	if !there {
 		if members[name] == nil {
@@ -57,7 +57,7 @@ func withMember(members map[string]json.RawMessage, name string, v any, there bo
 	return with
 }
 
-// resolvedAs returns properties or outputs with values, for the file, or with texts.
+// resolvedAs returns properties or outputs with resolved values, as in the file, or with references if values is false.
 func resolvedAs(members map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
 	var list []Resolved
 	if raw := extra[resolvedMember]; raw == nil || unmarshal(raw, &list) != nil {
@@ -74,7 +74,7 @@ func resolvedAs(members map[string]any, extra map[string]json.RawMessage, values
 	return all.(map[string]any)
 }
 
-// swapped is a value with one text for another at a path, if that stands there.
+// swapped returns v with the string at path replaced by to, if it equals from.
 func swapped(v any, path []string, from, to string) any {
 	if len(path) == 0 {
 		if v == from {

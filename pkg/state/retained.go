@@ -26,8 +26,8 @@ const (
 	retainedVersion = 1
 )
 
-// KeepRetained adds to retained.json what a destroy has kept. The file outlives the record: by it cdkd knows that such a
-// resource was the stack's own when the name is wanted again. It is written when nothing was kept, too.
+// KeepRetained adds the resources that a destroy retained to retained.json. The file outlives the state, and tells cdkd that such a
+// resource belonged to the stack when its name is needed again. It is written even if nothing was retained.
 func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []Retained) error {
 	key := s.stackKey(stack, region, retainedFile)
 	file := struct {
@@ -64,7 +64,7 @@ func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []R
 	return nil
 }
 
-// DeleteTokens removes create-tokens.json, in which cdkd keeps the tokens of creations. It goes before the record does.
+// DeleteTokens removes create-tokens.json, which has cdkd's idempotency tokens. Call it before deleting the state.
 func (s *Store) DeleteTokens(ctx context.Context, stack, region string) error {
 	return s.deleteFile(ctx, stack, region, "create-tokens.json")
 }

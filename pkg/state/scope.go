@@ -4,9 +4,9 @@ import "context"
 
 // Scope limits a search to some of a store's stacks. The zero Scope includes all.
 type Scope struct {
-	// Read is asked before a stack's state is read.
+	// Read is called before a stack's state is read.
 	Read func(context.Context, Ref) (bool, error)
-	// Match is asked before a stack that was read is returned. It suits a check that is expensive and seldom fails.
+	// Match is called before a stack that was read is returned. It suits a check that is expensive and seldom fails.
 	Match func(context.Context, Ref) (bool, error)
 }
 

@@ -12,43 +12,39 @@ import (
 // SidecarVersion is the version of sidecar.json that Slipway writes and the highest that it reads.
 const SidecarVersion = 1
 
-// Sidecar is what Slipway must know of a stack and state.json has no member for. cdkd rebuilds a record from
-// the members that it knows, so nothing of ours would survive there.
+// Sidecar has the data about a stack that state.json has no field for. cdkd rebuilds the state from the fields that it knows, so
+// Slipway's own would be lost there.
 //
 // # Binding
 //
-// Half of a sidecar depends on the record that it was written beside (a Generation: with which parameters
-// and from which template did that record come about?), and two objects cannot be written in one step. So
-// the sidecar is written first and holds two generations: Next, of the record that is about to be saved, and
-// Previous, of the one that stands. Each names its record by Digest. A reader takes the one whose digest the
-// standing record has. Every crash point of SaveWithSidecar is therefore safe:
+// Part of a sidecar describes one version of the state: a Generation has the parameters and the template that produced it. Two objects
+// can't be written atomically, so the sidecar is written first and holds two generations: Next for the state that is about to be saved,
+// and Previous for the current state. Each identifies its state by Digest, and a reader uses the one that matches the stored state.
+// SaveWithSidecar is therefore safe at every crash point:
 //
-//   - before the sidecar's write: the old sidecar beside the old record, its Next;
-//   - between the two writes: the new sidecar beside the old record, its Previous. The generation of the
-//     record that was never saved is not believed;
-//   - after the record's write, answer lost or not: the new sidecar beside the new record, its Next.
+//   - Before the sidecar is written, the old sidecar's Next matches the old state.
+//   - Between the two writes, the new sidecar's Previous matches the old state. Readers ignore Next, whose state was never saved.
+//   - After the state is written, even if the response is lost, the new sidecar's Next matches the new state.
 //
-// If neither digest fits, another tool has written the record: there is no generation (For returns nil), and
-// what the sidecar says of AWS must be verified before it is acted on. A next save starts from whatever For
-// returns, so a series of crashes between the two writes does not lose the standing record's generation.
+// If neither digest matches, another tool has written the state. For then returns nil, and the sidecar's claims about AWS must be
+// verified before use. Each save starts from the result of For, so repeated crashes between the two writes don't lose the current
+// generation.
 //
-// The other half does not depend on the record. Cleanup only ever names resources that are superseded, and
-// Pending leaves out those that the standing record still holds: after a crash between the writes the
-// replacement has, as far as the record knows, not happened.
+// The other part does not depend on the state's version. Cleanup lists only superseded resources, and Pending omits those that the
+// current state still has. After a crash between the writes, the state does not show the replacement yet.
 //
-// Both writes are conditional, so of two writers one stops at the sidecar with ErrModified before it has
-// touched the record.
+// Both writes are conditional. Of two concurrent writers, one fails on the sidecar with ErrModified before it touches the state.
 type Sidecar struct {
 	Version   int        `json:"version"`
 	StackName string     `json:"stackName"`
 	Region    string     `json:"region"`
 	Next      Generation `json:"next"`
-	// Previous is nil when no record stood, or none that the sidecar knew.
+	// Previous is nil if there was no state, or the sidecar had no generation for it.
 	Previous *Generation `json:"previous,omitempty"`
-	// Cleanup lists old halves of replacements, and removed resources, that still stand in AWS.
+	// Cleanup lists the replaced and removed resources that still exist in AWS.
 	Cleanup []OldHalf `json:"cleanup,omitempty"`
-	// Retained are the logical ids of resources that have left the record and stand in AWS, in a stack without an instance
-	// id: their names are taken.
+	// Retained are the logical IDs of resources that left the state but still exist in AWS, so that their names are taken. It is used in
+	// stacks without an instance ID.
 	Retained []string `json:"retained,omitempty"`
 	// InUse lists the resources whose deletion a deploy has postponed, by logical ID, with the ECS services and distributions that used them.
 	InUse map[string][]string `json:"inUse,omitempty"`
@@ -66,9 +62,9 @@ func (v *Sidecar) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainSidecar)(v), &v.Extra)
 }
 
-// Generation is what belongs to one version of the record.
+// Generation describes one version of the state.
 type Generation struct {
-	// StateDigest is the Digest of that record.
+	// StateDigest is the Digest of that state.
 	StateDigest string `json:"stateDigest"`
 	// RunID is the run that has saved it.
 	RunID string `json:"runId,omitempty"`
@@ -83,7 +79,7 @@ type Generation struct {
 	Masked map[string]string `json:"masked,omitempty"`
 	// TemplateDigest is the SHA-256, in hex, of the template that was deployed.
 	TemplateDigest string `json:"templateDigest,omitempty"`
-	// TerminationProtection is what the last deploy has said, nil when none has that kept it.
+	// TerminationProtection is the setting of the last deploy, or nil if no deploy has recorded it.
 	TerminationProtection *bool                      `json:"terminationProtection,omitempty"`
 	Extra                 map[string]json.RawMessage `json:"-"`
 }
@@ -95,12 +91,12 @@ func (v *Generation) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainGeneration)(v), &v.Extra)
 }
 
-// OldHalf is a superseded resource that awaits its deletion.
+// OldHalf is a superseded resource, such as the old resource of a replacement, that has not been deleted yet.
 type OldHalf struct {
 	LogicalID string `json:"logicalId"`
-	// Resource is its record as it stood before.
+	// Resource is its last state entry.
 	Resource *Resource `json:"resource"`
-	// Remnant: a creation that failed has left it. Nothing has ever used it, and it may stand in the way of the next try.
+	// Remnant is true if a failed create left the resource behind. It was never used, and may block the next attempt.
 	Remnant bool `json:"remnant,omitempty"`
 	// RunID is the run that has superseded it.
 	RunID string `json:"runId,omitempty"`
@@ -116,8 +112,8 @@ func (v *OldHalf) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainOldHalf)(v), &v.Extra)
 }
 
-// For returns the generation that belongs to the record with this digest, or nil if the sidecar has none:
-// then another tool has written the record.
+// For returns the generation of the state with this digest. It returns nil if the sidecar has none, which means that another tool wrote
+// the state.
 func (c *Sidecar) For(digest string) *Generation {
 	switch {
 	case c == nil || digest == "":
@@ -130,12 +126,12 @@ func (c *Sidecar) For(digest string) *Generation {
 	return nil
 }
 
-// Bound reports whether the sidecar knows the record with this digest.
+// Bound reports whether the sidecar has a generation for the state with this digest.
 //
 // Deprecated: Compare the result of [Sidecar.For] with nil.
 func (c *Sidecar) Bound(digest string) bool { return c.For(digest) != nil }
 
-// Pending returns the old halves that are not what the record rec still holds. rec may be nil.
+// Pending returns the resources in Cleanup that rec does not have any more. rec may be nil.
 func (c *Sidecar) Pending(rec *Record) []OldHalf {
 	if c == nil {
 		return nil
@@ -178,8 +174,8 @@ func DecodeSidecar(data []byte, stack string) (*Sidecar, error) {
 	return c, nil
 }
 
-// SaveSidecar writes the sidecar alone, where the record does not change: an old half has been deleted. etag
-// and errors are as for Save.
+// SaveSidecar writes only the sidecar, for a change that leaves the state as it is, such as the deletion of a replaced resource. etag and
+// the errors are as for Save.
 func (s *Store) SaveSidecar(ctx context.Context, c *Sidecar, etag string) (string, error) {
 	c.Version, c.LastModified, c.Region = SidecarVersion, s.now().UnixMilli(), Region(c.Region)
 	if c.StackName == "" || c.Region == "" {
@@ -204,8 +200,8 @@ func (s *Store) SaveSidecar(ctx context.Context, c *Sidecar, etag string) (strin
 	return newETag, nil
 }
 
-// DeleteSidecar removes the sidecar, after the record, if its ETag is still the given one, else it returns ErrModified.
-// Nothing there is success.
+// DeleteSidecar removes the sidecar, and succeeds if there is none. It returns ErrModified if the ETag does not match. Call it after
+// deleting the state.
 func (s *Store) DeleteSidecar(ctx context.Context, stack, region, etag string) error {
 	err := s.Objects.Delete(ctx, s.SidecarKey(stack, region), objectstore.Condition{IfMatch: etag})
 	if errors.Is(err, objectstore.ErrPrecondition) {
@@ -217,35 +213,33 @@ func (s *Store) DeleteSidecar(ctx context.Context, stack, region, etag string) e
 	return nil
 }
 
-// Save is what SaveWithSidecar needs to know.
+// Save is the input of SaveWithSidecar.
 type Save struct {
-	// Record is what shall stand, StateETag what stands now ("" for nothing).
+	// Record is the new state. StateETag is the ETag of the current state, or "" if there is none.
 	Record    *Record
 	StateETag string
-	// Was is the Digest of the record that stands now, "" for none.
+	// Was is the Digest of the current state, or "" if there is none.
 	Was string
-	// Sidecar is the sidecar as it was loaded, or nil, with its Cleanup as it shall be. SidecarETag is the ETag
-	// it was loaded with.
+	// Sidecar is the loaded sidecar with its new Cleanup, or nil. SidecarETag is the ETag that it was loaded with.
 	Sidecar     *Sidecar
 	SidecarETag string
 	// Next describes Record. Its StateDigest is filled in.
 	Next Generation
 }
 
-// Saved is what stands after SaveWithSidecar.
+// Saved describes the stored files after SaveWithSidecar.
 type Saved struct {
 	StateETag   string
 	SidecarETag string
 	Sidecar     *Sidecar
-	// Digest is that of the record which stands: the next Save's Was.
+	// Digest is the digest of the stored state. Pass it as Was to the next save.
 	Digest string
-	// Stood: the record stood there already, by an answer that was lost or by the hand of somebody else.
+	// Stood is true if the same state was already stored, by an attempt whose response was lost or by another process.
 	Stood bool
 }
 
-// SaveWithSidecar saves the sidecar and then the record, in the order that makes every crash point safe (see
-// Sidecar). After an error Saved says what stands as far as it is known: the sidecar may be the new one
-// beside the old record. The call may be repeated.
+// SaveWithSidecar saves the sidecar and then the state, an order that is safe at every crash point (see Sidecar). After an error, Saved
+// describes what is known to be stored, which may be the new sidecar with the old state. The call is idempotent.
 func (s *Store) SaveWithSidecar(ctx context.Context, save Save) (Saved, error) {
 	saved := Saved{StateETag: save.StateETag, SidecarETag: save.SidecarETag, Sidecar: save.Sidecar, Digest: save.Was}
 	rec := save.Record

@@ -29,15 +29,15 @@ type Store struct {
 	Account string
 }
 
-// Ref names one stack's record.
+// Ref identifies a stack's state within a store.
 type Ref struct {
 	Stack  string
 	Region string
 }
 
-// Load returns the record of a stack and its ETag, or ErrNotFound. A damaged record is a *DamagedError, one
-// of a newer format a *VersionError. Where only a version 1 record stands, and it is of this region, that is
-// returned with the ETag "" and its LegacyETag set (docs/state-format.md#state-file).
+// Load returns a stack's state and its ETag, or ErrNotFound. It returns a *DamagedError for damaged state and a *VersionError for a newer
+// format. If only version 1 state exists for this region, Load returns that, with the ETag "" and LegacyETag set
+// (docs/state-format.md#state-file).
 func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string, error) {
 	data, etag, legacy, err := s.read(ctx, stack, region)
 	if err != nil {
@@ -54,7 +54,7 @@ func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string
 	return rec, etag, nil
 }
 
-// ETag returns the ETag of the record that stands, "" where there is none.
+// ETag returns the ETag of the current state, or "" if there is none.
 func (s *Store) ETag(ctx context.Context, stack, region string) (string, error) {
 	info, err := s.Objects.Head(ctx, s.StateKey(stack, region))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
@@ -80,8 +80,7 @@ func (s *Store) LoadLenient(ctx context.Context, stack, region string) (*Record,
 	return rec, etag, named(warnings, stack), nil
 }
 
-// Look returns the record of a stack for somebody who reads a value of it and changes nothing. Unlike Load it takes one of a
-// newer format that says that this release can read it.
+// Look returns a stack's state for read-only use. Unlike Load, it accepts a newer format that declares itself readable by this release.
 func (s *Store) Look(ctx context.Context, stack, region string) (*Record, error) {
 	rec, _, err := s.Load(ctx, stack, region)
 	var newer *VersionError
@@ -95,12 +94,12 @@ func (s *Store) Look(ctx context.Context, stack, region string) (*Record, error)
 	return rec, nil
 }
 
-// own makes the record say what its key says, as cdkd does at every save: Save must never lead elsewhere.
+// own sets the state's name and region from its key, as cdkd does at every save, so that Save writes to the same key.
 func own(rec *Record, stack, region string) {
 	rec.StackName, rec.Region = stack, Region(region)
 }
 
-// inStack reports what is wrong under the name of the key, whatever name stands in the file.
+// inStack attributes an error to the stack name in the key, whatever name the file has.
 func inStack(err error, stack string) error {
 	var d *DamagedError
 	if errors.As(err, &d) {
@@ -158,16 +157,15 @@ func legacyRegion(body []byte) string {
 	return Region(r)
 }
 
-// Save writes a record and returns its new ETag. etag is that of the record which was read; "" means that
-// none stood there. It sets rec's Version, LastModified and Region. The write is always conditional: if
-// somebody else has written in between it returns ErrModified, and if what stands there already says the
-// same it was this write's own lost answer, or a repetition, and succeeds.
+// Save writes the state and returns its new ETag. etag is the ETag that was read, or "" if there was no state. Save sets rec's Version,
+// LastModified and Region. The write is conditional, and returns ErrModified if another process has written in between. If the stored
+// state already has the same content, as after a lost response or a retry, Save succeeds.
 func (s *Store) Save(ctx context.Context, rec *Record, etag string) (string, error) {
 	newETag, _, err := s.save(ctx, rec, etag)
 	return newETag, err
 }
 
-// save is Save. stood tells that what stands already says the same, and nothing was written.
+// save implements Save. stood is true if the same state was already stored.
 func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag string, stood bool, err error) {
 	rec.Version, rec.LastModified, rec.Region = rec.written(), s.now().UnixMilli(), Region(rec.Region)
 	if rec.StackName == "" || rec.Region == "" {
@@ -190,14 +188,14 @@ func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag str
 	return newETag, stood, nil
 }
 
-// put writes conditionally, "" meaning that nothing may stand there. A refusal is compared with what stands:
-// the first attempt of a repeated request may have succeeded.
+// put writes conditionally. An empty etag means that the object must not exist. If the condition fails, put compares the stored object,
+// because an earlier attempt of the same request may have succeeded.
 func (s *Store) put(ctx context.Context, key string, body []byte, etag string, same func([]byte) bool) (string, error) {
 	newETag, _, err := s.putOrFind(ctx, key, body, etag, same)
 	return newETag, err
 }
 
-// putOrFind is put. found tells that it stood there already.
+// putOrFind implements put. found is true if the same content was already stored.
 func (s *Store) putOrFind(ctx context.Context, key string, body []byte, etag string, same func([]byte) bool) (newETag string, found bool, err error) {
 	newETag, err = s.Objects.Put(ctx, key, body, onlyIf(etag))
 	if err == nil {
@@ -238,9 +236,8 @@ func sameRecord(stands []byte, rec *Record) bool {
 	return errA == nil && errB == nil && a == b
 }
 
-// Delete removes a stack's record if its ETag is still the given one, else it returns ErrModified. Nothing
-// there is success. A version 1 record of the same stack and region goes with it: it would come back to
-// life. With etag "" only that one is removed.
+// Delete removes a stack's state, and succeeds if there is none. It returns ErrModified if the ETag does not match. It also removes
+// version 1 state of the same stack and region, which would otherwise become visible again. With an empty etag, it removes only that.
 func (s *Store) Delete(ctx context.Context, stack, region, etag string) error {
 	if etag != "" {
 		err := s.Objects.Delete(ctx, s.StateKey(stack, region), objectstore.Condition{IfMatch: etag})
@@ -267,8 +264,8 @@ func (s *Store) Delete(ctx context.Context, stack, region, etag string) error {
 	return nil
 }
 
-// List names every stack that has a record, ordered by name, then region. Where only a version 1 record
-// stands its body is read for the region, which is "" when it names none.
+// List returns every stack that has state, ordered by name and then region. For version 1 state, it reads the region from the body, which
+// may have none.
 func (s *Store) List(ctx context.Context) ([]Ref, error) {
 	infos, err := s.Objects.List(ctx, s.prefix()+"/")
 	if err != nil {

@@ -8,10 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// ownVersion is the version of every file but the record: the sidecar, the journal, the two indexes.
+// ownVersion is the version of the sidecar, the journal and the two indexes.
 const ownVersion = 1
 
-// versioned reads a file whose member versionName must be there and not above ownVersion.
+// versioned decodes a file whose field versionName must be present and at most ownVersion.
 func versioned(data []byte, into json.Unmarshaler, file, stack, versionName string) error {
 	head, err := asObject(data)
 	if err != nil {

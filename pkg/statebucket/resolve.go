@@ -1,5 +1,5 @@
-// Package statebucket finds the S3 bucket that holds the records of stacks, in the order that cdkd has laid down
-// (docs/state-format.md#keys), so that both tools find the same one, and gives access to it before it is found.
+// Package statebucket finds the state bucket. It searches in the same order as cdkd (docs/state-format.md#keys), so both tools find the
+// same bucket. It also provides a store that can be used before the search has finished.
 package statebucket
 
 import (
@@ -27,7 +27,7 @@ func LegacyName(account, region string) string { return DefaultName(account) + "
 // DefaultPrefix is the first part of the keys of records.
 const DefaultPrefix = "cdkd"
 
-// Choice is what names the bucket. Zero is the default name.
+// Choice selects the bucket. The zero value selects the default name.
 type Choice struct {
 	Bucket string
 	// From says where the name comes from, for messages: "--state-bucket", "cdk.json".
@@ -56,7 +56,7 @@ func Choose(flag string, getenv func(string) string, appContext map[string]any) 
 	return Choice{}
 }
 
-// Found is a bucket that is there.
+// Found describes an existing bucket.
 type Found struct {
 	Name   string
 	Region string

@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Store is the object store in a bucket that is still being looked for: its calls wait until it is found. A search that
-// has failed is begun again by the next call, so that one failure is not for ever.
+// Store is an object store whose calls wait until the search for its bucket has finished. After a failed search, the next call searches
+// again.
 type Store struct {
 	find func(context.Context) (objectstore.Store, Found, error)
 

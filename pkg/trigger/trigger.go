@@ -1,7 +1,6 @@
-// Package trigger starts a deployment for an archive that was put into an inbox of the uploads bucket. It is told by
-// EventBridge, which tells at least once and in any order: the execution's name comes from the object's key and version,
-// so that however often it is told one run begins. It does not look into the archive: the run that it starts does, and
-// tells what is wrong with it.
+// Package trigger starts a deployment when an archive is uploaded to an inbox of the uploads bucket. EventBridge delivers events at least
+// once and in any order. The execution's name is derived from the object's key and version, so duplicate events start only one run. The
+// package does not read the archive. The run validates it and reports any problem.
 package trigger
 
 import (
@@ -33,8 +32,8 @@ import (
 // inbox is the prefix of what starts deployments.
 const inbox = "inbox/"
 
-// Event is EventBridge's notice of an object that was created
-// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/ev-events.html). Keys stand in it as they are, not encoded.
+// Event is EventBridge's event for a created object (https://docs.aws.amazon.com/AmazonS3/latest/userguide/ev-events.html). Its keys are
+// not URL-encoded.
 type Event struct {
 	ID         string    `json:"id"`
 	Source     string    `json:"source"`
@@ -47,7 +46,7 @@ type Event struct {
 	Detail     Detail    `json:"detail"`
 }
 
-// Detail is what the notice is about.
+// Detail is the detail field of an Event.
 type Detail struct {
 	Version string `json:"version"`
 	Bucket  struct {
@@ -66,7 +65,7 @@ type Detail struct {
 	Reason    string `json:"reason"`
 }
 
-// Objects looks at objects of the uploads bucket.
+// Objects inspects objects in the uploads bucket.
 type Objects interface {
 	HeadObject(context.Context, *s3.HeadObjectInput, ...func(*s3.Options)) (*s3.HeadObjectOutput, error)
 }
@@ -88,7 +87,7 @@ type Trigger struct {
 	Logger                   *slog.Logger
 }
 
-// Started is the function's answer.
+// Started is the function's response.
 type Started struct {
 	RunID     string `json:"runId,omitempty"`
 	Execution string `json:"execution,omitempty"`

@@ -32,8 +32,7 @@ type PutAPI interface {
 
 var _ PutAPI = (*sdk.Client)(nil)
 
-// Client uploads archives. The SDK's own transfer manager begins anew when a process has died; this one goes on with
-// the parts that are there.
+// Client uploads archives. It resumes an interrupted multipart upload, whereas the SDK's transfer manager would start again.
 type Client struct {
 	API    PutAPI
 	Bucket string

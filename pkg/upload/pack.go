@@ -23,7 +23,7 @@ import (
 // entryTime is the time of every entry, so that equal files give equal bytes: the earliest that a zip archive can hold.
 var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// Package is an assembly that is about to be packed: its files are known, and so is what the archive will be named by.
+// Package is a cloud assembly that is ready to be packed. Its files and the digest that names the archive are known.
 type Package struct {
 	// Digest names the archive.
 	Digest string

@@ -21,7 +21,7 @@ import (
 // bombFrom is the size, in bytes, from which an entry's ratio counts: small ones do no harm.
 const bombFrom = 16 << 20
 
-// Reader reads an archive. What it returns of a file is what the index says, or an error.
+// Reader reads an archive. It returns an error if a file's content does not match the index.
 type Reader struct {
 	limits Limits
 	files  map[string]*zip.File

@@ -1,10 +1,9 @@
-// Package upload is how a cloud assembly travels to a control plane: one zip archive with the files that a deploy
-// needs and an index of their SHA-256 digests. The archive is named by the digest of its index, so that whoever reads
-// any part of it can tell that this is what was packed, without reading the rest.
+// Package upload transfers a cloud assembly to a control plane, as one zip archive with the files that a deploy needs and an index of
+// their SHA-256 digests. The archive is named after the digest of its index, so a reader can verify any file without reading the rest.
 //
-// Packing is deterministic: equal files give equal archives. Reading trusts nothing: names, counts, sizes, and the
-// archive's own structure are bounded before anything is unpacked, and every refusal names the entry. An archive that
-// another tool has made of a cdk.out has no index; one is computed.
+// Packing is deterministic: equal files give equal archives. The reader treats an archive as untrusted. It checks names, counts, sizes
+// and the zip structure against limits before it unpacks anything, and every error names the entry. If another tool zipped a cdk.out, the
+// archive has no index, and the reader computes one.
 //
 // Who may upload and deploy what is decided in package admission.
 package upload
@@ -81,7 +80,7 @@ func DefaultLimits() Limits {
 	}
 }
 
-// Refusal is why an archive is not accepted.
+// Refusal is the error for an archive that is not accepted.
 type Refusal struct {
 	// Entry is the entry that is refused; "" when it is the archive itself.
 	Entry  string

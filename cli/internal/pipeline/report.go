@@ -1,8 +1,8 @@
-// Package pipeline tells other programs what a command has planned and done: GitHub Actions by a job summary and annotations, GitLab
-// by the counts of a merge request, test viewers by JUnit, tracing systems by OpenTelemetry's protocol.
+// Package pipeline reports a command's plan and results to other programs: a job summary and annotations for GitHub Actions, merge
+// request counts for GitLab, JUnit for test viewers, and OpenTelemetry traces.
 //
-// All of them are made of one Report, from what every caller of a plane may read. None has a property's value. Names and messages are
-// users' text, and each format keeps them text in its own way.
+// Every format is rendered from one Report, which has only data that every caller may read, and no property values. Names and messages
+// come from users, so each format escapes them.
 package pipeline
 
 import (

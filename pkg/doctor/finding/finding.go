@@ -1,4 +1,4 @@
-// Package finding is what package doctor finds, for those who show it and need no client of AWS.
+// Package finding defines the results of package doctor, so that views can show them without importing AWS clients.
 package finding
 
 import (

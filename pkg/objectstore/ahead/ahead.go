@@ -1,7 +1,7 @@
-// Package ahead asks a distant store at once for objects that a step reads one after the other.
+// Package ahead prefetches objects concurrently from a remote store, for a step that would otherwise read them one by one.
 //
-// What was asked for is read once, and is then as old as the question. That is no other than a step which has read it and was held
-// up: what it writes is conditional on what it has read.
+// A prefetched result is used once, and is as old as its request. This is as safe as a step that read the object and was then delayed,
+// because the step's writes are conditional on what it read.
 package ahead
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Store is an object store that can be asked ahead.
+// Store is an object store that supports prefetching.
 type Store struct{ objectstore.Store }
 
 var _ objectstore.Store = Store{}
@@ -23,13 +23,12 @@ var _ objectstore.Store = Store{}
 // Unwrap returns the wrapped store, for objectstore.VersionsOf.
 func (s Store) Unwrap() objectstore.Store { return s.Store }
 
-// Read asks a store for some objects, if it can be asked ahead. The next read of each of them, under the context that it returns, is
-// answered by that.
+// Read prefetches objects if the store supports it. The next Get of each key with the returned context uses the prefetched result.
 func Read(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
 	return ask(ctx, store, keys, func(key string) string { return key }, objectstore.Store.Get)
 }
 
-// Look is Read for the descriptions of objects, without their bodies.
+// Look is like Read, but prefetches only the metadata, for Head.
 func Look(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
 	return ask(ctx, store, keys, description, func(s objectstore.Store, ctx context.Context, key string) (objectstore.Object, error) {
 		info, err := s.Head(ctx, key)
@@ -37,7 +36,7 @@ func Look(ctx context.Context, store objectstore.Store, keys ...string) context.
 	})
 }
 
-// Wait returns when the store has answered what was last asked for under a context.
+// Wait waits for the latest prefetch of the context to finish.
 func Wait(ctx context.Context) {
 	q := asked(ctx)
 	if q == nil {
@@ -51,7 +50,7 @@ func Wait(ctx context.Context) {
 	}
 }
 
-// description is the key of the question after an object's description.
+// description returns the map key for a prefetch of an object's metadata.
 func description(key string) string { return "\x00" + key }
 
 func ask(ctx context.Context, store objectstore.Store, keys []string, named func(string) string, read func(objectstore.Store, context.Context, string) (objectstore.Object, error)) context.Context {
@@ -77,14 +76,14 @@ func ask(ctx context.Context, store objectstore.Store, keys []string, named func
 
 type questionsKey struct{}
 
-// questions are those of a context that nobody has read the answer of.
+// questions are the prefetches of a context whose results have not been used yet.
 type questions struct {
 	before *questions
 	mu     sync.Mutex
 	of     map[string]*question
 }
 
-// question is a read that was begun.
+// question is one prefetch.
 type question struct {
 	done     chan struct{}
 	answered bool
@@ -97,7 +96,7 @@ func asked(ctx context.Context) *questions {
 	return q
 }
 
-// take returns the question after an object, the latest one, and forgets all.
+// take returns the latest prefetch of a key, and removes all prefetches of that key.
 func (q *questions) take(key string) (one *question) {
 	for ; q != nil; q = q.before {
 		q.mu.Lock()
@@ -110,7 +109,7 @@ func (q *questions) take(key string) (one *question) {
 	return one
 }
 
-// forget drops what was asked of an object that is written.
+// forget discards the prefetches of an object that is being written.
 func (q *questions) forget(key string) {
 	q.take(key)
 	q.take(description(key))
@@ -119,7 +118,7 @@ func (q *questions) forget(key string) {
 // Get implements objectstore.Store.
 func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	if one := asked(ctx).take(key); one != nil {
-		// What goes on after its step may find that the question has ended with that.
+		// Work that outlives its step may find that the prefetch was cancelled with the step.
 		if o, err := one.answer(ctx); !errors.Is(err, context.Canceled) || ctx.Err() != nil {
 			return o, err
 		}
@@ -142,13 +141,13 @@ func (one *question) answer(ctx context.Context) (objectstore.Object, error) {
 	case <-one.done:
 	case <-ctx.Done():
 		select {
-		case <-one.done: // what is known counts, whichever was heard of first
+		case <-one.done: // prefer a finished result to the cancellation
 		default:
 			return objectstore.Object{}, ctx.Err()
 		}
 	}
 	if !one.answered {
-		runtime.Goexit() // so has the call that was made for this one
+		runtime.Goexit() // the goroutine that made the call has exited too
 	}
 	return one.object, one.err
 }

@@ -1,14 +1,14 @@
-// Package behind lets a process go on while what it writes is on its way to a distant store. It is for objects that this process
-// alone writes, and that nobody relies on before something else has happened: the records of its own runs.
+// Package behind is a write-behind cache for a remote object store. It is for objects that only this process writes and that no other
+// process relies on until a later write: the records of the process's own runs.
 //
-// What it keeps is an order. A run has one object, its head, by which everybody finds all the rest. So
+// The package preserves the order of writes. Each run has one object, its head, through which readers find all its other objects.
 //
-//   - documents, which nobody knows of yet, are written at once and side by side;
-//   - a head is written after all that was there before it, with every change that has come meanwhile;
-//   - last words, which repeat what their head says, and removals are written after all that was there before them;
-//   - what others write, too, is written when all of that stands, and waited for. So is whatever Flush is called before.
+//   - Documents, which no head refers to yet, are written immediately and concurrently.
+//   - A head is written after all earlier writes, and includes every change that was made in the meantime.
+//   - A run's final event, which repeats what its head says, and deletions are written after all earlier writes.
+//   - A shared object is written after the pending heads and documents are stored, and its caller waits. Flush waits for the same writes.
 //
-// A process that dies has left what it would have left had it died a little earlier, and documents that no head names.
+// A crash therefore leaves what a slightly earlier crash would have left, plus documents that no head refers to.
 package behind
 
 import (
@@ -23,14 +23,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Kind is what an object is to others.
+// Kind classifies an object by how other processes use it, which determines how its writes are ordered.
 type Kind int
 
-// The kinds of objects. Of a run there are its Head, Documents, which are written once, its Last word, Private files that only it reads, and
-// the Sign that others may give it. Whether a Note stands already does not matter. An Own object is made by this process and written once
-// more at its end.
+// The kinds of objects. A run has a Head, Documents that are written once, a Last object (its final event), Private files that only the
+// run reads, and a Sign, which is a signal that other processes may write. For a Note, it doesn't matter whether it already exists. This
+// process creates an Own object and writes it once more at the end.
 //
-// What others write, too, is Shared. Nobody writes a Guarded file without its Lock; on a Listed one nothing depends.
+// Other processes also write Shared objects. A Guarded file is written only under its Lock. Nothing depends on a Listed file.
 const (
 	Shared Kind = iota
 	Note
@@ -46,21 +46,21 @@ const (
 )
 
 const (
-	// linger is how long a head takes changes when nobody waits for it.
+	// linger is how long a head collects changes when no caller waits for it.
 	linger = time.Second
-	// abreast is how many writes are under way at once: records and events of a whole wave.
+	// abreast limits concurrent writes. It is enough for the records and events of a whole wave.
 	abreast = 128
 )
 
-// Store is an object store whose caller does not wait for its own objects. It is safe for concurrent use; New makes one.
+// Store is an object store that writes the process's own objects in the background. Create one with New. It is safe for concurrent use.
 type Store struct {
 	objectstore.Store
 	*writer
 }
 
-// writer is who writes behind the callers.
+// writer performs the background writes.
 type writer struct {
-	// Lost, when set, is told of a run that somebody else has written to. From then on every write of it is waited for.
+	// Lost is an optional callback for a run that another process has written to. From then on, all writes of that run are synchronous.
 	Lost func(run string)
 
 	to    objectstore.Store
@@ -69,37 +69,37 @@ type writer struct {
 	slots chan struct{}
 
 	mu sync.Mutex
-	// order counts the writes whose content is settled. open are those that do not stand yet, latest the last of them by key, and heads
-	// are those that still take changes.
+	// order counts the writes whose content is final. open are those that are not stored yet, and latest is the last of them for each
+	// key. heads are the head writes that still collect changes.
 	order       int
 	open, heads []*write
 	latest      map[string]*write
 	// objects counts the objects that were made.
 	objects int
-	// ours are the objects that this process has made and writes again, made the documents and notes that it has written once.
+	// ours are the objects that this process created and will write again. made are the documents and notes that it has written once.
 	ours map[string]*object
 	made map[string]bool
-	// carried are the runs whose heads this process has made, and since when, lost those that somebody else has written to, and
-	// apart those that nothing else waits for.
+	// carried has the creation times of the runs whose heads this process created. lost are the runs that another process has written to,
+	// and apart are the runs whose writes nothing else waits for.
 	carried     map[string]time.Time
 	lost, apart map[string]bool
 	// private are the runs that have private files.
 	private map[string]bool
-	// failed is what could not be written, until somebody was told.
+	// failed is the error of a background write, until it is returned to a caller.
 	failed error
-	// guards are the locks that this process has, by group, and signs are when it was asked for signs that were not there.
+	// guards are the locks that this process holds, by group. signs has the time at which each sign was last read.
 	guards map[string]*guard
 	signs  map[string]time.Time
-	// glanced are files that were read while nobody here had their lock, and since changed, when this process has last written such a file.
+	// glanced caches guarded files that were read without their lock. changed is when this process last wrote a guarded file.
 	glanced map[string]known
 	changed time.Time
 }
 
 // object is one that this process has made and writes again.
 type object struct {
-	etag string // as it stands
+	etag string // of the stored object
 	next *write // of a head: it takes changes
-	// tag is its ETag for the callers: as this process has left it, whether that stands already or not.
+	// tag is the ETag that callers see. It stands for this process's latest write, whether or not that is stored yet.
 	tag string
 }
 
@@ -109,7 +109,8 @@ func (s *writer) newObject() *object {
 	return &object{tag: fmt.Sprintf(`"behind-%d"`, s.objects)}
 }
 
-// New makes a store that writes what kind doesn't call Shared behind its callers. run is the run that an object belongs to, "" for none.
+// New returns a write-behind store. kind classifies each key and returns the run that it belongs to, or "". Shared objects are written
+// synchronously.
 func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind, run string)) *Store {
 	return &Store{Store: store, writer: &writer{
 		to: store, kind: kind, clock: clk, slots: make(chan struct{}, abreast),
@@ -119,7 +120,7 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 	}}
 }
 
-// For is the same store for a caller who reaches what others write, too, by a way of his own.
+// For returns a store with the same background writer that uses caller for reads and synchronous writes.
 func (s *Store) For(caller objectstore.Store) *Store { return &Store{Store: caller, writer: s.writer} }
 
 // Unwrap returns the wrapped store, for objectstore.VersionsOf.
@@ -184,7 +185,7 @@ func (s *writer) waits(kind Kind, run, key string, cond objectstore.Condition) b
 	return cond.IfMatch != "" && !ours || s.lost[run]
 }
 
-// putNow writes what others write, too, when all stands that they could look for.
+// putNow writes an object synchronously, after the pending writes that its readers could depend on.
 func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body []byte, cond objectstore.Condition) (string, error) {
 	if err := s.before(ctx, kind, key); err != nil {
 		return "", err
@@ -195,10 +196,10 @@ func (s *Store) putNow(ctx context.Context, kind Kind, group, key string, body [
 	return s.Store.Put(ctx, key, body, cond)
 }
 
-// before returns when all stands that must before an object is written which others write, too.
+// before waits for the pending writes that must be stored before a synchronous write.
 //
-// Whoever finds a lock, or what a run keeps for itself, must find that run, and what it was asked for. How far it has come does not matter
-// to him, nor to who finds a file which the lock guards: what the run has begun is written down, and is looked at again.
+// A process that finds a lock or a private file must also be able to find the run and its request. It does not need the run's latest
+// progress, and neither does a reader of a guarded file: the run records each operation that it starts, and recovery checks those again.
 func (s *writer) before(ctx context.Context, kind Kind, key string) error {
 	return s.wait(ctx, func(w *write) bool {
 		switch kind {
@@ -235,7 +236,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	}
 	s.mu.Unlock()
 	if kind == Lock {
-		kind = Shared // who takes it next relies on what its run has said
+		kind = Shared // the next holder relies on the run's log
 	}
 	if err := s.before(ctx, kind, key); err != nil {
 		return err
@@ -243,8 +244,9 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	return s.Store.Delete(ctx, key, cond)
 }
 
-// Amend changes a head that this process has made. It reports whether it has: else the head is read and written like any object.
-// change is made at once, and refused with its error; render is asked when the head is written. Both are called in turn.
+// Amend changes a head that this process created, and reports whether it is such a head. If not, the caller must read and write the head
+// like any other object. Amend calls change immediately and returns its error. render is called when the head is written. The two never
+// run concurrently.
 func (s *writer) Amend(ctx context.Context, key string, change func() error, render func() ([]byte, error)) (ours bool, err error) {
 	_, run := s.kind(key)
 	s.mu.Lock()
@@ -270,18 +272,18 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 	return true, nil
 }
 
-// Flush returns when all heads and documents stand that were written before. Its error is that of a write which could not be made, whoever
-// has asked for that.
+// Flush waits until all earlier heads and documents are stored. It returns the error of a failed background write, whichever caller made
+// that write.
 func (s *writer) Flush(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.apart && !w.trails() })
 }
 
-// FlushAll is Flush for the runs that are apart, too: what is left after it only tidies up.
+// FlushAll is like Flush, but includes the runs that were passed to Apart. Only cleanup writes remain afterwards.
 func (s *writer) FlushAll(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.trails() })
 }
 
-// Wait returns when all stands.
+// Wait waits until all pending writes are stored.
 func (s *writer) Wait(ctx context.Context) error {
 	return s.wait(ctx, func(*write) bool { return true })
 }
@@ -296,7 +298,7 @@ func (s *writer) wait(ctx context.Context, which func(*write) bool) error {
 	return s.trouble()
 }
 
-// await returns when some of the writes stand, or can't.
+// await waits until the selected writes have succeeded or failed.
 func (s *writer) await(ctx context.Context, which func(*write) bool) error {
 	s.mu.Lock()
 	waits := slices.DeleteFunc(slices.Concat(s.open, s.heads), func(w *write) bool { return !which(w) })
@@ -312,7 +314,7 @@ func (s *writer) await(ctx context.Context, which func(*write) bool) error {
 	return nil
 }
 
-// trouble returns what could not be written, once.
+// trouble returns and clears the error of a background write.
 func (s *writer) trouble() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -321,7 +323,7 @@ func (s *writer) trouble() error {
 	return err
 }
 
-// Do does something beside its caller that nothing depends on. Only Wait waits for it.
+// Do runs a function in the background. Only Wait waits for it, so nothing may depend on it.
 func (s *writer) Do(do func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -334,7 +336,7 @@ func (s *writer) Do(do func()) {
 	}()
 }
 
-// Leave returns when all stands, and leaves a run to another process.
+// Leave waits for all pending writes and then hands a run over to another process.
 func (s *writer) Leave(ctx context.Context, run string) error {
 	if err := s.Wait(ctx); err != nil {
 		return err
@@ -348,7 +350,7 @@ func (s *writer) Leave(ctx context.Context, run string) error {
 	return nil
 }
 
-// Apart says that a run has ended on which nothing depends: what else this process does no longer waits for it.
+// Apart marks a finished run on which nothing depends, so that the process's other writes no longer wait for it.
 func (s *writer) Apart(run string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -358,7 +360,8 @@ func (s *writer) Apart(run string) {
 	}
 }
 
-// Get implements objectstore.Store. It returns what stands when this process's own writes to the object do, or what it knows to stand.
+// Get implements objectstore.Store. It returns a cached object if that is known to be current. Otherwise it waits for this process's
+// pending writes to the key and reads the store.
 func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	if k, ok, err := s.stands(ctx, key, glance); ok || err != nil {
 		return k, err
@@ -369,7 +372,8 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	return o, err
 }
 
-// Head implements objectstore.Store, as Get does. It is how one asks whether what was read still stands, so a glance does not answer it.
+// Head implements objectstore.Store, as Get does. Callers use it to check that an earlier read is still current, so it ignores files that
+// were cached without their lock.
 func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 	if k, ok, err := s.stands(ctx, key, 0); ok || err != nil {
 		return k.Info, err
@@ -377,7 +381,7 @@ func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) 
 	return s.Store.Head(ctx, key)
 }
 
-// stands returns an object that this process knows to stand. Else it returns once its own writes to it do.
+// stands returns the cached object if it is known to be current. Otherwise it waits for this process's pending writes to the key.
 func (s *Store) stands(ctx context.Context, key string, age time.Duration) (o objectstore.Object, known bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return o, false, err
@@ -392,7 +396,7 @@ func (s *Store) stands(ctx context.Context, key string, age time.Duration) (o ob
 	return o, false, s.await(ctx, func(w *write) bool { return w.key == key })
 }
 
-// hurry has heads written while their owner waits for something else.
+// hurry starts writing the pending heads while the caller waits for something else.
 func (s *writer) hurry() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -407,7 +411,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	s.mu.Lock()
 	if kind == Private && !s.carried[run].IsZero() && !s.lost[run] && !s.private[run] {
 		s.mu.Unlock()
-		return nil, ctx.Err() // nobody else could have written any
+		return nil, ctx.Err() // no other process can have written one
 	}
 	gone := map[string]bool{}
 	for _, w := range s.open {

@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	// trusted is how long after a look at a lock, or a write of it, this process relies on having it. What it writes meanwhile is
-	// written on condition that it is what was read.
+	// trusted is how long after reading or writing a lock this process assumes that it still holds it. Its writes in that time are still
+	// conditional on what it read.
 	trusted = 10 * time.Second
-	// glance is how long nobody looks again for a sign that was not there, or at a file before its lock is taken.
+	// glance is how long the absence of a sign is cached, and a file that was read without its lock.
 	glance = 2 * time.Second
 )
 
-// guard is the lock of a group that this process has, and what it knows of the files that the lock guards.
+// guard is a lock that this process holds, with a cache of the files that the lock protects.
 type guard struct {
-	// since is when the lock was taken: what was read before may be older than the work of whoever had it. seen is when it was
-	// last known to stand.
+	// since is when the lock was acquired. An earlier read may have missed the previous holder's writes. seen is when the lock was last
+	// known to be held.
 	since, seen time.Time
 	lock        known
 	files       map[string]known
 }
 
-// known is an object as this process has last read or written it, and when it began to.
+// known is a cached object, with the time at which the request for it began.
 type known struct {
 	object objectstore.Object
 	absent bool
@@ -44,7 +44,7 @@ func (k known) answer() (objectstore.Object, error) {
 	return o, nil
 }
 
-// wall is the time of day: the monotonic clock stands still while a machine sleeps.
+// wall returns wall-clock time, because the monotonic clock stops while a machine sleeps.
 func (s *writer) wall() time.Time { return s.clock.Now().UTC() }
 
 // guardOf returns the guard of a group, nil where this process doesn't have the lock. A group without a part after the slash is guarded
@@ -74,17 +74,17 @@ func (s *writer) forget(key string) {
 	}
 }
 
-// knows returns what a read of an object would, where this process knows. A glance at a file counts up to an age.
+// knows returns the result of a read from the cache, if possible. A file that was read without its lock is valid up to the given age.
 func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
 	kind, of := s.kind(key)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch kind {
 	case Document:
-		// Nobody else writes the documents of a run that is carried here.
+		// No other process writes the documents of a run that this process executes.
 		return known{absent: true}, !s.carried[of].IsZero() && !s.lost[of] && !s.made[key]
 	case Sign:
-		// Nor does anybody know of a run that has just been made.
+		// No other process knows of a run that was just created.
 		return known{absent: true}, !s.made[key] && s.wall().Sub(later(s.signs[key], s.carried[of])) < glance
 	case Lock, Guarded:
 		g := s.guardOf(of)
@@ -103,7 +103,7 @@ func (s *writer) knows(key string, age time.Duration) (k known, ok bool) {
 	return k, false
 }
 
-// learn keeps what a read has found that was begun at a time.
+// learn caches the result of a read that began at the given time.
 func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err error) {
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return
@@ -122,7 +122,7 @@ func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err e
 			return // what was read is older than what this process has written, or may be
 		}
 		if err != nil || o.ETag != s.ours[key].etag {
-			delete(s.guards, of) // it is somebody else's
+			delete(s.guards, of) // another process holds the lock
 			delete(s.ours, key)
 			return
 		}
@@ -141,7 +141,7 @@ func (s *writer) learn(key string, asked time.Time, o *objectstore.Object, err e
 	}
 }
 
-// unguard gives a lock up. Its files are for a moment what this process has left.
+// unguard forgets a lock that is being released. Its files stay cached briefly.
 func (s *writer) unguard(group, key string) {
 	if g := s.guards[group]; g != nil && s.wall().Sub(g.seen) < trusted {
 		for file, k := range g.files {
@@ -160,7 +160,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// renewed notes that a lock is about to say something else, and reports whether that is under way already.
+// renewed updates the cached body of a lock, and reports whether a write of the lock is already pending.
 func (s *writer) renewed(group, key string, body []byte) bool {
 	if g := s.guards[group]; g != nil {
 		g.lock.object.Body, g.lock.object.Size = body, int64(len(body))
@@ -188,7 +188,7 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 	case g != nil && err == nil:
 		g.files[key] = written
 	case g != nil:
-		g.files, g.seen = map[string]known{}, time.Time{} // who has written it may have the lock, too
+		g.files, g.seen = map[string]known{}, time.Time{} // the other writer may also have taken the lock
 	}
 	return etag, err
 }

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// tries is how often a write is tried that nothing refuses, and firstPause the pause after the first time; it doubles.
+	// tries is the maximum number of attempts of a write. firstPause is the first delay between attempts, which then doubles.
 	tries = 7
-	// grace is how long a head that nobody waits for takes changes after all that it follows has landed.
+	// grace is how long a head that no caller waits for still collects changes after its predecessors are stored.
 	grace      = 5 * time.Millisecond
 	firstPause = 500 * time.Millisecond
 )
@@ -28,7 +28,7 @@ type write struct {
 	body     []byte
 	cond     objectstore.Condition
 	of       *object
-	// render makes the body of a head when that takes no more changes.
+	// render encodes a head once it stops collecting changes.
 	render func() ([]byte, error)
 	// due receives the writes that a head follows, once it is a good time to write the head.
 	due   chan []*write
@@ -36,24 +36,24 @@ type write struct {
 	// unwanted ends when a caller waits for the head, and with it the head's grace period.
 	unwanted context.Context
 	wanted   context.CancelFunc
-	// place is its place in the order, 0 for a head that takes changes. It follows what has a place up to after: of other objects only
-	// where it is a head, or the last of something.
+	// place is the write's position in the order, or 0 for a head that still collects changes. The write waits for earlier writes up to
+	// the position after. It waits for writes to other keys only if follows is set.
 	place, after int
 	follows      bool
-	// told: it is a head with the result of its run, of which the last word tells.
+	// told is true for a head that has the run's result, which the final event repeats.
 	told bool
 	// began is when it was last sent.
 	began time.Time
-	// apart: nothing but its own run waits for it.
+	// apart is true if only the write's own run waits for it.
 	apart bool
 
 	done chan struct{}
-	// answered: the store has answered. Else the process has died in the call.
+	// answered is true once the store has responded. If it is false after done is closed, the process died during the call.
 	answered bool
 	err      error
 }
 
-// trails: nobody but a later head of its run, or nobody at all, waits for it.
+// trails reports whether the write blocks nothing, except perhaps a later head of its run.
 func (w *write) trails() bool {
 	return w.kind == Last || w.kind == Listed || w.kind == Own && w.cond.IfMatch != "" || w.removes && w.kind != Lock
 }
@@ -68,7 +68,7 @@ func (w *write) needs(o *write) bool {
 	case w.kind == Last && o.run != w.run:
 		return false
 	case w.kind == Head && o.run != w.run:
-		// Of another run a head may say that it has ended, or that it is there.
+		// A head may record that another run exists or has ended.
 		return o.kind != Head || o.told || o.cond.IfNoneMatch
 	}
 	return true
@@ -91,7 +91,7 @@ func (s *writer) makeDue(w *write) {
 	}
 }
 
-// stands returns when a write does, or can't.
+// stands waits until the write has succeeded or failed.
 func (w *write) stands(ctx context.Context) error {
 	select {
 	case <-w.done:
@@ -99,12 +99,12 @@ func (w *write) stands(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if !w.answered {
-		runtime.Goexit() // so has the call that was made for this one
+		runtime.Goexit() // the goroutine that made the call has exited too
 	}
 	return nil
 }
 
-// follow has a write come after all that was there before. The caller holds mu, here and below.
+// follow orders a write after all earlier ones. The caller holds mu, here and below.
 func (s *writer) follow(w *write) {
 	for _, h := range slices.Clone(s.heads) {
 		h.told = h.told || w.kind == Last && h.run == w.run
@@ -114,7 +114,7 @@ func (s *writer) follow(w *write) {
 	w.after, w.follows = s.order, true
 }
 
-// settle fixes what a write is, and its place.
+// settle fixes the content of a write and its position in the order.
 func (s *writer) settle(w *write) {
 	if w.render != nil {
 		w.body, w.err = w.render()
@@ -127,7 +127,7 @@ func (s *writer) settle(w *write) {
 	s.latest[w.key] = w
 }
 
-// begin has a write made that takes no changes.
+// begin starts a write whose content is final.
 func (s *writer) begin(ctx context.Context, w *write) {
 	w.done, w.apart = make(chan struct{}), s.apart[w.run]
 	if before := s.latest[w.key]; before != nil {
@@ -140,7 +140,7 @@ func (s *writer) begin(ctx context.Context, w *write) {
 	}()
 }
 
-// carryHead writes a head once somebody wants it, or after a while.
+// carryHead writes a head when a caller waits for it, or after linger.
 func (s *writer) carryHead(ctx context.Context, w *write) {
 	defer close(w.done)
 	defer w.wanted()
@@ -155,9 +155,9 @@ func (s *writer) carryHead(ctx context.Context, w *write) {
 	}()
 	predecessors := <-w.due
 	stopWaiting()
-	// Those who come while it waits for others share this write with them.
+	// Changes that arrive during this wait are included in the same write.
 	outwait(predecessors)
-	_ = s.clock.Sleep(w.unwanted, grace) // what its owner has waited for is there, too, and leads to the next change
+	_ = s.clock.Sleep(w.unwanted, grace) // the owner may be waiting for the same writes, and then changes the head again
 	s.mu.Lock()
 	if w.place == 0 {
 		s.settle(w)
@@ -183,7 +183,7 @@ func outwait(writes []*write) {
 	}
 }
 
-// carry makes a write when its time has come.
+// carry performs a write after its predecessors, with retries.
 func (s *writer) carry(ctx context.Context, w *write) {
 	s.mu.Lock()
 	predecessors := s.predecessors(w)
@@ -211,7 +211,7 @@ func (s *writer) carry(ctx context.Context, w *write) {
 	s.ended(w, etag, err)
 }
 
-// errLost: somebody else has written to the run.
+// errLost means that another process has written to the run.
 var errLost = errors.New("another process has taken the run over")
 
 // try makes a write once.
@@ -224,7 +224,7 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 	}
 	if w.removes {
 		if err = s.to.Delete(ctx, w.key, cond); errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrPrecondition) {
-			return "", nil // it is gone, or another's
+			return "", nil // it is gone, or another process has replaced it
 		}
 		return "", err
 	}
@@ -234,9 +234,9 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 		return etag, err
 	}
 	if w.kind == Note || w.kind == Last {
-		return "", nil // it is told already
+		return "", nil // it is already stored
 	}
-	// It may be this very write, whose answer was lost.
+	// The conflict may be with this same write, if its response was lost.
 	stands, err := s.to.Get(ctx, w.key)
 	switch {
 	case err == nil && bytes.Equal(stands.Body, w.body):
@@ -258,7 +258,7 @@ func (s *writer) ended(w *write, etag string, err error) {
 	first := false
 	switch {
 	case w.removes:
-		// Whoever meets what it has left removes it.
+		// After a failed deletion, the next process that finds the object deletes it.
 	case err == nil && w.of != nil:
 		w.of.etag = etag
 		if g := s.guards[w.run]; g != nil && s.ours[w.key] == w.of {
@@ -274,7 +274,7 @@ func (s *writer) ended(w *write, etag string, err error) {
 			delete(s.ours, w.key)
 		}
 	case err != nil && (w.kind == Own || w.kind == Note):
-		// Whoever misses it looks for himself.
+		// Readers can do without these objects.
 	case err != nil:
 		first = !s.lost[w.run]
 		s.lost[w.run] = true

@@ -187,7 +187,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	return out, nil
 }
 
-// refused says which of the two refusals a conditional write met that changed no row.
+// refused returns ErrNotFound or ErrPrecondition for a conditional write that changed no row.
 func (s *Store) refused(ctx context.Context, doing, key string, cond objectstore.Condition) error {
 	if cond.IfMatch != "" {
 		if _, err := s.Head(ctx, key); err != nil {

@@ -6,11 +6,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// generation is how many bytes of objects are kept before the older half of them is forgotten, where nothing else is said.
+// generation is the default of Memory.Half.
 const generation = 32 << 20
 
-// Memory keeps objects that never change under their keys: those that this process has written or read. It forgets what has not been
-// asked for longest, in halves. The zero value is ready for use, also by several goroutines; nobody may change what it returns.
+// Memory caches immutable objects that this process has written or read. When it is full, it evicts the less recently used half. The zero
+// value is ready and safe for concurrent use. Callers must not modify the objects that it returns.
 type Memory struct {
 	// Half is how many bytes are kept before the older half is forgotten, 0 for 32 MiB.
 	Half int

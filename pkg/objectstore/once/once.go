@@ -1,5 +1,5 @@
-// Package once keeps in memory what is written once and never changed, so that a process reads it from a distant store once at the
-// most. Everything else passes.
+// Package once caches immutable objects in memory, so that a process does not read them from a remote store repeatedly. All other objects
+// pass through.
 package once
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Store is an object store behind a memory. It is safe for concurrent use; New makes one.
+// Store is an object store with a cache. Create one with New. It is safe for concurrent use.
 type Store struct {
 	objectstore.Store
 	once func(key string) bool
@@ -18,8 +18,7 @@ type Store struct {
 	kept  Memory
 }
 
-// New puts a memory of some bytes in front of a store. once reports whether what stands under a key stays as it is until it is
-// removed.
+// New puts a cache of the given size in front of a store. once reports whether the object under a key is immutable until it is deleted.
 func New(store objectstore.Store, bytes int, once func(key string) bool) *Store {
 	return &Store{Store: store, once: once, large: bytes / 4, kept: Memory{Half: bytes / 2}}
 }
@@ -45,7 +44,7 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 // Put implements objectstore.Store.
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	etag, err := s.Store.Put(ctx, key, body, cond)
-	if err == nil && s.once(key) { // after a refusal, what stands there is read when somebody asks
+	if err == nil && s.once(key) { // after a failed write, the next Get reads the store
 		s.keep(key, objectstore.Object{Info: objectstore.Info{Key: key, ETag: etag, Size: int64(len(body))}, Body: body})
 	}
 	return etag, err

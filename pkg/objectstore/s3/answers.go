@@ -16,13 +16,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// A call is repeated at most attempts times; the waits grow from firstWait, 50 ms, to 1.6 s.
+// A call is attempted at most attempts times. The delay grows from 50 ms to 1.6 s.
 const (
 	attempts  = 7
 	firstWait = 50 * time.Millisecond
 )
 
-// repeat calls f again while again says so of its error.
+// repeat retries f while again reports true for its error.
 func (s *Store) repeat(ctx context.Context, again func(error) bool, f func() error) error {
 	clk := s.Clock
 	if clk == nil {
@@ -42,8 +42,7 @@ func (s *Store) repeat(ctx context.Context, again func(error) bool, f func() err
 	}
 }
 
-// inFlight reports S3's refusal of a conditional request because of another one in flight: nothing has been
-// decided, and the request may be repeated as it is.
+// inFlight reports whether S3 rejected a conditional request because of a concurrent one. The request had no effect and can be retried.
 func inFlight(err error) bool {
 	return awscall.Status(err) == http.StatusConflict &&
 		(awscall.Code(err) == "ConditionalRequestConflict" || awscall.Code(err) == "OperationAborted")
@@ -60,13 +59,13 @@ func brokenBody(err error) bool {
 	return errors.As(err, &broken) && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded)
 }
 
-// translate gives an answer of S3 the error of the contract, keeping the cause.
+// translate wraps an S3 error in the matching error of package objectstore.
 func translate(err error) error {
 	switch awscall.Status(err) {
 	case http.StatusPreconditionFailed:
 		return fmt.Errorf("%w: %w", objectstore.ErrPrecondition, err)
 	case http.StatusNotFound:
-		// "NotFound" is what the SDK calls an answer without a body: that of a HEAD.
+		// The SDK uses the code "NotFound" for the response to a HEAD request, which has no body.
 		if c := awscall.Code(err); c == "NoSuchKey" || c == "NotFound" {
 			return fmt.Errorf("%w: %w", objectstore.ErrNotFound, err)
 		}

@@ -23,16 +23,16 @@ func NewClient(cfg aws.Config, region string) *sdk.Client {
 		}
 		o.UsePathStyle = o.BaseEndpoint != nil || cfg.BaseEndpoint != nil
 		if c, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
-			// Of the connections of a wave the SDK would keep ten, and every new one costs round trips of its own.
+			// The SDK keeps only ten idle connections, fewer than a wave uses, and each new connection costs round trips.
 			o.HTTPClient = c.WithTransportOptions(func(t *http.Transport) { t.MaxIdleConnsPerHost = t.MaxIdleConns })
 		}
-		// Objects that other tools wrote may have no checksum; that is no news.
+		// Objects that other tools wrote may have no checksum, which is not worth logging.
 		o.DisableLogOutputChecksumValidationSkipped = true
 	})
 }
 
-// BucketRegion returns the region of a bucket, whichever region client works in: S3 names it even in a
-// refusal (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadBucket.html). owner may be empty.
+// BucketRegion returns the region of a bucket, whatever the client's region, because S3 includes it even in a redirect
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadBucket.html). owner may be empty.
 func BucketRegion(ctx context.Context, client API, bucket, owner string) (string, error) {
 	in := &sdk.HeadBucketInput{Bucket: &bucket}
 	if owner != "" {

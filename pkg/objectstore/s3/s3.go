@@ -1,10 +1,8 @@
-// Package s3 is the object store of the control plane and of --direct: one Amazon S3 bucket, guarded by S3's
-// own conditional writes.
+// Package s3 implements the object store of the control plane and of --direct on one S3 bucket, with S3's conditional writes
+// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html and conditional-deletes.html).
 //
-// What S3 answers is translated to the contract of package objectstore
-// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html and conditional-deletes.html):
-// 412 is ErrPrecondition; 404 is ErrNotFound when it speaks of the key, and a failure when it speaks of the
-// bucket; 409, with which S3 refuses a conditional request that met another one in flight, is repeated.
+// Status 412 becomes ErrPrecondition. Status 404 becomes ErrNotFound for a missing key, and a failure for a missing bucket. Status 409,
+// which S3 returns for concurrent conditional requests, is retried.
 package s3
 
 import (
@@ -43,8 +41,8 @@ var _ API = (*sdk.Client)(nil)
 
 // Store is an objectstore.Store in one bucket. It is safe for concurrent use.
 //
-// The client's own retries stay on: a conditional write whose answer was lost is sent again and is then
-// refused with ErrPrecondition, as the contract says.
+// The client's own retries stay enabled. If the response to a conditional write is lost, the client sends the write again, and it fails
+// with ErrPrecondition, as objectstore.Store specifies.
 type Store struct {
 	// Client must work in the bucket's region.
 	Client API
@@ -52,7 +50,7 @@ type Store struct {
 	// Owner is the account that must own the bucket; S3 refuses every call when another one does. It keeps
 	// state out of a bucket that somebody else has made under the expected name. Empty: not checked.
 	Owner string
-	// Clock is what repeats wait on. Nil is real time.
+	// Clock times the delays between retries. Nil is real time.
 	Clock clock.Clock
 }
 
@@ -98,7 +96,7 @@ func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) 
 	})
 	if err != nil {
 		if err = translate(err); errors.Is(err, objectstore.ErrNotFound) {
-			// The answer to a HEAD has no body that could tell a missing key from a missing bucket.
+			// The response to a HEAD request has no body, so it doesn't distinguish a missing key from a missing bucket.
 			if _, bucketErr := s.Client.HeadBucket(ctx, &sdk.HeadBucketInput{Bucket: &s.Bucket, ExpectedBucketOwner: s.owner()}); bucketErr != nil {
 				err = fmt.Errorf("looking at bucket %s: %w", s.Bucket, bucketErr)
 			}
@@ -199,8 +197,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	return out, nil
 }
 
-// refused tells the two refusals of IfMatch apart: S3 answers 412 also where a delete marker stands, and the
-// contract wants that reported as an absent object.
+// refused distinguishes the two failures of IfMatch. S3 also returns 412 for a delete marker, which must be reported as ErrNotFound.
 func (s *Store) refused(ctx context.Context, key string, cond objectstore.Condition, err error) error {
 	if cond.IfMatch == "" || !errors.Is(err, objectstore.ErrPrecondition) {
 		return err

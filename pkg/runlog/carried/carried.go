@@ -1,9 +1,9 @@
-// Package carried is the run log of a process that carries runs itself. What it has written of the runs that it has made is read
-// from its memory: nobody else writes them, unless the process is taken for dead and its runs are fenced. Its next write is
-// refused then, by the store's own conditions, and from there on the store is read.
+// Package carried caches the run log for a process that executes ("carries") runs itself. Reads of the runs that the process created are
+// served from memory. No other process writes those runs, unless it considers this one dead and fences them. The store then rejects this
+// process's next write, and later reads go to the store.
 //
-// So a header may be as old as the last write of it here. That is no other than a process that has read it and was held up: what
-// it does next is refused. Where a decision needs to know that no fence has come yet, Standing reads the store.
+// A cached header can therefore be stale. This is as safe as a process that read the header and was then delayed, because its next write
+// fails. When a decision must know that the run has not been fenced, use Standing, which reads the store.
 package carried
 
 import (
@@ -17,11 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// trusted is how long after its last write or look a process relies on what it remembers of a run. Who follows a run learns
-// after that time at the latest that others have ended it.
+// trusted is how long a cached header is used after its last write or read. It limits how late a follower learns that another process has
+// ended the run.
 const trusted = 10 * time.Second
 
-// Log is a run log behind a memory. It is safe for concurrent use.
+// Log is a run log with a cache. It is safe for concurrent use.
 type Log struct {
 	runlog.Store
 	Memory *Memory
@@ -47,7 +47,7 @@ func (l *Log) Header(ctx context.Context, runID string) (runlog.Header, error) {
 	return l.Standing(ctx, runID)
 }
 
-// Standing returns the header as the store has it.
+// Standing reads the header from the store, bypassing the cache.
 func (l *Log) Standing(ctx context.Context, runID string) (runlog.Header, error) {
 	seen := l.Memory.look(runID)
 	h, err := l.Store.Header(ctx, runID)
@@ -69,7 +69,7 @@ func (l *Log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header,
 	return stored, nil
 }
 
-// ListRuns implements runlog.Store. The runs that belong to one which was made here were made here, too.
+// ListRuns implements runlog.Store. If this process created a root run, it also created all runs below it.
 func (l *Log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	if f.Root != "" && f == (runlog.Filter{Root: f.Root}) {
 		if list, ok := l.Memory.below(f.Root, l.Clock.Now()); ok {
@@ -118,8 +118,8 @@ func (l *Log) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return ops, err
 }
 
-// News returns the events of a run that have come after the first few. ok is false where others may have told some: then they are to
-// be read by their ids.
+// News returns a run's events in arrival order, without the first known ones. ok is false if another process may have appended events.
+// The caller must then read them by ID.
 func (l *Log) News(runID string, known int) (list []runlog.Event, ok bool) {
 	return l.Memory.news(runID, known)
 }

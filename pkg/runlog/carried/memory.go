@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Memory is what a process remembers of the runs that it has made. The zero value is ready, and safe for concurrent use.
+// Memory caches the runs that this process created. The zero value is ready and safe for concurrent use.
 type Memory struct {
 	mu   sync.Mutex
 	runs map[string]*remembered
@@ -21,23 +21,23 @@ type Memory struct {
 // remembered is one run.
 type remembered struct {
 	header runlog.Header
-	// at is when the header was known to stand; zero: it is not known.
+	// at is when the header was last known to be current, or zero if that is unknown.
 	at time.Time
 	// journal has the operations by id, nil where they are not known.
 	journal map[string]runlog.Op
-	// told are the events in the order of their ids.
+	// told are the events, ordered by ID.
 	told []*runlog.Event
-	// heard are the same in the order in which they came.
+	// heard are the same events in arrival order.
 	heard []*runlog.Event
-	// foreign: somebody else has written to the run.
+	// foreign is true once another process has written to the run.
 	foreign bool
-	// writes counts the writes that have begun, and under has those that have not ended, by operation, "" for the header. Their
-	// effect may stand already: what they write is read from the store meanwhile.
+	// writes counts the writes that have started. under counts those in progress by operation ID, with "" for the header. Such a write
+	// may already be stored, so its entry is read from the store until it returns.
 	writes int
 	under  map[string]int
 }
 
-// view is what stood when a read of the store began.
+// view is a run's write count at the start of a read from the store.
 type view struct {
 	run    *remembered
 	writes int
@@ -101,7 +101,7 @@ func (m *Memory) wrote(h runlog.Header, now time.Time) {
 	}
 }
 
-// Lost says that somebody else has written to a run: what stands in the store counts from now on.
+// Lost records that another process has written to a run. Later reads go to the store.
 func (m *Memory) Lost(runID string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -110,7 +110,7 @@ func (m *Memory) Lost(runID string) {
 	}
 }
 
-// doubt forgets what stands of a run: a write was refused, or its answer lost.
+// doubt invalidates a run's cached header and operations after a write that failed or has an unknown outcome.
 func (m *Memory) doubt(runID string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -132,7 +132,7 @@ func (m *Memory) look(runID string) view {
 // still reports whether nothing was written here since a read has begun.
 func (v view) still() bool { return v.run != nil && len(v.run.under) == 0 && v.run.writes == v.writes }
 
-// found compares the header that stands with what is remembered.
+// found compares the stored header with the cached one.
 func (m *Memory) found(v view, h runlog.Header, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -140,7 +140,7 @@ func (m *Memory) found(v view, h runlog.Header, now time.Time) {
 		return
 	}
 	if h.Version != v.run.header.Version {
-		// Somebody else has written it, or it is a write of this process whose answer was lost. Either way the store knows better.
+		// Another process wrote the header, or the response to a write by this one was lost. The cache is stale in both cases.
 		v.run.foreign = true
 		return
 	}
@@ -208,7 +208,7 @@ func (m *Memory) some(runID string, ids []string) (list []runlog.Op, ok bool) {
 	return list, true
 }
 
-// journal remembers the operations that stand.
+// journal caches the operations that were read from the store.
 func (m *Memory) journal(v view, ops []runlog.Op) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

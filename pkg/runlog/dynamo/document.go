@@ -14,9 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// maxBody is how large a document may be inside its item, in bytes. DynamoDB's limit is 400 KB for the whole
-// item (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Constraints.html); keys and the
-// members beside the document take part of it.
+// maxBody is the maximum size of a document inside an item, in bytes. DynamoDB's limit of 400 KB also counts the keys and the other
+// attributes (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Constraints.html).
 const maxBody = 350 << 10
 
 // runObjects is the prefix of the objects that hold a run's oversized documents.
@@ -29,9 +28,8 @@ func newMark() string {
 	return hex.EncodeToString(b[:])
 }
 
-// document makes the item of a document. One that is too large for an item is stored as an object first, under
-// a name that nobody else writes, and the item points to it; that key is returned so that it can be discarded
-// when the item is refused.
+// document builds the item for a document. An oversized document is first stored as an object under a unique key, to which the item
+// refers. That key is returned so that the caller can delete the object if the item is rejected.
 func (s *Store) document(ctx context.Context, v any, pk, sk, object string) (item map[string]types.AttributeValue, overflow string, err error) {
 	body, err := runlog.Encode(v)
 	if err != nil {

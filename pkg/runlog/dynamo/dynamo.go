@@ -1,4 +1,4 @@
-// Package dynamo is the run log of the control plane: one DynamoDB table.
+// Package dynamo implements the control plane's run log on one DynamoDB table.
 //
 //	pk                               sk          what
 //	run#{run id}                     header      the run's header
@@ -8,11 +8,10 @@
 //	stack#runs#{name}                {time}#{id} a pointer to one run of the stacks with that name
 //	stack#runs                       since       the time of the first pointer
 //
-// Every item is a JSON document with the few members beside it that conditions and the index need. What must
-// hold together is written in one transaction; what must be decided on is read with strong consistency. The
-// indexes list runs, newest first. Operations have partitions of their own, because what the records before them hold
-// is not for everybody who may follow a run: IAM tells partitions apart, and not sort keys
-// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/specifying-conditions.html).
+// Each item has a JSON document and the few attributes that conditions and indexes need. Writes that must be atomic use a transaction,
+// and reads that decisions depend on are strongly consistent. The indexes list runs, newest first. Operations have their own partitions
+// because they contain resource state, which not every follower of a run may read. IAM conditions can restrict partition keys, but not
+// sort keys (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/specifying-conditions.html).
 package dynamo
 
 import (
@@ -39,7 +38,7 @@ type Store struct {
 	Table string
 	// Objects takes the documents that are too large for an item. Without it they are refused.
 	Objects objectstore.Store
-	// Clock is what repeats wait on. Nil is real time.
+	// Clock times the delays between retries. Nil is real time.
 	Clock clock.Clock
 
 	// marked is true once this process knows that the table has the time of the first pointer.
@@ -60,11 +59,10 @@ var _ API = (*dynamodb.Client)(nil)
 
 var _ runlog.Store = (*Store)(nil)
 
-// fenceGrace is how long UpdateHeader waits after a fence. An intent whose check of the header came before
-// the fence is accepted, but its own item may be written a moment later: a transaction is applied item by
-// item, and a query is not serialized with it
-// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html, "Isolation levels").
-// Who has fenced a run reads its operations next, and must find that intent.
+// fenceGrace is how long UpdateHeader waits after a fence. An intent whose header check preceded the fence is accepted, but its item may
+// appear a moment later, because a transaction is applied item by item and queries are not serialized with it
+// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html, "Isolation levels"). The process that fenced
+// the run reads its operations next, and must find that intent.
 const fenceGrace = time.Second
 
 // CreateRun implements runlog.Store.
@@ -118,8 +116,8 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	return h, nil
 }
 
-// putHeader writes a header under a condition and returns the item that stood there. A write whose answer was
-// lost is refused when it is sent again; its mark tells that it is this very write that stands there.
+// putHeader writes a header conditionally and returns the previous item. If a response is lost, the retry fails its condition, and the
+// item's mark shows that the stored item is from this same write.
 func (s *Store) putHeader(ctx context.Context, h runlog.Header, condition string, values map[string]types.AttributeValue) (map[string]types.AttributeValue, error) {
 	item, overflow, err := s.headerItem(ctx, h)
 	if err != nil {
@@ -269,7 +267,7 @@ func number(v int64) types.AttributeValue {
 	return &types.AttributeValueMemberN{Value: strconv.FormatInt(v, 10)}
 }
 
-// textOf and intOf read a member of an item; one that is not there is zero.
+// textOf and intOf read an attribute of an item, and return zero if it is absent.
 func textOf(item map[string]types.AttributeValue, name string) string {
 	v, _ := item[name].(*types.AttributeValueMemberS)
 	if v == nil {

@@ -16,11 +16,10 @@ import (
 // expiring is how many items are marked at once.
 const expiring = 16
 
-// Expire lets DynamoDB remove the events and the operation journal of a run that is CLOSED, at the moment
-// given or some days later (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/TTL.html). The
-// header stays. A run that is not closed is left as it is, and reported as not done: until its results are
-// folded into the state, the journal is the only one who knows of them. It may be repeated, and goes on where
-// it was interrupted.
+// Expire sets a TTL on the events and operations of a CLOSED run. DynamoDB deletes them at the given time or some days later
+// (https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/TTL.html). The header stays. For a run that is not closed, Expire
+// changes nothing and returns false, because the journal may have the only copy of results that are not in the state yet. Expire is
+// idempotent.
 func (s *Store) Expire(ctx context.Context, runID string, at time.Time) (done bool, err error) {
 	h, err := s.get(ctx, runKey(runID), headerSort)
 	if err != nil {
@@ -60,7 +59,7 @@ func (s *Store) expireItem(ctx context.Context, item map[string]types.AttributeV
 		_, err := s.Client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
 			TableName: &s.Table, Key: key(textOf(item, "pk"), textOf(item, "sk")),
 			UpdateExpression:          aws.String("SET #expires = :at"),
-			ConditionExpression:       aws.String("attribute_exists(pk)"), // an update would make what is gone
+			ConditionExpression:       aws.String("attribute_exists(pk)"), // an update would recreate a deleted item
 			ExpressionAttributeNames:  map[string]string{"#expires": ExpiryAttribute},
 			ExpressionAttributeValues: map[string]types.AttributeValue{":at": number(at.Unix())},
 		})

@@ -21,8 +21,8 @@ const maxGet = 100
 // maxPage is the highest limit of a query.
 const maxPage = 1000
 
-// ListRuns implements runlog.Store. The index says which runs there are, and may lag by a moment; the headers
-// are read from the table as they stand.
+// ListRuns implements runlog.Store. It finds runs through an index, which is eventually consistent, and reads their current headers from
+// the table.
 func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	keys, err := s.findRuns(ctx, f)
 	if err != nil {

@@ -40,8 +40,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		put.ExpressionAttributeValues = map[string]types.AttributeValue{":read": number(read)}
 	}
 	tx := &dynamodb.TransactWriteItemsInput{
-		// DynamoDB answers a transaction that is sent again under its token, because the first answer was
-		// lost, as it has answered the first.
+		// If the response is lost, the token makes the retry of the transaction idempotent.
 		ClientRequestToken: &mark,
 		TransactItems: []types.TransactWriteItem{
 			{ConditionCheck: &types.ConditionCheck{
@@ -66,8 +65,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	if len(failedConditions(err)) == 0 {
 		return err
 	}
-	// Which of the two it was decides what the caller does, and a fence comes first: the header is asked,
-	// whatever the reasons of the cancellation say.
+	// A fence takes precedence over a version conflict, so read the header whatever the cancellation reasons say.
 	h, readErr := s.get(ctx, runKey(runID), headerSort)
 	switch {
 	case readErr != nil:

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// A call is repeated at most attempts times, over about seven seconds. Forty provisioners check one header in
-// their transactions, and transactions that meet at an item refuse one another.
+// A call is attempted at most attempts times, over about seven seconds. Forty provisioners check the same header in their transactions,
+// and concurrent transactions on one item cancel each other.
 const (
 	attempts  = 14
 	firstWait = 20 * time.Millisecond
@@ -32,7 +32,7 @@ const (
 	reasonThrottled = "ThrottlingError"
 )
 
-// repeat calls f again while DynamoDB has refused it for now and not for good.
+// repeat retries f after transient errors.
 func (s *Store) repeat(ctx context.Context, f func() error) error {
 	for n := 0; ; n++ {
 		err := f()
@@ -63,8 +63,7 @@ func (s *Store) pause(ctx context.Context, n int) error {
 	return s.clock().Sleep(ctx, wait/2+rand.N(wait/2))
 }
 
-// passing reports a refusal that says nothing about the request: too much traffic, or a transaction in flight
-// on the same item.
+// passing reports whether an error is transient: throttling, or a concurrent transaction on the same item.
 func passing(err error) bool {
 	var cancelled *types.TransactionCanceledException
 	if errors.As(err, &cancelled) {
@@ -92,7 +91,7 @@ func passing(err error) bool {
 	return false
 }
 
-// refusedBy reports whether a single write was refused by its condition, and the item that stood there.
+// refusedBy reports whether a single write failed its condition, and returns the existing item.
 func refusedBy(err error) (item map[string]types.AttributeValue, refused bool) {
 	var failed *types.ConditionalCheckFailedException
 	if errors.As(err, &failed) {

@@ -14,8 +14,7 @@ import (
 const (
 	// RunsIndex lists the headers of runs by the moment of their creation.
 	RunsIndex = "runs"
-	// OpenIndex lists the headers of the runs that are not CLOSED: a header that is closed has not the attribute that
-	// the index is by.
+	// OpenIndex lists the headers of runs that are not CLOSED. It is a sparse index: closed headers lack its key attribute.
 	OpenIndex = "open"
 	// ExpiryAttribute holds when an item may go, in seconds since 1970.
 	ExpiryAttribute = "expires"
@@ -34,8 +33,7 @@ const (
 	opSortEnd    = "op$"
 )
 
-// The prefixes of the partitions that everybody may read who may follow runs: headers and events, and which run is on a
-// stack.
+// The prefixes of the partitions that every follower of runs may read: headers and events, and each stack's current run.
 const (
 	RunPartitions   = "run#"
 	StackPartitions = "stack#"

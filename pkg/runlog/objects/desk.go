@@ -15,26 +15,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A write that meets another process's is decided again on what that one has left, at most attempts times; the waits
-// before grow from firstWait to sixty-four times as much.
+// A write that conflicts with another process is retried against the new object, up to attempts times. The delay grows from firstWait to
+// 64 times that.
 const (
 	attempts  = 20
 	firstWait = 20 * time.Millisecond
 	waitSteps = 6
-	// gatherStep is how often it is looked whether all have come who are about to.
+	// gatherStep is the interval at which gather checks for expected changes.
 	gatherStep = 2 * time.Millisecond
 )
 
-// change is one call's change to a run's object. It changes doc, refuses with an error of the contract and then leaves
-// doc alone, or says that doc has it already: the answer to an earlier write was lost. It may be asked again, about
-// another doc.
+// change is one call's change to a run's object. It modifies doc, or returns a runlog error and leaves doc unchanged, or returns done
+// because doc already has the change after a lost response. It may be called again with another doc.
 type change func(doc *runDocument) (done bool, err error)
 
-// desk is where the changes of this process to one run are handed in. One of those who wait writes for all.
+// desk batches this process's changes to one run. One of the waiting callers writes the batch for all of them.
 type desk struct {
 	store *Store
 	runID string
-	// turn holds a token while somebody writes.
+	// turn holds a token while a caller writes.
 	turn chan struct{}
 	// doc and etag are what the run's object was when this process last wrote or read it; etag "" is unknown. They
 	// belong to whoever holds the turn.
@@ -43,12 +42,12 @@ type desk struct {
 
 	mu    sync.Mutex
 	queue []*handed
-	// coming counts those who are about to hand something in, and took is how long the last write has taken.
+	// coming counts the callers that are about to submit a change. took is the duration of the last write.
 	coming int
 	took   time.Duration
 }
 
-// handed is a change that waits, and its answer.
+// handed is a queued change and the channel for its result.
 type handed struct {
 	change change
 	ctx    context.Context
@@ -69,7 +68,7 @@ func (s *Store) desk(runID string) *desk {
 	return d
 }
 
-// begin puts down what this process has just made of a run. etag "" is unknown.
+// begin caches the object of a run that this process has just created. An empty etag means that it is unknown.
 func (d *desk) begin(doc runDocument, etag string) {
 	d.turn <- struct{}{}
 	defer func() { <-d.turn }()
@@ -78,8 +77,8 @@ func (d *desk) begin(doc runDocument, etag string) {
 	}
 }
 
-// dismiss forgets the desk of a run that is closed. Who still has it goes on with it, and meets the next one as
-// another process would.
+// dismiss drops the batcher of a closed run. A caller that still has it can continue, and competes with a new batcher as another process
+// would.
 func (s *Store) dismiss(runID string) {
 	if _, ok := s.Objects.(ahead); ok {
 		return // its last change is still to be written
@@ -89,8 +88,8 @@ func (s *Store) dismiss(runID string) {
 	delete(s.desks, runID)
 }
 
-// hand makes a change and returns once it is stored or refused. When ctx ends first, it may be either. arrived is called when the
-// change is in the queue.
+// hand submits a change and waits until it is stored or rejected. If ctx ends first, the outcome is unknown. It calls arrived once the
+// change is queued.
 func (d *desk) hand(ctx context.Context, arrived func(), c change) error {
 	if ours, err := d.amend(ctx, c); ours {
 		return err
@@ -114,14 +113,14 @@ func (d *desk) hand(ctx context.Context, arrived func(), c change) error {
 	d.queue = nil
 	d.mu.Unlock()
 	if len(batch) > 0 {
-		// The others of the batch have contexts of their own: this one's end is not theirs.
+		// The other callers in the batch have their own contexts, so this caller's cancellation must not stop the write.
 		d.write(context.WithoutCancel(ctx), batch)
 	}
 	err, answered := <-h.answer
 	return known(err, answered)
 }
 
-// known is an answer. Where there is none, the process has died in the call of whoever wrote for all.
+// known returns the result of a change. If there is none, the process died while writing the batch.
 func known(err error, answered bool) error {
 	if !answered {
 		runtime.Goexit()
@@ -129,13 +128,13 @@ func known(err error, answered bool) error {
 	return err
 }
 
-// ahead is a store that lets this process go on while its own objects are written (package objectstore/behind).
+// ahead is a write-behind store (package objectstore/behind).
 type ahead interface {
 	Amend(ctx context.Context, key string, change func() error, render func() ([]byte, error)) (ours bool, err error)
 	Flush(ctx context.Context) error
 }
 
-// amend makes a change to a run that this process has made and nobody else has written to, and leaves it to the store to write it.
+// amend changes a run that this process created and no other has written to. The store writes the change in the background.
 func (d *desk) amend(ctx context.Context, c change) (ours bool, err error) {
 	a, ok := d.store.Objects.(ahead)
 	if !ok {
@@ -147,7 +146,7 @@ func (d *desk) amend(ctx context.Context, c change) (ours bool, err error) {
 	}, func() ([]byte, error) { return documents.Encode(d.doc) })
 }
 
-// handStanding is hand for a change that others must meet before the caller goes on.
+// handStanding is like hand, but also flushes a write-behind store, so that other processes see the change before the caller continues.
 func (d *desk) handStanding(ctx context.Context, arrived func(), c change) error {
 	if err := d.hand(ctx, arrived, c); err != nil {
 		return err
@@ -158,13 +157,13 @@ func (d *desk) handStanding(ctx context.Context, arrived func(), c change) error
 	}
 	err := a.Flush(ctx)
 	if err != nil {
-		// Where somebody else has written to the run, what stands there decides.
+		// If another process has written to the run, apply the change to the stored object.
 		err = errors.Join(d.hand(ctx, arrived, c), err)
 	}
 	return err
 }
 
-// expect notes that somebody is about to hand something in, until arrive is called.
+// expect announces a change that is about to be submitted. The caller calls arrive when it is queued or abandoned.
 func (d *desk) expect() (arrive func()) {
 	d.count(1)
 	return sync.OnceFunc(func() { d.count(-1) })
@@ -176,8 +175,8 @@ func (d *desk) count(n int) {
 	d.coming += n
 }
 
-// gather waits for those who are about to hand something in, for a quarter of the time that a write takes at most: who comes after
-// it has begun waits for the whole of it, and for another one.
+// gather waits for announced changes, for at most a quarter of a write's duration. A change that misses the batch must wait for both this
+// write and the next.
 func (d *desk) gather(ctx context.Context) {
 	for waited := time.Duration(0); ; waited += gatherStep {
 		d.mu.Lock()
@@ -189,7 +188,7 @@ func (d *desk) gather(ctx context.Context) {
 	}
 }
 
-// write decides a batch and answers all of it.
+// write applies and stores a batch, and sends every caller its result.
 func (d *desk) write(ctx context.Context, batch []*handed) {
 	defer func(all []*handed) {
 		for _, h := range all {
@@ -211,7 +210,7 @@ func (d *desk) write(ctx context.Context, batch []*handed) {
 		var accepted []*handed
 		refused := map[*handed]error{}
 		for _, h := range batch {
-			done, err := false, h.ctx.Err() // what nobody waits for any more is not begun
+			done, err := false, h.ctx.Err() // skip a change whose caller has stopped waiting
 			if err == nil {
 				done, err = h.change(&next)
 			}
@@ -223,7 +222,7 @@ func (d *desk) write(ctx context.Context, batch []*handed) {
 			}
 		}
 		if len(refused) > 0 && !fresh {
-			// They may have read what somebody else has written since this process has.
+			// The cached object may be stale, and the callers may have read a newer one.
 			d.etag = ""
 			continue
 		}

@@ -20,8 +20,8 @@ func eventsPrefix(runID string) string { return runsPrefix + escape(runID) + "/e
 
 func eventKey(runID, id string) string { return eventsPrefix(runID) + escape(id) + ".json" }
 
-// Append implements runlog.Store: each event is an object of its own, made once. Those of one call are written side by
-// side, so a call that fails may have stored any of them; it is repeated as a whole.
+// Append implements runlog.Store. Each event is a separate object that is written once. The events of one call are written concurrently,
+// so a failed call may have stored any of them. Retry the whole call.
 func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 	for _, e := range events {
 		if e.RunID == "" || e.ID == "" {
@@ -44,7 +44,7 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 			}
 			switch {
 			case errors.Is(err, objectstore.ErrPrecondition):
-				return nil // it is told already
+				return nil // it is already stored
 			case err != nil:
 				return fmt.Errorf("appending event %s of run %s: %w", e.ID, e.RunID, err)
 			}
@@ -54,7 +54,7 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 	return group.Wait()
 }
 
-// putEvent writes an event. The last one of a run that is carried here travels with its header.
+// putEvent writes an event. The final event of a run that this process executes is stored with its header.
 func (s *Store) putEvent(ctx context.Context, e runlog.Event, body []byte) error {
 	if e.ID == endID {
 		ours, err := s.desk(e.RunID).amend(ctx, func(doc *runDocument) (bool, error) {

@@ -20,7 +20,7 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	return nil
 }
 
-// Forget implements runlog.Forgetter. A run that is listed and not there is passed over, so its entry goes last.
+// Forget implements runlog.Forgetter. Readers skip a listed run that doesn't exist, so the list entry is deleted last.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 	err := s.deleteBelow(ctx, runsPrefix+escape(h.RunID)+"/", runKey(h.RunID))
 	for _, key := range []string{openPrefix + entryOf(h), runKey(h.RunID), listPrefix + entryOf(h)} {

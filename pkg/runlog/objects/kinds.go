@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 )
 
-// Kind tells a store that writes behind its callers what an object of the log is, and of which run.
+// Kind classifies a key of the run log for package behind, and returns the run that it belongs to.
 func Kind(key string) (k behind.Kind, run string) {
 	for _, prefix := range []string{listPrefix, openPrefix} {
 		if strings.HasPrefix(key, prefix) {

@@ -15,12 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// lastSecond is the end of the time that an entry can tell of, in the year 2286: entries count down to it, so that the
-// newest run is listed first.
+// lastSecond is the latest time that an entry can represent, in the year 2286. Entries count down to it, so the newest run is listed
+// first.
 const lastSecond = 9_999_999_999
 
-// entryOf is the name of a run in the lists: all that a filter asks for, so that nothing has to be read to leave a run
-// out.
+// entryOf returns a run's name in the lists. It has every field of a filter, so filtering needs no reads.
 func entryOf(h runlog.Header) string {
 	left := time.Unix(lastSecond, 0).Sub(h.CreatedAt)
 	parts := []string{fmt.Sprintf("%019d", max(left, 0)), h.RunID, h.Root, h.Stack.Account, h.Stack.Region, h.Stack.Name}
@@ -30,7 +29,7 @@ func entryOf(h runlog.Header) string {
 	return strings.Join(parts, "~")
 }
 
-// listed is a run as its entry tells of it.
+// listed is a parsed list entry.
 type listed struct {
 	runID, root string
 	stack       runlog.StackRef
@@ -75,8 +74,7 @@ func (s *Store) enlist(ctx context.Context, h runlog.Header) error {
 	return group.Wait()
 }
 
-// unlistOpen takes a closed run from the list of the open ones. Should that fail, or the process die before, then
-// whoever lists them next does it.
+// unlistOpen removes a closed run from the open list. If that fails or the process dies first, the next listing removes it.
 func (s *Store) unlistOpen(ctx context.Context, h runlog.Header) {
 	_ = s.Objects.Delete(context.WithoutCancel(ctx), openPrefix+entryOf(h), objectstore.Condition{})
 }
@@ -143,10 +141,10 @@ func (s *Store) headers(ctx context.Context, entries []listed, f runlog.Filter) 
 			case err != nil:
 				return fmt.Errorf("reading run %s: %w", l.runID, err)
 			case f.Open && doc.Header.Status == runlog.StatusClosed:
-				// Whoever has closed it has not come to this.
+				// The process that closed the run did not delete this entry.
 				return s.Objects.Delete(ctx, l.key, objectstore.Condition{})
 			case !f.Open && doc.Header.Status == runlog.StatusNew:
-				// Whoever has made it may have died before it was in the other list, by which it would be found and closed.
+				// The creator may have died before it added the run to the open list, which recovery uses to find it.
 				_, _ = s.Objects.Put(ctx, openPrefix+strings.TrimPrefix(l.key, listPrefix), nil, objectstore.Condition{})
 			}
 			found[i] = doc.Header

@@ -1,5 +1,5 @@
-// Package objects is the run log of --direct: objects in the bucket that also holds the stacks' records, so that
-// everybody who may write there can follow a run and settle a dead one, whichever machine it has run on.
+// Package objects implements the run log of --direct as objects in the state bucket. Anyone who can write to the bucket can follow a run
+// and recover a dead one, from any machine.
 //
 //	slipway/log/runs/{run id}/run.json                  the run's header, and which record each operation has
 //	slipway/log/runs/{run id}/ops/{op id}~{mark}.json   one version of an operation's record
@@ -10,20 +10,17 @@
 //
 // # The fence
 //
-// An object store has no transaction over two objects, and an intent must be refused once the run's status or epoch
-// has changed. So what decides is one object for each run: it holds the header and, for each operation, the version
-// and the name of the object with its record. PutOp writes the record first, under a name of its own, where nobody
-// sees it; then it replaces the run's object under If-Match with one that names it. Whoever fences the run replaces
-// the same object, so one of the two comes first: an intent that comes second is refused, and one that came first is
-// seen by whoever reads after the fence. There is no third case to repair, and a process that dies between the two
-// writes has left an object without a name.
+// An intent must be rejected once the run's status or epoch has changed, but an object store has no transactions across objects. Each run
+// therefore has one authoritative object, with the header and the version and key of each operation's record. PutOp first writes the
+// record under a unique key, where no reader looks. It then updates the run's object with If-Match to refer to the record. A fence
+// updates the same object, so the two are ordered: an intent after the fence is rejected, and an intent before it is visible to every
+// later reader. A crash between the two writes leaves only an unreferenced object.
 //
-// The records are not in the run's object because that is written again with every step: it stays at some ninety bytes
-// an operation, whatever the resources look like. Writers of one process do not race each other for it: what has
-// gathered while a write was under way goes into the next one together (desk.go).
+// The records are separate because every step rewrites the run's object, which this keeps at about 90 bytes per operation. Writers in one
+// process don't compete for it: changes that arrive during a write are batched into the next one (desk.go).
 //
-// Only forget.go deletes more than the entry of an open run. What is below slipway/log may be expired by age, by a
-// lifecycle rule of the bucket, once no run is as old as that and still open.
+// Outside forget.go, the package deletes only entries of the open list. A lifecycle rule can expire objects below slipway/log by age,
+// provided that no open run is that old.
 package objects
 
 import (
@@ -60,20 +57,20 @@ const parallel = 16
 // Store is a runlog.Store in an object store. It is safe for concurrent use and must not be copied.
 type Store struct {
 	Objects objectstore.Store
-	// Clock is what repeats wait on. Nil is real time.
+	// Clock times the delays between retries. Nil is real time.
 	Clock clock.Clock
 
-	// Mark, when set, makes the marks that tell what one call has written from what any other has; nil draws them.
+	// Mark optionally generates the unique marks that identify each call's write. If it is nil, marks are random.
 	Mark func(of string) string
 
 	mu    sync.Mutex
 	desks map[string]*desk // by run
-	kept  once.Memory      // a run that is carried here is thereby never read back
+	kept  once.Memory      // caches the immutable objects that this process wrote or read
 }
 
 var _ runlog.Store = (*Store)(nil)
 
-// runDocument is the one object of a run that decides.
+// runDocument is the authoritative object of a run.
 type runDocument struct {
 	Version int           `json:"v"` // of this format
 	Header  runlog.Header `json:"header"`
@@ -82,12 +79,12 @@ type runDocument struct {
 	HeaderMark    string `json:"headerMark"`
 	// Ops are the operations by id.
 	Ops map[string]opEntry `json:"ops,omitempty"`
-	// End is the terminal event, where the process that carries the run has closed it: result, event and end are one write then. The
-	// event's own object follows.
+	// End is the final event, if the process that executed the run also closed it. The result, the event and the status then take one
+	// write. The event's own object is written afterwards.
 	End json.RawMessage `json:"end,omitempty"`
 }
 
-// documentVersion grows when a member changes its meaning.
+// documentVersion increases when a field changes its meaning.
 const documentVersion = 1
 
 // documents is the format of a run's object and of a stack's.
@@ -106,8 +103,8 @@ func headKey(s runlog.StackRef) string {
 	return headsPrefix + escape(s.Account) + "/" + escape(s.Region) + "/" + escape(s.Name) + ".json"
 }
 
-// CreateRun implements runlog.Store. The run is listed before it is there: a listed run that is not there is passed
-// over, one that is there and not listed would be found by nobody.
+// CreateRun implements runlog.Store. It lists the run before it creates it: readers skip a listed run that doesn't exist, but could never
+// find an unlisted one.
 func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if h.RunID == "" {
 		return runlog.Header{}, errors.New("creating a run: it has no run id")
@@ -124,7 +121,7 @@ func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 	}
 	etag, err := s.Objects.Put(ctx, runKey(h.RunID), body, objectstore.Condition{IfNoneMatch: true})
 	if errors.Is(err, objectstore.ErrPrecondition) {
-		// It may be this call's own, whose answer was lost.
+		// The object may be from this same call, if its response was lost.
 		doc, _, readErr := s.read(ctx, h.RunID)
 		switch {
 		case readErr != nil:
@@ -142,7 +139,7 @@ func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 	return h, nil
 }
 
-// read reads the object of a run as it stands, or returns runlog.ErrNotFound.
+// read returns the current object of a run and its ETag, or runlog.ErrNotFound.
 func (s *Store) read(ctx context.Context, runID string) (runDocument, string, error) {
 	obj, err := s.Objects.Get(ctx, runKey(runID))
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -180,11 +177,11 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	h.Version = read + 1
 	d := s.desk(h.RunID)
 	hand := d.hand
-	// Whoever recovers a run has to find the moves that it has begun, so that header is not written behind either.
+	// Recovery has to find the moves that a run has begun, so that header is also written synchronously.
 	if h.Status == runlog.StatusSettling || len(h.Moving) > 0 {
 		hand = d.handStanding
 	}
-	var end atomic.Pointer[json.RawMessage] // whoever writes for all may make the change
+	var end atomic.Pointer[json.RawMessage] // another caller's goroutine may apply the change
 	err := hand(ctx, func() {}, func(doc *runDocument) (done bool, err error) {
 		end.Store(new(doc.End))
 		switch {
@@ -198,7 +195,7 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	})
 	if err == nil && h.Status == runlog.StatusClosed {
 		if body := *end.Load(); body != nil {
-			// Who misses it finds it in the run's object.
+			// If this write fails, readers find the event in the run's object.
 			_, _ = s.Objects.Put(ctx, eventKey(h.RunID, endID), body, objectstore.Condition{IfNoneMatch: true})
 		}
 		s.dismiss(h.RunID)
@@ -250,7 +247,7 @@ func (s *Store) clock() clock.Clock {
 	return s.Clock
 }
 
-// newMark tells what one call has written from what any other has.
+// newMark returns a mark that identifies one call's write.
 func (s *Store) newMark(of string) string {
 	if s.Mark != nil {
 		return s.Mark(of)
@@ -262,7 +259,7 @@ func (s *Store) newMark(of string) string {
 
 const plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 
-// escape makes a part of a key: what is not plain becomes %XX. "~" and "/" part the parts.
+// escape encodes one part of a key, replacing special bytes with %XX. "~" and "/" separate the parts.
 func escape(part string) string {
 	var b strings.Builder
 	for i := range len(part) {

@@ -40,13 +40,13 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	defer arrive()
 	mark := s.newMark(runID + "/" + op.OpID)
 	key := opKey(runID, op.OpID, mark)
-	// No other call writes under this key: a repetition after a lost answer writes the same.
+	// No other call writes this key, so a retry after a lost response writes the same content.
 	if _, err := s.Objects.Put(ctx, key, body, objectstore.Condition{}); err != nil {
 		return err
 	}
 	hand := d.hand
 	if op.Lease.Holder != "" {
-		hand = d.handStanding // somebody is about to work under this record
+		hand = d.handStanding // the lease holder is about to act on this record
 	}
 	err = hand(ctx, arrive, func(doc *runDocument) (bool, error) {
 		entry := doc.Ops[op.OpID]

@@ -1,5 +1,5 @@
-// Package uploadtest is a bucket in memory that answers as S3 does, for tests of what uploads and of what reads
-// uploads: versions, ranges, conditional puts, multipart uploads, an owner.
+// Package uploadtest is an in-memory S3 bucket for tests that write or read uploads. It supports versions, ranges, conditional puts,
+// multipart uploads and the bucket owner check.
 package uploadtest
 
 import (
