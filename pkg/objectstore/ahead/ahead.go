@@ -30,7 +30,7 @@ func Read(ctx context.Context, store objectstore.Store, keys ...string) context.
 
 // Look is like Read, but prefetches only the metadata, for Head.
 func Look(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
-	return ask(ctx, store, keys, description, func(s objectstore.Store, ctx context.Context, key string) (objectstore.Object, error) {
+	return ask(ctx, store, keys, metadataKey, func(s objectstore.Store, ctx context.Context, key string) (objectstore.Object, error) {
 		info, err := s.Head(ctx, key)
 		return objectstore.Object{Info: info}, err
 	})
@@ -50,20 +50,20 @@ func Wait(ctx context.Context) {
 	}
 }
 
-// description returns the map key for a prefetch of an object's metadata.
-func description(key string) string { return "\x00" + key }
+// metadataKey returns the map key for a prefetch of an object's metadata.
+func metadataKey(key string) string { return "\x00" + key }
 
 func ask(ctx context.Context, store objectstore.Store, keys []string, named func(string) string, read func(objectstore.Store, context.Context, string) (objectstore.Object, error)) context.Context {
 	s, ok := store.(Store)
 	if !ok {
 		return ctx
 	}
-	q := &questions{before: asked(ctx), of: make(map[string]*question, len(keys))}
+	q := &prefetches{before: asked(ctx), of: make(map[string]*prefetch, len(keys))}
 	for _, key := range keys {
 		if q.of[named(key)] != nil {
 			continue
 		}
-		one := &question{done: make(chan struct{})}
+		one := &prefetch{done: make(chan struct{})}
 		q.of[named(key)] = one
 		go func() {
 			defer close(one.done)
@@ -71,33 +71,33 @@ func ask(ctx context.Context, store objectstore.Store, keys []string, named func
 			one.answered = true
 		}()
 	}
-	return context.WithValue(ctx, questionsKey{}, q)
+	return context.WithValue(ctx, prefetchesKey{}, q)
 }
 
-type questionsKey struct{}
+type prefetchesKey struct{}
 
-// questions are the prefetches of a context whose results have not been used yet.
-type questions struct {
-	before *questions
+// prefetches are the reads of a context whose results have not been used yet.
+type prefetches struct {
+	before *prefetches
 	mu     sync.Mutex
-	of     map[string]*question
+	of     map[string]*prefetch
 }
 
-// question is one prefetch.
-type question struct {
+// prefetch is one read that was started in advance.
+type prefetch struct {
 	done     chan struct{}
 	answered bool
 	object   objectstore.Object
 	err      error
 }
 
-func asked(ctx context.Context) *questions {
-	q, _ := ctx.Value(questionsKey{}).(*questions)
+func asked(ctx context.Context) *prefetches {
+	q, _ := ctx.Value(prefetchesKey{}).(*prefetches)
 	return q
 }
 
 // take returns the latest prefetch of a key, and removes all prefetches of that key.
-func (q *questions) take(key string) (one *question) {
+func (q *prefetches) take(key string) (one *prefetch) {
 	for ; q != nil; q = q.before {
 		q.mu.Lock()
 		if one == nil {
@@ -110,9 +110,9 @@ func (q *questions) take(key string) (one *question) {
 }
 
 // forget discards the prefetches of an object that is being written.
-func (q *questions) forget(key string) {
+func (q *prefetches) forget(key string) {
 	q.take(key)
-	q.take(description(key))
+	q.take(metadataKey(key))
 }
 
 // Get implements objectstore.Store.
@@ -128,7 +128,7 @@ func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) 
 
 // Head implements objectstore.Store.
 func (s Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
-	one := asked(ctx).take(description(key))
+	one := asked(ctx).take(metadataKey(key))
 	if one == nil {
 		return s.Store.Head(ctx, key)
 	}
@@ -136,7 +136,7 @@ func (s Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 	return o.Info, err
 }
 
-func (one *question) answer(ctx context.Context) (objectstore.Object, error) {
+func (one *prefetch) answer(ctx context.Context) (objectstore.Object, error) {
 	select {
 	case <-one.done:
 	case <-ctx.Done():

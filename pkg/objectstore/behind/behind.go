@@ -48,8 +48,8 @@ const (
 const (
 	// linger is how long a head collects changes when no caller waits for it.
 	linger = time.Second
-	// abreast limits concurrent writes. It is enough for the records and events of a whole wave.
-	abreast = 128
+	// maxConcurrentWrites limits concurrent writes. It is enough for the records and events of a whole wave.
+	maxConcurrentWrites = 128
 )
 
 // Store is an object store that writes the process's own objects in the background. Create one with New. It is safe for concurrent use.
@@ -113,7 +113,7 @@ func (s *writer) newObject() *object {
 // synchronously.
 func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind, run string)) *Store {
 	return &Store{Store: store, writer: &writer{
-		to: store, kind: kind, clock: clk, slots: make(chan struct{}, abreast),
+		to: store, kind: kind, clock: clk, slots: make(chan struct{}, maxConcurrentWrites),
 		latest: map[string]*write{}, ours: map[string]*object{}, made: map[string]bool{},
 		carried: map[string]time.Time{}, lost: map[string]bool{}, apart: map[string]bool{}, private: map[string]bool{},
 		guards: map[string]*guard{}, signs: map[string]time.Time{}, glanced: map[string]known{},
@@ -266,7 +266,7 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 		of.next.due, of.next.done = make(chan []*write, 1), make(chan struct{})
 		of.next.unwanted, of.next.wanted = context.WithCancel(context.WithoutCancel(ctx))
 		s.heads = append(s.heads, of.next)
-		go s.carryHead(context.WithoutCancel(ctx), of.next)
+		go s.performHead(context.WithoutCancel(ctx), of.next)
 	}
 	of.next.after = s.order
 	return true, nil
@@ -289,13 +289,13 @@ func (s *writer) Wait(ctx context.Context) error {
 }
 
 func (s *writer) wait(ctx context.Context, which func(*write) bool) error {
-	if err := s.trouble(); err != nil {
+	if err := s.takeError(); err != nil {
 		return err
 	}
 	if err := s.await(ctx, which); err != nil {
 		return err
 	}
-	return s.trouble()
+	return s.takeError()
 }
 
 // await waits until the selected writes have succeeded or failed.
@@ -307,15 +307,15 @@ func (s *writer) await(ctx context.Context, which func(*write) bool) error {
 	}
 	s.mu.Unlock()
 	for _, w := range waits {
-		if err := w.stands(ctx); err != nil {
+		if err := w.wait(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// trouble returns and clears the error of a background write.
-func (s *writer) trouble() error {
+// takeError returns and clears the error of a background write.
+func (s *writer) takeError() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err := s.failed
@@ -363,7 +363,7 @@ func (s *writer) Apart(run string) {
 // Get implements objectstore.Store. It returns a cached object if that is known to be current. Otherwise it waits for this process's
 // pending writes to the key and reads the store.
 func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	if k, ok, err := s.stands(ctx, key, glance); ok || err != nil {
+	if k, ok, err := s.cachedOrWait(ctx, key, glance); ok || err != nil {
 		return k, err
 	}
 	asked := s.wall()
@@ -375,14 +375,14 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 // Head implements objectstore.Store, as Get does. Callers use it to check that an earlier read is still current, so it ignores files that
 // were cached without their lock.
 func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
-	if k, ok, err := s.stands(ctx, key, 0); ok || err != nil {
+	if k, ok, err := s.cachedOrWait(ctx, key, 0); ok || err != nil {
 		return k.Info, err
 	}
 	return s.Store.Head(ctx, key)
 }
 
-// stands returns the cached object if it is known to be current. Otherwise it waits for this process's pending writes to the key.
-func (s *Store) stands(ctx context.Context, key string, age time.Duration) (o objectstore.Object, known bool, err error) {
+// cachedOrWait returns the cached object if it is known to be current. Otherwise it waits for this process's pending writes to the key.
+func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration) (o objectstore.Object, known bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return o, false, err
 	}

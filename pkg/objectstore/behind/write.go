@@ -40,8 +40,8 @@ type write struct {
 	// the position after. It waits for writes to other keys only if follows is set.
 	place, after int
 	follows      bool
-	// told is true for a head that has the run's result, which the final event repeats.
-	told bool
+	// hasResult is true for a head that has the run's result, which the final event repeats.
+	hasResult bool
 	// began is when it was last sent.
 	began time.Time
 	// apart is true if only the write's own run waits for it.
@@ -69,7 +69,7 @@ func (w *write) needs(o *write) bool {
 		return false
 	case w.kind == Head && o.run != w.run:
 		// A head may record that another run exists or has ended.
-		return o.kind != Head || o.told || o.cond.IfNoneMatch
+		return o.kind != Head || o.hasResult || o.cond.IfNoneMatch
 	}
 	return true
 }
@@ -91,8 +91,8 @@ func (s *writer) makeDue(w *write) {
 	}
 }
 
-// stands waits until the write has succeeded or failed.
-func (w *write) stands(ctx context.Context) error {
+// wait waits until the write has succeeded or failed.
+func (w *write) wait(ctx context.Context) error {
 	select {
 	case <-w.done:
 	case <-ctx.Done():
@@ -107,15 +107,15 @@ func (w *write) stands(ctx context.Context) error {
 // follow orders a write after all earlier ones. The caller holds mu, here and below.
 func (s *writer) follow(w *write) {
 	for _, h := range slices.Clone(s.heads) {
-		h.told = h.told || w.kind == Last && h.run == w.run
-		s.settle(h)
+		h.hasResult = h.hasResult || w.kind == Last && h.run == w.run
+		s.finalize(h)
 		s.want(h)
 	}
 	w.after, w.follows = s.order, true
 }
 
-// settle fixes the content of a write and its position in the order.
-func (s *writer) settle(w *write) {
+// finalize fixes the content of a write and its position in the order.
+func (s *writer) finalize(w *write) {
 	if w.render != nil {
 		w.body, w.err = w.render()
 		w.of.next = nil
@@ -133,15 +133,15 @@ func (s *writer) begin(ctx context.Context, w *write) {
 	if before := s.latest[w.key]; before != nil {
 		w.after = max(w.after, before.place)
 	}
-	s.settle(w)
+	s.finalize(w)
 	go func() {
 		defer close(w.done)
-		s.carry(context.WithoutCancel(ctx), w)
+		s.perform(context.WithoutCancel(ctx), w)
 	}()
 }
 
-// carryHead writes a head when a caller waits for it, or after linger.
-func (s *writer) carryHead(ctx context.Context, w *write) {
+// performHead writes a head when a caller waits for it, or after linger.
+func (s *writer) performHead(ctx context.Context, w *write) {
 	defer close(w.done)
 	defer w.wanted()
 	waiting, stopWaiting := context.WithCancel(ctx)
@@ -160,10 +160,10 @@ func (s *writer) carryHead(ctx context.Context, w *write) {
 	_ = s.clock.Sleep(w.unwanted, grace) // the owner may be waiting for the same writes, and then changes the head again
 	s.mu.Lock()
 	if w.place == 0 {
-		s.settle(w)
+		s.finalize(w)
 	}
 	s.mu.Unlock()
-	s.carry(ctx, w)
+	s.perform(ctx, w)
 }
 
 // predecessors returns the open writes that a write follows. The caller holds mu.
@@ -179,12 +179,12 @@ func (s *writer) predecessors(w *write) []*write {
 // outwait returns when some writes have ended. Their runs report their errors.
 func outwait(writes []*write) {
 	for _, w := range writes {
-		_ = w.stands(context.Background())
+		_ = w.wait(context.Background())
 	}
 }
 
-// carry performs a write after its predecessors, with retries.
-func (s *writer) carry(ctx context.Context, w *write) {
+// perform performs a write after its predecessors, with retries.
+func (s *writer) perform(ctx context.Context, w *write) {
 	s.mu.Lock()
 	predecessors := s.predecessors(w)
 	s.mu.Unlock()

@@ -62,7 +62,7 @@ func (l *Log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header,
 	defer l.Memory.writing(h.RunID, "")()
 	stored, err := l.Store.UpdateHeader(ctx, h)
 	if err != nil {
-		l.Memory.doubt(h.RunID)
+		l.Memory.invalidate(h.RunID)
 		return stored, err
 	}
 	l.Memory.wrote(stored, l.Clock.Now())
@@ -87,7 +87,7 @@ func (l *Log) PutOp(ctx context.Context, runID string, in runlog.Status, op runl
 	defer l.Memory.writing(runID, op.OpID)()
 	stored, err := l.Store.PutOp(ctx, runID, in, op)
 	if err != nil {
-		l.Memory.doubt(runID)
+		l.Memory.invalidate(runID)
 		return stored, err
 	}
 	l.Memory.put(runID, stored)
@@ -137,7 +137,7 @@ func (l *Log) Append(ctx context.Context, events ...runlog.Event) error {
 	if err := l.Store.Append(ctx, events...); err != nil {
 		return err
 	}
-	l.Memory.tell(events)
+	l.Memory.addEvents(events)
 	return nil
 }
 

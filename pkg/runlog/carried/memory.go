@@ -25,10 +25,10 @@ type remembered struct {
 	at time.Time
 	// journal has the operations by id, nil where they are not known.
 	journal map[string]runlog.Op
-	// told are the events, ordered by ID.
-	told []*runlog.Event
-	// heard are the same events in arrival order.
-	heard []*runlog.Event
+	// sorted are the events, ordered by ID.
+	sorted []*runlog.Event
+	// arrived are the same events in arrival order.
+	arrived []*runlog.Event
 	// foreign is true once another process has written to the run.
 	foreign bool
 	// writes counts the writes that have started. under counts those in progress by operation ID, with "" for the header. Such a write
@@ -110,8 +110,8 @@ func (m *Memory) Lost(runID string) {
 	}
 }
 
-// doubt invalidates a run's cached header and operations after a write that failed or has an unknown outcome.
-func (m *Memory) doubt(runID string) {
+// invalidate invalidates a run's cached header and operations after a write that failed or has an unknown outcome.
+func (m *Memory) invalidate(runID string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r := m.runs[runID]; r != nil {
@@ -221,7 +221,7 @@ func (m *Memory) journal(v view, ops []runlog.Op) {
 	}
 }
 
-func (m *Memory) tell(events []runlog.Event) {
+func (m *Memory) addEvents(events []runlog.Event) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, e := range events {
@@ -229,8 +229,8 @@ func (m *Memory) tell(events []runlog.Event) {
 		if r == nil {
 			continue
 		}
-		if i, told := slices.BinarySearchFunc(r.told, e.ID, byID); !told {
-			r.told, r.heard = slices.Insert(r.told, i, &e), append(r.heard, &e)
+		if i, told := slices.BinarySearchFunc(r.sorted, e.ID, byID); !told {
+			r.sorted, r.arrived = slices.Insert(r.sorted, i, &e), append(r.arrived, &e)
 		}
 	}
 }
@@ -240,11 +240,11 @@ func (m *Memory) news(runID string, known int) ([]runlog.Event, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.runs[runID]
-	if r == nil || r.foreign || known > len(r.heard) {
+	if r == nil || r.foreign || known > len(r.arrived) {
 		return nil, false
 	}
-	list := make([]runlog.Event, 0, len(r.heard)-known)
-	for _, e := range r.heard[known:] {
+	list := make([]runlog.Event, 0, len(r.arrived)-known)
+	for _, e := range r.arrived[known:] {
 		list = append(list, *e)
 	}
 	return list, true
@@ -257,12 +257,12 @@ func (m *Memory) events(runID, after string) ([]runlog.Event, bool) {
 	if r == nil || r.foreign {
 		return nil, false
 	}
-	i, there := slices.BinarySearchFunc(r.told, after, byID)
+	i, there := slices.BinarySearchFunc(r.sorted, after, byID)
 	if there {
 		i++
 	}
-	list := make([]runlog.Event, 0, len(r.told)-i)
-	for _, e := range r.told[i:] {
+	list := make([]runlog.Event, 0, len(r.sorted)-i)
+	for _, e := range r.sorted[i:] {
 		list = append(list, *e)
 	}
 	return list, true

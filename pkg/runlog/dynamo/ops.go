@@ -106,14 +106,14 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return out, nil
 }
 
-// abreast is how many operations are asked for at once.
-const abreast = 16
+// maxConcurrentReads is how many operations are asked for at once.
+const maxConcurrentReads = 16
 
 // Some returns the operations of a run with these ids, those that there are.
 func (s *Store) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	found := make([]*runlog.Op, len(ids))
 	reads, ctx := errgroup.WithContext(ctx)
-	reads.SetLimit(abreast)
+	reads.SetLimit(maxConcurrentReads)
 	for i, id := range ids {
 		reads.Go(func() error {
 			op, err := s.Op(ctx, runID, id)

@@ -36,7 +36,7 @@ const (
 func (s *Store) repeat(ctx context.Context, f func() error) error {
 	for n := 0; ; n++ {
 		err := f()
-		if err == nil || n == attempts-1 || !passing(err) {
+		if err == nil || n == attempts-1 || !transient(err) {
 			return marked(err)
 		}
 		if sleepErr := s.pause(ctx, n); sleepErr != nil {
@@ -48,7 +48,7 @@ func (s *Store) repeat(ctx context.Context, f func() error) error {
 // marked adds awscall.ErrThrottled to the error of a transaction that DynamoDB has cancelled because of throttling.
 func marked(err error) error {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
-	if ok && passing(err) && slices.ContainsFunc(cancelled.CancellationReasons, func(r types.CancellationReason) bool {
+	if ok && transient(err) && slices.ContainsFunc(cancelled.CancellationReasons, func(r types.CancellationReason) bool {
 		return aws.ToString(r.Code) == reasonCapacity || aws.ToString(r.Code) == reasonThrottled
 	}) {
 		return fmt.Errorf("%w: %w", awscall.ErrThrottled, err)
@@ -63,8 +63,8 @@ func (s *Store) pause(ctx context.Context, n int) error {
 	return s.clock().Sleep(ctx, wait/2+rand.N(wait/2))
 }
 
-// passing reports whether an error is transient: throttling, or a concurrent transaction on the same item.
-func passing(err error) bool {
+// transient reports whether an error is transient: throttling, or a concurrent transaction on the same item.
+func transient(err error) bool {
 	var cancelled *types.TransactionCanceledException
 	if errors.As(err, &cancelled) {
 		found := false

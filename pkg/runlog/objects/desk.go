@@ -29,8 +29,8 @@ const (
 // because doc already has the change after a lost response. It may be called again with another doc.
 type change func(doc *runDocument) (done bool, err error)
 
-// desk batches this process's changes to one run. One of the waiting callers writes the batch for all of them.
-type desk struct {
+// batcher batches this process's changes to one run. One of the waiting callers writes the batch for all of them.
+type batcher struct {
 	store *Store
 	runID string
 	// turn holds a token while a caller writes.
@@ -41,35 +41,35 @@ type desk struct {
 	etag string
 
 	mu    sync.Mutex
-	queue []*handed
+	queue []*queuedChange
 	// coming counts the callers that are about to submit a change. took is the duration of the last write.
 	coming int
 	took   time.Duration
 }
 
-// handed is a queued change and the channel for its result.
-type handed struct {
+// queuedChange is a queued change and the channel for its result.
+type queuedChange struct {
 	change change
 	ctx    context.Context
 	answer chan error // of capacity 1
 }
 
-func (s *Store) desk(runID string) *desk {
+func (s *Store) batcher(runID string) *batcher {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d, ok := s.desks[runID]
+	d, ok := s.batchers[runID]
 	if !ok {
-		if s.desks == nil {
-			s.desks = map[string]*desk{}
+		if s.batchers == nil {
+			s.batchers = map[string]*batcher{}
 		}
-		d = &desk{store: s, runID: runID, turn: make(chan struct{}, 1)}
-		s.desks[runID] = d
+		d = &batcher{store: s, runID: runID, turn: make(chan struct{}, 1)}
+		s.batchers[runID] = d
 	}
 	return d
 }
 
 // begin caches the object of a run that this process has just created. An empty etag means that it is unknown.
-func (d *desk) begin(doc runDocument, etag string) {
+func (d *batcher) begin(doc runDocument, etag string) {
 	d.turn <- struct{}{}
 	defer func() { <-d.turn }()
 	if d.etag == "" {
@@ -80,21 +80,21 @@ func (d *desk) begin(doc runDocument, etag string) {
 // dismiss drops the batcher of a closed run. A caller that still has it can continue, and competes with a new batcher as another process
 // would.
 func (s *Store) dismiss(runID string) {
-	if _, ok := s.Objects.(ahead); ok {
+	if _, ok := s.Objects.(writeBehind); ok {
 		return // its last change is still to be written
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.desks, runID)
+	delete(s.batchers, runID)
 }
 
-// hand submits a change and waits until it is stored or rejected. If ctx ends first, the outcome is unknown. It calls arrived once the
+// submit submits a change and waits until it is stored or rejected. If ctx ends first, the outcome is unknown. It calls arrived once the
 // change is queued.
-func (d *desk) hand(ctx context.Context, arrived func(), c change) error {
+func (d *batcher) submit(ctx context.Context, arrived func(), c change) error {
 	if ours, err := d.amend(ctx, c); ours {
 		return err
 	}
-	h := &handed{change: c, ctx: ctx, answer: make(chan error, 1)}
+	h := &queuedChange{change: c, ctx: ctx, answer: make(chan error, 1)}
 	d.mu.Lock()
 	d.queue = append(d.queue, h)
 	d.mu.Unlock()
@@ -128,15 +128,15 @@ func known(err error, answered bool) error {
 	return err
 }
 
-// ahead is a write-behind store (package objectstore/behind).
-type ahead interface {
+// writeBehind is a write-behind store (package objectstore/behind).
+type writeBehind interface {
 	Amend(ctx context.Context, key string, change func() error, render func() ([]byte, error)) (ours bool, err error)
 	Flush(ctx context.Context) error
 }
 
 // amend changes a run that this process created and no other has written to. The store writes the change in the background.
-func (d *desk) amend(ctx context.Context, c change) (ours bool, err error) {
-	a, ok := d.store.Objects.(ahead)
+func (d *batcher) amend(ctx context.Context, c change) (ours bool, err error) {
+	a, ok := d.store.Objects.(writeBehind)
 	if !ok {
 		return false, nil
 	}
@@ -146,30 +146,30 @@ func (d *desk) amend(ctx context.Context, c change) (ours bool, err error) {
 	}, func() ([]byte, error) { return documents.Encode(d.doc) })
 }
 
-// handStanding is like hand, but also flushes a write-behind store, so that other processes see the change before the caller continues.
-func (d *desk) handStanding(ctx context.Context, arrived func(), c change) error {
-	if err := d.hand(ctx, arrived, c); err != nil {
+// submitAndFlush is like submit, but also flushes a write-behind store, so that other processes see the change before the caller continues.
+func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) error {
+	if err := d.submit(ctx, arrived, c); err != nil {
 		return err
 	}
-	a, ok := d.store.Objects.(ahead)
+	a, ok := d.store.Objects.(writeBehind)
 	if !ok {
 		return nil
 	}
 	err := a.Flush(ctx)
 	if err != nil {
 		// If another process has written to the run, apply the change to the stored object.
-		err = errors.Join(d.hand(ctx, arrived, c), err)
+		err = errors.Join(d.submit(ctx, arrived, c), err)
 	}
 	return err
 }
 
 // expect announces a change that is about to be submitted. The caller calls arrive when it is queued or abandoned.
-func (d *desk) expect() (arrive func()) {
+func (d *batcher) expect() (arrive func()) {
 	d.count(1)
 	return sync.OnceFunc(func() { d.count(-1) })
 }
 
-func (d *desk) count(n int) {
+func (d *batcher) count(n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.coming += n
@@ -177,7 +177,7 @@ func (d *desk) count(n int) {
 
 // gather waits for announced changes, for at most a quarter of a write's duration. A change that misses the batch must wait for both this
 // write and the next.
-func (d *desk) gather(ctx context.Context) {
+func (d *batcher) gather(ctx context.Context) {
 	for waited := time.Duration(0); ; waited += gatherStep {
 		d.mu.Lock()
 		enough := d.coming == 0 || waited >= d.took/4
@@ -189,8 +189,8 @@ func (d *desk) gather(ctx context.Context) {
 }
 
 // write applies and stores a batch, and sends every caller its result.
-func (d *desk) write(ctx context.Context, batch []*handed) {
-	defer func(all []*handed) {
+func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
+	defer func(all []*queuedChange) {
 		for _, h := range all {
 			close(h.answer)
 		}
@@ -207,8 +207,8 @@ func (d *desk) write(ctx context.Context, batch []*handed) {
 		}
 		next := d.doc
 		next.Ops = maps.Clone(d.doc.Ops)
-		var accepted []*handed
-		refused := map[*handed]error{}
+		var accepted []*queuedChange
+		refused := map[*queuedChange]error{}
 		for _, h := range batch {
 			done, err := false, h.ctx.Err() // skip a change whose caller has stopped waiting
 			if err == nil {
@@ -268,13 +268,13 @@ func (d *desk) write(ctx context.Context, batch []*handed) {
 	}
 }
 
-func (d *desk) timed(took time.Duration) {
+func (d *batcher) timed(took time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.took = took
 }
 
-func answer(batch []*handed, err error) {
+func answer(batch []*queuedChange, err error) {
 	for _, h := range slices.Clone(batch) {
 		h.answer <- err
 	}

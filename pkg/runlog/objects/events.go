@@ -57,7 +57,7 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 // putEvent writes an event. The final event of a run that this process executes is stored with its header.
 func (s *Store) putEvent(ctx context.Context, e runlog.Event, body []byte) error {
 	if e.ID == endID {
-		ours, err := s.desk(e.RunID).amend(ctx, func(doc *runDocument) (bool, error) {
+		ours, err := s.batcher(e.RunID).amend(ctx, func(doc *runDocument) (bool, error) {
 			if doc.End != nil {
 				return false, objectstore.ErrPrecondition
 			}

@@ -63,9 +63,9 @@ type Store struct {
 	// Mark optionally generates the unique marks that identify each call's write. If it is nil, marks are random.
 	Mark func(of string) string
 
-	mu    sync.Mutex
-	desks map[string]*desk // by run
-	kept  once.Memory      // caches the immutable objects that this process wrote or read
+	mu       sync.Mutex
+	batchers map[string]*batcher // by run
+	kept     once.Memory         // caches the immutable objects that this process wrote or read
 }
 
 var _ runlog.Store = (*Store)(nil)
@@ -135,7 +135,7 @@ func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 	if err != nil {
 		return runlog.Header{}, fmt.Errorf("creating run %s: %w", h.RunID, err)
 	}
-	s.desk(h.RunID).begin(doc, etag)
+	s.batcher(h.RunID).begin(doc, etag)
 	return h, nil
 }
 
@@ -175,11 +175,11 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 	}
 	read, mark := h.Version, s.newMark(h.RunID)
 	h.Version = read + 1
-	d := s.desk(h.RunID)
-	hand := d.hand
+	d := s.batcher(h.RunID)
+	hand := d.submit
 	// Recovery has to find the moves that a run has begun, so that header is also written synchronously.
 	if h.Status == runlog.StatusSettling || len(h.Moving) > 0 {
-		hand = d.handStanding
+		hand = d.submitAndFlush
 	}
 	var end atomic.Pointer[json.RawMessage] // another caller's goroutine may apply the change
 	err := hand(ctx, func() {}, func(doc *runDocument) (done bool, err error) {

@@ -35,7 +35,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	if err != nil {
 		return err
 	}
-	d := s.desk(runID)
+	d := s.batcher(runID)
 	arrive := d.expect()
 	defer arrive()
 	mark := s.newMark(runID + "/" + op.OpID)
@@ -44,9 +44,9 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	if _, err := s.Objects.Put(ctx, key, body, objectstore.Condition{}); err != nil {
 		return err
 	}
-	hand := d.hand
+	hand := d.submit
 	if op.Lease.Holder != "" {
-		hand = d.handStanding // the lease holder is about to act on this record
+		hand = d.submitAndFlush // the lease holder is about to act on this record
 	}
 	err = hand(ctx, arrive, func(doc *runDocument) (bool, error) {
 		entry := doc.Ops[op.OpID]
