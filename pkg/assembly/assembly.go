@@ -1,5 +1,5 @@
-// Package assembly reads a CDK cloud assembly: its manifest, its stacks in dependency order with their
-// templates, assets and annotations. It runs nothing (that is synth) and publishes nothing (that is asset).
+// Package assembly reads a CDK cloud assembly: its manifest, and its stacks in dependency order with their templates, assets and
+// annotations. Package synth runs the app that writes the assembly, and package asset publishes the assets.
 package assembly
 
 import "github.com/slipway-cdk/slipway/pkg/construct"
@@ -13,7 +13,7 @@ type MissingContext struct {
 
 // Assembly is a cloud assembly, nested ones included.
 type Assembly struct {
-	// Dir is the directory that holds manifest.json; see ReadFS for an assembly that is in none.
+	// Dir is the directory that contains manifest.json. See ReadFS for an assembly that is not on the disk.
 	Dir     string
 	Version string
 	Stacks  []*Stack // in dependency order; independent stacks in manifest order
@@ -33,22 +33,22 @@ type Stack struct {
 	// Account and Region are empty when the stack is environment-agnostic.
 	Account string
 	Region  string
-	// TemplatePath is absolute; Template is what it holds, as JSON in UTF-8.
+	// TemplatePath is absolute. Template is the content of that file, as JSON in UTF-8.
 	TemplatePath          string
 	Template              []byte
 	Parameters            map[string]string
 	Tags                  map[string]string
 	TerminationProtection bool
 	NotificationARNs      []string
-	// DependsOn lists the Names of the stacks this one depends on, by artifact dependency. Where two stacks
-	// of different environments share a name, Dependencies tells them apart.
+	// DependsOn lists the Names of the stacks that this one depends on, by artifact dependency. If stacks in different environments
+	// share a name, use Dependencies to distinguish them.
 	DependsOn []string
 	Assets    []Asset
 	Messages  []Message
 	// NestedTemplates maps the logical id of each AWS::CloudFormation::Stack resource to the absolute path
 	// of its template, if the assembly has it: Metadata "aws:asset:path" names it, or its TemplateURL is that of a file asset.
 	NestedTemplates map[string]string
-	// Constructs tells where in the app the resources come from; nil where the metadata does not.
+	// Constructs maps resources to the constructs that created them. It is nil if the metadata does not say.
 	Constructs *construct.Tree `json:",omitempty"`
 
 	// AccountAssigned is true if Account was set by Assembly.AssignAccount. The manifest then names none.
@@ -77,7 +77,7 @@ func (s *Stack) Env() string {
 	return "aws://" + account + "/" + region
 }
 
-// AssetKind tells files from container images.
+// AssetKind distinguishes files from container images.
 type AssetKind string
 
 // The kinds of asset.
@@ -93,17 +93,17 @@ type Asset struct {
 	ID          string
 	Kind        AssetKind
 	DisplayName string
-	// Path is the absolute path of the source: a file, or a directory to zip; of an image, the directory to build it in, or
-	// the archive that it is in; of a file that a command makes, where an upload has it.
+	// Path is the absolute path of the source: a file, or a directory to zip. For an image it is the build directory or the image
+	// archive. For a file that a command generates, it is the file's location in an upload.
 	Path string
 	// Packaging is "file" or "zip".
 	Packaging    string
 	Executable   []string
 	Destinations []Destination
-	// Image build settings, as the manifest has them. Image assets only. They may hold secrets, and are left out of JSON:
-	// ReadImageBuild has them in order.
+	// Image has the manifest's build settings of an image asset. They may contain secrets, so they are left out of JSON.
+	// ReadImageBuild returns them in their original order.
 	Image map[string]any `json:"-"`
-	// Manifest is the absolute path of the asset manifest that has it. Only of images, and of files that a command makes.
+	// Manifest is the absolute path of the asset manifest. It is set only for images and for files that a command generates.
 	Manifest string `json:",omitempty"`
 }
 
@@ -119,7 +119,7 @@ type Destination struct {
 	AssumeRoleARN string
 }
 
-// MessageLevel is how grave an annotation is.
+// MessageLevel is the severity of an annotation.
 type MessageLevel string
 
 // The levels of annotation.

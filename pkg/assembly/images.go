@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// ImageBuild says how a container image is built. What is an object in the asset manifest is a list here: builders are
-// told in the order in which the app has said it.
+// ImageBuild says how a container image is built. JSON objects of the asset manifest are lists here, so that the builder gets the
+// settings in the app's order.
 type ImageBuild struct {
 	Args, Contexts, Secrets              []Setting
 	SSH, Target, File, Network, Platform string
@@ -23,7 +23,7 @@ type ImageBuild struct {
 // Setting is a named value.
 type Setting struct{ Name, Value string }
 
-// CacheOption is a place for what a build keeps, as BuildKit names it.
+// CacheOption is a BuildKit cache location.
 type CacheOption struct {
 	Type   string
 	Params []Setting

@@ -1,6 +1,6 @@
-// Package asset publishes the assets of a cloud assembly to where its templates expect them: files and
-// zipped directories into buckets. What an assembly holds is read by package assembly; when an asset is
-// published, and in which order, is the planner's decision.
+// Package asset publishes the assets of a cloud assembly to the locations that its templates expect. It uploads files and zipped
+// directories to buckets, and passes container images to an implementation of Images. Package assembly reads the asset manifests, and
+// the planner decides when each asset is published.
 package asset
 
 import (
@@ -33,17 +33,17 @@ type Env struct {
 	Region  string
 	// Partition is "aws", "aws-cn", …; where it is empty the region decides.
 	Partition string
-	// Build asks for every image to be built, also where an image that can't be is left out otherwise.
+	// Build requires every image to be built, even where an image that can't be built would otherwise be skipped.
 	Build bool
 }
 
 // Images publishes container images. Implementations must be safe for concurrent use.
 type Images interface {
-	// PublishImage is what Publisher.Publish is for one image.
+	// PublishImage publishes one image asset, like Publisher.Publish.
 	PublishImage(ctx context.Context, a assembly.Asset, env Env) (Outcome, error)
 }
 
-// Status is what came of publishing an asset.
+// Status is the result of publishing an asset.
 type Status string
 
 // The outcomes.
@@ -65,7 +65,7 @@ type Location struct {
 	Region     string `json:"region,omitempty"`
 }
 
-// Outcome tells what Publish did.
+// Outcome reports what Publish did.
 type Outcome struct {
 	Status Status `json:"status"`
 	Reason string `json:"reason,omitempty"`
@@ -78,14 +78,14 @@ type Outcome struct {
 type Publisher struct {
 	Bucket  Bucket
 	Missing MissingSource
-	// Source is where the files of assets are; nil is the disk.
+	// Source provides the files of assets. If it is nil, they are read from the disk.
 	Source Source
 	// TempDir is where directories are zipped; "" is the system's.
 	TempDir string
-	// Commands allows it to run the commands that make files. That is for the machine on which the app has run; a Source holds what they
-	// have made there.
+	// Commands allows the publisher to run the commands that generate file assets. Set it only on the machine that ran the app;
+	// elsewhere, a Source provides the generated files.
 	Commands bool
-	// Images publishes container images; without it they are refused.
+	// Images publishes container images. If it is nil, an image asset is an error.
 	Images Images
 }
 

@@ -10,7 +10,7 @@ import (
 // Foreign is an account that an asset goes to, other than that of the stack which needs it.
 type Foreign struct {
 	Account string
-	// Role is the ARN of the role there that may publish: the CDK's bootstrap makes it, and an app names it.
+	// Role is the ARN of the publishing role in that account. cdk bootstrap creates it, and the app names it.
 	Role string
 }
 

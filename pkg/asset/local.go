@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// LocalBucket keeps objects as files, {Dir}/{bucket}/{key}. Buckets come into being with their first object.
+// LocalBucket stores objects as files at {Dir}/{bucket}/{key}. A bucket is created with its first object.
 type LocalBucket struct {
 	Dir string
 }

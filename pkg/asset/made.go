@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Made reports whether an asset is a file that a command makes.
+// Made reports whether an asset is a file that a command generates.
 func Made(a assembly.Asset) bool { return a.Kind != assembly.AssetImage && len(a.Executable) > 0 }
 
 // Check refuses, as diag.Diagnostics, what can't be published where no commands are run: files that one has to make. It looks at the asset

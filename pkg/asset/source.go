@@ -18,7 +18,7 @@ type MissingSource string
 
 // The policies.
 const (
-	// RefuseMissing makes it an error. It is the default.
+	// RefuseMissing treats a missing source as an error. It is the default.
 	RefuseMissing MissingSource = ""
 	// SkipMissing skips the asset and says so in the outcome. It suits the sandbox, which reads no body.
 	SkipMissing MissingSource = "skip"
@@ -26,12 +26,12 @@ const (
 
 // Source holds the files of assets that are not on the disk. Implementations must be safe for concurrent use.
 type Source interface {
-	// Files returns the files at or below a path, the Path of an asset, sorted by name, and what reads them. The Name of
-	// a file is as for the function Files, the Path for Copy. The error has fs.ErrNotExist where there are none.
+	// Files returns the files at or below an asset's Path, sorted by name, and a function that reads them. File.Name is set as by the
+	// function Files, and File.Path is the argument for Copy. If there are no files, the error wraps fs.ErrNotExist.
 	Files(ctx context.Context, path string) ([]File, Copy, error)
 }
 
-// Copy writes the content of a file to w. What was written before an error is not its content.
+// Copy writes the content of a file to w. After an error, the caller must discard what was written.
 type Copy func(ctx context.Context, w io.Writer, path string) error
 
 // fetch is open for an asset whose files are in a Source: what is to be stored is put together in a temporary file, and

@@ -1,5 +1,5 @@
-// Package assetstore knows the storage for assets that is a user's own, beside that of CDK's bootstrap: a bucket and a
-// repository in a region, which cdkd's bootstrap makes and names in a marker in the state bucket.
+// Package assetstore supports a user's own asset storage, as an alternative to that of cdk bootstrap. The storage is one bucket and one
+// repository per region. cdkd's bootstrap creates them and records their names in a marker file in the state bucket.
 package assetstore
 
 import (

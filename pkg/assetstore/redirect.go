@@ -12,11 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Redirect leads the assets of a stack, and what its templates say of them, from the storage of CDK's bootstrap to one's own.
-// One table does both, so that they can't differ. The zero value leaves everything as it is.
+// Redirect points a stack's assets, and the references to them in its templates, at the user's own storage instead of that of cdk
+// bootstrap. Both use one table, so they always agree. The zero value changes nothing.
 //
-// The table comes from the destinations of the assets. Only what has the name that CDK's bootstrap gives, for the account and
-// region of the stack, is redirected: storage that somebody has chosen, and that of other regions, stays.
+// The table is built from the assets' destinations. Only the default names of cdk bootstrap for the stack's account and region are
+// redirected. Storage with a custom name or in another region is not.
 type Redirect struct {
 	account, region string
 	rules           []rule

@@ -1,5 +1,5 @@
-// Package clock is the one source of time for logic that waits or stamps. Real time in production, scaled
-// time for the sandbox (a wait of a minute can take a millisecond), and a fake that tests advance by hand.
+// Package clock provides the time for all logic that waits or writes timestamps. Production uses Real. The sandbox uses Scaled, which
+// shortens waits. Tests use Fake, which they advance themselves.
 package clock
 
 import (
@@ -25,8 +25,8 @@ func (Real) Now() time.Time { return time.Now() }
 // Sleep implements Clock.
 func (Real) Sleep(ctx context.Context, d time.Duration) error { return sleep(ctx, d) }
 
-// Scaled waits shorter than asked. Speed N > 0 waits d/N. Speed 0 ("instant") waits d/200, at most 25 ms:
-// a wait then only yields, it does not model latency.
+// Scaled is a clock that shortens waits. With a Speed N > 0, a wait of d takes d/N. With Speed 0 ("instant") it takes d/200, at most 25
+// ms, so it only yields and does not model latency.
 type Scaled struct{ Speed float64 }
 
 // Now implements Clock.

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// Steady tells a time that never goes back, whatever becomes of the clock that it reads. Where that one has been set back,
-// Steady goes on from what it has told, until the clock is set right. It is safe for concurrent use.
+// Steady is a clock that never goes backward. If the underlying clock is set back, Steady continues from the last time that it
+// returned, until that clock is corrected. It is safe for concurrent use.
 type Steady struct {
 	source Clock
 
 	mu    sync.Mutex
-	read  time.Time // what the source showed last
-	shown time.Time // what was told last
+	read  time.Time // the last reading of source
+	shown time.Time // the last time returned
 }
 
 var _ Clock = (*Steady)(nil)

@@ -1,5 +1,5 @@
-// Package construct tells where in a CDK app a resource comes from: the path of its construct, and the line that has made it. Both
-// are for people to read; nothing is decided by them.
+// Package construct maps a resource to its origin in a CDK app: the construct path, and the source line that created the construct.
+// Both are only for display and affect no decision.
 package construct
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// Origin is where a resource comes from. What the app has not told is empty.
+// Origin is where a resource comes from. A field is empty if the app did not provide it.
 type Origin struct {
 	// ConstructPath is the path in the tree of constructs: "Shop/Jobs/Resource".
 	ConstructPath string `json:"constructPath,omitempty"`

@@ -1,8 +1,7 @@
-// Package diag describes problems in one shape, so that every part of Slipway reports them alike and
-// the command line prints them alike.
+// Package diag defines one structure for errors and warnings, so that every part of Slipway reports them the same way.
 //
-// A diagnostic says what happened (Summary), why (Detail), where (Stack, LogicalID, Path) and what to do
-// next (Next). It never holds a property value: a message can name a property, not quote its content.
+// A diagnostic says what happened (Summary), why (Detail), where (Stack, LogicalID, Path) and what to do next (Next). It may name a
+// property but never contains a property's value.
 package diag
 
 import (
@@ -35,7 +34,7 @@ type Diagnostic struct {
 	Path string `json:"path,omitempty"`
 	// Next is one sentence that says what to do about it.
 	Next string `json:"next,omitempty"`
-	// ShowValue: the problem is the value at Path. The command line adds the value, because only it has the template.
+	// ShowValue is true if the problem is the value at Path. The command line adds the value, because only it has the template.
 	ShowValue bool `json:"showValue,omitempty"`
 	// Origin is where in the app the resource comes from.
 	construct.Origin

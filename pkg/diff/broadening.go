@@ -13,11 +13,11 @@ type Broadening struct {
 	// LogicalID is the resource that allows it.
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
-	// Allows is what may be done: "sqs:SendMessage", "not: s3:*" for all but that, "policy arn:…", "ingress tcp 443".
+	// Allows is the permission, such as "sqs:SendMessage", "not: s3:*" for every other action, "policy arn:…" or "ingress tcp 443".
 	Allows string `json:"allows"`
 	// To is the principal or the peer. It is empty in an identity policy.
 	To string `json:"to,omitempty"`
-	// On is what it may be done to, and If under which conditions.
+	// On is the resource that the permission applies to, and If has its conditions.
 	On string `json:"on,omitempty"`
 	If string `json:"if,omitempty"`
 	// Holder names what the policy or rule is attached to, by the properties that say so: "Roles: deployer", "GroupId: sg-1". It lists only

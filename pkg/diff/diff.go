@@ -1,5 +1,6 @@
-// Package diff compares what a template asks for with what the record says is there, and says for every
-// resource what has to be done and why. It is pure; plan, deploy, diff and rehearse all use it.
+// Package diff compares a template with a stack's state. For every resource it determines whether to create, update, replace or delete
+// it, and why. It does no I/O. The commands plan, deploy, diff and rehearse all use it, and package plan turns its changes into
+// operations.
 package diff
 
 import (
@@ -19,19 +20,19 @@ const (
 	ActionDelete  Action = "delete"
 )
 
-// Change is the verdict on one resource.
+// Change describes what a deploy does to one resource.
 type Change struct {
 	LogicalID string           `json:"logicalId"`
 	Type      string           `json:"type"`
 	OldType   string           `json:"oldType,omitempty"` // when the type itself changed
 	Action    Action           `json:"action"`
 	Changes   []PropertyChange `json:"changes,omitempty"`
-	// RecordOnly: only policies or dependencies change, no call is made.
+	// RecordOnly is true if only the resource's policies or dependencies change. The state is updated without a call to AWS.
 	RecordOnly bool `json:"recordOnly,omitempty"`
-	// Speculative: the change is only propagated from another resource; when its turn comes it may turn
-	// out that nothing is different, and no call is made.
+	// Speculative is true if the change is only propagated from another resource. If the resolved properties turn out to be the same,
+	// the deploy makes no call.
 	Speculative bool `json:"speculative,omitempty"`
-	// Retain: the resource leaves the state and stays in AWS (DeletionPolicy, UpdateReplacePolicy).
+	// Retain is true if the resource leaves the state and stays in AWS (DeletionPolicy, UpdateReplacePolicy).
 	Retain bool `json:"retain,omitempty"`
 	// Adopted is true if the stack adopts a resource that a rollback or an earlier replacement left in AWS.
 	Adopted bool `json:"adopted,omitempty"`
@@ -40,12 +41,12 @@ type Change struct {
 	Leftover string `json:"leftover,omitempty"`
 	// MayReplace is true for the update of a custom resource. If its handler returns another physical ID, the old one is deleted.
 	MayReplace bool `json:"mayReplace,omitempty"`
-	// Stateful: replacing or deleting the deployed resource loses data.
+	// Stateful is true if replacing or deleting the deployed resource loses data.
 	Stateful bool `json:"stateful,omitempty"`
 	// RebuiltIndexes names the global secondary indexes that the update of a DynamoDB table deletes and creates again. The planner
 	// asks for consent to that.
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
-	// DeleteFirst: the old resource and its replacement can't coexist, so the old one is deleted first.
+	// DeleteFirst is true if the old resource and its replacement can't coexist, so the old one is deleted first.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
 	// TakesOver names the resource that occupied the same slot until now, such as the policy of a queue under its previous logical ID.
 	// SharedWith names one that goes on holding the same slot, such as an identical security group rule. Nothing is created in either case.
@@ -69,7 +70,7 @@ type PropertyChange struct {
 	Path string `json:"path"`
 	Old  any    `json:"old,omitempty"`
 	New  any    `json:"new,omitempty"`
-	// Unknown: the new value is known after the deploy only; NewRefs says from what.
+	// Unknown is true if the new value is known only after the deploy. NewRefs lists what it depends on.
 	Unknown bool     `json:"unknown,omitempty"`
 	NewRefs []string `json:"newRefs,omitempty"`
 	// Replacement is what the change does to the resource.
@@ -85,8 +86,8 @@ type OutputChange struct {
 	Kind   string `json:"kind"` // add, modify, remove
 	Old    any    `json:"old,omitempty"`
 	New    any    `json:"new,omitempty"`
-	// Unknown: the new value is known after the deploy only.
+	// Unknown is true if the new value is known only after the deploy.
 	Unknown bool `json:"unknown,omitempty"`
-	// Withheld: the old value may be a secret and is not shown.
+	// Withheld is true if the old value is not shown because it may be a secret.
 	Withheld bool `json:"withheld,omitempty"`
 }

@@ -136,8 +136,8 @@ func collision(t *schema.Type, old, desired map[string]any) string {
 	return key[0]
 }
 
-// FixedName returns the property that names a resource, and a text that is equal for two of a type which AWS takes for one. That is ""
-// where AWS chooses the name, or it is not known yet.
+// FixedName returns the property that has a resource's custom name, and the name in a normalized form. Two resources of one type have
+// the same form if AWS treats them as the same resource. It is "" if AWS generates the name or the name is not known yet.
 func FixedName(t *schema.Type, properties map[string]any) (property, name string) {
 	key := identity(t)
 	if name = fixedName(key, properties); name == "" {

@@ -12,58 +12,59 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Input is what the verdicts are made from.
+// Input has the template and the state to compare, and the settings of the comparison.
 type Input struct {
-	// Record is what is deployed; nil when nothing is.
+	// Record is the stack's state, or nil if the stack is not deployed.
 	Record *state.Record
-	// Template is what is wanted, Conditions its evaluated conditions.
+	// Template is the desired template, and Conditions has its evaluated conditions.
 	Template   *template.Template
 	Conditions map[string]bool
 	// Dependencies are the edges of every live resource: template.Dependencies.
 	Dependencies map[string][]template.Reference
-	// Scope is what expressions may refer to, without Resources: those are made from the record. For Outputs
-	// alone, Resources that are set are taken as they are.
+	// Scope has the values that expressions may refer to. Its Resources are built from Record. Only Outputs uses Resources that are
+	// already set.
 	Scope *intrinsic.Scope
 	// Schema looks resource types up; nil means schema.Lookup.
 	Schema func(typ string) (*schema.Type, bool)
-	// ChangedParameters names the NoEcho parameters whose value is not the one that the record was made
-	// with. The record holds such values as "***", so only the caller, who keeps their digests, can tell.
+	// ChangedParameters names the NoEcho parameters whose values have changed since the last deploy. The state stores those values as
+	// "***", so only the caller, which keeps their digests, can detect a change.
 	ChangedParameters map[string]bool
-	// Kept is the exact answer to the same question, for every secret of Scope.Secret: what the record holds at a place that
-	// derives from one, and whether the place still has that value. With it ChangedParameters says nothing.
+	// Kept detects changes exactly, for every secret of Scope.Secret. For a position that derives from a secret, it returns what the
+	// state stores there and whether the value is unchanged. If Kept is set, ChangedParameters is ignored.
 	Kept func(logicalID string, m intrinsic.Mark) (recorded any, same bool)
 	// StackTags are the stack's tags: every resource that can have them gets them (WithStackTags).
 	StackTags map[string]string
-	// DeleteFirst allows a replacement that keeps a fixed name to delete the old resource first. Without it
-	// such a replacement is refused.
+	// DeleteFirst allows a replacement that keeps a custom name to delete the old resource first. Without it, such a replacement is an
+	// error.
 	DeleteFirst bool
-	// Recreate are recorded resources that are to be replaced although nothing about them changes, with the layer that
-	// makes them then: "sdk" or "cc-api", as the record's provisionedBy says.
+	// Recreate lists deployed resources to replace even if they are unchanged. The value is the route that creates the replacement,
+	// "sdk" or "cc-api", as in the state's provisionedBy.
 	Recreate map[string]string
-	// Again are nested stacks that are updated although their properties may be the same.
+	// Again lists the nested stacks to update even if their properties are unchanged.
 	Again map[string]bool
-	// Unvalidated leaves it to AWS what values a property may have: what the schemas forbid is a warning.
+	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
 	Unvalidated bool
-	// Closed: the account takes nothing that the schemas forbid. AWS may take what is schema.Problem.Doubtful.
+	// Closed is true if the account rejects every value that the schemas forbid. Real AWS may accept a value whose problem is marked
+	// schema.Problem.Doubtful.
 	Closed bool
 }
 
 // Result is what Compute has found.
 type Result struct {
-	// Changes are the verdicts on everything that changes: in template order, then the deletions, sorted.
+	// Changes has every changed resource in template order, followed by the deletions, sorted.
 	Changes []Change
 	// Unchanged counts the live resources without a change.
 	Unchanged int
-	// Desired holds the properties of every live resource as far as they are known; intrinsic.Unknown stands
-	// for the rest. These are real values, secrets included: they are not for display.
+	// Desired has the properties of every live resource, with intrinsic.Unknown for values that are not known yet. It includes secrets
+	// in plain text, so it must not be displayed.
 	Desired map[string]map[string]any
 	// Secrets are the places in Desired that derive from secrets.
 	Secrets map[string][]intrinsic.Mark
-	// Dependencies are what the record will say each resource depends on: DependsOn first, then references,
-	// resources only, each once.
+	// Dependencies lists the resources that each resource depends on, as the state will store them: DependsOn first, then references,
+	// without duplicates.
 	Dependencies map[string][]string
-	// Scope is the scope as it stands after the changes: replaced and new resources are Pending. With it in
-	// the input, Outputs tells what the outputs will be.
+	// Scope is the scope after the changes, in which replaced and new resources are Pending. Pass it to Outputs to predict the
+	// outputs.
 	Scope *intrinsic.Scope
 }
 

@@ -15,20 +15,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// OutputSet is what the Outputs of a template come to.
+// OutputSet has the evaluated Outputs of a template.
 type OutputSet struct {
-	// Values are the outputs as the record stores them: by name, and once more by export name. What derives
-	// from a NoEcho parameter is "***".
+	// Values has the outputs as the state stores them: by name, and again by export name. A value that derives from a NoEcho parameter
+	// is "***".
 	Values map[string]any
 	// Exports are the keys of Values that are export names.
 	Exports map[string]bool
 	// Sources names the output behind each of them.
 	Sources map[string]string
-	// Unknown are the outputs, by name, whose value or export name the deploy decides; Failed those that
-	// can't be resolved at all, with the reason in Diagnostics (as warnings).
+	// Unknown names the outputs whose value or export name is known only after the deploy. Failed names those that can't be resolved;
+	// Diagnostics has the reasons as warnings.
 	Unknown []string
 	Failed  []string
-	// Changes compare Values and Unknown with the record, sorted by name.
+	// Changes compares Values and Unknown with the state, sorted by name.
 	Changes     []OutputChange
 	Diagnostics diag.Diagnostics
 }

@@ -1,5 +1,5 @@
-// Package emulators connects tests to the emulator of AWS that run.sh has started, and keeps the book on what
-// that emulator cannot do. The tests that use it carry the build tag "emulators".
+// Package emulators connects tests to the AWS emulator that run.sh has started, and tracks what that emulator does not support. The
+// tests that use it have the build tag "emulators".
 package emulators
 
 import (

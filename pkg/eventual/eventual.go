@@ -1,6 +1,7 @@
-// Package eventual knows what services of AWS do while they have not yet heard of what was written a moment ago: they refuse what
-// refers to it, in words of their own, don't list it, or keep a name that is free. The rules are data (rules.go), each with where
-// it was seen. Who simulates an account by them keeps the news and the clock: the sandbox and the proxy in front of emulators do.
+// Package eventual describes the eventual consistency of AWS services. Shortly after a write, a service may reject a request that
+// refers to the new resource, omit the resource from lists, or treat a freed name as taken. The rules are data (rules.go), and each
+// cites where the behavior was observed. The sandbox and the proxy in front of emulators apply the rules; they track the recent writes
+// and the time themselves.
 package eventual
 
 import (
@@ -17,7 +18,7 @@ type Event string
 
 // The events.
 const (
-	// Made: it was created.
+	// Made means that the resource was created.
 	Made Event = "made"
 	// Granted: what it may do, or who may use it, was written anew, with a policy of its own or with one that is attached to it.
 	Granted Event = "granted"
@@ -25,7 +26,7 @@ const (
 	Deleted Event = "deleted"
 )
 
-// News is something that was written a moment ago. Name is what NameOf makes of whatever names the resource.
+// News is a recent write. Name is the resource's name as NameOf normalizes it.
 type News struct {
 	Type, Name string
 	Event      Event
@@ -44,11 +45,11 @@ func NameOf(value string) string {
 	return value[strings.LastIndexAny(value, "/:")+1:]
 }
 
-// Lag is how long a service may not have heard of something.
+// Lag is how long a write may take to become visible to a service.
 type Lag struct {
-	// Share is how often it is noticed at all, from 0 to 1.
+	// Share is the probability of any noticeable delay, from 0 to 1.
 	Share float64
-	// Most is the longest that it mostly lasts: anything up to it is as likely. One in twenty lasts up to Longest instead.
+	// Most is the usual upper bound of the delay, which is uniformly distributed. One delay in twenty lasts up to Longest instead.
 	Least, Most, Longest time.Duration
 }
 
@@ -73,30 +74,30 @@ func (l Lag) Draw(seed uint64, service string, n News) time.Duration {
 	return l.Least + time.Duration(chance("time")*float64(most-l.Least))
 }
 
-// Rule is how a service refuses what refers to something that it has not heard of.
+// Rule describes the error that a service returns for a reference to a write that it can't see yet.
 type Rule struct {
-	// Types are those whose creation or change is refused, with "*" for the rest of a name; Calls are the same in the services' own
-	// APIs: signing name and operation or, where requests don't name it, method and path.
+	// Types are the resource types whose create or update fails; "*" matches the rest of a name. Calls are the same requests in the
+	// services' own APIs: the signing name and the operation, or the method and path if requests don't name the operation.
 	Types, Calls []string
-	// At are the properties that name what is new, without indices of lists: "Target/RoleArn"; "*" is any of them. Where the service's own
-	// API has another name for one, that is there, too.
+	// At lists the properties that refer to the new resource, without list indexes: "Target/RoleArn". "*" matches any property. It
+	// also lists the names that the service's own API uses, where they differ.
 	At []string
-	// Of and After say which news: of what type, and what has happened to it.
+	// Of and After select the writes that the rule applies to, by resource type and event.
 	Of    string
 	After []Event
-	// Behind: At names a function, and it is about the role of it.
+	// Behind is true if At refers to a function and the rule applies to that function's role.
 	Behind bool
 	Lag    Lag
-	// Code, Status and Message are the refusal. In the message "{}" is the name of what is new, and "{Member}" what the refused
-	// request has under that name.
+	// Code, Status and Message describe the error. In the message, "{}" is replaced by the new resource's name, and "{Member}" by the
+	// request's field of that name.
 	Code    string
 	Status  int
 	Message string
-	// Source is where that was seen: a check of github.com/aws/aws-emulator-evaluation-suite, or a page.
+	// Source is where the behavior was observed: a check of github.com/aws/aws-emulator-evaluation-suite, or a web page.
 	Source string
 }
 
-// Says is the message about some news; member looks into the refused request.
+// Says returns the rule's error message for a write. member returns a field of the rejected request.
 func (r Rule) Says(n News, member func(name string) string) string {
 	return placeholder.ReplaceAllStringFunc(r.Message, func(p string) string {
 		if p == "{}" {
@@ -156,7 +157,7 @@ func matches(pattern, name string) bool {
 	return false
 }
 
-// Grant says that a resource of Type decides what those may do, or who may use them, that its property At names.
+// Grant says that a resource of Type changes the permissions of, or the access to, the resources that its property At names.
 type Grant struct{ Type, At, Of string }
 
 // GrantsOf returns what resources of a type are news about, beside themselves.
@@ -170,7 +171,8 @@ func GrantsOf(typeName string) []Grant {
 	return out
 }
 
-// Report says what a call of a service's own API is news of: Member, of its request or of its answer, names it.
+// Report maps a call of a service's own API to the write that it makes. Member is the field of the request or response that names the
+// resource.
 type Report struct {
 	Call, Member, Of string
 	Event            Event

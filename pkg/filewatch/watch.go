@@ -1,4 +1,4 @@
-// Package filewatch tells when the files of a CDK app change. What is done then is the caller's matter.
+// Package filewatch detects changes to the files of a CDK app. The caller decides how to react.
 package filewatch
 
 import (
@@ -22,8 +22,8 @@ const settled = 300 * time.Millisecond
 // delivered is how long the operating system may take to report a change that has already happened.
 const delivered = 100 * time.Millisecond
 
-// Files are files below a directory: those that a pattern of Include names, or that are in a directory which one names, without
-// those of Exclude. Patterns are globs over paths from Root, with slashes; "**" is any number of directories.
+// Files selects files below Root. A file is selected if it or one of its directories matches Include, unless Exclude matches. Patterns
+// are globs over slash-separated paths relative to Root; "**" matches any number of directories.
 type Files struct {
 	Root             string
 	Include, Exclude []string

@@ -12,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// NewerError is a file that a newer Slipway has written. It is in order; this program can't read it.
+// NewerError reports a file that a newer version of Slipway wrote. The file is valid, but this version can't read it.
 type NewerError struct {
 	File string
-	// Version is that of the file, Reads the highest that this program reads.
+	// Version is the file's format version, and Reads is the highest version that this program reads.
 	Version, Reads int
 }
 
@@ -32,12 +32,12 @@ func (e *NewerError) Unwrap() error {
 	}
 }
 
-// DamagedError is a file that is not what its writer has written, or is another program's. It never quotes a value.
+// DamagedError reports a file that is corrupt or belongs to another program. It never quotes a value.
 type DamagedError struct {
 	File string
-	// Version is that of the file; 0 when it could not be told.
+	// Version is the file's format version, or 0 if it could not be determined.
 	Version int
-	// Reason names the place: the member, or the byte.
+	// Reason names the field or byte at which the problem is.
 	Reason string
 }
 
@@ -60,7 +60,7 @@ func (e *DamagedError) Unwrap() error {
 	}
 }
 
-// IsRefused reports whether err says that a file can't be read by this program, however often it is tried.
+// IsRefused reports whether err means that this program can't read a file, so that a retry will not help.
 func IsRefused(err error) bool {
 	var newer *NewerError
 	var broken *DamagedError

@@ -1,7 +1,6 @@
-// Package format is what the JSON documents have in common that Slipway stores for itself and reads back: each says the
-// version of its format. What a reader does not know is refused as a whole and never read as far as it goes, because the
-// member that is passed over may be the one that matters. Which documents there are, and what their versions mean, is the
-// matter of the packages that write them.
+// Package format handles the format versions of the JSON documents that Slipway stores and reads back. A document with an unsupported
+// version is rejected as a whole, because a field that the reader would skip may be essential. The packages that write the documents
+// define them and their versions.
 package format
 
 import (
@@ -13,10 +12,10 @@ import (
 	"strconv"
 )
 
-// Document is one kind of document. Members may be added within a version; the version grows when one changes its meaning
-// or can't be done without.
+// Document describes one kind of document. Fields may be added within a version. The version increases when a field changes its meaning
+// or becomes essential.
 type Document struct {
-	// Member is the member that holds the version. Where it is missing the version is 1.
+	// Member is the JSON key that has the version. If the key is missing, the version is 1.
 	Member string
 	// Newest is the version that is written, and the highest that is read.
 	Newest int

@@ -1,11 +1,10 @@
-// Package grants tells what the policies of an execution role lack: which actions the resources of its stacks need that they do not
-// allow. It looks at identity-based policies and the permissions boundary. Organization policies, and those of resources, are not
-// considered.
+// Package grants finds the permissions that an execution role is missing: actions that the resources of its stacks need and its
+// policies don't allow. It evaluates identity-based policies and the permissions boundary, but not organization or resource policies.
 //
-// IAM's own simulator (iam:SimulatePrincipalPolicy) is not asked. It answers for resources that have a name, and says "denied" of
-// "web-*" when it is asked without one, while a policy is to be judged before there are resources, and before there is a role. It
-// would be one question for each action and resource. And what decides here also decides in the tests that hold the control plane's
-// own calls against its policies.
+// It does not use IAM's simulator (iam:SimulatePrincipalPolicy). The simulator needs concrete resource names, and without one it
+// reports "denied" for a policy on "web-*", whereas policies must be checked before the resources or the role exist. It would also take
+// one request per action and resource. In addition, the tests that check the control plane's own calls against its policies use the
+// same evaluator as this package.
 package grants
 
 import (
@@ -29,21 +28,22 @@ type Lack struct {
 	Conditions []string `json:"conditions,omitempty"`
 }
 
-// Findings are what policies lack.
+// Findings lists the permissions that policies are missing.
 type Findings struct {
 	// Lacks are the actions that are not allowed.
 	Lacks []Lack
-	// Depends are those that conditions decide about.
+	// Depends are the actions whose permission depends on conditions.
 	Depends []Lack
-	// Listed are those that AWS lists for resources of Cloud Control, without telling which of them only some properties need.
+	// Listed are missing actions that AWS lists for Cloud Control resource types. AWS does not say which of them only some properties
+	// need.
 	Listed []Lack
 }
 
 // Session is what is known of the sessions of an execution role.
 type Session struct {
-	// Role is its ARN; "" for one that is not there yet.
+	// Role is the role's ARN, or "" if the role does not exist yet.
 	Role string
-	// Region is where resources are that do not say it.
+	// Account and Region locate the role's resources. Region is the default for resources that name none.
 	Account, Region string
 }
 

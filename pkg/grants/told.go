@@ -8,7 +8,8 @@ import (
 // most is how many actions are named for one purpose: whoever has more to allow reads them in the JSON, or allows the service.
 const most = 8
 
-// Told names the actions and what needs them: "sqs:TagQueue, sqs:UntagQueue for AWS::SQS::Queue; lambda:InvokeFunction for custom resources".
+// Told formats missing actions for a message, with what needs them: "sqs:TagQueue, sqs:UntagQueue for AWS::SQS::Queue;
+// lambda:InvokeFunction for custom resources".
 func Told(lacks []Lack) string {
 	var purposes []string
 	actions := map[string][]string{}

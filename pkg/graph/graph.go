@@ -1,11 +1,11 @@
-// Package graph is a small directed graph of named nodes. An edge leads from a dependency to its dependent:
-// "after" edges, so that following them forward is the order of creation and backward that of deletion.
+// Package graph implements a small directed graph of named nodes. An edge leads from a dependency to its dependent, so following edges
+// forward gives the creation order, and backward the deletion order.
 //
-// Nodes keep the order in which they were added; every answer is deterministic and breaks ties by that order.
-// The graph may hold cycles; the questions that have no answer then return a *CycleError, and Cycles names
-// the shortest ones. A Graph is not safe for concurrent writes; concurrent reads are fine.
+// Nodes keep their insertion order. Every result is deterministic and breaks ties by that order. A graph may contain cycles: methods
+// that need an acyclic graph then return a *CycleError, and Cycles lists the shortest cycles. A Graph is safe for concurrent reads, but
+// not for concurrent writes.
 //
-// The package knows nothing of stacks or resources.
+// The package is independent of stacks and resources.
 package graph
 
 import (

@@ -16,10 +16,10 @@ type Call struct {
 	Context map[string][]string `json:"context,omitempty"`
 }
 
-// Decision is what policies say to a call.
+// Decision is the result of evaluating policies for a call.
 type Decision struct {
 	Allowed bool
-	// By is the statement that has decided; nil where none speaks of the call.
+	// By is the deciding statement, or nil if no statement matches the call.
 	By *Statement
 }
 

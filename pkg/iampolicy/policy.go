@@ -1,11 +1,10 @@
-// Package iampolicy holds IAM policy documents and decides whether they allow a call, as IAM would for the
-// identity-based policies of one principal: a matching Deny wins, then a matching Allow, else the call is denied
-// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic.html). Grants adds the principal's
-// permissions boundary, and says what an action may before there is a request. Resource policies, organizations and sessions are
-// not considered.
+// Package iampolicy models IAM policy documents and evaluates them as IAM does for the identity-based policies of one principal. A
+// matching Deny wins, then a matching Allow, and otherwise the call is denied
+// (https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_evaluation-logic.html). Grants adds the principal's permissions
+// boundary, and can evaluate an action when only part of the request is known. Resource, organization and session policies are not
+// considered.
 //
-// Subpackage calls tells which actions and resources a request to AWS is, so that the policies of a program can be
-// held against what it does.
+// Subpackage calls maps AWS requests to actions and resources, so that a program's policies can be checked against its requests.
 package iampolicy
 
 import (

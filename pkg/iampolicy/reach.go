@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// Grants are what decides on the calls of a principal: its identity-based policies and, where it has one, its permissions
-// boundary, which has to allow a call as well.
+// Grants has the policies that authorize a principal's calls: its identity-based policies and its optional permissions boundary, which
+// must also allow each call.
 type Grants struct {
 	Policies []Document
 	Boundary *Document
@@ -27,7 +27,7 @@ func (g Grants) Evaluate(call Call) (Decision, error) {
 	return d, nil
 }
 
-// Reach is what is known of an action when only a part of the request is known.
+// Reach is the result of evaluating an action when only part of the request is known.
 type Reach int
 
 // The reaches, from the least on.

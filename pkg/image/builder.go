@@ -26,17 +26,17 @@ const (
 	answerWithin = time.Minute
 )
 
-// Builder makes the images of assets with docker, or with a command that takes its place: podman, finch, nerdctl, buildx.
-// It may be used concurrently.
+// Builder builds the images of assets with docker or a compatible command, such as podman, finch, nerdctl or buildx. It is safe for
+// concurrent use.
 type Builder struct {
 	// Command is the builder: a program, as CDK_DOCKER names one. "" is docker.
 	Command string
 	// Parallel is how many images are built at once; 0 is Builds.
 	Parallel int
-	// Answer and Silence are for how long a builder may take for a question, and work without a word, before it is given up;
-	// 0 is a minute, and 30 minutes.
+	// Answer is the timeout for a query to the builder; 0 means one minute. Silence is how long the builder may work without output; 0
+	// means 30 minutes.
 	Answer, Silence time.Duration
-	// Output gets what builders print; nil is nobody.
+	// Output receives the builder's output. Nil discards it.
 	Output io.Writer
 	// TempDir is where images are unpacked; "" is the system's.
 	TempDir string
@@ -49,7 +49,7 @@ type Builder struct {
 	known map[string]bool
 }
 
-// NoBuilder is a builder that does not answer.
+// NoBuilder is the error for a builder that is not available.
 type NoBuilder struct {
 	Command string
 	Why     string

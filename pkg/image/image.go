@@ -1,8 +1,8 @@
-// Package image is how container images come from a cloud assembly into a registry: they are built by docker or its like, or
-// read from an archive, travel layer by layer under their digests, and are pushed where the registry has not yet got them.
+// Package image moves the container images of a cloud assembly into a registry. An image is built with docker or a compatible tool, or
+// read from an archive. It is transferred layer by layer, addressed by digest, and only what the registry lacks is pushed.
 //
-// In which order assets are published, and what waits for them, is decided elsewhere; how an image lies in an upload is said
-// in package upload, and where the registries of an account are in package controlplane.
+// The planner decides the order in which assets are published. Package upload defines how an upload stores an image, and package
+// controlplane locates an account's registries.
 package image
 
 import (
@@ -20,23 +20,23 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// Layer is a layer of an image, packed.
+// Layer is a compressed layer of an image.
 type Layer struct {
-	// Digest is of the packed layer: "sha256:…".
+	// Digest is the digest of the compressed layer: "sha256:…".
 	Digest string
 	Size   int64
-	// File is where it lies on the disk, "" where it does not.
+	// File is the layer's path on the disk, or "" if it is not on the disk.
 	File string
 }
 
-// Open opens the packed content of a layer. It may be called concurrently and again.
+// Open opens the compressed content of a layer. It may be called repeatedly and concurrently.
 type Open func(ctx context.Context, l Layer) (io.ReadCloser, error)
 
-// Image is an image whose layers are somewhere. Close it when it is no longer needed.
+// Image is a container image whose layers are read on demand. Close it when it is no longer needed.
 type Image struct {
-	// Manifest and Config are the documents of the image, byte by byte: their digests are its identity.
+	// Manifest and Config are the exact bytes of the image's documents, because their digests identify the image.
 	Manifest, Config []byte
-	// Layers are the different ones, in the order of the manifest.
+	// Layers are the distinct layers, in the order of the manifest.
 	Layers []Layer
 
 	parsed v1.Manifest
@@ -95,7 +95,7 @@ func (i *Image) Open(ctx context.Context, l Layer) (io.ReadCloser, error) {
 	return &verified{r: r, sum: sha256.New(), layer: l}, nil
 }
 
-// WrongDigest is content that is not what its digest says.
+// WrongDigest is the error for content that does not match its digest.
 type WrongDigest struct {
 	Digest string
 	What   string // "layer", "configuration" or "document"

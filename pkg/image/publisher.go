@@ -21,13 +21,13 @@ type Source interface {
 
 var _ Source = (*Builder)(nil)
 
-// Publisher publishes image assets: it looks for each tag before anything is made, and makes an image once for all of its
+// Publisher publishes image assets. It checks whether each tag exists before it builds, and builds an image once for all of its
 // destinations.
 type Publisher struct {
 	Registry Registry
 	Source   Source
-	// Lenient leaves out an image whose source is missing, or that nothing here can build, and says so, unless it is asked
-	// for with asset.Env.Build. It suits the simulated AWS, which starts no containers.
+	// Lenient skips, and reports, an image whose source is missing or that can't be built here, unless asset.Env.Build is set. This
+	// suits the sandbox, which starts no containers.
 	Lenient bool
 }
 

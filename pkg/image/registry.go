@@ -25,19 +25,19 @@ type Place struct {
 type Registry interface {
 	// Has reports whether there is an image with the place's tag.
 	Has(ctx context.Context, at Place) (bool, error)
-	// Push stores an image under the place's tag: as a whole, or its layers without the tag. What is there of it is not sent
-	// again, so that a push which was cut short goes on with the layer that it has ended at.
+	// Push stores an image under the place's tag. If it fails, some layers may be stored, but the tag is not. Existing layers are not
+	// sent again, so an interrupted push resumes at the layer where it stopped.
 	Push(ctx context.Context, at Place, i *Image) error
 }
 
-// Remote are registries that speak the protocol of OCI's distribution specification. A layer is sent in one request, as it is
-// read: ECR takes no layers in pieces (https://github.com/aws/containers-roadmap/issues/2831).
+// Remote accesses registries through the OCI distribution protocol. Each layer is streamed in one request, because ECR does not accept
+// chunked uploads (https://github.com/aws/containers-roadmap/issues/2831).
 type Remote struct {
-	// Find names the repository of a place in its registry, and says who asks.
+	// Find returns the repository for a place and the credentials for its registry.
 	Find func(ctx context.Context, at Place) (name.Repository, authn.Authenticator, error)
 	// Transport carries the requests; nil is the usual one.
 	Transport http.RoundTripper
-	// Slots, when set, has room for as many images as may be on their way at once.
+	// Slots, if set, limits the number of concurrent pushes to its capacity.
 	Slots chan struct{}
 	// Retry is how often, and how long apart, a request is repeated; nil is three times, seconds apart.
 	Retry *remote.Backoff

@@ -1,6 +1,5 @@
-// Package input reads files as people save them: with a byte-order mark, in UTF-16, with comments and commas after the last
-// item. What can't be read is named with its place. Limits are those of package limits; what the files mean is the matter
-// of the packages that ask for them.
+// Package input reads files that people edit. It accepts a byte-order mark, UTF-16, comments and trailing commas, and reports the
+// position of an error. It applies the limits of package limits. The callers interpret the content.
 package input
 
 import (

@@ -9,13 +9,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// DynamicReference is one {{resolve:…}} in a value. It is text to the resolver; a later step, inside the
-// provisioner, replaces it
+// DynamicReference is one {{resolve:…}} in a value. The resolver treats it as text, and the provisioner replaces it later
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html).
 type DynamicReference struct {
 	// Text is the whole reference, "{{resolve:…}}".
 	Text string
-	// Path is where the string stands that holds it.
+	// Path is the position of the string that contains it.
 	Path string
 	// Service is ssm, ssm-secure or secretsmanager.
 	Service string

@@ -10,20 +10,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Mark says of a place in a resolved value that it derives from secrets, whatever functions the value has passed through:
-// Fn::Base64, Fn::Split and Fn::Select among them.
+// Mark identifies a position in a resolved value that derives from secrets, even through functions such as Fn::Base64, Fn::Split and
+// Fn::Select.
 type Mark struct {
 	// Path is the position in the resolved value: keys, and indexes of lists in decimal.
 	Path []string
 	// Secrets are the names of the secrets (NameOf), sorted.
 	Secrets []string
-	// Origin is the expression with everything resolved that is no secret: as long as it and the secrets are the same, the value
-	// is.
+	// Origin is the expression with everything but the secrets resolved. The value is unchanged if Origin and the secrets are
+	// unchanged.
 	Origin any
 	// Waits names what has to exist before the value can be known, sorted.
 	Waits []string
-	// Past: nothing there is secret. But another branch of an Fn::If is, so what stood there before may be; the other members
-	// are empty.
+	// Past is true if the value is not secret now, but another branch of an Fn::If is, so the previously deployed value may be. The
+	// fields that describe the secret are then empty.
 	Past bool
 }
 

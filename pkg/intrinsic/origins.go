@@ -7,9 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Origins tells what an expression is a function of, where that includes secrets: their values are left out.
+// Origins resolves the parts of an expression that are not secret, and leaves the references to secrets in place.
 type Origins struct {
-	// Secret tells which parameters and attributes are, by NameOf.
+	// Secret reports whether a parameter or attribute, named by NameOf, is secret.
 	Secret func(name string) bool
 	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
 	Conditions map[string]bool

@@ -1,5 +1,6 @@
-// Package intrinsic resolves CloudFormation's intrinsic functions and pseudo parameters. It is pure: facts
-// that come from AWS or from other stacks are fetched before and handed in as a Scope.
+// Package intrinsic resolves CloudFormation's intrinsic functions and pseudo parameters. It does no I/O: the caller first fetches the
+// values that come from AWS or other stacks (see Needs) and passes them in a Scope. A value that depends on a resource that does not
+// exist yet resolves to Unknown.
 package intrinsic
 
 import (
@@ -31,9 +32,9 @@ type Resource struct {
 	PhysicalID string
 	Properties map[string]any
 	Attributes map[string]any
-	// Observed is the live model as it was read last: what AWS chose where the template says nothing, like a generated name.
+	// Observed has the properties last read from AWS. They include values that AWS chose, such as a generated name.
 	Observed map[string]any
-	// Pending: it does not exist yet or will be replaced; Ref and GetAtt are Unknown.
+	// Pending is true if the resource does not exist yet or will be replaced. Ref and Fn::GetAtt then resolve to Unknown.
 	Pending bool
 }
 
@@ -58,8 +59,8 @@ type Scope struct {
 	// Resources holds every resource of the stack, by logical id. A resource of the template that is not in
 	// it does not exist yet: as if Pending.
 	Resources map[string]Resource
-	// Stated: Fn::GetAtt of a resource that is yet to be made gives the property of that name, as the template states it. AWS may
-	// write the value another way, so this is for checks, and not for what is compared or sent.
+	// Stated makes Fn::GetAtt of a resource that does not exist yet return the template's property of that name. AWS may normalize the
+	// value, so use this only for validation, never for values that are compared or sent.
 	Stated bool
 	// Imports holds the value of every export that the template imports, by export name. A name that is
 	// not in it is an error, unless PendingImports has it.
@@ -70,7 +71,8 @@ type Scope struct {
 	PendingStackOutputs map[string]bool
 	// Zones lists the availability zones of each region, sorted.
 	Zones map[string][]string
-	// Secret tells which parameters and attributes (NameOf) and which values of other stacks (Foreign) are secrets, for ResolveMarked; nil: none.
+	// Secret reports whether a parameter or attribute (NameOf), or a value of another stack (Foreign), is secret. ResolveMarked uses
+	// it. Nil means that nothing is secret.
 	Secret func(name string) bool
 	// Schema looks a resource type up (schema.Lookup): what Ref returns and which attributes are parts of
 	// the identifier. nil: schema.Lookup.

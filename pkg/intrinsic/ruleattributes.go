@@ -11,8 +11,8 @@ import (
 
 // RuleAttribute is an attribute that the Rules of a template read with Fn::ValueOf or Fn::ValueOfAll.
 type RuleAttribute struct {
-	// Parameter names what the attribute is read of, and its value is IDs: of one thing, or of several where the parameter is
-	// a List. Nil IDs: the value is not known yet.
+	// Parameter is the parameter whose attribute is read. IDs is its value, which has several entries only if List is true. IDs is nil
+	// if the value is not known yet.
 	Parameter string
 	IDs       []string
 	List      bool

@@ -1,5 +1,5 @@
-// Package limits holds how much Slipway takes of what people bring. Each limit lies above what real apps need and is
-// checked before the work that it bounds; docs/input.md lists them.
+// Package limits defines the size limits for user input. Each limit is higher than real apps need, and is checked before the work that
+// it bounds. docs/input.md lists them.
 package limits
 
 const (

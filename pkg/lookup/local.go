@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox/published"
 )
 
-// ForThisRun is an answer that is good for one run alone: it must not be remembered.
+// ForThisRun wraps a lookup result that is valid for one run only and must not be cached.
 type ForThisRun struct{ Value any }
 
 // Local is the registry for runs without an AWS account. It answers availability-zones with the zones that

@@ -1,6 +1,6 @@
-// Package lookup answers the questions that a CDK app asks about the account while it is synthesized
-// ("which zones does the region have?"). Each kind of question has a provider; a registry holds them. Local answers
-// without an account; package cloud answers from AWS. Running the app, and remembering the answers, is synth's work.
+// Package lookup performs the context lookups that a CDK app requests during synthesis, such as the Availability Zones of a region.
+// Each kind of lookup has a Provider, and a Registry holds the providers. Local works without an AWS account, and subpackage cloud
+// queries AWS. Package synth runs the app and caches the results.
 package lookup
 
 import (
@@ -9,7 +9,7 @@ import (
 	"sort"
 )
 
-// Query is one question, as the manifest's "missing" list has it.
+// Query is one lookup from the manifest's "missing" list.
 type Query struct {
 	// Kind names the provider: "availability-zones", "vpc-provider", …
 	Kind string
@@ -20,11 +20,11 @@ type Query struct {
 	Props map[string]any
 }
 
-// Provider answers one kind of query.
+// Provider performs one kind of lookup. It must be safe for concurrent use.
 //
-// The answer is a JSON value in the shape that the CDK construct expects;
-// it becomes part of the app's context. An error is a lookup that failed: nothing found, no access. Where it has a
-// method Next() string, that says in a sentence what to do about it. Lookups are asked concurrently.
+// The result is a JSON value in the format that the CDK construct expects, and becomes part of the app's context. An error means that
+// the lookup failed, for example because nothing matched or access was denied. If the error has a method Next() string, that returns
+// one sentence of advice.
 type Provider interface {
 	Lookup(ctx context.Context, q Query) (any, error)
 }

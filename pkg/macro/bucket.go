@@ -12,13 +12,13 @@ import (
 // urlValidity is how long CloudFormation may read a template. It reads it when the change set is asked for.
 const urlValidity = 15 * time.Minute
 
-// Bucket is the bucket in which the templates are stored already. The client must be of the bucket's own region, which
-// need not be the stack's: CloudFormation follows a regional address anywhere
+// Bucket provides templates to CloudFormation from the bucket that already stores them. The client must be for the bucket's region,
+// which may differ from the stack's, because CloudFormation accepts a URL in any region
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cfn-using-console-create-stack-template.html).
 //
-// CloudFormation reads a template with the permissions of whoever asks it to, and that is the stack's role. It must not
-// be able to read a bucket that has the records of all stacks, and one of another account could not. So the address is
-// signed with the credentials of the client, for one object and some minutes.
+// CloudFormation reads a template with the permissions of its caller, which is the stack's role. That role must not have access to a
+// bucket with the state of all stacks, and a role in another account has none. So the URL is presigned with the client's credentials,
+// for one object and a few minutes.
 type Bucket struct {
 	Client *s3.Client
 	Name   string

@@ -44,12 +44,12 @@ type Request struct {
 	// Parameters are the supplied values: macros may read them. Those of NoEcho parameters are not sent, a
 	// placeholder goes in their place.
 	Parameters map[string]string
-	// Kept are values of an earlier deploy: they count where none is supplied and the declaration still allows them.
+	// Kept are the values of an earlier deploy. One is used if no value is supplied and the parameter's declaration still allows it.
 	Kept map[string]string
 }
 
-// Handle is an expansion, or one attempt at it. It can be stored as JSON, and says everything that a process needs to
-// go on with the expansion or to clean up after it: also one that does not know whether anything was called.
+// Handle identifies one attempt at an expansion. It can be stored as JSON. It has everything that another process needs to continue or
+// clean up the expansion, even if that process does not know whether a request was sent.
 type Handle struct {
 	Version   int    `json:"version"`
 	StackName string `json:"stackName"`
@@ -76,7 +76,7 @@ const (
 	Running Status = iota
 	// Absent: there is no change set. Start makes one, unless somebody has finished the expansion and deleted it.
 	Absent
-	// Refused: AWS::EarlyValidation has rejected the change set, and another attempt may do better.
+	// Refused means that AWS::EarlyValidation rejected the change set. Another attempt may succeed.
 	Refused
 	// Done: Body is the expanded template.
 	Done
@@ -89,16 +89,16 @@ type Progress struct {
 	Wait   time.Duration
 }
 
-// Expander expands templates. It is safe for concurrent use when its parts are.
+// Expander expands templates. It is safe for concurrent use if its fields are.
 //
-// Its errors are of two kinds: diag.Diagnostics are the end of the expansion; after any other error, a context that has
-// ended or an address that could not be made, the same step may succeed.
+// An error of type diag.Diagnostics ends the expansion. After any other error, such as a canceled context or a failure to presign a
+// URL, the caller may retry the step.
 type Expander struct {
 	CloudFormation CloudFormation
-	// Templates may be nil: templates larger than MaxInline are refused then.
+	// Templates may be nil. A template larger than MaxInline is then an error.
 	Templates Templates
 	Clock     clock.Clock
-	// Denied is what to do where access is denied; "" is to allow the actions.
+	// Denied is the advice to give when access is denied. If it is "", the advice is to allow the actions.
 	Denied string
 }
 

@@ -1,11 +1,10 @@
-// Package macro has CloudFormation run the macros of a template: a change set of a transient stack is made, its
-// processed template is read, and the stack is deleted; nothing is ever executed. Where there is no
-// AWS endpoint, Refuse says what to do instead. AWS::LanguageExtensions is no macro here: intrinsic.Expand evaluates
-// it.
+// Package macro uses CloudFormation to run the macros of a template. It creates a change set for a temporary stack, reads the processed
+// template, and deletes the stack. The change set is never executed. Without an AWS endpoint, Refuse returns errors that say what to do
+// instead. AWS::LanguageExtensions is not handled here; intrinsic.Expand evaluates it.
 //
-// An expansion takes many short steps, so that no process has to live as long as the macros do. Every step can be
-// repeated, by any process: the transient stack's name follows from a Handle, which the caller stores before the first
-// call. The caller also decides when nobody needs the stack any more.
+// An expansion consists of short steps, so that no process has to live as long as the macros run. Every step is idempotent and can run
+// in any process, because the temporary stack's name derives from a Handle that the caller stores before the first request. The caller
+// also decides when to delete the stack.
 package macro
 
 import (
@@ -20,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// CloudFormation is what is called of the service, under the role that the stack is deployed with. The client of
-// aws-sdk-go-v2 is one; it retries throttled calls by itself.
+// CloudFormation is the part of the CloudFormation API that the package calls, under the role that deploys the stack. The client of
+// aws-sdk-go-v2 implements it and retries throttled requests itself.
 type CloudFormation interface {
 	CreateChangeSet(context.Context, *cloudformation.CreateChangeSetInput, ...func(*cloudformation.Options)) (*cloudformation.CreateChangeSetOutput, error)
 	DescribeChangeSet(context.Context, *cloudformation.DescribeChangeSetInput, ...func(*cloudformation.Options)) (*cloudformation.DescribeChangeSetOutput, error)
@@ -33,12 +32,12 @@ var _ CloudFormation = (*cloudformation.Client)(nil)
 
 // Templates tells where CloudFormation can read a template that is too large for the call itself.
 type Templates interface {
-	// URL returns an address under which whoever has it can read the object for some minutes.
+	// URL returns a URL that lets anyone read the object for a few minutes.
 	URL(ctx context.Context, key string) (string, error)
 }
 
-// Refuse is the answer where no CloudFormation can be asked, in the sandbox: it names each macro once, the stack and
-// what to do.
+// Refuse returns the errors for a template that uses macros where CloudFormation is not available, as in the sandbox. They name each
+// macro once, the stack, and what to do.
 func Refuse(stack string, uses []template.MacroUse) diag.Diagnostics {
 	var ds diag.Diagnostics
 	var seen []string

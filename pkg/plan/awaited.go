@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// Awaited lists what the operations in flight may let begin once the wave has started: for each operation that waits for nothing else,
-// those that it waits for. Each list stands once.
+// Awaited returns the groups of operations in flight whose completion may unblock another operation, once the wave has started. For
+// each waiting operation outside the cleanup phase that waits only for operations in flight, it lists their IDs. Duplicate groups are
+// left out.
 func Awaited(p Plan, states map[string]OpState, w Wave) [][]string {
 	flying := make(map[string]bool, len(w.Start)+len(w.Poll))
 	for _, id := range w.Start {

@@ -12,24 +12,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// cdkMetadata is the resource that the CDK adds for its own statistics. It never existed in AWS.
+// cdkMetadata is the resource type that the CDK adds for its own statistics. No such resource exists in AWS.
 const cdkMetadata = "AWS::CDK::Metadata"
 
-// OldSuffix, UndoSuffix end the ids of cleanup and undo operations.
+// OldSuffix and UndoSuffix end the IDs of cleanup operations and rollback operations.
 const (
 	OldSuffix  = ".old"
 	UndoSuffix = ".undo"
 )
 
-// Role is what an operation is to its resource. The zero Role is the change itself.
+// Role says whether an operation is a cleanup or a rollback. The zero Role is the change itself.
 type Role struct {
-	// Old: it removes a half that was replaced, or something else that was left.
+	// Old is true if the operation removes a replaced resource or another leftover.
 	Old bool
-	// Undo: it takes back another operation. With Old it removes the half that the other one has made.
+	// Undo is true if the operation reverts another one. Together with Old, it removes the replacement that the other one created.
 	Undo bool
 }
 
-// RoleOf reads the role of an operation off its id, which is all that journals and events have of it.
+// RoleOf derives the role of an operation from its ID, which is all that journals and events store about the operation.
 func RoleOf(id string) Role {
 	rest, old := strings.CutSuffix(id, OldSuffix)
 	return Role{Old: old, Undo: strings.HasSuffix(rest, UndoSuffix)}
@@ -37,46 +37,47 @@ func RoleOf(id string) Role {
 
 // Input is what a stack's plan is built from.
 type Input struct {
-	// Changes are the verdicts of diff.Compute, in its order.
+	// Changes are the results of diff.Compute, in its order.
 	Changes []diff.Change
-	// Dependencies lists, for every resource of the template, the resources it comes after: diff's
-	// Result.Dependencies.
+	// Dependencies lists the dependencies of every resource in the template. It is diff.Result.Dependencies.
 	Dependencies map[string][]string
-	// Record is what is deployed; nil when nothing is.
+	// Record is the stack's state, or nil if the stack is not deployed.
 	Record *state.Record
-	// DeleteEdges are orders of deletion beyond the recorded dependencies: template.DeleteEdges.
+	// DeleteEdges order deletions in addition to the dependencies in the state. They come from template.DeleteEdges.
 	DeleteEdges []template.DeleteEdge
-	// Leftovers are old halves that an earlier run has not cleaned up.
+	// Leftovers are the resources that an earlier run did not clean up.
 	Leftovers []Leftover
 	// Unchanged counts the resources that stay as they are.
 	Unchanged int
 }
 
-// Leftover is a resource that a replacement has left and that is still to be deleted.
+// Leftover is a resource that a replacement or a failed create left behind, and that still has to be cleaned up.
 type Leftover struct {
 	LogicalID    string
 	Type         string
 	PhysicalID   string
 	Dependencies []string
 	Policy       string
-	// RunID is the run that has left it.
+	// RunID is the run that left it behind.
 	RunID string
-	// DeleteFirst: it goes before its resource is made anew, not with the cleanup after that: a creation that failed has
-	// left it, or it has the name that the next one is to get.
+	// DeleteFirst is true if it must be deleted before the resource is recreated, instead of in the cleanup phase. That is the case if
+	// a failed create left it, or if it has the name that the new resource needs.
 	DeleteFirst bool
-	// Retain is true if it is only forgotten, and stays in AWS.
+	// Retain is true if it stays in AWS and Slipway only stops tracking it.
 	Retain bool
 }
 
 // Build turns changes into operations.
 //
-// Forward: creates, updates, replacements and record-only changes, each after the operations of what it
-// depends on; a dependency through unchanged resources counts. Cleanup: removed resources, the old halves of
-// replacements ("{id}.old") and leftovers, each after the cleanups of what depended on it. What is retained
-// is forgotten instead of deleted. Operations stand in the order of the changes, cleanup last. What a failed creation has
-// left, or what has the name that the next one needs, is removed before that is tried ("{id}.remnant.old").
+// The forward phase has the creates, updates, replacements and state-only changes. Each one waits for the operations on its
+// dependencies, including indirect dependencies through unchanged resources. The cleanup phase deletes removed resources, replaced
+// resources ("{id}.old") and leftovers, each after the resources that depended on it. A retained resource is removed from the state
+// instead of deleted.
 //
-// O(V+E) for the usual sparse graph.
+// Operations are listed in the order of the changes, with the cleanup last. A leftover with DeleteFirst is deleted before its resource
+// is recreated ("{id}.remnant.old").
+//
+// Build takes O(V+E) for the usual sparse graph.
 func Build(in Input) Plan {
 	p := Plan{Version: Version, Unchanged: in.Unchanged}
 	ops := forward(in)
@@ -86,8 +87,8 @@ func Build(in Input) Plan {
 	return p
 }
 
-// deletedFirst plans the removal of what has to go before resources are made anew, and lets those wait for it. It returns
-// the leftovers that remain for the cleanup.
+// deletedFirst plans the deletion of the leftovers that block a create or a replacement, and makes those operations wait for it. It
+// also returns the leftovers that remain for the cleanup phase.
 func deletedFirst(ops []Operation, leftovers []Leftover) (first []Operation, rest []Leftover) {
 	for _, l := range leftovers {
 		i := slices.IndexFunc(ops, func(op Operation) bool {
@@ -158,8 +159,8 @@ func dependencies(in Input) *graph.Graph {
 	return g
 }
 
-// cleanup plans the removals. Their order comes from what the record says depended on what, since that is
-// how the old world stands, and from the template where it says more.
+// cleanup plans the removals. It orders them by the dependencies in the state, because those describe the old resources, and adds the
+// template's dependencies.
 func cleanup(in Input) []Operation {
 	c := newRemovals()
 	for _, change := range in.Changes {
@@ -220,9 +221,9 @@ func physicalID(record *state.Record, id string) string {
 	return record.Resources[id].PhysicalID
 }
 
-// BuildDestroy plans the removal of everything in a record, in reverse dependency order: what depends on a
-// resource goes before it. extra are orders beyond the recorded dependencies (template.DeleteEdges).
-// Resources under the policies Retain and RetainExceptOnCreate are forgotten.
+// BuildDestroy plans the removal of every resource in a stack's state, in reverse dependency order. extra orders deletions in addition
+// to the dependencies in the state (template.DeleteEdges). Resources with the policy Retain or RetainExceptOnCreate are only removed
+// from the state.
 func BuildDestroy(record *state.Record, extra []template.DeleteEdge, leftovers ...Leftover) Plan {
 	in := Input{Record: record, DeleteEdges: extra, Leftovers: leftovers}
 	if record != nil {
@@ -240,11 +241,11 @@ func BuildDestroy(record *state.Record, extra []template.DeleteEdge, leftovers .
 // removals collects cleanup operations and their order.
 type removals struct {
 	ops []Operation
-	// byResource are the ids of the operations that remove something of a logical id.
+	// byResource has the IDs of the removal operations, by logical ID.
 	byResource map[string][]string
 	ids        map[string]bool
 	g          *graph.Graph
-	// soft edges are dropped first where the order would be a circle.
+	// soft has the edges that are dropped first to break a cycle.
 	soft map[[2]string]bool
 }
 
@@ -262,7 +263,7 @@ func (c *removals) add(op Operation) {
 
 func (c *removals) has(id string) bool { return c.ids[id] }
 
-// record orders the operations as the record's dependencies and the delete edges say.
+// record orders the operations by the dependencies in the state and by the extra delete edges.
 func (c *removals) record(record *state.Record, extra []template.DeleteEdge) {
 	if record != nil {
 		for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
@@ -276,7 +277,7 @@ func (c *removals) record(record *state.Record, extra []template.DeleteEdge) {
 	}
 }
 
-// before says that what is removed of the resource first goes before what is removed of then.
+// before makes the removals for the logical ID then wait for the removals for the logical ID first.
 func (c *removals) before(first, then string, soft bool) {
 	for _, f := range c.byResource[first] {
 		for _, t := range c.byResource[then] {
@@ -300,8 +301,8 @@ func (c *removals) beforeOperation(op, then string) {
 	}
 }
 
-// operations returns the operations with their order. Records of different ages can contradict each other;
-// a circle is broken where the order matters least, and the providers' retries on "in use" do the rest.
+// operations returns the operations with their dependencies. State entries from different deploys can contradict each other. A cycle is
+// broken at a soft edge if it has one; if the order is then wrong, providers retry the "in use" errors.
 func (c *removals) operations() []Operation {
 	for {
 		cycles := c.g.Cycles()

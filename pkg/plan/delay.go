@@ -7,8 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// PolicyDelay is the time that a changed IAM policy gets before code runs under it. IAM is eventually consistent, and code that is denied
-// fails in words of its own, so that no retry can recognize the cause. AWS names no bound; this is the usual delay with a margin.
+// PolicyDelay is how long a run waits after an IAM policy change before it runs code under that policy. IAM is eventually consistent,
+// and code that is denied access fails with its own error message, so a retry can't recognize the cause. AWS documents no upper bound;
+// this is the usual delay plus a margin.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency
 const PolicyDelay = 10 * time.Second
 
@@ -24,7 +25,7 @@ func (op Operation) RunsCode() bool {
 		slices.Contains([]string{"AWS::Lambda::Function", "AWS::Lambda::Alias", "AWS::ECS::Service", "AWS::StepFunctions::StateMachine"}, op.Type)
 }
 
-// HoldsPolicy reports whether the operation's resource can give a role permissions.
+// HoldsPolicy reports whether the operation's resource is an IAM role or policy, which can give a role permissions.
 func (op Operation) HoldsPolicy() bool {
 	return slices.Contains([]string{"AWS::IAM::Role", "AWS::IAM::Policy", "AWS::IAM::RolePolicy", "AWS::IAM::ManagedPolicy"}, op.Type)
 }

@@ -7,9 +7,9 @@ import (
 
 // DeploymentInput is what a deployment's plan is built from.
 type DeploymentInput struct {
-	// Destroy plans the removal of the stacks: dependents first, and no assets.
+	// Destroy plans the removal of the stacks, dependents first. No assets are published.
 	Destroy bool
-	// Rollback plans that of each stack, in the order of a destroy.
+	// Rollback plans a rollback of each stack, in the same order as a destroy.
 	Rollback bool
 	Assets   []DeploymentAsset
 	Stacks   []DeploymentStack
@@ -17,28 +17,31 @@ type DeploymentInput struct {
 
 // DeploymentAsset is an asset to publish.
 type DeploymentAsset struct {
-	ID   string // its hash, or whatever tells it from the others
-	Name string // what people call it
+	ID   string // the asset's hash, or another unique key
+	Name string // the display name
 }
 
-// DeploymentStack is a stack of a deployment, in template terms a node of its graph.
+// DeploymentStack is one stack of a deployment.
 type DeploymentStack struct {
-	// ID tells the stack from the others and defaults to Name.
+	// ID identifies the stack in the deployment. It defaults to Name.
 	ID   string
 	Name string
 	// ChildRun is the run that the operation starts.
 	ChildRun string
-	// DependsOn lists ids or names of stacks of the deployment; others are not waited for.
+	// DependsOn lists the IDs or names of the stacks to wait for. Stacks that are not in the deployment are ignored.
 	DependsOn []string
 	// Assets lists the ids of the assets that the stack needs published.
 	Assets []string
 }
 
-// BuildDeployment plans a deployment: an operation "asset.{id}" per asset, an operation "stack.{id}" per
-// stack, which waits for its assets and for the stacks it depends on. A destroy has the stacks alone, each
-// after those that depend on it, in the cleanup phase: one that fails does not keep unrelated ones alive.
-// Two stacks of one name, in two environments, become "stack.{name}" and "stack.{name}~2"; what depends on
-// the name waits for both.
+// BuildDeployment plans a deployment. Each asset gets an operation "asset.{id}". Each stack gets an operation "stack.{id}", which waits
+// for the stack's assets and for the stacks that it depends on.
+//
+// A destroy has only stack operations, in reverse dependency order. They are in the cleanup phase, so that one failure does not keep
+// unrelated stacks from being destroyed.
+//
+// Two stacks with the same name in different environments become "stack.{name}" and "stack.{name}~2". A stack that depends on that name
+// waits for both.
 func BuildDeployment(in DeploymentInput) Plan {
 	p := Plan{Version: Version}
 	backward := in.Destroy || in.Rollback
@@ -59,7 +62,7 @@ func BuildDeployment(in DeploymentInput) Plan {
 		}
 	}
 	ids := make([]string, len(in.Stacks))
-	called := map[string][]string{} // operation ids by what others call the stack
+	called := map[string][]string{} // operation IDs, by the ID or name that DependsOn may use
 	taken := map[string]bool{}
 	for i, s := range in.Stacks {
 		name := s.ID

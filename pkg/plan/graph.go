@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/graph"
 )
 
-// graph is the order that the plan states: its operations, in plan order, their DependsOn and their After.
+// graph returns the plan as a graph. The nodes are its operations in plan order, and the edges come from DependsOn and After.
 func (p Plan) graph() *graph.Graph {
 	g := graph.New(len(p.Operations))
 	for _, op := range p.Operations {
@@ -34,8 +34,8 @@ func (p Plan) WithDependents(ids []string) map[string]bool {
 	return found
 }
 
-// Validate reports the first thing that makes a plan impossible to carry out: an id that is missing or not
-// unique, a dependency on an operation that is not there or that runs in a later phase, or a cycle.
+// Validate reports the first problem that makes a plan impossible to run: a missing or duplicate ID, a dependency on an operation that
+// is not in the plan or runs in a later phase, or a cycle.
 func (p Plan) Validate() error {
 	byID := make(map[string]Operation, len(p.Operations))
 	for _, op := range p.Operations {

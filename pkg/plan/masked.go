@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// masked returns the path of the first value that is recorded as "***", "" when there is none.
+// masked returns the path of the first value that contains "***", or "" if there is none.
 func masked(v any, at []string) string {
 	switch v := v.(type) {
 	case string:
@@ -32,16 +32,16 @@ func masked(v any, at []string) string {
 	return ""
 }
 
-// MaskedPath is the path of the first of a record's properties whose value is not kept but stands as "***", "" when
-// there is none: such a record can't be sent to anybody.
+// MaskedPath returns the path of the first property that the state stores redacted as "***", or "" if there is none. Properties with a
+// redacted value must not be sent to a provider.
 func MaskedPath(properties map[string]any) string { return masked(properties, nil) }
 
 func withheld(path string) string {
 	return "the value that Properties." + path + " had is a secret and is not kept"
 }
 
-// Unrestorable is the path of a secret that restoring a resource would have to send, "" for none. A nested stack is sent nothing: it
-// replays its own journal.
+// Unrestorable returns the path of a redacted secret that would be needed to restore a resource, or "" if there is none. A nested stack
+// needs no properties, because it replays its own rollback journal.
 func Unrestorable(was *state.Resource) string {
 	if was == nil || nestedStack(was) {
 		return ""

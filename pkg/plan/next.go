@@ -6,22 +6,22 @@ import (
 	"time"
 )
 
-// MaxItems is the most operations in one wave: the items of the state machine's Map, whose input must stay
+// MaxItems is the maximum number of operations in one wave. They are the items of the state machine's Map state, whose input must stay
 // well under 256 KiB.
 const MaxItems = 200
 
 // MapWidth is how many items of a wave the state machine works on at once.
 const MapWidth = 40
 
-// Status is where an operation stands, as Next sees it.
+// Status is the progress of an operation, as Next sees it.
 type Status string
 
 // The statuses. An operation without a state is waiting.
 const (
 	StatusWaiting   Status = ""
-	StatusRunning   Status = "running" // begun, and to be polled (or tried again) from NotBefore on
+	StatusRunning   Status = "running" // started; polled or retried from NotBefore on
 	StatusSucceeded Status = "succeeded"
-	StatusFailed    Status = "failed" // for good: an attempt that is to be repeated is running
+	StatusFailed    Status = "failed" // final; an operation that will be retried is still running
 	StatusSkipped   Status = "skipped"
 )
 
@@ -33,25 +33,25 @@ func (s Status) Ended() bool {
 // OpState is the state of one operation.
 type OpState struct {
 	Status Status
-	// NotBefore is the earliest useful moment for the next poll. Zero means now.
+	// NotBefore is the earliest useful time for the next poll. Zero means now.
 	NotBefore time.Time
-	// Patient: whoever goes on with the operation waits for that moment.
+	// Patient is true if the code that polls the operation waits until NotBefore by itself, so a wave may include it early.
 	Patient bool
 }
 
 // Options tune the choice of a wave.
 type Options struct {
-	// Now is the present; polls are due from their NotBefore on.
+	// Now is the current time. A poll is due once its NotBefore is reached.
 	Now time.Time
-	// Concurrency, when it is below MapWidth, caps the operations in flight: those of the wave and those
-	// that are running. 0, and anything from MapWidth up, leaves it to the Map.
+	// Concurrency limits the operations in flight, counting both the new and the running ones. If it is 0 or at least MapWidth, only
+	// the Map state limits them.
 	Concurrency int
-	// KeepGoing starts what does not depend on a failure although something has failed. Cleanup and
-	// rollback always go on: what they leave out stays behind.
+	// KeepGoing continues after a failure with the operations that don't depend on it. The cleanup and rollback phases always
+	// continue, because whatever they skip is left behind.
 	KeepGoing bool
-	// Ahead is how long before its next poll a patient operation is taken along in a wave.
+	// Ahead is how long before its next poll an operation with OpState.Patient may be included in a wave.
 	Ahead time.Duration
-	// Stop begins nothing, in any phase: what runs is polled to its end, and the rest is skipped then.
+	// Stop starts no new operation in any phase. Running operations are polled until they end, and the rest are then skipped.
 	Stop bool
 	// Delays may be nil.
 	Delays Delays
@@ -63,46 +63,46 @@ type Delays interface {
 	NotBefore(Operation) time.Time
 }
 
-// Wave is what to do now.
+// Wave is the result of Next: the operations to start, poll and skip now.
 type Wave struct {
-	// Start are operations to begin, Poll ones to continue; together at most MaxItems, each list by the
-	// number of operations that wait for it (most first), ties in plan order.
+	// Start lists the operations to start, and Poll those to continue. Together they have at most MaxItems. Each list is sorted by the
+	// number of operations that wait for an entry, most first, and then by plan order.
 	Start []string
 	Poll  []string
-	// Skip are operations that will never run, in plan order: what they depend on has failed or is skipped,
-	// or the run ends after a failure. Because gives the id of the failed operation behind each, where one is.
+	// Skip lists the operations that will never run, in plan order. Either a dependency has failed or was skipped, or the run is
+	// ending early. Because maps each one to the ID of the failed operation that caused the skip, if there is one.
 	Skip    []string
 	Because map[string]string
-	// Stopped are those of Skip that depend on nothing that has failed: the run has ended before their turn.
+	// Stopped has the operations in Skip that depend on no failed operation. The run ended before their turn.
 	Stopped map[string]bool
 	// Wait is how long to wait until a poll is due, when there is nothing else to do and Done is false.
 	Wait time.Duration
-	// Waiting counts the operations that have not begun and are in no list: what the work in flight may
-	// still unblock. 0 once nothing new will start.
+	// Waiting counts the operations that have not started and are in no list, which the work in flight may still unblock. It is 0 once
+	// nothing new will start.
 	Waiting int
-	// Delayed counts those of them that only wait for Options.Delays.
+	// Delayed counts the waiting operations that only Options.Delays holds back.
 	Delayed int
-	// Done: nothing is running and nothing more will start, once Skip is recorded.
+	// Done is true if nothing is running and nothing more will start. The caller still has to record Skip.
 	Done bool
-	// Failed: an operation has failed.
+	// Failed is true if an operation has failed.
 	Failed bool
 }
 
-// Next chooses the next wave: everything that can make progress now. It is a pure function of the plan and
-// the states, so a repeated decision is the same decision.
+// Next chooses the next wave: every operation that can make progress now. It is a pure function of its arguments, so repeating a
+// decision gives the same result.
 //
-// An operation is ready when all it depends on has succeeded and all it comes after has ended; one of the cleanup phase also needs every
-// operation of the forward phase to have succeeded. After a failure in the forward phase nothing new starts,
-// and what runs is polled to its end; so it is for a run that is stopped. An operation that can never run, because it depends on something that
-// is not in the plan or on itself, is skipped: Next always comes to an end.
+// An operation is ready when everything in its DependsOn has succeeded and everything in its After has ended. A cleanup operation also
+// needs every forward operation to have succeeded. After a failure in the forward phase (unless Options.KeepGoing is set), or with
+// Options.Stop, nothing new starts and the running operations are polled until they end. An operation that depends on itself or on
+// something outside the plan is skipped, so a run always terminates.
 //
-// It takes O(V·E/64) for a plan of V operations with E dependencies: 10,000 operations in about 20 ms. An Order that is kept takes
-// O(V+E).
+// Next takes O(V·E/64) for V operations with E dependencies, which is about 20 ms for 10,000 operations. With a reused Order, later
+// calls take O(V+E).
 func Next(p Plan, states map[string]OpState, opts Options) Wave {
 	return NewOrder(p).Next(states, opts)
 }
 
-// Next is the function Next for the plan of this order.
+// Next is like the function Next, for the plan of this Order.
 func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 	p, n := o.plan, newChoice(o, states)
 	var w Wave
@@ -124,7 +124,7 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			w.skip(op.ID, n.cause[i])
 		case n.status[i] != StatusWaiting || opts.Stop:
 		case op.Phase == PhaseCleanup && n.forwardFailed:
-			// Decided below: the cleanup is out of the question, but not before the rest has ended.
+			// The cleanup can't run. It is skipped below, once everything else has ended.
 		case stopped && op.Phase == PhaseForward:
 		case !n.ready(i):
 		case opts.Delays == nil || due(opts.Delays.NotBefore(*op)):
@@ -150,12 +150,12 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			early = append(early, op.ID)
 		}
 	}
-	// Where nothing else is due, whoever polls them is back sooner than a wait of whole seconds.
+	// Include the early polls if the wave has room. A poller that waits by itself returns sooner than a wait of whole seconds.
 	if len(w.Start)+len(w.Poll)+len(early) <= MapWidth {
 		w.Poll = append(w.Poll, early...)
 	}
 	if running == 0 && len(w.Start) == 0 && w.Delayed == 0 {
-		// Whatever still waits will never run: the run has failed, or the plan is not one.
+		// Operations that are still waiting will never run: the run has failed or was stopped, or the plan is invalid.
 		w.Done, w.Stopped = true, map[string]bool{}
 		for i, op := range p.Operations {
 			if n.status[i] == StatusWaiting && !n.blocked[i] {
@@ -202,15 +202,15 @@ func (w *Wave) inPlanOrder(n *choice) {
 	slices.SortFunc(w.Skip, func(a, b string) int { return n.index[a] - n.index[b] })
 }
 
-// choice is the working memory of one decision, by position in the plan.
+// choice has the working data of one call of Next. Its slices are indexed by position in the plan.
 type choice struct {
 	*Order
 	status []Status
-	// blocked: waiting, and never to run; cause is the failed operation behind it.
+	// blocked marks the waiting operations that will never run. cause has the ID of the failed operation that blocks each one.
 	blocked []bool
 	cause   []string
-	// failed: anything has; forwardFailed: something of the forward phase has, or was skipped; forwardDone:
-	// all of it has succeeded.
+	// failed is true if any operation has failed, forwardFailed if a forward operation has failed or was skipped, and forwardDone if
+	// all forward operations have succeeded.
 	failed, forwardFailed, forwardDone bool
 	firstFailed                        string
 }
@@ -244,7 +244,7 @@ func (n *choice) ready(i int) bool {
 		}
 	}
 	for _, d := range n.after[i] {
-		// What will never run is as good as ended.
+		// An operation that will never run counts as ended.
 		if d != unknown && !n.status[d].Ended() && !n.blocked[d] {
 			return false
 		}
@@ -279,8 +279,8 @@ func (n *choice) spreadFailures() {
 	}
 }
 
-// limit orders the lists and cuts them: what most operations wait for comes first, and at equal rank a poll
-// before a start, since it may end what is begun.
+// limit sorts and truncates the wave's lists. The operation with the most dependents comes first. At equal rank a poll comes before a
+// start, because it may finish work that is in progress.
 func (n *choice) limit(w *Wave, running int, opts Options) {
 	rank := n.ranks()
 	type candidate struct {

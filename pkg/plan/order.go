@@ -2,15 +2,15 @@ package plan
 
 import "slices"
 
-// Order is a plan with all that its dependencies say, however far it has come: worked out once, and asked for a wave as often as one is
-// needed. It is not safe for concurrent use.
+// Order is the precomputed dependency structure of a plan. It does not depend on the progress of the run, so a caller can compute it
+// once and use it for every wave. It is not safe for concurrent use.
 type Order struct {
 	plan  Plan
 	index map[string]int
-	// needs and after are what each operation depends on and comes after, by position; unknown is that of one that is not in the plan.
+	// needs and after have each operation's DependsOn and After as positions in the plan. An ID outside the plan is unknown.
 	needs, after [][]int
 	dependents   [][]int
-	// rank counts what comes after each operation, directly or not.
+	// rank counts the operations that wait for each operation, directly or indirectly.
 	rank []int
 }
 

@@ -4,28 +4,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Outline is how the changes of a stack would be made, and what they were found from.
+// Outline describes how the changes of a stack would be applied, and identifies the inputs that they were computed from.
 type Outline struct {
-	// Basis is what the plan was made from.
+	// Basis identifies the inputs of the plan.
 	Basis Basis `json:"basis"`
 	// Operations are the steps, with what each waits for.
 	Operations []Operation `json:"operations,omitempty"`
-	// Routes name the API of each operation, by its id: "sdk" or "cc-api".
+	// Routes has the API that each operation uses, by operation ID: "sdk" or "cc-api".
 	Routes map[string]string `json:"routes,omitempty"`
 	// After are the stacks that are deployed before this one.
 	After []string `json:"after,omitempty"`
-	// Obstacles are names that are taken and quotas that would be passed, where they were looked for.
+	// Obstacles reports names that are taken and quotas that would be exceeded, if those were checked.
 	Obstacles diag.Diagnostics `json:"obstacles,omitempty"`
 }
 
-// Basis has digests of all that decides the plan of a stack.
+// Basis has digests of all inputs that determine the plan of a stack.
 type Basis struct {
-	// Record is that of the deployed state, empty for nothing.
+	// Record is the digest of the stack's state. It is empty if the stack is not deployed.
 	Record string `json:"record"`
-	// Template is that of the template after its macros, and of the stack's tags and settings.
+	// Template is the digest of the template after macro expansion, and of the stack's tags and settings.
 	Template string `json:"template"`
-	// Parameters is that of their values; those of NoEcho parameters count by a keyed digest.
+	// Parameters is the digest of the parameter values. NoEcho parameters contribute a keyed digest.
 	Parameters string `json:"parameters"`
-	// Outside is that of what is read of other stacks, of SSM parameters and of the region.
+	// Outside is the digest of the values read from other stacks, from SSM parameters and from the region.
 	Outside string `json:"outside"`
 }

@@ -10,17 +10,17 @@ import (
 const (
 	leastPace = 0.5
 	mostPace  = MapWidth
-	// shrink is what a throttled wave leaves of the pace.
+	// shrink is the factor by which a throttled wave reduces the pace.
 	shrink = 0.5
 )
 
-// Pace is how fast operations of one service are begun while that service asks to slow down. It is the part of a token
-// bucket that one decision hands on to the next: provisioners are processes of their own, and only the planner sees
-// all of them. The zero value is no pace at all: everything starts.
+// Pace limits the rate at which operations of one service start while that service throttles requests. It is the state of a token
+// bucket, which each decision passes to the next. The planner keeps it because provisioners are separate processes, and only the
+// planner sees all of them. The zero value sets no limit.
 type Pace struct {
 	// PerSecond is the rate; 0 is without a limit.
 	PerSecond float64 `json:"perSecond"`
-	// Tokens are the operations that may be begun at At.
+	// Tokens is the number of operations that may start at the time At.
 	Tokens float64   `json:"tokens"`
 	At     time.Time `json:"at"`
 }
@@ -28,9 +28,9 @@ type Pace struct {
 // Limited reports whether the pace holds anything back.
 func (p Pace) Limited() bool { return p.PerSecond > 0 }
 
-// Learn is the pace after the results of a wave that took d. One that was throttled halves it, the first one from what
-// the service has taken; any other that was not adds one operation per second (additive increase, multiplicative
-// decrease).
+// Learn returns the pace after a wave that took d, by additive increase and multiplicative decrease. A throttled wave halves the rate;
+// the first one halves the rate at which the service accepted operations (taken). A wave without throttling adds one operation per
+// second, and the limit is lifted when the rate reaches MapWidth.
 func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	switch {
 	case throttled > 0 && !p.Limited():
@@ -48,8 +48,7 @@ func (p Pace) Learn(throttled, taken int, d time.Duration) Pace {
 	return p
 }
 
-// Refill is the pace at a later time. What may be begun at once is at most what two seconds bring, and one operation at
-// the least.
+// Refill returns the pace at a later time. The bucket holds the tokens of two seconds, or one token if that is more.
 func (p Pace) Refill(now time.Time) Pace {
 	if !p.Limited() {
 		return p
@@ -71,9 +70,9 @@ func (p Pace) wait() time.Duration {
 	return time.Duration(math.Ceil(missing / p.PerSecond * float64(time.Second)))
 }
 
-// Paced takes out of a wave the operations that would go beyond the pace of their service, last ones first, and returns the
-// paces that are left. begins tells the operations that make a new request from those that only follow one: those are
-// never held back. A wave of which nothing is left waits until the next operation may be begun.
+// Paced removes from a wave the operations that would exceed the pace of their service, last ones first, and returns the updated paces.
+// begins reports whether an operation sends a new request; operations that only poll an earlier request are never held back. If the
+// wave becomes empty, its Wait is the time until the next operation may start.
 func (w Wave) Paced(paces map[string]Pace, service func(id string) string, begins func(id string) bool, now time.Time) (Wave, map[string]Pace) {
 	left := make(map[string]Pace, len(paces))
 	for s, p := range paces {

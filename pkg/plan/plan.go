@@ -1,12 +1,23 @@
-// Package plan turns the verdicts of diff into operations and chooses waves of them. It is pure: the planner
-// feeds it records and stores what it returns.
+// Package plan turns the changes that package diff finds into operations, and decides which operations run next. It does no I/O: the
+// planner passes in the state and stores the results.
+//
+// A Plan is a dependency graph of operations in phases. The forward phase creates and updates resources. The cleanup phase deletes
+// removed and replaced resources once the forward phase has succeeded. The rollback phase reverts earlier operations. A wave is the set
+// of operations that can make progress at one time. A leftover is a resource that an earlier run should have deleted.
+//
+// The files:
+//
+//   - plan.go, outline.go and policy.go have the data types.
+//   - build.go plans the deploy or destroy of one stack, and deployment.go plans a deployment of several stacks.
+//   - rollback.go plans the rollback of the current run, and replay.go plans a rollback from the rollback journal.
+//   - next.go and order.go choose waves. pace.go slows them down for throttling, and delay.go for IAM's eventual consistency.
 package plan
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 )
 
-// OperationKind tells what an operation works on.
+// OperationKind says what an operation works on.
 type OperationKind string
 
 // The kinds of operation.
@@ -19,19 +30,19 @@ const (
 // Action is what an operation does.
 type Action string
 
-// The actions of operations. Forget drops a record without a call (retained resources); Record updates a
-// record without a call (policy-only changes).
+// The actions of operations. ActionForget removes a retained resource from the state. ActionRecord updates a resource's entry in the
+// state, such as its DeletionPolicy. Neither calls AWS.
 const (
 	ActionCreate  Action = "create"
 	ActionUpdate  Action = "update"
-	ActionReplace Action = "replace" // create the new half; the old one is deleted by a cleanup operation
+	ActionReplace Action = "replace" // creates the replacement; a cleanup operation deletes the old resource
 	ActionDelete  Action = "delete"
 	ActionForget  Action = "forget"
 	ActionRecord  Action = "record"
 	ActionPublish Action = "publish"
 	ActionDeploy  Action = "deploy"
 	ActionDestroy Action = "destroy"
-	// ActionRollback undoes what failed runs have done to a stack, as its rollback journal tells.
+	// ActionRollback reverts the changes that failed runs made to a stack, according to its rollback journal.
 	ActionRollback Action = "rollback"
 )
 
@@ -47,9 +58,9 @@ const (
 
 // Operation is one step of a plan.
 type Operation struct {
-	// ID is unique in the run: the logical id; "{logicalId}.old" for the cleanup of a replaced resource;
-	// "{logicalId}.undo" for a rollback, "{logicalId}.{n}.undo" for the n-th of one that replays several runs,
-	// "{logicalId}.undo.old" for the removal of a replacement; "asset.{hash}", "stack.{name}" in a deployment.
+	// ID is unique in the run. It is the logical ID, or "{logicalId}.old" for the cleanup of a replaced resource. In a rollback it is
+	// "{logicalId}.undo", "{logicalId}.{n}.undo" if the resource is reverted several times, or "{logicalId}.undo.old" for the removal
+	// of a replacement. In a deployment it is "asset.{hash}" or "stack.{name}".
 	ID        string        `json:"id"`
 	Kind      OperationKind `json:"kind"`
 	Action    Action        `json:"action"`
@@ -58,16 +69,16 @@ type Operation struct {
 	Type      string        `json:"type,omitempty"`
 	// DependsOn lists the operation ids that must have succeeded before.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// After lists the operation ids that must have ended before, in whatever way.
+	// After lists the IDs of the operations that must have ended before this one starts, successfully or not.
 	After []string `json:"after,omitempty"`
-	// Speculative: nothing may be left to do when its turn comes.
+	// Speculative is true if the operation may turn out to have nothing to do.
 	Speculative bool `json:"speculative,omitempty"`
 	// Await is true if the operation is followed until its resource is stable, as with --full-wait.
 	Await bool `json:"await,omitempty"`
-	// Retain: a replaced resource, or one that a rollback removes from the state, stays in AWS.
+	// Retain is true if the resource that the operation replaces or removes from the state stays in AWS.
 	Retain bool `json:"retain,omitempty"`
-	// DeleteFirst: the old resource and its replacement can't coexist. The operation itself deletes the old resource
-	// before it creates the new one, and there is no cleanup operation for it.
+	// DeleteFirst is true if the old resource and its replacement can't coexist. The operation itself deletes the old resource before
+	// it creates the new one, and there is no cleanup operation for it.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
 	// Policy is the policy under which the operation, or one that reverts it, removes the resource: Delete,
 	// Retain, Snapshot or RetainExceptOnCreate; "" when none is stated.
@@ -86,20 +97,20 @@ type Plan struct {
 	Operations []Operation `json:"operations"`
 	// Unchanged counts the resources that stay as they are.
 	Unchanged int `json:"unchanged"`
-	// Irreversible lists, in a rollback plan, the operations that can't be taken back, with the reason.
+	// Irreversible lists, in a rollback plan, the operations that can't be reverted, with the reason.
 	Irreversible []Irreversible `json:"irreversible,omitempty"`
 }
 
 // Version is the version of plan.json.
 const Version = 1
 
-// Irreversible is an operation that a rollback can't take back.
+// Irreversible is an operation that a rollback can't fully revert.
 type Irreversible struct {
 	// ID is the operation's id, LogicalID its resource.
 	ID        string `json:"id"`
 	LogicalID string `json:"logicalId"`
 	Reason    string `json:"reason"`
-	// Emptied: the resource is made again, without the data that it held. Else it stays as it is now.
+	// Emptied is true if the resource is recreated without its data. Otherwise the rollback leaves it as it is.
 	Emptied bool `json:"emptied,omitempty"`
 }
 
@@ -111,27 +122,27 @@ type StackView struct {
 	Command string              `json:"command"`
 	Changes []diff.Change       `json:"changes"`
 	Outputs []diff.OutputChange `json:"outputs,omitempty"`
-	// Broadened is what the changes allow beyond what was allowed before.
+	// Broadened lists the IAM and security group changes that may allow more than before.
 	Broadened []diff.Broadening `json:"broadened,omitempty"`
 	// Unchanged counts the resources that stay as they are.
 	Unchanged int `json:"unchanged"`
 	// Undecided says why the stack can't be compared before another one is deployed; there are no changes in the view then.
 	Undecided string `json:"undecided,omitempty"`
-	// Replay says, for a rollback, what becomes of every entry of the stack's rollback journal.
+	// Replay says, for a rollback, what happens to each entry of the stack's rollback journal.
 	Replay []Entry `json:"replay,omitempty"`
 	// Nested is set for a nested stack, which follows its parent.
 	Nested *NestedView `json:"nested,omitempty"`
-	// Outline is there where it was asked for.
+	// Outline is set only on request.
 	Outline *Outline `json:"outline,omitempty"`
 }
 
 // NestedView says where a nested stack belongs. Its StackView.Stack is "{parent}~{logicalId}"
 // (docs/state-format.md#nested-stacks).
 type NestedView struct {
-	// Parent is the StackView.Stack of the stack that it is a resource of, LogicalID that resource.
+	// Parent is the StackView.Stack of the parent stack. LogicalID is the nested stack's resource in it.
 	Parent    string `json:"parent"`
 	LogicalID string `json:"logicalId"`
-	// Gone: the parent has it in its state and no longer in its template.
+	// Gone is true if the nested stack is in the parent's state but no longer in its template.
 	Gone bool `json:"gone,omitempty"`
 	// Undecided says why it can't be compared before the deploy; there are no changes in the view then.
 	Undecided string `json:"undecided,omitempty"`

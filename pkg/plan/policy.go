@@ -8,13 +8,13 @@ import (
 
 // Policy is a rule that the plan of every stack has to meet.
 type Policy struct {
-	// Name is what a refusal calls it.
+	// Name identifies the policy in error messages.
 	Name string `json:"name"`
-	// CEL is an expression over command, stack, changes, outputs and broadened. It allows with true, or with an empty list of the
-	// changes that offend.
+	// CEL is an expression over command, stack, changes, outputs and broadened. It allows the plan if it returns true, or an empty
+	// list of violating changes.
 	CEL string `json:"cel"`
 }
 
-// Judge returns what policies have against a plan. properties are those that the resources are to have, by logical ID and
-// without secrets.
+// Judge evaluates policies against a plan and returns the violations. properties has the desired properties of the resources, by
+// logical ID and without secrets.
 type Judge func(ctx context.Context, policies []Policy, view StackView, properties map[string]map[string]any) diag.Diagnostics

@@ -16,37 +16,38 @@ import (
 // ReplayInput is what the replay of a rollback journal is planned from.
 type ReplayInput struct {
 	Journal *state.Journal
-	// Record is what is recorded now; nil when nothing is.
+	// Record is the stack's current state, or nil if it has none.
 	Record *state.Record
-	// Leftovers are what earlier runs have left to be cleaned up.
+	// Leftovers are the resources that earlier runs did not clean up.
 	Leftovers []Leftover
-	// Lives reports whether the old half of a replacement still exists; see OldHalves.
+	// Lives reports whether a replaced resource still exists. OldHalves lists the resources to check.
 	Lives func(*state.Resource) bool
-	// RevertFailed also undoes what has failed: an update is taken back from what it attempted, and what a creation
-	// has left is deleted.
+	// RevertFailed also reverts failed operations. A failed update is reverted from the properties that it attempted, and whatever a
+	// failed create left behind is deleted.
 	RevertFailed bool
-	// Force gives up what can't be undone for want of a secret: it is left as it is, and leaves the journal.
+	// Force gives up on entries that can't be reverted because a secret is not stored. The resource stays as it is, and the entry is
+	// removed from the journal.
 	Force bool
-	// Orphans are resources that the replay leaves as they are. One that was created leaves the record as an orphan.
+	// Orphans are resources that the replay does not touch. One that the journal created is removed from the state and stays in AWS.
 	Orphans []string
-	// Types are the resource types that only the account describes.
+	// Types are the resource types that are in the account's registry but not in the embedded schemas.
 	Types schema.Registered
 }
 
-// Replay is how a rollback journal is replayed.
+// Replay is the plan for replaying a rollback journal.
 type Replay struct {
 	Plan Plan `json:"plan"`
-	// Entries tell what becomes of every entry of the journal, newest segment first.
+	// Entries says what happens to each entry of the journal, newest segment first.
 	Entries []Entry `json:"entries"`
-	// Undone are the entries that are taken back, by Operation.Undoes.
+	// Undone has the entries that are reverted, by Operation.Undoes.
 	Undone map[string]Undone `json:"undone,omitempty"`
-	// Segments are the segments of the journal, oldest first: what tells them from others.
+	// Segments identifies the segments of the journal, oldest first.
 	Segments []SegmentID `json:"segments"`
-	// Initial: the oldest segment is of the stack's first deploy.
+	// Initial is true if the oldest segment comes from the stack's first deploy.
 	Initial bool `json:"initial,omitempty"`
 }
 
-// SegmentID tells a segment of a journal from the others.
+// SegmentID identifies a segment of a rollback journal.
 type SegmentID struct {
 	RunID     string `json:"runId,omitempty"`
 	Timestamp int64  `json:"timestamp"`
@@ -61,12 +62,12 @@ func IDOf(seg state.Segment) SegmentID {
 // Fate is what a replay does with an entry of the journal.
 type Fate string
 
-// The fates. Only EntryLost leaves something behind that was meant to be undone.
+// The fates. Only EntryLost leaves a change in place that should have been reverted.
 const (
 	EntryUndone   Fate = "undo"
-	EntryReverted Fate = "reverted" // it has been undone already
-	EntryLeft     Fate = "left"     // it is left as it is, as was asked for
-	EntryLost     Fate = "lost"     // it can't be undone; Reason says why
+	EntryReverted Fate = "reverted" // was already reverted
+	EntryLeft     Fate = "left"     // is left unchanged on request
+	EntryLost     Fate = "lost"     // can't be reverted; Reason says why
 )
 
 // Entry is one entry of the journal and its fate.
@@ -75,7 +76,7 @@ type Entry struct {
 	Segment   int    `json:"segment"`
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
-	// Failed: the operation had failed.
+	// Failed is true if the original operation failed.
 	Failed bool `json:"failed,omitempty"`
 	Fate   Fate `json:"fate"`
 	// Reason says why nothing is reverted, or what is lost by reverting it.
@@ -84,26 +85,26 @@ type Entry struct {
 	Operations []string `json:"operations,omitempty"`
 }
 
-// Undone is an entry of the journal that is taken back, in the terms of plans.
+// Undone describes a journal entry that the replay reverts.
 type Undone struct {
 	LogicalID string `json:"logicalId"`
 	Type      string `json:"type"`
 	Action    Action `json:"action"`
-	// Before is the record from before the entry, nil for a creation.
+	// Before is the resource's state before the operation, or nil for a create.
 	Before *state.Resource `json:"before,omitempty"`
-	// PhysicalID is the resource that the entry has made or changed.
+	// PhysicalID identifies the resource that the operation created or changed.
 	PhysicalID string `json:"physicalId,omitempty"`
-	// Failed: it had failed. Attempted is then what an update may have left the resource with.
+	// Failed is true if the operation failed. For an update, Attempted then has the properties that it may have applied.
 	Failed    bool           `json:"failed,omitempty"`
 	Attempted map[string]any `json:"attempted,omitempty"`
 }
 
-// BuildReplay plans the undoing of what a rollback journal tells, the newest segment first, by the rules of
-// BuildRollback (docs/state-format.md#rollback-journal). It may be repeated: what has been undone already, what the record
-// holds no more, and what it holds another resource of is not touched.
+// BuildReplay plans the rollback of the operations in a rollback journal, newest segment first, by the rules of BuildRollback
+// (docs/state-format.md#rollback-journal). A replay is idempotent. It skips an entry that was already reverted, whose resource is no
+// longer in the state, or whose logical ID now belongs to another resource.
 //
-// Operations that are not in each other's way run side by side. Their order is that of the dependencies in the
-// record; where a resource was changed by several segments, each undo waits for that of the newer one.
+// Independent operations run in parallel. Their order follows the dependencies in the state. If several segments changed a resource,
+// the newer change is reverted first.
 func BuildReplay(in ReplayInput) Replay {
 	r := &replay{in: in, now: map[string]*state.Resource{}, took: map[string]int{}}
 	r.out.Undone, r.out.Segments, r.out.Entries = map[string]Undone{}, []SegmentID{}, []Entry{}
@@ -129,8 +130,8 @@ func BuildReplay(in ReplayInput) Replay {
 	return r.out
 }
 
-// OldHalves lists the resources that replacements of the journal have superseded: whether they still exist decides
-// how the replacements are taken back.
+// OldHalves lists the old resources of the replacements in the journal. How a replacement is reverted depends on whether its old
+// resource still exists.
 func OldHalves(j *state.Journal) []*state.Resource {
 	var out []*state.Resource
 	for _, seg := range j.Segments {
@@ -143,24 +144,24 @@ func OldHalves(j *state.Journal) []*state.Resource {
 	return out
 }
 
-// replaced: an update in cdkd's terms that has led to another resource.
+// replaced reports whether an update was a replacement. cdkd's journal format records both as updates.
 func replaced(op state.CompletedOperation) bool {
 	was := op.PreviousState
 	return op.PhysicalID != "" && (op.PhysicalID != was.PhysicalID || op.ResourceType != was.ResourceType)
 }
 
-// replay is the working memory of BuildReplay.
+// replay has the working data of BuildReplay.
 type replay struct {
 	in  ReplayInput
 	out Replay
-	// now is the record as it will be when everything that is planned so far has been undone.
+	// now is the state as it will be after the operations planned so far.
 	now   map[string]*state.Resource
 	undos []*undoing
-	// took counts the undoings of a resource.
+	// took counts the reverts planned for each logical ID.
 	took map[string]int
 }
 
-// order is the graph of what depends on what, as it stands in the record.
+// order returns the dependency graph of the resources in the state.
 func (r *replay) order() *graph.Graph {
 	g := graph.New(0)
 	if r.in.Record != nil {
@@ -175,7 +176,7 @@ func (r *replay) order() *graph.Graph {
 			}
 		}
 	}
-	// Records of different ages can contradict each other.
+	// State entries from different deploys can contradict each other.
 	for cycles := g.Cycles(); len(cycles) > 0; cycles = g.Cycles() {
 		for _, c := range cycles {
 			e := c.Edges[len(c.Edges)-1]
@@ -198,7 +199,7 @@ func (r *replay) entry(segment int, id, typ string, failed bool, fate Fate, reas
 	}
 }
 
-// completed plans what becomes of an operation that had succeeded.
+// completed plans the rollback of an operation that succeeded.
 func (r *replay) completed(segment int, op state.CompletedOperation) {
 	id, current := op.LogicalID, r.now[op.LogicalID]
 	settle := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
@@ -228,7 +229,7 @@ func (r *replay) completed(segment int, op state.CompletedOperation) {
 	}
 }
 
-// update plans the taking back of an update or a replacement.
+// update plans the rollback of an update or a replacement.
 func (r *replay) update(segment int, op state.CompletedOperation, current *state.Resource) {
 	id, was := op.LogicalID, op.PreviousState
 	settle := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
@@ -253,7 +254,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 				reason = emptied(id, id).Reason
 			}
 		}
-	case nestedStack(was): // what has changed in it its own journal tells
+	case nestedStack(was): // its own journal has its changes
 	case recordsEqual(current, was) && Unrestorable(was) != "":
 		settle(EntryReverted, "its state is unchanged; if the deploy has changed the secret in "+Unrestorable(was)+", the resource keeps the new value")
 		return
@@ -278,13 +279,13 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	r.undo(segment, undone, current.DeletionPolicy, old, reason)
 	r.now[id] = was
 	if old == oldGone || old == oldMakesWay {
-		// Its new id is not known yet: an older segment means it all the same.
+		// The recreated resource's physical ID is not known yet, but older segments still refer to this resource.
 		again := *was
 		r.now[id] = &again
 	}
 }
 
-// failed plans what becomes of an operation that had failed.
+// failed plans the rollback of an operation that failed.
 func (r *replay) failed(segment int, op state.FailedOperation) {
 	id, current := op.LogicalID, r.now[op.LogicalID]
 	settle := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, true, fate, reason) }
@@ -316,7 +317,7 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 	}
 }
 
-// failedCreation plans the removal of what a creation that failed has left.
+// failedCreation plans the removal of the resource that a failed create left behind.
 func (r *replay) failedCreation(segment int, op state.FailedOperation, current *state.Resource) {
 	id := op.LogicalID
 	if current != nil && op.PhysicalID != "" && current.PhysicalID == op.PhysicalID {
@@ -345,7 +346,7 @@ func (r *replay) failedCreation(segment int, op state.FailedOperation, current *
 	r.entry(segment, id, op.ResourceType, true, EntryReverted, "it has left nothing")
 }
 
-// id makes the id of the next undoing of a resource.
+// id returns the operation ID for the next revert of a resource.
 func (r *replay) id(logicalID string) string {
 	r.took[logicalID]++
 	if n := r.took[logicalID]; n > 1 {
@@ -354,7 +355,7 @@ func (r *replay) id(logicalID string) string {
 	return logicalID + UndoSuffix
 }
 
-// undo plans the taking back of an entry.
+// undo plans the operations that revert an entry.
 func (r *replay) undo(segment int, undone Undone, policy string, old oldHalf, reason string) {
 	id := r.id(undone.LogicalID)
 	of := strings.TrimSuffix(id, UndoSuffix)
@@ -372,23 +373,23 @@ func (r *replay) undo(segment int, undone Undone, policy string, old oldHalf, re
 	}
 }
 
-// replaces reports whether a failed update was a replacement: then its old half was not touched.
+// replaces reports whether a failed update was a replacement, in which case the old resource was not modified.
 func (r *replay) replaces(op state.FailedOperation) bool {
 	t, _ := r.in.Types.Lookup(op.ResourceType)
 	action, _ := diff.Reassess(t, op.ResourceType, op.PreviousState.Properties, op.AttemptedProperties)
 	return action == diff.ActionReplace
 }
 
-// same reports whether two records are of one resource.
+// same reports whether two state entries describe the same physical resource.
 func same(a, b *state.Resource) bool {
 	return a.PhysicalID == b.PhysicalID && a.ResourceType == b.ResourceType
 }
 
-// recordsEqual reports whether there is nothing to take back between two records of one resource.
+// recordsEqual reports whether two state entries of one resource have no difference to revert.
 func recordsEqual(a, b *state.Resource) bool {
 	return same(a, b) && a.DeletionPolicy == b.DeletionPolicy && a.UpdateReplacePolicy == b.UpdateReplacePolicy &&
 		slices.Equal(a.Dependencies, b.Dependencies) && reflect.DeepEqual(a.Properties, b.Properties)
 }
 
-// mask is what the record holds in place of a secret (docs/state-format.md#secrets).
+// mask is what the state stores in place of a secret (docs/state-format.md#secrets).
 const mask = "***"

@@ -6,37 +6,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/graph"
 )
 
-// Outcome is what became of an operation, as far as undoing it is concerned.
+// Outcome has the facts about an operation's result that a rollback needs.
 type Outcome struct {
-	// Succeeded: it has changed something: false also for an update that turned out to change nothing.
+	// Succeeded is true if the operation succeeded and changed something. It is false for an update that changed nothing.
 	Succeeded bool
-	// Touched: an update that has failed, and may have changed something before it did. What a failed creation
-	// leaves is not undone but cleaned up by its physical id.
+	// Touched is true for a failed update that may have changed something first. A failed create is not reverted; what it left behind
+	// is cleaned up by its physical ID.
 	Touched bool
-	// Gone: a replacement that has failed after it had deleted the old half.
+	// Gone is true for a replacement that failed after it had deleted the old resource.
 	Gone bool
-	// Stateful: what was replaced held data.
+	// Stateful is true if the replaced resource stored data.
 	Stateful bool
-	// UpdateReplacePolicy is that of a replacement's new resource.
+	// UpdateReplacePolicy is the policy of the replacement.
 	UpdateReplacePolicy string
 }
 
-// BuildRollback plans the undoing of what a run has done: every forward operation that has changed
-// something is taken back by one operation "{id}.undo", in reverse order of the plan's dependencies
-// (docs/state-format.md#rollback-journal;
+// BuildRollback plans the rollback of a run. Every forward operation that changed something is reverted by an operation "{id}.undo", in
+// reverse dependency order (docs/state-format.md#rollback-journal;
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/stack-failure-options.html).
 //
-//   - A created resource is deleted, unless its DeletionPolicy is Retain: then it stays in AWS and is only
-//     forgotten. RetainExceptOnCreate deletes it
+//   - A created resource is deleted. With the DeletionPolicy Retain it stays in AWS and is only removed from the state.
+//     RetainExceptOnCreate deletes it
 //     (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
-//   - An updated one is updated back, a changed record is changed back.
-//   - A replaced one switches back to the old resource, which the cleanup has not reached. The replacement is removed under its
-//     UpdateReplacePolicy, as CloudFormation does (measured for https://github.com/go-to-k/cdkd/issues/2598). If the old resource
+//   - An update or a state-only change is reverted to the previous values.
+//   - A replaced resource switches back to the old resource, which the cleanup has not deleted yet. The replacement is removed under
+//     its UpdateReplacePolicy, as CloudFormation does (measured for https://github.com/go-to-k/cdkd/issues/2598). If the old resource
 //     is gone, it is recreated from its state. Its data is lost, and Irreversible says so.
-//   - A deletion can't be undone. It is listed in Irreversible.
+//   - A deletion can't be reverted. It is listed in Irreversible.
 //
-// A failed update that is marked as touched is undone as well, as CloudFormation does. Assets and stacks are
-// left alone: an asset is harmless, and a stack rolls itself back.
+// A failed update with Outcome.Touched is reverted as well, as CloudFormation does. Asset and stack operations are not: a published
+// asset is harmless, and a stack rolls itself back.
 //
 // BuildReplay does the same from a rollback journal, by the same rules.
 func BuildRollback(p Plan, done map[string]Outcome) Plan {
@@ -51,7 +50,7 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			undo.Irreversible = append(undo.Irreversible, Irreversible{ID: op.ID, LogicalID: op.LogicalID, Reason: reason})
 			continue
 		}
-		if op.Phase == PhaseForward && op.Action != ActionDelete { // the remnant of a failed creation is not missed
+		if op.Phase == PhaseForward && op.Action != ActionDelete { // deleting what a failed create left loses nothing
 			changed[op.ID] = true
 		}
 	}
@@ -101,19 +100,19 @@ func emptied(id, logicalID string) Irreversible {
 	}
 }
 
-// oldHalf is what has become of the resource that a replacement was to take the place of.
+// oldHalf says what has happened to the old resource of a replacement.
 type oldHalf int
 
 const (
-	oldLives oldHalf = iota // it still stands
-	oldGone                 // it is gone, and can be made again while the new half stands
-	// oldMakesWay: it is gone, and can be made again only after the new half has been deleted.
+	oldLives oldHalf = iota // it still exists
+	oldGone                 // it is deleted, and can be recreated while the replacement exists
+	// oldMakesWay means that it is deleted, and can be recreated only after the replacement has been deleted.
 	oldMakesWay
-	oldMissing // it is gone, and there is no new half
+	oldMissing // it is deleted, and there is no replacement
 )
 
-// takeBack returns the operation that undoes another one, and after it the removal of a new half that has to stand
-// until the old one is made again. replacePolicy is the UpdateReplacePolicy of a replacement.
+// takeBack returns the operation that reverts op. If the replacement must exist until the old resource is recreated, a second operation
+// removes it. replacePolicy is the UpdateReplacePolicy of the replacement.
 func takeBack(op Operation, id string, old oldHalf, replacePolicy string) []Operation {
 	back := Operation{
 		ID: id, Kind: KindResource, Action: op.Action, Phase: PhaseRollback,
@@ -149,30 +148,30 @@ func removing(op Operation, replacePolicy string) Operation {
 	return op
 }
 
-// undoing is the taking back of one operation.
+// undoing is the rollback of one operation.
 type undoing struct {
-	// node is its place in the graph of what depends on what.
+	// node is its node in the dependency graph.
 	node string
-	// segment orders the undoings of several runs: that of a later run, which is higher, comes first.
+	// segment orders the rollbacks of several runs. A later run has a higher number and is reverted first.
 	segment int
-	// ops are one operation, or two: the making of the old half and the removal of the new one.
+	// ops has one operation, or two that recreate the old resource and remove the replacement.
 	ops []Operation
-	// spared: what failed to be undone here stands in nobody's way. It is an update that has failed itself, and
-	// what it depends on was not changed for it.
+	// spared is true if a failure of this rollback blocks no other. That holds for an update that failed itself, and whose
+	// dependencies were not changed for it.
 	spared bool
 }
 
 func (u *undoing) first() *Operation { return &u.ops[0] }
 func (u *undoing) last() *Operation  { return &u.ops[len(u.ops)-1] }
 
-// remakes: a resource is made again, which those that depend on it may need.
+// remakes reports whether the rollback recreates a resource, which its dependents may need.
 func (u *undoing) remakes() bool {
 	return u.ops[0].Action == ActionCreate || u.ops[0].Action == ActionReplace
 }
 
-// arrange puts undoings into an order: the reverse of what depends on what. Only a deletion really needs that what
-// depended on the resource has been undone: elsewhere a failure there changes the order of nothing, and must not
-// keep the rest from being undone. What is made again comes before what depended on it. order must have no cycle.
+// arrange orders the rollback operations in reverse dependency order. Only a deletion needs the rollbacks of its dependents to succeed.
+// Other operations only wait for them to end, so that one failure does not block the rest of the rollback. A resource is recreated
+// before its dependents are reverted. order must have no cycle.
 func arrange(undos []*undoing, order *graph.Graph) []Operation {
 	byNode := map[string][]*undoing{}
 	for _, u := range undos {
@@ -223,8 +222,8 @@ func arrange(undos []*undoing, order *graph.Graph) []Operation {
 	return ops
 }
 
-// dependents are the undoings that come before u because they are about what depends on it: of each resource the
-// last one that is not of an earlier run. Through a resource that has none, those of its dependents.
+// dependents returns the rollbacks that run before u because their resources depend on u's resource. For each dependent it takes the
+// last rollback that is not of an earlier run. If a dependent has none, it continues with that resource's dependents.
 func dependents(order *graph.Graph, u *undoing, byNode map[string][]*undoing) []*undoing {
 	var out []*undoing
 	seen := map[string]bool{u.node: true}

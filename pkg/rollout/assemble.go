@@ -9,7 +9,7 @@ import (
 	"go.starlark.net/syntax"
 )
 
-// ClashError are names that a driver binds and that the program around it has already.
+// ClashError reports names that a driver defines although the surrounding program already has them.
 type ClashError struct {
 	Driver string
 	Names  []string

@@ -32,7 +32,7 @@ type Event struct {
 	Data Data   `json:"data"`
 }
 
-// Data is what an event is about. It has the members that are known by then.
+// Data has the details of an event. Only the fields that are known at that time are set.
 type Data struct {
 	// Position is the place of the step or stage: indexes from the top. An empty one is the whole rollout.
 	Position    []int  `json:"position,omitzero"`
@@ -40,7 +40,7 @@ type Data struct {
 	StepType    string `json:"step_type,omitempty"`
 	Environment string `json:"environment,omitempty"`
 	Service     string `json:"service,omitempty"`
-	// Reason is the code of a failure, whose message is Error; of a request for approval it says what that is for.
+	// Reason is the code of a failure, and Error is its message. In an approval request, Reason says what is to be approved.
 	Reason string `json:"reason,omitempty"`
 	Error  string `json:"error,omitempty"`
 	// Resource is the canonical name of what is to be approved, Reply the channel for the decision, and DecisionID the decision of

@@ -14,7 +14,7 @@ import (
 	"go.starlark.net/starlarkstruct"
 )
 
-// Kind says what a Call asks for.
+// Kind is the type of a Call.
 type Kind string
 
 // What programs ask of the world.
@@ -28,7 +28,7 @@ const (
 	KindSleep    Kind = "sleep"    // wait: seconds → null
 )
 
-// Call is something that only the world can answer.
+// Call is a request from a program to its Host, for anything that the program can't compute itself.
 type Call struct {
 	// Seq counts the calls of a run, from 0.
 	Seq   int
@@ -38,7 +38,7 @@ type Call struct {
 	At string
 }
 
-// Host answers the calls of programs.
+// Host performs the calls of programs.
 type Host interface {
 	Do(ctx context.Context, c Call) (any, error)
 }
@@ -65,7 +65,7 @@ func (f *future) Freeze()               {}
 func (f *future) Truth() starlark.Bool  { return true }
 func (f *future) Hash() (uint32, error) { return 0, errors.New("a future can't be a key") }
 
-// Channel names where the answer to a question arrives.
+// Channel names where the reply to a request arrives.
 type Channel string
 
 var _ starlark.Value = Channel("")

@@ -1,10 +1,11 @@
-// Package rollout runs deploys in stages: a flow definition says which steps follow each other, and drivers, small programs in
-// Starlark, say what a step of their types does.
+// Package rollout runs deploys in stages. A flow lists the steps. Drivers, which are small Starlark programs, implement the step types.
 //
-// The engine is a Starlark program as well (engine.star): it checks the flow, plans it, has it judged by validators, policies and
-// people, walks it and reports every step. Each driver is a module of its own, which is handed what it may use of the engine, so
-// that neither can shadow a name of the other. Whatever leaves a program is a Call, which a Host answers; Replay answers from what
-// was recorded, so that a run goes on where the last one has ended.
+// The rollout engine is also a Starlark program (engine.star). It validates and plans the flow, submits it to validators, policies and
+// approvers, runs the steps and reports each one. Each driver is a separate module that receives only the parts of the engine that it
+// may use, so neither can shadow the other's names.
+//
+// Every interaction with the outside is a Call, which a Host performs. Replay returns the recorded results of earlier calls, so that a
+// run resumes where the previous one stopped.
 package rollout
 
 import (
@@ -46,7 +47,7 @@ type Program struct {
 	drivers []Driver
 	// compiled has the engine and the drivers, once NewProgram has loaded them.
 	compiled map[Driver]*starlark.Program
-	// Hash tells programs apart: a rollout goes on only with the one that it has begun with.
+	// Hash identifies the program. A rollout can resume only with the program that started it.
 	Hash string
 }
 
@@ -125,7 +126,7 @@ func (p *Program) execute(thread *starlark.Thread, d Driver, predeclared starlar
 
 // ProgramError is a program that has failed, or was stopped.
 type ProgramError struct {
-	// Position is where, "" where nobody knows.
+	// Position is the source position of the failure, or "" if it is unknown.
 	Position string
 	Err      error
 }

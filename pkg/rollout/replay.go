@@ -10,10 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Record is a call that has been answered.
+// Record is a completed call and its result.
 type Record struct {
 	Kind Kind `json:"kind"`
-	// Input is a digest of what was asked. The input itself may hold a token.
+	// Input is a digest of the call's input. The input itself is not stored because it may contain a token.
 	Input  string `json:"input"`
 	Answer any    `json:"answer"`
 }
@@ -21,7 +21,7 @@ type Record struct {
 // ErrChanged: a program that is run again asks something else than it did before.
 var ErrChanged = errors.New("the program does not do what it did before")
 
-// Waiting is what a replay ends with where nothing is recorded any more.
+// Waiting is the error that ends a replay at the first call that has no recorded result.
 type Waiting struct{ Call Call }
 
 // Error implements error.
@@ -29,7 +29,7 @@ func (w *Waiting) Error() string {
 	return fmt.Sprintf("call %d (%s) has no response yet", w.Call.Seq, w.Call.Kind)
 }
 
-// Replay answers the calls that were answered before, in the same order.
+// Replay is a Host that returns the recorded results of earlier calls, in the same order.
 type Replay []Record
 
 var _ Host = Replay(nil)
@@ -49,7 +49,7 @@ func (r Replay) Do(_ context.Context, c Call) (any, error) {
 	return r[c.Seq].Answer, nil
 }
 
-// Answered records the answer of a call.
+// Answered returns the Record of a call and its result.
 func Answered(c Call, answer any) (Record, error) {
 	input, err := format.Marshal(c.Input)
 	if err != nil {

@@ -15,9 +15,9 @@ var errWalks = errors.New("the flow is walked")
 
 // Validation does all that a rollout does before its first step.
 type Validation struct {
-	// All has the checks go on after a problem, with the steps that have none.
+	// All continues the validation after a problem, with the remaining valid steps.
 	All bool
-	// Functions answers the functions that checks call; without it they end with ErrCalls.
+	// Functions performs the function calls that checks make. If it is nil, those checks end with ErrCalls.
 	Functions Host
 }
 

@@ -13,14 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// Client calls the direct API of a sandbox that serves on Endpoint, as an account in a region. Its errors are
-// *Refusal where the sandbox turned the request down; a failed operation is no error but a ProgressEvent.
+// Client calls the direct API of the sandbox at Endpoint, for one account and region. If the sandbox rejects a request, the error is a
+// *Refusal. A failed operation is reported in a ProgressEvent, not as an error.
 type Client struct {
 	Endpoint string
 	Account  string       // DefaultAccount when empty
 	Region   string       // DefaultRegion when empty
 	HTTP     *http.Client // one of NewHTTPClient, shared; http.DefaultClient when nil
-	// FullWait has creations and updates end when CloudFormation would take them for done.
+	// FullWait makes creates and updates finish only when CloudFormation would consider the resource stable.
 	FullWait bool
 }
 

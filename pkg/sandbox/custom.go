@@ -20,7 +20,7 @@ import (
 type CustomResourceEvent struct {
 	// RequestType is Create, Update or Delete.
 	RequestType string `json:"RequestType"`
-	// RequestID makes the invocation repeatable: the same id gets the same response.
+	// RequestID makes the invocation idempotent: the same ID gets the same response.
 	RequestID             string         `json:"RequestId"`
 	ServiceToken          string         `json:"ServiceToken"`
 	StackID               string         `json:"StackId"`
@@ -29,12 +29,12 @@ type CustomResourceEvent struct {
 	ResourceType          string         `json:"ResourceType"`
 	ResourceProperties    map[string]any `json:"ResourceProperties"`
 	OldResourceProperties map[string]any `json:"OldResourceProperties,omitempty"`
-	// WantAttributes are the names that the template reads with Fn::GetAtt: a real handler knows what its templates
-	// need, the simulated one is told.
+	// WantAttributes are the names that the template reads with Fn::GetAtt. A real handler knows which attributes to return, but the
+	// simulated one needs this list.
 	WantAttributes []string `json:"WantAttributes,omitempty"`
 }
 
-// CustomResourceResponse is the handler's answer. Status is SUCCESS, FAILED with a Reason, or empty while the handler is at work.
+// CustomResourceResponse is the handler's response. Status is SUCCESS, FAILED with a Reason, or empty while the handler is running.
 type CustomResourceResponse struct {
 	Status             string         `json:"Status"`
 	Reason             string         `json:"Reason,omitempty"`

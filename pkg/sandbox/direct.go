@@ -20,13 +20,13 @@ type directInput struct {
 	Label string               `json:"label,omitempty"`
 	Name  string               `json:"name,omitempty"` // of a snapshot
 	Event *CustomResourceEvent `json:"event,omitempty"`
-	// Settled: the caller waits as CloudFormation does.
+	// Settled is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	Settled bool `json:"settled,omitempty"`
 	// Unattended: the caller does not stay until the handler has answered.
 	Unattended bool `json:"unattended,omitempty"`
 }
 
-// DirectResource is a resource as its service's own API answers.
+// DirectResource is a resource as its service's own API returns it.
 type DirectResource struct {
 	Identifier string `json:"identifier"`
 	// Properties are those that a template may set and that can be read; Attributes are what Fn::GetAtt may read.

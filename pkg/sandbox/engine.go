@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Refusal is a request that is turned down at once, before there is an operation to ask about: Cloud Control's
-// exceptions. Code is AWS's, Message holds no property value.
+// Refusal is the error for a request that is rejected before an operation starts, like Cloud Control's exceptions. Code is AWS's error
+// code. Message contains no property value.
 type Refusal struct {
 	Code    string
 	Message string

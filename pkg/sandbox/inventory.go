@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Resource is one live resource. Region is GlobalRegion for global services. Identifier and Properties are what the API
-// answers through which it was made: without write-only properties.
+// Resource is one existing resource. Region is GlobalRegion for global services. Identifier and Properties are as returned by the API
+// that created the resource, without write-only properties.
 type Resource struct {
 	Account    string         `json:"account"`
 	Region     string         `json:"region"`
@@ -17,14 +17,14 @@ type Resource struct {
 	Identifier string         `json:"identifier"`
 	Properties map[string]any `json:"properties"`
 
-	// primary and model are what Cloud Control answers.
+	// primary and model are the identifier and properties that Cloud Control returns.
 	primary string
 	model   map[string]any
-	// unseen: its service's lists don't show it yet.
+	// unseen is true while the service's list calls omit the resource.
 	unseen bool
 }
 
-// Filter selects resources; empty members select all.
+// Filter selects resources. An empty field matches everything.
 type Filter struct {
 	Account    string
 	Region     string

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Taken is when an operation was asked for, and from when on its outcome could be seen.
+// Taken has the time at which an operation was requested, and the time at which its outcome became visible.
 type Taken struct{ Asked, Done time.Time }
 
 // Taken returns the times of all operations that had a client token, by that token. Custom resources have none.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ProgressEvent is what is known about an operation; the members are those of Cloud Control
+// ProgressEvent is the status of an operation, with the same fields as in Cloud Control
 // (https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/API_ProgressEvent.html). Times are seconds since 1970.
 type ProgressEvent struct {
 	TypeName        string  `json:"TypeName"`

@@ -17,21 +17,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Options tune a sandbox. The zero value is an instant one on real time with unpredictable ids.
+// Options configures a sandbox. With the zero value, operations are instant, the clock is real and IDs are random.
 type Options struct {
 	// Speed says how many times faster than AWS operations are: 60 makes a minute a second. 0 is instant: an
 	// operation is over when its status is first asked for.
 	Speed float64
-	// Typical has every operation take its median, in place of a time that is drawn.
+	// Typical makes every operation take its median duration instead of a random one.
 	Typical bool
 	// Clock tells the time; nil is real time. Operations end by comparing times; only the handlers of custom
 	// resources sleep. It must not be scaled itself: Speed does that.
 	Clock clock.Clock
-	// Seed makes ids, names and latencies repeatable. 0 draws a new one. Two processes that share a directory must
-	// not share a seed other than 0: they would make up the same ids.
+	// Seed makes IDs, names and latencies reproducible. 0 chooses a random seed. Two processes that share a directory must not use the
+	// same nonzero seed, because they would generate the same IDs.
 	Seed uint64
-	// Eventual makes the account eventually consistent: for some seconds not every service has heard of what was written. How long
-	// depends on Seed, and is shortened by WaitSpeed.
+	// Eventual simulates eventual consistency: a write takes some seconds to become visible to every service. The delay depends on
+	// Seed and is shortened by WaitSpeed.
 	Eventual bool
 	// Types looks up resource types; nil is the embedded index, and the schemas in the folder "types".
 	Types func(name string) (*schema.Type, bool)

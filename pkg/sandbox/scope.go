@@ -2,7 +2,7 @@ package sandbox
 
 import "strings"
 
-// Caller is on whose behalf a request is made, as its credentials and their scope say.
+// Caller is the account and region of a request, taken from its credentials and their scope.
 type Caller struct {
 	Account string
 	Region  string

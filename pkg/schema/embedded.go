@@ -21,8 +21,7 @@ type SourceVersions struct {
 	Region      string `json:"region"`      // whose registry schemas
 }
 
-// Index answers questions about resource types from one generated file. It decodes a type when it is first
-// asked for and keeps it. Safe for concurrent use.
+// Index looks up resource types in one generated file. It decodes each type on first use and caches it. It is safe for concurrent use.
 type Index struct {
 	file    *archive.Reader
 	sources SourceVersions

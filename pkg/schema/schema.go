@@ -1,9 +1,9 @@
-// Package schema knows every CloudFormation resource type: its properties and their types, what is required,
-// what can't be changed in place, which attributes it has, how it is identified and whether Cloud Control
-// can provision it. What to do about it (plan, refuse, call) is the callers' business. The data is one embedded, compressed file that `make schema` regenerates from npm
-// @aws-cdk/aws-service-spec (properties, attributes, replacement, statefulness) and from the registry
-// schemas that PyPI cfn-lint ships (createOnly, readOnly, writeOnly, handlers, enums, identifiers). A type is
-// decoded only when it is asked for.
+// Package schema describes every CloudFormation resource type: its properties and their types, which are required, which need a
+// replacement to change, its attributes, its identifier, and whether Cloud Control supports it. Callers decide how to act on that.
+//
+// The data is one embedded, compressed file. `make schema` regenerates it from npm @aws-cdk/aws-service-spec (properties, attributes,
+// replacement, statefulness) and from the registry schemas that PyPI cfn-lint ships (createOnly, readOnly, writeOnly, handlers, enums,
+// identifiers). Each type is decoded on first use.
 package schema
 
 // Replacement says what changing a property does to the resource.
@@ -47,7 +47,7 @@ type Property struct {
 	Maximum      *float64    `json:"mx,omitempty"`
 	MinItems     *int        `json:"mi,omitempty"`
 	MaxItems     *int        `json:"xi,omitempty"`
-	// Unordered: the order of a list's items has no meaning (insertionOrder false).
+	// Unordered is true if the order of a list's items has no meaning (insertionOrder false).
 	Unordered bool `json:"u,omitempty"`
 	// RelationType and RelationProperty say what the value refers to, where the registry knows:
 	// "AWS::KMS::Key", "Arn".
@@ -59,7 +59,7 @@ type Property struct {
 type Definition struct {
 	Properties map[string]*Property `json:"p"`
 	Required   []string             `json:"q,omitempty"`
-	// Open: unknown properties are allowed.
+	// Open is true if unknown properties are allowed.
 	Open bool `json:"o,omitempty"`
 }
 
@@ -72,7 +72,7 @@ type Type struct {
 	Definitions map[string]*Definition `json:"d,omitempty"`
 	// Attributes are what Fn::GetAtt can read: dotted names.
 	Attributes map[string]*Property `json:"at,omitempty"`
-	// PropertiesReadable: Fn::GetAtt can read every property, too.
+	// PropertiesReadable is true if Fn::GetAtt can also read every property.
 	PropertiesReadable bool `json:"pr,omitempty"`
 	// PrimaryIdentifier lists the paths whose values, joined with "|", are Cloud Control's identifier.
 	PrimaryIdentifier []string `json:"pi,omitempty"`
@@ -85,25 +85,25 @@ type Type struct {
 	RefIdentifier []string `json:"ri,omitempty"`
 	// RefTemplate is what Ref returns when it joins the values otherwise: "${ClusterName}/${FargateProfileName}".
 	RefTemplate string `json:"rx,omitempty"`
-	// ChangedBy lists, by attribute, the top-level properties whose update changes it, though their name is another: a
-	// revision follows any update, "*".
+	// ChangedBy lists, by attribute, the top-level properties with another name whose update changes the attribute. "*" means any
+	// update, as for a revision number.
 	ChangedBy  map[string][]string `json:"ch,omitempty"`
 	ReadOnly   []string            `json:"ro,omitempty"`
 	WriteOnly  []string            `json:"wo,omitempty"`
 	CreateOnly []string            `json:"co,omitempty"`
-	// ConditionalCreateOnly: the service decides whether a change replaces.
+	// ConditionalCreateOnly lists the paths for which the service decides whether a change needs a replacement.
 	ConditionalCreateOnly []string `json:"cc,omitempty"`
-	// Replacements are the verdicts, by path, that add to those of the registry: the service specification's, as far as
-	// the registry and the documentation leave them standing.
+	// Replacements has additional replacement behavior, by path. It comes from the service specification, except where the registry or
+	// the documentation contradicts that.
 	Replacements map[string]Replacement `json:"rs,omitempty"`
-	// Provisionable: Cloud Control can create, read and delete it. Updatable: it has an update handler.
+	// Provisionable is true if Cloud Control can create, read and delete the type. Updatable is true if it has an update handler.
 	Provisionable bool `json:"cp,omitempty"`
 	Updatable     bool `json:"up,omitempty"`
 	Listable      bool `json:"ls,omitempty"`
-	// DeleteBeforeCreate: a replacement deletes the old resource first (replacementStrategy delete_then_create),
-	// as the two can't coexist.
+	// DeleteBeforeCreate is true if a replacement deletes the old resource first, because the two can't coexist (replacementStrategy
+	// delete_then_create).
 	DeleteBeforeCreate bool `json:"db,omitempty"`
-	// Stateful: deleting it loses data.
+	// Stateful is true if deleting the resource loses data.
 	Stateful bool `json:"st,omitempty"`
 	// ARN is the service specification's template of the resource's ARN:
 	// "arn:${Partition}:sqs:${Region}:${Account}:${QueueName}".

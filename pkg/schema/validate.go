@@ -34,8 +34,8 @@ type Problem struct {
 	Message string
 	// Suggestion is the name that was probably meant, "" when there is none.
 	Suggestion string
-	// Doubtful: AWS may take the value all the same. It adds to some enumerations with what it launches (runtimes, instance types,
-	// regions), and the general rule for the characters of tags is not enforced by every service.
+	// Doubtful is true if AWS may accept the value although the schema forbids it. AWS extends some enumerations over time (runtimes,
+	// instance types, regions), and not every service enforces the general rule for the characters of tags.
 	Doubtful bool
 }
 
@@ -53,7 +53,8 @@ type Options struct {
 	// 5 and true where text is wanted. A single value where a list is wanted is refused either way, as
 	// CloudFormation refuses it ("must be of type List of String").
 	Lenient bool
-	// Opaque tells that a value is not known yet (an intrinsic function, a placeholder): it is accepted anywhere.
+	// Opaque reports whether a value is not known yet, such as an intrinsic function or a placeholder. Such a value is accepted
+	// anywhere.
 	Opaque func(value any) bool
 }
 

@@ -1,8 +1,10 @@
-// Package secret keeps values that nobody may read where they would be stored or shown: the values of NoEcho
-// parameters, and what dynamic references resolve to.
+// Package secret keeps secrets out of stored files and output. Secrets are the values of NoEcho parameters and the values that dynamic
+// references resolve to. To seal a value means to encrypt it.
 //
-// The package has the run vault (Vault, sealed by a Sealer), the handle expressions that stand for its contents
-// in a run's files (Handle), the places in a template that derive from secret parameters (Walk), masking by value
-// and by position (Redactor, Mask), and the sources that resolve {{resolve:…}} (Source, Resolver). What is done
-// with them, and when, is the engine's matter.
+//   - Vault stores the secrets of a run, sealed by a Sealer. The run's files contain a Handle in place of each secret.
+//   - Redactor redacts secrets by value, and Mask by position.
+//   - Resolver resolves {{resolve:…}} references from a Source.
+//   - Walk finds the positions in a template that derive from secret parameters.
+//
+// The engine decides when each of these is used.
 package secret

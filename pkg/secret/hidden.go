@@ -5,8 +5,8 @@ import (
 	"io"
 )
 
-// Hidden is a secret value between its resolution and its sealing. Whatever prints or encodes it gets the mask: only Reveal gives it
-// in clear.
+// Hidden wraps a secret from the time it is resolved until it is sealed. Printing or encoding it gives the mask. Only Reveal returns
+// the plain text.
 type Hidden struct{ value any }
 
 // Hide hides every leaf of a value that hold says to.

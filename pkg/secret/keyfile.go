@@ -11,8 +11,7 @@ import (
 	"sync"
 )
 
-// KeyFile seals with keys in a file that only its owner may read: the plane of --local. The file is made when it
-// is first needed.
+// KeyFile is the Sealer for --local. Its keys are in a file that only the owner can read, which is created on first use.
 type KeyFile struct {
 	Path string
 

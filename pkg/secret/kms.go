@@ -18,10 +18,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// KMS seals each value with a data key of its own, which KMS encrypts and which goes before the ciphertext
-// (https://docs.aws.amazon.com/kms/latest/developerguide/data-keys.html). The context is the encryption context
-// too, so the trail of KMS tells what was opened. Digests are made with a key that is drawn once and kept,
-// encrypted, beside the stacks' state.
+// KMS is a Sealer that uses envelope encryption. Each value has its own data key, which KMS encrypts and which is stored before the
+// ciphertext (https://docs.aws.amazon.com/kms/latest/developerguide/data-keys.html). The context is also the KMS encryption context, so
+// CloudTrail shows what was decrypted. Digests use one random key that is stored, encrypted, next to the stacks' state.
 type KMS struct {
 	Client KMSAPI
 	// KeyID names the KMS key.

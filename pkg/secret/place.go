@@ -12,7 +12,7 @@ import (
 //
 // Deprecated: Use [intrinsic.Resolver.ResolveMarked], which finds these places while it resolves the value.
 type Scope struct {
-	// Secret tells which are, by NameOf.
+	// Secret reports whether a parameter or attribute, named by NameOf, is secret.
 	Secret func(name string) bool
 	// Conditions are the evaluated conditions: only the chosen branch of an Fn::If counts.
 	Conditions map[string]bool
@@ -25,9 +25,9 @@ type Scope struct {
 // NameOf names what a reference reads: "Name" for a parameter, "LogicalID.Attribute" for an attribute.
 func NameOf(ref template.Reference) string { return intrinsic.NameOf(ref) }
 
-// Place is a position in a resolved value at which a function stood that refers to a secret. Everything
-// below it derives from that: whatever functions the value has passed through, Fn::Base64, Fn::Split and
-// Fn::Select among them, it is known by its expression and not by its text.
+// Place is a position in a resolved value that comes from a function that refers to a secret. Everything below it derives from the
+// secret. It is identified by its expression, not by its text, so it is found even after functions such as Fn::Base64, Fn::Split and
+// Fn::Select.
 type Place struct {
 	// Path is the position in the resolved value.
 	Path Path
@@ -35,8 +35,8 @@ type Place struct {
 	Secrets []string
 	// Others are the other things that the expression refers to, as expressions of their own.
 	Others []any
-	// Skeleton is the expression with everything resolved that is no secret: as long as it and the secrets
-	// are the same, the value is. Waits names what it can't be resolved for yet.
+	// Skeleton is the expression with everything but the secrets resolved. The value is unchanged if Skeleton and the secrets are
+	// unchanged. Waits names the references that can't be resolved yet.
 	Skeleton any
 	Waits    []string
 }

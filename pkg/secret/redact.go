@@ -14,9 +14,9 @@ import (
 // they are the whole: "80" is in too many places to mean anything.
 const leastShown = 4
 
-// Redactor masks by value: what a service echoes or quotes. The zero value masks nothing.
+// Redactor redacts secrets by value, for text in which a service echoes or quotes them. The zero value redacts nothing.
 type Redactor struct {
-	whole map[string]string // value → what stands for it
+	whole map[string]string // secret value → its replacement
 	parts *strings.Replacer
 }
 

@@ -12,11 +12,11 @@ import (
 	"fmt"
 )
 
-// Sealer encrypts what is in a vault, and digests secret values so that a change can be seen and nothing else.
+// Sealer encrypts the contents of a vault. It also computes digests of secrets, which reveal only whether a value has changed.
 type Sealer interface {
 	// Seal encrypts a value. The context is authenticated with it: Open needs the same one.
 	Seal(ctx context.Context, plain []byte, context string) ([]byte, error)
-	// Open decrypts what Seal has made. ErrSealed when it was made with another key or context, or was changed.
+	// Open decrypts the result of Seal. It returns ErrSealed if the value was sealed with another key or context, or was modified.
 	Open(ctx context.Context, sealed []byte, context string) ([]byte, error)
 	// Digest returns a keyed digest (HMAC-SHA-256, in hex) of a value. Equal values under one context have
 	// equal digests, for as long as the key is kept; under another context they have not.

@@ -32,7 +32,7 @@ type Where struct{ Account, Region string }
 // Parameter is what an SSM parameter holds.
 type Parameter struct {
 	Value string
-	// Secure: its type is SecureString, so the value is a secret.
+	// Secure is true if the parameter is a SecureString, so its value is a secret.
 	Secure bool
 }
 
@@ -60,9 +60,8 @@ func (e *ReferenceError) Error() string {
 // Unwrap returns the cause.
 func (e *ReferenceError) Unwrap() error { return e.Err }
 
-// Resolver resolves dynamic references
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html). It asks for each
-// parameter and secret once. It is safe for concurrent use; make one for each run, so that a run sees one value.
+// Resolver resolves dynamic references (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html). It
+// reads each parameter and secret once, and is safe for concurrent use. Create one per run, so that the run sees consistent values.
 type Resolver struct {
 	Source Source
 
@@ -79,8 +78,8 @@ type cached struct {
 // Resolved is a value whose dynamic references were replaced.
 type Resolved struct {
 	Value any
-	// Secrets are the values that must not be shown, with the reference that stands for each: what came from
-	// Secrets Manager, ssm-secure, and parameters of the type SecureString (docs/state-format.md#secrets).
+	// Secrets maps each value that must not be shown to its dynamic reference. These are the values from Secrets Manager, ssm-secure
+	// and SecureString parameters (docs/state-format.md#secrets).
 	Secrets map[string]string
 }
 

@@ -13,15 +13,15 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm/types"
 )
 
-// SSMKeys seals with keys in an SSM parameter, a SecureString: what everybody shares who deploys with --direct into one
-// state bucket. The parameter is made when it is first needed.
+// SSMKeys is a Sealer whose keys are in an SSM SecureString parameter, which is created on first use. Everyone who deploys with
+// --direct to one state bucket shares it.
 //
-// The keys are not in the state bucket itself, where whoever may read the sealed values would have them too, and not on
-// one machine, where nobody else could settle its runs or compare the digests that they leave. A SecureString costs
-// nothing, is encrypted under the account's aws/ssm key, and who reads it is in the trail of KMS.
+// The keys are not in the state bucket, because anyone who can read the sealed values could then decrypt them. They are not on one
+// machine either, because nobody else could then recover its runs or compare their digests. A SecureString is free, is encrypted with
+// the account's aws/ssm key, and each read appears in CloudTrail as a KMS event.
 type SSMKeys struct {
 	Client SSMKeysAPI
-	// Name is the parameter's.
+	// Name is the name of the parameter.
 	Name string
 
 	mu   sync.Mutex
@@ -120,8 +120,7 @@ func (k *SSMKeys) draw(ctx context.Context) error {
 	return nil
 }
 
-// Chosen is a Sealer that is chosen when it is first needed, because to choose takes a look at the account. A failure
-// is not kept.
+// Chosen is a Sealer that selects its implementation on first use, because that needs a request to AWS. An error is not cached.
 type Chosen struct {
 	Choose func(context.Context) (Sealer, error)
 

@@ -11,8 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Vault keeps the secrets of one root run and of the runs below it, sealed, under opaque handles. It is emptied
-// when the root run ends: nothing of it outlives the run.
+// Vault stores the secrets of a root run and its child runs, sealed, under opaque handles. It is emptied when the root run ends.
 type Vault struct {
 	Objects objectstore.Store
 	Sealer  Sealer

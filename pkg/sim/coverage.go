@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// Coverage counts which call sites of stores and providers the histories have reached, and how often something went
-// wrong there. A call site is the method that is called and the function that calls it.
+// Coverage counts how often simulations reached each call site of a store or provider, and how often they injected a fault there. A
+// call site is the pair of the called method and the calling function.
 type Coverage struct {
 	mu    sync.Mutex
 	ids   map[string]int

@@ -1,17 +1,20 @@
-// Package sim plays whole deployments in virtual time and breaks them: the real engine (pkg/run), the real state
-// machines (statemachine, pkg/asl), the real records and locks (pkg/state) and the real Cloud Control provider, over
-// an object store, a run log, a Cloud Control API and services that live in memory.
+// Package sim runs whole deployments in virtual time and injects faults. It uses the real engine (pkg/run), state machines
+// (statemachine, pkg/asl), state and locks (pkg/state) and Cloud Control provider. The object store, run log, Cloud Control API and
+// services are in-memory fakes. One simulation is called a history.
 //
-// Every call that leaves the engine is a gate: the goroutine parks there, and one scheduler decides who goes on, what
-// goes wrong with the call, and when time passes. Only one parked goroutine is released at a time, and everything
-// that the scheduler decides comes from the seed, so one seed is one history, whatever the Go scheduler does; only
-// steps of one --direct process that are released together race for its memory, in about one history of forty. The
-// history is told in full when an invariant does not hold, together with the fewest faults that still break it.
+// Every call that leaves the engine blocks at a gate. One scheduler decides which goroutine continues, which fault the call gets, and
+// when time advances. It releases one goroutine at a time and derives every decision from the seed, so a seed determines its history
+// regardless of the Go scheduler. The exception is steps of one --direct process that are released together: they race for its memory
+// in about one history of forty. If an invariant fails, the report has the full history and the smallest set of faults that still
+// causes the failure.
 //
-// The files: scheduler.go and gate.go hold the play together; faults.go says what can go wrong; objects.go, log.go,
-// executions.go, cloud.go and direct.go are the world; graph.go makes templates, history.go what people do,
-// second.go what another tool does meanwhile; invariants.go judges; shrink.go, report.go and coverage.go tell.
-// accounts.go copies the app to other accounts, and providers.go routes requests to their clouds. ownership.go knows whose
-// a key is, access.go whom a process acts for, and isolation.go checks each access against both.
-// rollout.go and rolloutsite.go play a rollout in the same world.
+// The files:
+//
+//   - scheduler.go and gate.go control execution, and faults.go defines the faults.
+//   - objects.go, log.go, executions.go, cloud.go and direct.go are the fakes.
+//   - graph.go generates templates, history.go the users' commands, and second.go the concurrent actions of another tool.
+//   - invariants.go has the checks. shrink.go, report.go and coverage.go report the results.
+//   - accounts.go copies the app to other accounts, and providers.go routes requests to each account's fake cloud.
+//   - ownership.go finds the owner of a key, and access.go finds whom a process acts for. isolation.go checks each access against both.
+//   - rollout.go and rolloutsite.go simulate a rollout with the same fakes.
 package sim

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 )
 
-// Fault is one thing that goes wrong.
+// Fault is a kind of failure that the simulation injects.
 type Fault uint8
 
 // The faults.

@@ -26,7 +26,7 @@ func (r Result) History() string {
 	return b.String()
 }
 
-// Report adds up histories.
+// Report sums up the results of several simulations.
 type Report struct {
 	Seeds, Steps int
 	Elapsed      time.Duration

@@ -54,7 +54,7 @@ const (
 	FailedDelete     = "a delete fails for a whole command"
 )
 
-// Options bound what goes wrong in a history. The zero value lets everything happen.
+// Options limits the faults of a simulation. The zero value allows all of them.
 type Options struct {
 	// Faults is how many faults happen at most; 0 is no bound, -1 none at all.
 	Faults int
@@ -62,21 +62,21 @@ type Options struct {
 	Skip map[int]bool
 	// Coverage counts call sites, where it is set.
 	Coverage *Coverage
-	// Rollout makes the history that of a rollout.
+	// Rollout simulates a rollout.
 	Rollout bool
 }
 
-// Result is what a history has come to.
+// Result is the outcome of one simulation.
 type Result struct {
 	Seed uint64
-	// Violation is the invariant that does not hold, "" when all do; Why tells more.
+	// Violation names the invariant that failed, or is "" if all hold. Why has the details.
 	Violation, Why string
-	// Steps and Elapsed are how long it was; Faults how many went wrong, Counts by kind.
+	// Steps and Elapsed measure the simulation's length. Faults is the number of injected faults, and Counts has it by kind.
 	Steps   int
 	Elapsed time.Duration
 	Faults  int
 	Counts  [numFaults]int
-	// Scenarios are the situations that it came to.
+	// Scenarios are the situations that occurred.
 	Scenarios map[string]bool
 	history   []step
 	start     time.Time

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Setting is a setting of the cdk command that stands for one of its flags.
+// Setting is a setting of the cdk command that corresponds to one of its flags.
 type Setting struct {
 	// Values has the flag's value, or one for each time that the flag would be given.
 	Values []string

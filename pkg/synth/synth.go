@@ -1,6 +1,6 @@
-// Package synth makes a cloud assembly out of a CDK app: it runs the app's command, answers the questions
-// the app asks about the account through a lookup, and runs it again until nothing is missing. A directory
-// in place of a command is an assembly that is ready.
+// Package synth synthesizes a CDK app into a cloud assembly. It runs the app's command, performs the context lookups that the app
+// requests, and runs the app again until no context is missing. If it is given a directory instead of a command, it uses that as an
+// existing assembly.
 package synth
 
 import (
@@ -41,8 +41,8 @@ type Options struct {
 	// and AWS_DEFAULT_REGION are read.
 	Account string
 	Region  string
-	// Identify tells an account and a region where either is unknown; a known one is kept. It is called once,
-	// and not for a ready assembly. "" is unknown: the app then runs without. Nil tells nothing.
+	// Identify supplies the account and region if either is unknown; a known value is kept. It is called once, and not for an existing
+	// assembly. If it is nil or returns "", the app runs without the value.
 	Identify func(context.Context) (account, region string)
 	// Context is what the user gave with -c; ParseContext makes it from k=v.
 	Context map[string]any
@@ -53,14 +53,13 @@ type Options struct {
 	// Stderr receives what the app prints, both streams, while it runs. Nil discards it; an app that fails is
 	// quoted in the error, unless its output is Shown.
 	Stderr io.Writer
-	// Shown: who reads the error has read what went to Stderr.
+	// Shown is true if the user sees Stderr, so an error need not repeat the app's output.
 	Shown bool
-	// Notice is told what the user may want to know, a sentence each. Nil tells nobody.
+	// Notice receives messages for the user, one sentence each. Nil discards them.
 	Notice func(string)
-	// Grace is how long an app that was asked to end, or a child that it left behind, may take before it is
-	// no longer waited for; 0 is three seconds.
+	// Grace is how long to wait for an app that was told to stop, or for a child process that it left behind. 0 means three seconds.
 	Grace time.Duration
-	// Lookup answers the app's context queries, several at a time. Nil answers none.
+	// Lookup performs the app's context lookups, several at a time. If it is nil, no lookups are available.
 	Lookup Lookup
 }
 

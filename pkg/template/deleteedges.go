@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Deployed is what DeleteEdges needs to know of a recorded resource.
+// Deployed has the fields of a resource's state that DeleteEdges needs.
 type Deployed struct {
 	Type         string
 	PhysicalID   string

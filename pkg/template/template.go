@@ -1,5 +1,5 @@
-// Package template is the model of a CloudFormation template: parsing, parameters, and where values refer to
-// other values. It resolves nothing (that is intrinsic) and does no I/O.
+// Package template parses CloudFormation templates, checks their parameters, and finds the references between their values. It does no
+// I/O. Package intrinsic resolves the references.
 package template
 
 // Template is a parsed template. Values are JSON values with json.Number for numbers.
@@ -19,12 +19,11 @@ type Template struct {
 	Order []string
 	// ParameterOrder and OutputOrder list the names of Parameters and Outputs in template order.
 	ParameterOrder, OutputOrder []string
-	// Document is the whole decoded template, for what the model has no member for (macros). It shares its
-	// values with the model: nobody may change it.
+	// Document is the whole decoded template, for content that has no field here, such as macros. It shares its values with the other
+	// fields and must not be modified.
 	Document map[string]any
-	// Unexpanded: it comes from Parse and declares AWS::LanguageExtensions, so that it may still hold what
-	// intrinsic.Expand evaluates. SectionOrder then lists the names in Parameters, Conditions, Resources and
-	// Outputs as they stand in the template, loops among them.
+	// Unexpanded is true if the template comes from Parse and declares AWS::LanguageExtensions, so it may still need intrinsic.Expand.
+	// SectionOrder then lists the names in Parameters, Conditions, Resources and Outputs in template order, including loops.
 	Unexpanded   bool
 	SectionOrder map[string][]string
 }
@@ -86,6 +85,6 @@ type Reference struct {
 	Target    string // logical id or parameter name; never a pseudo parameter
 	Attribute string // GetAtt and Sub with a dot: everything after the first dot
 	Kind      RefKind
-	// Path is where it stands: "Properties.Role", "Metadata.X", "DependsOn".
+	// Path is the position of the reference: "Properties.Role", "Metadata.X", "DependsOn".
 	Path string
 }

@@ -33,17 +33,17 @@ type Asset struct {
 type Storage interface {
 	// Published lists all assets.
 	Published(ctx context.Context) ([]Asset, error)
-	// Delete removes one. Nothing there is success.
+	// Delete removes an asset. It succeeds if the asset does not exist.
 	Delete(ctx context.Context, a Asset) error
 }
 
-// Found is what a search has found.
+// Found is the result of a search for unused assets.
 type Found struct {
 	// Unused are the assets that nothing refers to, and that were published before the time that was asked for.
 	Unused []Asset
-	// Published is how many there are in all, and Documents how many records and the like were read.
+	// Published is the total number of assets. Documents is the number of state files and related documents that were read.
 	Published, Documents int
-	// Locked are the records that somebody works on.
+	// Locked lists the states that are currently locked.
 	Locked []string
 
 	// Unrecorded are the keys of the states whose assets are not recorded. If there is one, Unused is empty.

@@ -126,7 +126,7 @@ type Result struct {
 var (
 	// ErrThrottled: as many invocations run as may.
 	ErrThrottled = errors.New("rate exceeded")
-	// ErrClosed: the bridge is closed.
+	// ErrClosed reports that the bridge has been closed.
 	ErrClosed = errors.New("the bridge is closed")
 )
 

@@ -1,11 +1,10 @@
-// Package bridge runs Lambda functions as Lambda runs them, for emulators of AWS that do it in another way or not at
-// all. It serves the Runtime API to bootstrap processes, the very binaries that are uploaded to Lambda, and keeps a
-// pool of them for each function: one process for each invocation at a time, used again by the next one, killed when its
-// time is up.
+// Package bridge runs Lambda functions the way Lambda does, for AWS emulators that run them differently or not at all. It serves the
+// Runtime API to the same bootstrap binaries that are uploaded to Lambda, and keeps a pool of processes for each function. A process
+// handles one invocation at a time, is reused, and is killed on a timeout.
 //
-// An emulator reaches it over HTTP (Front). MiniStack's own executor is replaced by launch_ministack.py; moto's Step
-// Functions take the bridge's address for moto's own and what the bridge does not serve is passed on. The functions'
-// own calls go to the emulator through a Gateway, which keeps a book on them.
+// An emulator reaches the bridge over HTTP (Front). launch_ministack.py replaces MiniStack's own executor. moto's Step Functions use
+// the bridge's address in place of moto's, and the bridge forwards the requests that it does not serve. The functions' own requests
+// reach the emulator through a Gateway, which records them.
 //
-// Layers, extensions, container images and functions that stream their response are not supported.
+// Layers, extensions, container images and response streaming are not supported.
 package bridge

@@ -1,5 +1,5 @@
-// Package endtoend holds the suite that plays a control plane's life on an emulator of AWS: the command line installs it
-// with `slipway bootstrap`, and the functions' binaries, run by package bridge, deploy others through real Step Functions.
-// Every call that the functions make is held against the policies of their roles, which the emulator does not enforce. It
-// has no code but tests, with the build tag "emulators"; run.sh builds what they need.
+// Package endtoend tests the lifecycle of a control plane on an AWS emulator. The command line installs the control plane with `slipway
+// bootstrap`. Package bridge runs the functions' binaries, which deploy stacks through Step Functions. Every request of the functions
+// is checked against the policies of their roles, because the emulator does not enforce them. The package has only tests, with the
+// build tag "emulators"; run.sh builds what they need.
 package endtoend

@@ -1,6 +1,6 @@
-// Package faultproxy stands between clients and an emulator of AWS, and does to chosen calls what networks and busy
-// services do to them: refuses them for their rate, fails, loses or halves their answers, holds them, delivers them late or
-// twice. Every refusal speaks the wire protocol of the service that it comes from.
+// Package faultproxy is a proxy between clients and an AWS emulator that injects network and service faults into selected requests. It
+// can throttle or fail a request, drop or truncate its response, stall it, or deliver it late or twice. Every injected error uses the
+// wire protocol of the requested service.
 package faultproxy
 
 import (

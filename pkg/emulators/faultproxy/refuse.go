@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Refuse answers a call of AWS with an error of the caller's, in the wire protocol of the service that it is for.
+// Refuse responds to an AWS request with a client error, in the wire protocol of the requested service.
 func Refuse(w http.ResponseWriter, r *http.Request, body []byte, status int, code, message string) {
 	called(r, body).refuse(w, refusal{code, status}, message)
 }

@@ -1,3 +1,3 @@
-// Package interop has the tests of Slipway beside other tools on one emulator: cdkd on the same records, and CloudFormation, which
-// stacks are taken from and given back to. They run the built command line: make test-interop CDKD=FILE.
+// Package interop tests Slipway together with other tools on one emulator: with cdkd on the same state, and with CloudFormation for
+// moving stacks in both directions. The tests run the built command line: make test-interop CDKD=FILE.
 package interop

@@ -1,5 +1,4 @@
-// Package attached reads from IAM what decides on the calls of a role: the policies that it has, its permissions boundary, and
-// whom it trusts.
+// Package attached reads a role's policies, permissions boundary and trust policy from IAM.
 package attached
 
 import (
@@ -21,8 +20,8 @@ var ErrNoRole = errors.New("the role does not exist")
 // Role is what a role may do, and who may assume it.
 type Role struct {
 	iampolicy.Grants
-	// Unread says which policies are not among the grants, and why. What the role may do is not known then: each of them could
-	// allow something, or deny it.
+	// Unread says which policies could not be read, and why. If it is set, the role's permissions are unknown, because each of those
+	// policies could allow or deny an action.
 	Unread error
 	Trust  iampolicy.Document
 }

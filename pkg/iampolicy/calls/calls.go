@@ -1,6 +1,6 @@
-// Package calls tells which IAM actions on which resources a request to AWS is, by the request alone, so that it works
-// for the SDK in this process (Recorder) as well as for whatever stands between a program and an emulator. It knows the
-// requests that Slipway's own parts make; one that it does not know is an error, and never taken for harmless.
+// Package calls maps an AWS request to the IAM actions and resources that authorize it. It uses only the request, so it works both for
+// the SDK in this process (Recorder) and for a proxy in front of an emulator. It supports the requests that Slipway itself sends. An
+// unknown request is an error and is never assumed to be harmless.
 //
 // Actions and resources are those of the service authorization reference
 // (https://docs.aws.amazon.com/service-authorization/latest/reference/reference_policies_actions-resources-contextkeys.html).
@@ -16,13 +16,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// Place is where requests go to, for the ARNs that they do not name in full.
+// Place has the partition and account that complete the ARNs of a request.
 type Place struct {
 	Partition string // "aws" when empty
 	Account   string
 }
 
-// Signed is what the signature of a request tells.
+// Signed has the information in a request's signature.
 type Signed struct {
 	// AccessKey is the id of the caller's key.
 	AccessKey string

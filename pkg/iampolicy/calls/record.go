@@ -18,17 +18,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// Recorded is a call and who has made it. A file of them has one on each line, as JSON.
+// Recorded is a call and the principal that made it. A recording file has one per line, as JSON.
 type Recorded struct {
 	Principal string `json:"principal"`
 	iampolicy.Call
 }
 
-// Recorder notes the calls of an HTTP client. It is safe for concurrent use.
+// Recorder records the calls of an HTTP client. It is safe for concurrent use.
 type Recorder struct {
 	Next http.RoundTripper // http.DefaultTransport when nil
-	// Principals names who has an access key; calls under another key are not noted. The credentials of a role that
-	// was assumed are such others: they are held against the role's policies, not the caller's.
+	// Principals maps access keys to principal names. Calls with any other key are not recorded. That includes the calls of an assumed
+	// role, because the role's policies authorize those, not the caller's.
 	Principals map[string]string
 	Place      Place
 

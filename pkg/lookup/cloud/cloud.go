@@ -1,9 +1,9 @@
-// Package cloud answers the questions of CDK apps from AWS itself: each kind of question has a file. What an answer
-// looks like is what aws-cdk-lib's constructs read (@aws-cdk/cloud-assembly-api, lib/context) and what the CDK CLI
-// writes into cdk.context.json, so that either tool can use the other's file.
+// Package cloud performs the context lookups of CDK apps against AWS. Each kind of lookup has its own file. Results have the format
+// that aws-cdk-lib's constructs read (@aws-cdk/cloud-assembly-api, lib/context) and that the CDK CLI writes to cdk.context.json, so
+// either tool can use the other's file.
 //
-// Who asks is the caller of the command line, under the lookup role that the app names for a stack where it can be
-// assumed (access.go). Nothing is called, and no configuration is read, before the first question.
+// Lookups use the credentials of the command line's user, and assume the stack's lookup role if possible (access.go). The package sends
+// no request and reads no configuration before the first lookup.
 package cloud
 
 import (
@@ -17,11 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// Options say with whose credentials is looked, and who is told of what should be known.
+// Options has the credentials for lookups and the receiver of notices.
 type Options struct {
 	// Config returns the caller's configuration. It is called until it succeeds, and then no more.
 	Config func(context.Context) (aws.Config, error)
-	// Notice is told one sentence at a time, never two at once. Nil tells nobody.
+	// Notice receives messages for the user, one sentence each. It is never called concurrently. Nil discards them.
 	Notice func(string)
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 )
 
-// NotFoundError: what was asked for is not there.
+// NotFoundError reports that a lookup matched nothing.
 type NotFoundError struct{ What string }
 
 // Error implements error.
@@ -19,11 +19,11 @@ func (e *NotFoundError) Next() string {
 	return "Check the lookup in the app, and the account and region of its stack, or create the missing resource."
 }
 
-// AmbiguousError: more than one thing is what was asked for.
+// AmbiguousError reports that a lookup matched more than one resource.
 type AmbiguousError struct {
 	What  string
 	Count int
-	// More: there may be more than Count, which were not looked at.
+	// More is true if the search stopped early, so there may be more than Count matches.
 	More bool
 }
 
@@ -39,7 +39,7 @@ func (e *AmbiguousError) Error() string {
 // Next says what to do.
 func (e *AmbiguousError) Next() string { return "Narrow the lookup so that only one matches." }
 
-// DeniedError: AWS refuses the call.
+// DeniedError reports that AWS denied access.
 type DeniedError struct {
 	// Action is the IAM action that is needed.
 	Action string
@@ -58,9 +58,9 @@ func (e *DeniedError) Next() string {
 // Unwrap returns what the SDK said.
 func (e *DeniedError) Unwrap() error { return e.Err }
 
-// CredentialsError: there is nobody who could ask.
+// CredentialsError reports that no credentials are available.
 type CredentialsError struct {
-	// Instance: nothing is configured, and the last resort, the role of an EC2 instance, has failed.
+	// Instance is true if no credentials are configured and the fallback to an EC2 instance role failed.
 	Instance bool
 	Err      error
 }
@@ -84,7 +84,7 @@ func (e *CredentialsError) Next() string {
 // Unwrap returns the cause.
 func (e *CredentialsError) Unwrap() error { return e.Err }
 
-// AccountError: the credentials are of another account, and the app names no role to look with.
+// AccountError reports that the credentials belong to another account and the app names no lookup role.
 type AccountError struct{ Account, Own string }
 
 // Error implements error.
@@ -97,11 +97,11 @@ func (e *AccountError) Next() string {
 	return "Use credentials of account " + e.Account + " (--profile), give the stack's synthesizer a lookupRoleArn, or copy a cdk.context.json that has the value."
 }
 
-// RoleError: the lookup role can't be assumed, and the credentials are no substitute for it.
+// RoleError reports that the lookup role can't be assumed and the caller's own credentials can't be used instead.
 type RoleError struct {
 	Role    string
-	Account string // the one that is asked
-	Own     string // that of the credentials
+	Account string // the account of the lookup
+	Own     string // the account of the credentials
 	Err     error
 }
 

@@ -14,7 +14,7 @@ type parameterQuery struct {
 	ParameterName string `json:"parameterName"`
 }
 
-// SecureStringError: the parameter is a secret.
+// SecureStringError reports that the requested parameter is a SecureString.
 type SecureStringError struct{ Name string }
 
 // Error implements error.

@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
 
-// PluginError: the query is for code that only the CDK CLI can load.
+// PluginError reports a lookup that needs a plugin, which only the CDK CLI can load.
 type PluginError struct{ Name string }
 
 // Error implements error.

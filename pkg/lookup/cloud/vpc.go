@@ -164,7 +164,7 @@ func symmetric(out map[string]any, groups []*group, vpc string) error {
 	return nil
 }
 
-// AsymmetricError: groups of subnets are in different zones, and the app's aws-cdk-lib can't take that.
+// AsymmetricError reports subnet groups in different Availability Zones, which the app's version of aws-cdk-lib does not support.
 type AsymmetricError struct {
 	VPC   string
 	Zones [2][]string

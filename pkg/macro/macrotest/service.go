@@ -1,5 +1,4 @@
-// Package macrotest has a CloudFormation that runs macros, as far as package macro calls it, for the tests of who uses
-// that.
+// Package macrotest provides a fake CloudFormation that runs macros, for the tests of code that uses package macro.
 package macrotest
 
 import (
@@ -17,13 +16,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/macro"
 )
 
-// Service is CloudFormation in one account and region. It is safe for concurrent use; its members are set before.
+// Service is a fake CloudFormation for one account and region. Set its fields before first use. It is then safe for concurrent use.
 type Service struct {
-	// Macro makes the processed template of a change set, the nth that was made; a failure is why there is none.
+	// Macro returns the processed template for the nth change set, or the reason why the macro failed.
 	Macro func(in *cloudformation.CreateChangeSetInput, n int) (processed, failure string)
-	// Polls is how many looks at a change set find it in progress; a negative number is for ever.
+	// Polls is the number of polls that find a change set in progress. If it is negative, the change set never finishes.
 	Polls int
-	// Around, when set, is asked to make every call: it may break it, before or after it has taken effect.
+	// Around, if set, wraps every call. It can make the call fail before or after it takes effect.
 	Around func(ctx context.Context, call string, do func() error) error
 
 	mu      sync.Mutex
@@ -46,7 +45,7 @@ func (s *Service) Created() []*cloudformation.CreateChangeSetInput {
 	return slices.Clone(s.created)
 }
 
-// Standing lists the stacks that have not been deleted, sorted.
+// Standing returns the names of the stacks that have not been deleted, sorted.
 func (s *Service) Standing() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

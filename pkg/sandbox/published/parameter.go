@@ -1,6 +1,6 @@
-// Package published makes up what AWS publishes in every account: the public parameters of Systems Manager, below /aws/service
-// (https://docs.aws.amazon.com/systems-manager/latest/userguide/parameter-store-finding-public-parameters.html). Their values follow
-// from region and name: they have AWS's form and are always the same, but name no image, layer or container that exists.
+// Package published simulates the public Systems Manager parameters that AWS publishes in every account below /aws/service
+// (https://docs.aws.amazon.com/systems-manager/latest/userguide/parameter-store-finding-public-parameters.html). Their values derive
+// deterministically from the region and the name. They have AWS's format, but refer to no real image, layer or container.
 package published
 
 import (

@@ -1,6 +1,5 @@
-// Package permissions tells which IAM actions the role needs under which resources are worked on, by type: those behind the calls of
-// the direct providers, and those that AWS lists for the handlers that Cloud Control runs. Package grants checks whether policies
-// allow them.
+// Package permissions lists, by resource type, the IAM actions that the deploying role needs. They are the actions that the SDK
+// providers call, and those that AWS lists for Cloud Control's handlers. Package grants checks whether policies allow them.
 package permissions
 
 import (
@@ -18,7 +17,7 @@ import (
 // Need is an action that a resource needs.
 type Need struct {
 	Action string // "sqs:CreateQueue"
-	// Elsewhere: the action is on something else than the resource itself.
+	// Elsewhere is true if the action applies to something other than the resource itself.
 	Elsewhere bool
 }
 

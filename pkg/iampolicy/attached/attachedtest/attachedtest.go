@@ -1,4 +1,4 @@
-// Package attachedtest is an IAM for tests: it answers what is asked of roles and policies, in IAM's wire format.
+// Package attachedtest provides a fake IAM for tests. It serves read requests for roles and policies in IAM's wire format.
 package attachedtest
 
 import (
@@ -16,14 +16,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 )
 
-// Role is what a role has.
+// Role has the policies of a fake role.
 type Role struct {
 	Inline   map[string]string // statements, by the policy's name
 	Attached []string          // ARNs of managed policies
 	Boundary string            // the ARN of one
 }
 
-// IAM are the roles by name and the statements of managed policies by ARN. A policy without any may not be read.
+// IAM has the roles by name, and the statements of managed policies by ARN. Reading a policy that has no statements is denied.
 type IAM struct {
 	Roles    map[string]Role
 	Policies map[string]string
