@@ -166,7 +166,7 @@ func (e *example) killed(app string, most int) (kills int) {
 	defer p.Close() //nolint:errcheck // it has only looked and decided
 	args := append([]string{"rollout", "run", "flow.yaml", "--environments", "environments.yaml", "--app", app, "--function", "f=canary/traffic.sh"}, e.reports...)
 	r := &views.RolloutDocument{}
-	for life := 50 * time.Millisecond; !r.Finished(); args = []string{"rollout", "watch", "latest"} {
+	for life := 50 * time.Millisecond; !r.Over(); args = []string{"rollout", "watch", "latest"} {
 		if e.live(e.slipway(append(args, "--until-approval")...), rand.N(life), kills < most) {
 			kills++
 		}

@@ -46,7 +46,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 			err = readOn(ctx, p, r)
 		}
 		env.streams.RolloutProgress(r, shown)
-		if err == nil && !busy && (r.Finished() || untilApproval && r.Approval != nil) {
+		if err == nil && !busy && (r.Over() || untilApproval && r.Approval != nil) {
 			break
 		}
 		if err == nil {
@@ -57,7 +57,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 			return err
 		}
 	}
-	if err := env.streams.RolloutResult(r, env.json); err != nil || !r.Finished() {
+	if err := env.streams.RolloutResult(r, env.json); err != nil || !r.Over() {
 		return err
 	}
 	return exitOf(runlog.Result(r.Status))

@@ -106,7 +106,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	switch {
 	case asJSON:
 		return WriteJSON(s.Out, r)
-	case r.Finished():
+	case r.Over():
 		s.Text("Rollout %s: %s after %s.", r.ID, r.Status, Elapsed(r.FinishedAt.Sub(r.StartedAt)))
 	default:
 		s.Text("Rollout %s: %s.", r.ID, r.Status)

@@ -175,7 +175,7 @@ func (w *world) judgeRollout() {
 	}
 	end = end[strings.LastIndexByte(end, '.')+1:]
 	switch {
-	case !good || !s.Finished() || s.Stage != nil || s.Step != nil || s.Service != nil:
+	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:
 		w.violate("a rollout succeeds once or describes its failure", "it is %s after %s", s.Status, got)
 	case !slices.Equal(w.staged.receiver.Events, told):
 		w.violate("the receiver has every event once, in order", "it has %v of %v", w.staged.receiver.Events, told)

@@ -23,7 +23,7 @@ type watchedRollout struct {
 func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, error) {
 	w, release := s.rollouts.hold(id)
 	defer release()
-	if w.Finished() {
+	if w.Over() {
 		return *w, nil
 	}
 	events, err := eventlog.Log{Store: s.plane.Log()}.Events(ctx, id, len(w.Events))

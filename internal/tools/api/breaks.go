@@ -12,13 +12,20 @@ import (
 //
 // It returns apidiff's list without two harmless kinds of change. apidiff treats a type that has moved to another package as a different
 // type, even if an alias remains in its old place. It also reports a version constant whose value has changed.
+// apidiff does not look into the types of internal packages, so internalTypes compares those.
 func breaks(before, now []*types.Package) []string {
 	current := map[string]*types.Package{}
 	for _, p := range now {
 		current[p.Path()] = p
 	}
 	moved, names := movesOf(before, current)
-	var list []string
+	internal := internalTypes{names: names, current: map[string]string{}}
+	for _, old := range before {
+		if p := current[old.Path()]; p != nil {
+			internal.pairPackage(old, p)
+		}
+	}
+	list := internal.breaks()
 	for _, old := range before {
 		p := current[old.Path()]
 		if p == nil {
@@ -40,7 +47,7 @@ func breaks(before, now []*types.Package) []string {
 var (
 	newVersion = regexp.MustCompile(`^\w*Version: value changed `)
 	changed    = regexp.MustCompile(`^.*?: changed from (.*) to (.*)$`)
-	typeName   = regexp.MustCompile(`([\w.-]+/)*[\w-]+(\.\w+)?`)
+	typeName   = regexp.MustCompile(`(\w[\w.-]*/)*[\w-]+(\.\w+)?`)
 )
 
 func incompatible(old, now *types.Package) []string {

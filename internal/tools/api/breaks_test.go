@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"go/types"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -128,6 +129,44 @@ func TestBreaks(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			got := breaks(released.check(t), c.now.check(t))
 			slices.Sort(got)
+			if diff := cmp.Diff(c.want, got); diff != "" {
+				t.Errorf("breaks (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestAnInternalTypeMayMoveButKeepsItsMembers(t *testing.T) {
+	const members = `
+		type Part struct { Size int }
+		type Turn struct { Number int }
+		type Source interface { Load() Part }
+		func (*Memory) Keep(*Turn) {}`
+	module := func(path, memory, rest string) []*types.Package {
+		return source{
+			{path, "package inner\n" + memory + rest},
+			{"m/run", `package run
+				import inner "` + path + `"
+				type Memory = inner.Memory
+				func Open(...inner.Source) (inner.Source, *inner.Memory) { return nil, nil }`},
+		}.check(t)[1:]
+	}
+	const memory = "type Memory struct { Last Part }"
+	for _, c := range []struct {
+		name, memory, from, to string
+		want                   []string
+	}{
+		{name: "it has only moved", memory: memory},
+		{name: "a type is renamed", memory: "type Memory struct { Last Piece }", from: "Part", to: "Piece"},
+		{name: "a type that is only a parameter loses a field", memory: memory, from: "Number", to: "Count"},
+		{"a field is renamed", memory, "Size", "Bytes", []string{"m/internal/old.Part.Size: removed"}},
+		{"a field has another type", memory, "Size int", "Size string", []string{"m/internal/old.Part.Size: changed from int to string"}},
+		{"a method is renamed", memory, "Keep", "Store", []string{"m/internal/old.Memory.Keep: removed"}},
+		{"an interface has another method", memory, "Load()", "Close(); Load()", []string{"m/internal/old.Source.Close: added"}},
+		{name: "it is not comparable", memory: "type Memory struct { Last Part; all []Part }", want: []string{"m/internal/old.Memory: no longer comparable"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got := breaks(module("m/internal/old", memory, members), module("m/internal/group/now", c.memory, strings.ReplaceAll(members, c.from, c.to)))
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Errorf("breaks (-want +got):\n%s", diff)
 			}

@@ -4,7 +4,8 @@
 //	go run ./internal/tools/api                             compare the checkout with the releases
 //	go run ./internal/tools/api -dir CHECKOUT -write FILE   record the names of a checkout
 //
-// It ignores main packages and internal packages, which other modules can't import. When it fails:
+// It ignores main packages and internal packages, which other modules can't import. An internal type that an exported name leads to may
+// move, but has to keep its fields and methods. When the command fails:
 //
 //   - If a name has moved or changed, leave an alias, a constant or a wrapper in its old place, with a "Deprecated:" line that names the
 //     new one.
@@ -26,7 +27,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
@@ -106,7 +106,7 @@ func load(dir string) ([]*types.Package, error) {
 	}
 	var paths []string
 	for _, p := range all {
-		if p.Name != "main" && !slices.Contains(strings.Split(p.PkgPath, "/"), "internal") {
+		if p.Name != "main" && !isInternal(p.PkgPath) {
 			paths = append(paths, p.PkgPath)
 		}
 	}

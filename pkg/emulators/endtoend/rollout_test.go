@@ -164,7 +164,7 @@ func TestMotoCarriesARolloutThroughItsApproval(t *testing.T) {
 		if s.Add(events...); s.Approval != nil {
 			err = rollouts.Decide(ctx, o.ID, spec.Decision{Reply: s.Approval.Reply, Result: spec.Approve})
 		}
-		return s.Finished(), err
+		return s.Over(), err
 	})
 	if _, _, err := w.plane.Engine.States.Load(t.Context(), "Staged", "eu-west-1"); err != nil || !s.Complete {
 		t.Errorf("production: %v, after %+v", err, s.Failure)

@@ -207,7 +207,7 @@ func (t *turn) close(ctx context.Context) error {
 	} else if t.j.Partial {
 		result = runlog.ResultPartial
 	}
-	if !t.summary.Finished() {
+	if !t.summary.Over() {
 		t.emit(eventlog.Event{Type: eventlog.Ended, Result: string(result)})
 	}
 	if err := t.flush(ctx); err != nil {

@@ -64,8 +64,8 @@ type Summary struct {
 	Complete bool `json:"-"`
 }
 
-// Finished reports whether the rollout has ended, so that no more events will follow.
-func (s *Summary) Finished() bool { return !s.FinishedAt.IsZero() }
+// Over reports whether the rollout has ended, so that no more events will follow.
+func (s *Summary) Over() bool { return !s.FinishedAt.IsZero() }
 
 // Add updates the summary with the next events.
 func (s *Summary) Add(events ...Event) {

@@ -29,7 +29,7 @@ type stackDraft struct {
 	// Template is nil if it can't be read before a deploy. Undecided then has the reason.
 	Template  *template.Template
 	Undecided string
-	Facts     resolver.Facts
+	Facts     resolver.FactSet
 	Places    *secrets.Places
 	Resolver  *intrinsic.Resolver
 	// Wanted has the template's resources whose conditions are true, by logical ID.

@@ -34,7 +34,7 @@ type comparison struct {
 	template *template.Template
 	// macrosRan is true if the template is the output of macros.
 	macrosRan bool
-	facts     resolver.Facts
+	facts     resolver.FactSet
 	deps      map[string][]template.Reference
 	places    *secrets.Places
 	in        diff.Input

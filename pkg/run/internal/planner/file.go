@@ -17,10 +17,10 @@ import (
 // File is plan.json. It has the operations of a run and the facts against which the run resolves all values. It never changes after it is
 // written, so every process that continues or recovers the run works from the same plan.
 type File struct {
-	Version     int            `json:"version"`
-	Plan        plan.Plan      `json:"plan"`
-	TemplateKey string         `json:"templateKey,omitempty"`
-	Facts       resolver.Facts `json:"facts"`
+	Version     int              `json:"version"`
+	Plan        plan.Plan        `json:"plan"`
+	TemplateKey string           `json:"templateKey,omitempty"`
+	Facts       resolver.FactSet `json:"facts"`
 	// Limit is the number of concurrency slots that the control plane's queue has granted to a deployment. 0 means no limit.
 	Limit int `json:"limit,omitempty"`
 	// Dependencies are the dependencies to store in each resource's state entry. Attributes are those that the template reads of it.

@@ -15,7 +15,7 @@ import (
 
 // conditions evaluates the template's conditions, with the NoEcho values in clear text. A condition that depends on a kept parameter has
 // the result that was recorded when the parameter was last given.
-func (p *parameters) conditions(ctx context.Context, f *Facts) (map[string]bool, diag.Diagnostics, error) {
+func (p *parameters) conditions(ctx context.Context, f *FactSet) (map[string]bool, diag.Diagnostics, error) {
 	t, recorded, kept := p.t, p.recordedConditions(), slices.Concat(p.kept, p.same)
 	secretBases := map[string]string{} // condition → digest of its basis
 	var diags diag.Diagnostics
@@ -80,7 +80,7 @@ func (p *parameters) recordedConditions() (recorded map[string]secrets.RecordedC
 
 // unchangedConditions returns the conditions of a nested stack that keep their recorded result, because the parent passes the same secrets
 // and nothing else that they depend on has changed.
-func (p *parameters) unchangedConditions(ctx context.Context, f *Facts) (unchanged []string, err error) {
+func (p *parameters) unchangedConditions(ctx context.Context, f *FactSet) (unchanged []string, err error) {
 	if len(p.same) == 0 {
 		return nil, nil
 	}
@@ -143,7 +143,7 @@ func conditionsIn(v any) []string {
 
 // basis returns a digest of what a condition depends on other than NoEcho values: its expressions, the other parameters, the mappings and
 // the pseudo parameters.
-func (p *parameters) basis(ctx context.Context, name string, used []string, f *Facts) (string, error) {
+func (p *parameters) basis(ctx context.Context, name string, used []string, f *FactSet) (string, error) {
 	seen := map[string]bool{}
 	p.usedBy(name, seen)
 	expressions := map[string]any{}

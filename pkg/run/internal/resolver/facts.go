@@ -69,11 +69,11 @@ type Inventory interface {
 	Identifiers(ctx context.Context, account, region, typeName string) ([]string, error)
 }
 
-// Facts is everything outside a stack's own state that its template's values depend on. A run gathers the facts once, when it is planned,
+// FactSet is everything outside a stack's own state that its template's values depend on. A run gathers the facts once, when it is planned,
 // and stores them with its plan, so that every later step resolves the template against the same values.
 //
 // The stored form has no NoEcho values. Seal puts those into the run vault, and Open reads them back.
-type Facts struct {
+type FactSet struct {
 	Parameters map[string]any   `json:"parameters,omitempty"`
 	NoEcho     secrets.NoEcho   `json:"noEcho,omitzero"`
 	Conditions map[string]bool  `json:"conditions,omitempty"`
@@ -111,7 +111,7 @@ type Facts struct {
 }
 
 // Scope returns the scope for an intrinsic.Resolver. It has no resources yet.
-func (f Facts) Scope(t *template.Template) *intrinsic.Scope {
+func (f FactSet) Scope(t *template.Template) *intrinsic.Scope {
 	return &intrinsic.Scope{
 		Template: t, Parameters: f.values(), Conditions: f.Conditions, Pseudo: f.Pseudo,
 		Imports: f.revealed(intrinsic.ExportPrefix, f.Imports), PendingImports: f.pendingImports,
@@ -121,12 +121,12 @@ func (f Facts) Scope(t *template.Template) *intrinsic.Scope {
 }
 
 // Places returns the secrets.Places of a stack's template. masked has the digests from the stack's sidecar.
-func (f Facts) Places(vault secrets.Vault, s request.Stack, t *template.Template, masked map[string]string) *secrets.Places {
+func (f FactSet) Places(vault secrets.Vault, s request.Stack, t *template.Template, masked map[string]string) *secrets.Places {
 	return &secrets.Places{Vault: vault, Stack: s, Template: t, NoEcho: f.NoEcho, Types: f.Types, Unmarked: *f.Scope(t), Masked: masked}
 }
 
 // values returns the parameters as expressions see them. A parameter that is kept or has no value yet is an intrinsic.Unknown.
-func (f Facts) values() map[string]any {
+func (f FactSet) values() map[string]any {
 	if len(f.clear)+len(f.NoEcho.Kept)+len(f.unknown) == 0 {
 		return f.Parameters
 	}
@@ -142,7 +142,7 @@ func (f Facts) values() map[string]any {
 }
 
 // Seal puts the values of a run's NoEcho parameters into the vault, for its later steps.
-func (f *Facts) Seal(ctx context.Context, vault *secret.Vault, root string) error {
+func (f *FactSet) Seal(ctx context.Context, vault *secret.Vault, root string) error {
 	if len(f.clear) == 0 {
 		return nil
 	}
@@ -152,7 +152,7 @@ func (f *Facts) Seal(ctx context.Context, vault *secret.Vault, root string) erro
 }
 
 // Open reads the values that Seal has stored back from the vault.
-func (f *Facts) Open(ctx context.Context, vault *secret.Vault, root string) error {
+func (f *FactSet) Open(ctx context.Context, vault *secret.Vault, root string) error {
 	if f.NoEcho.Handle == "" {
 		return nil
 	}
@@ -164,7 +164,7 @@ func (f *Facts) Open(ctx context.Context, vault *secret.Vault, root string) erro
 
 // ParameterDigest returns a digest of the parameter values, which binds a run to its plan. It leaves out the values that are read from SSM
 // parameters and other stacks, because another stack of the deployment may write them between the plan and the run.
-func (f Facts) ParameterDigest(t *template.Template) (string, error) {
+func (f FactSet) ParameterDigest(t *template.Template) (string, error) {
 	digests := maps.Clone(f.NoEcho.Digests)
 	maps.DeleteFunc(digests, func(name, _ string) bool {
 		declared := t.Parameters[name]
@@ -185,12 +185,12 @@ func (f Facts) ParameterDigest(t *template.Template) (string, error) {
 }
 
 // OutsideDigest returns a digest of the values that the stack reads and that its deployment does not write.
-func (f Facts) OutsideDigest() string {
+func (f FactSet) OutsideDigest() string {
 	return runstore.Digest(fmt.Sprintf("%q %q", f.outside, f.Zones))
 }
 
 // Generation returns what the sidecar will store about the parameters of each state that the run saves.
-func (f Facts) Generation(given map[string]string) state.Generation {
+func (f FactSet) Generation(given map[string]string) state.Generation {
 	gen := state.Generation{Account: f.Pseudo.AccountID, Parameters: given, NoEcho: f.NoEcho.Recorded}
 	if len(f.NoEcho.Conditions) > 0 {
 		if raw, err := format.Marshal(f.NoEcho.Conditions); err == nil {
@@ -202,11 +202,11 @@ func (f Facts) Generation(given map[string]string) state.Generation {
 
 // Gather fetches the facts of one stack, whose current state is ws. It also returns the template with its loops and computed names
 // expanded, which all later steps must use. Problems with the template or its parameters are diagnostics. An error is a failure of a store.
-func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Stack, t *template.Template, ws *workingstate.State, pseudo intrinsic.Pseudo, earlier *EarlierStacks) (Facts, *template.Template, diag.Diagnostics, error) {
+func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Stack, t *template.Template, ws *workingstate.State, pseudo intrinsic.Pseudo, earlier *EarlierStacks) (FactSet, *template.Template, diag.Diagnostics, error) {
 	pseudo.NotificationARNs = s.NotificationARNs
 	former := ws.Record.Former()
 	pseudo.StackName, pseudo.StackID = cmp.Or(former.StackName, pseudo.StackName), cmp.Or(former.StackID, pseudo.StackID)
-	f := Facts{Pseudo: pseudo}
+	f := FactSet{Pseudo: pseudo}
 	params, err := g.parameters(ctx, req.VaultRun(), s, t, ws.Generation)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)

@@ -13,7 +13,7 @@ import (
 
 // ssmParameters reads the SSM parameters that the template's parameters name. If an earlier stack of the deployment writes one, the value
 // comes from that stack's plan, and may be unknown.
-func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s request.Stack, params *parameters, earlier *EarlierStacks, f *Facts) (map[string]any, diag.Diagnostics) {
+func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s request.Stack, params *parameters, earlier *EarlierStacks, f *FactSet) (map[string]any, diag.Diagnostics) {
 	ssm := map[string]any{}
 	for _, name := range params.needed() {
 		w, planned := earlier.ssmParameter(s, name)

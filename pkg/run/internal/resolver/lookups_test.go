@@ -10,7 +10,7 @@ import (
 )
 
 func TestWhatIsPublishedAsAMaskIsNotRead(t *testing.T) {
-	f := Facts{Imports: map[string]any{"a": "x", "b": secret.Mask}, StackOutputs: map[string]any{"c": secret.Mask, "d": "has *** in it"}}
+	f := FactSet{Imports: map[string]any{"a": "x", "b": secret.Mask}, StackOutputs: map[string]any{"c": secret.Mask, "d": "has *** in it"}}
 	var got []string
 	diags, err := Gatherer{}.fetchSecrets(t.Context(), "run", runlog.StackRef{}, nil, &f)
 	if err != nil {

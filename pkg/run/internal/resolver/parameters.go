@@ -164,7 +164,7 @@ func (p *parameters) wait(name, forWhom string) {
 }
 
 // bind sets the parameters, the conditions and their digests in f. It also expands the template's loops and checks its Rules.
-func (p *parameters) bind(ctx context.Context, f *Facts, ssm map[string]any) (diag.Diagnostics, error) {
+func (p *parameters) bind(ctx context.Context, f *FactSet, ssm map[string]any) (diag.Diagnostics, error) {
 	bound, diags := p.bindable().BindParameters(p.texts, ssm)
 	if diags = append(diags, p.t.ZonesElsewhere(p.s.Region, bound)...); diags.HasErrors() {
 		return diags, nil
@@ -222,7 +222,7 @@ func (p *parameters) bind(ctx context.Context, f *Facts, ssm map[string]any) (di
 }
 
 // digests computes the keyed digests of the NoEcho values.
-func (p *parameters) digests(ctx context.Context, f *Facts) error {
+func (p *parameters) digests(ctx context.Context, f *FactSet) error {
 	if len(f.clear)+len(p.kept)+len(p.same) == 0 {
 		return nil
 	}

@@ -17,16 +17,16 @@ type object = map[string]any
 func TestAParameterWithoutAValueIsUnknownToExpressions(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		facts Facts
+		facts FactSet
 		want  []string
 	}{
-		{"all are given", Facts{Parameters: object{"A": "a"}}, nil},
-		{"one is secret", Facts{Parameters: object{"A": "a"}, clear: object{"S": "s"}}, nil},
-		{"one is kept", Facts{NoEcho: secrets.NoEcho{Kept: []string{"K"}}}, []string{"parameter:K"}},
-		{"one is not passed yet", Facts{Parameters: object{"A": "a"}, unknown: []string{"U"}}, []string{"parameter:U"}},
-		{"one of each", Facts{Parameters: object{"A": "a"}, clear: object{"S": "s"}, NoEcho: secrets.NoEcho{Kept: []string{"K"}}, unknown: []string{"U"}}, []string{"parameter:K", "parameter:U"}},
-		{"one is secret and one is kept", Facts{clear: object{"S": "s"}, NoEcho: secrets.NoEcho{Kept: []string{"K"}}}, []string{"parameter:K"}},
-		{"one is kept and one is not passed yet", Facts{NoEcho: secrets.NoEcho{Kept: []string{"K"}}, unknown: []string{"U"}}, []string{"parameter:K", "parameter:U"}},
+		{"all are given", FactSet{Parameters: object{"A": "a"}}, nil},
+		{"one is secret", FactSet{Parameters: object{"A": "a"}, clear: object{"S": "s"}}, nil},
+		{"one is kept", FactSet{NoEcho: secrets.NoEcho{Kept: []string{"K"}}}, []string{"parameter:K"}},
+		{"one is not passed yet", FactSet{Parameters: object{"A": "a"}, unknown: []string{"U"}}, []string{"parameter:U"}},
+		{"one of each", FactSet{Parameters: object{"A": "a"}, clear: object{"S": "s"}, NoEcho: secrets.NoEcho{Kept: []string{"K"}}, unknown: []string{"U"}}, []string{"parameter:K", "parameter:U"}},
+		{"one is secret and one is kept", FactSet{clear: object{"S": "s"}, NoEcho: secrets.NoEcho{Kept: []string{"K"}}}, []string{"parameter:K"}},
+		{"one is kept and one is not passed yet", FactSet{NoEcho: secrets.NoEcho{Kept: []string{"K"}}, unknown: []string{"U"}}, []string{"parameter:K", "parameter:U"}},
 	} {
 		given := maps.Clone(c.facts.Parameters)
 		values := c.facts.values()
@@ -59,7 +59,7 @@ func TestWhatHasNoValueIsNotBound(t *testing.T) {
 
 func TestThePlanThatWasShownIsBoundToItsParameters(t *testing.T) {
 	seen := map[string]string{}
-	for name, f := range map[string]Facts{
+	for name, f := range map[string]FactSet{
 		"none": {}, "a value": {Given: map[string]string{"P": "a"}}, "another value": {Given: map[string]string{"P": "b"}},
 		"a secret": {NoEcho: secrets.NoEcho{Digests: map[string]string{"P": "a"}}}, "another secret": {NoEcho: secrets.NoEcho{Digests: map[string]string{"P": "b"}}},
 	} {
@@ -73,24 +73,24 @@ func TestThePlanThatWasShownIsBoundToItsParameters(t *testing.T) {
 
 func TestWhatTheSidecarSaysOfParameters(t *testing.T) {
 	given, recorded := map[string]string{"P": "p"}, map[string]string{"S": "digest"}
-	gen := Facts{NoEcho: secrets.NoEcho{Recorded: recorded}}.Generation(given)
+	gen := FactSet{NoEcho: secrets.NoEcho{Recorded: recorded}}.Generation(given)
 	if gen.Extra != nil || !maps.Equal(gen.Parameters, given) || !maps.Equal(gen.NoEcho, recorded) {
 		t.Errorf("%+v", gen)
 	}
-	gen = Facts{NoEcho: secrets.NoEcho{Conditions: map[string]secrets.RecordedCondition{"C": {Value: true, Basis: "b"}}}}.Generation(given)
+	gen = FactSet{NoEcho: secrets.NoEcho{Conditions: map[string]secrets.RecordedCondition{"C": {Value: true, Basis: "b"}}}}.Generation(given)
 	if got := string(gen.Extra[conditionsKey]); got != `{"C":{"value":true,"basis":"b"}}` {
 		t.Errorf("conditions %s", got)
 	}
 }
 
 func TestSealedParametersAreNotOpenedWithoutAVault(t *testing.T) {
-	if err := (&Facts{}).Open(t.Context(), nil, "run"); err != nil {
+	if err := (&FactSet{}).Open(t.Context(), nil, "run"); err != nil {
 		t.Errorf("where there are none: %v", err)
 	}
-	if err := (&Facts{NoEcho: secrets.NoEcho{Handle: "handle"}}).Open(t.Context(), nil, "run"); err == nil {
+	if err := (&FactSet{NoEcho: secrets.NoEcho{Handle: "handle"}}).Open(t.Context(), nil, "run"); err == nil {
 		t.Error("where there are some: no error")
 	}
-	if err := (&Facts{}).Seal(t.Context(), nil, "run"); err != nil {
+	if err := (&FactSet{}).Seal(t.Context(), nil, "run"); err != nil {
 		t.Errorf("nothing is sealed: %v", err)
 	}
 }

@@ -21,14 +21,14 @@ type references struct {
 	stack    request.Stack
 	earlier  *EarlierStacks
 	deployed deployed
-	facts    *Facts
+	facts    *FactSet
 	warnings *diag.Diagnostics
 	// responses caches the responses of other accounts and of CloudFormation. The keys have no Output.
 	responses map[intrinsic.StackOutput]externalResponse
 }
 
 // fetchReferences finds the values of Fn::ImportValue and Fn::GetStackOutput.
-func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s request.Stack, needs intrinsic.Needs, earlier *EarlierStacks, was deployed, f *Facts) (diag.Diagnostics, error) {
+func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s request.Stack, needs intrinsic.Needs, earlier *EarlierStacks, was deployed, f *FactSet) (diag.Diagnostics, error) {
 	if earlier == nil {
 		earlier = NoEarlierStacks()
 	}

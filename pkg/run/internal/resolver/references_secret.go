@@ -15,7 +15,7 @@ import (
 
 // fetchSecrets looks up the digests and values of the outputs that other stacks publish as "***". They are then treated like the values of
 // NoEcho parameters, under their intrinsic.Foreign names.
-func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.StackRef, earlier *EarlierStacks, f *Facts) (diag.Diagnostics, error) {
+func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.StackRef, earlier *EarlierStacks, f *FactSet) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
 	values := f.Foreign()
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -46,7 +46,7 @@ func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.S
 
 // Foreign returns the values that the template reads from other stacks, by their intrinsic.Foreign names. Each is as its stack publishes
 // it, so a secret is redacted. A pending value is nil.
-func (f Facts) Foreign() map[string]any {
+func (f FactSet) Foreign() map[string]any {
 	all := map[string]any{}
 	for _, name := range slices.Concat(slices.Sorted(maps.Keys(f.Imports)), slices.Sorted(maps.Keys(f.pendingImports))) {
 		all[intrinsic.ExportPrefix+name] = f.Imports[name]
@@ -68,7 +68,7 @@ func OutputName(stack, region, output string) string {
 	return intrinsic.OutputPrefix + intrinsic.StackOutput{Stack: stack, Region: region, Output: output}.Key()
 }
 
-func (f *Facts) hold(name string, o secrets.Output) {
+func (f *FactSet) hold(name string, o secrets.Output) {
 	if f.NoEcho.Digests == nil {
 		f.NoEcho.Digests = map[string]string{}
 	}
@@ -79,7 +79,7 @@ func (f *Facts) hold(name string, o secrets.Output) {
 
 // revealed returns the values of other stacks as expressions see them. A secret is in clear text, or is an intrinsic.Unknown if the run
 // does not have it.
-func (f Facts) revealed(prefix string, published map[string]any) map[string]any {
+func (f FactSet) revealed(prefix string, published map[string]any) map[string]any {
 	all := maps.Clone(published)
 	for key := range published {
 		if value, known := f.clear[prefix+key]; known {

@@ -110,7 +110,7 @@ func (c Closer) reportOutputs(ctx context.Context, h *runlog.Header, req request
 	}
 }
 
-func sameImports(rec *state.Record, f resolver.Facts) bool {
+func sameImports(rec *state.Record, f resolver.FactSet) bool {
 	return (len(rec.Imports) == 0 && len(f.ImportedFrom) == 0 || reflect.DeepEqual(rec.Imports, f.ImportedFrom)) &&
 		(len(rec.OutputReads) == 0 && len(f.OutputsFrom) == 0 || reflect.DeepEqual(rec.OutputReads, f.OutputsFrom))
 }
