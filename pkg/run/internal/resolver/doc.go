@@ -2,7 +2,7 @@
 // parameters, availability zones, registered resource types, and the exports and outputs of other stacks. It also expands macros, and
 // enforces the rules for exports. Package intrinsic then evaluates the template's functions against these values.
 //
-// To plan a stack, the planner gets its template from [MacroRunner.Source] and its [Facts] from [Gatherer.Gather]. It checks the changed
+// To plan a stack, the planner gets its template from [MacroRunner.Source] and its [FactSet] from [Gatherer.Gather]. It checks the changed
 // exports with an [ExportGuard], and adds what the stack will publish to [EarlierStacks] for the stacks that follow.
 //
 // # Terms
@@ -16,7 +16,7 @@
 //
 // # Files
 //
-//   - facts.go: Facts, Gather and the interfaces to the account.
+//   - facts.go: FactSet, Gather and the interfaces to the account.
 //   - parameters.go, conditions.go: which value each parameter gets, and conditions that depend on secret or unknown parameters.
 //   - lookups.go, types.go: SSM parameters, the attributes for Rules, and registered resource types.
 //   - references.go: which exports and outputs a stack can see. references_external.go reads external stacks, and references_secret.go

@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Gatherer gathers the Facts of a stack from its request, the state bucket and the account. It only reads, and keeps no state between
+// Gatherer gathers the FactSet of a stack from its request, the state bucket and the account. It only reads, and keeps no state between
 // calls. It sends a request to the account only for a value that the template uses.
 type Gatherer struct {
 	Objects objectstore.Store
