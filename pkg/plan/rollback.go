@@ -156,7 +156,7 @@ type undoing struct {
 	segment int
 	// ops has one operation, or two that recreate the old resource and remove the replacement.
 	ops []Operation
-	// spared is true if a failure of this rollback blocks no other. That holds for an update that failed itself, and whose
+	// spared is true if a failure of this rollback blocks no deletion. That holds for an update that failed itself, and whose
 	// dependencies were not changed for it.
 	spared bool
 }

@@ -39,9 +39,9 @@ type Error struct {
 	PhysicalID string
 	// RetryAfter is the service's hint, zero when it gave none.
 	RetryAfter time.Duration
-	// Undecided: nobody knows whether the step has had its effect, or the service has not taken it at all: its answer
-	// was lost, or it was too busy to give one. The same step under the same token finds out; under another token it
-	// could be done twice. A failure that the service has recorded for the token is not of this kind.
+	// Undecided is true if the step's outcome is unknown, or the service did not accept the request: the response was lost, or the
+	// service was too busy. Repeating the step with the same token resolves this; with another token it could take effect twice. It is
+	// false for a failure that the service has recorded for the token.
 	Undecided bool
 	// NoEffect is true if the operation is known to have changed nothing, in this attempt or an earlier one. The next attempt then
 	// starts afresh, and a rollback has nothing to undo. False means that it is not known.

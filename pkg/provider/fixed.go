@@ -6,7 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
-// Fixed reports whether a change of a property can't be made at all, so that the plan has to refuse it.
+// Fixed reports whether a property can't be changed at all, so that the planner must reject a change to it.
 func Fixed(typeName, property string) bool {
 	return slices.Contains(resourcetype.Of(typeName).Immutable, property)
 }

@@ -11,21 +11,21 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
-// NameRule says how the physical name of a type is made when the template gives none.
+// NameRule says how to generate the physical name of a resource whose template has no custom name.
 type NameRule struct {
 	Property string
 	MaxLen   int
 	Lower    bool
-	// Letter: the name must begin with one.
+	// Letter is true if the name must begin with a letter.
 	Letter bool
 	// Prefix is put before the generated name (log groups live under a path).
 	Prefix string
 	// FifoProperty: when this boolean property is true the name must end in ".fifo".
 	FifoProperty string
-	// Reserved are the beginnings (with "^" before) and ends (with "$" after) that the service keeps for itself, in
-	// lower case. A name that has one gets an "x" before or after it, as a template can't help what its stack is called.
+	// Reserved lists, in lower case, the prefixes (written "^prefix") and suffixes ("suffix$") that the service reserves. An "x" is
+	// added before or after a name that has one, because a template does not control the name of its stack.
 	Reserved []string
-	// Unless: no name is made when the template gives this property.
+	// Unless is a property whose presence means that no name is generated.
 	Unless string
 }
 
@@ -121,8 +121,8 @@ func isTrue(v any) bool {
 	return false
 }
 
-// Named gives resources whose template names none the name that the rules make, and hides it again: the
-// recorded properties stay what the template says.
+// Named wraps a Provider and generates a name, by the type's NameRule, for each resource that has no custom name. It removes the name
+// from the results, so the properties in the state match the template.
 type Named struct{ Provider }
 
 // Create implements Provider.

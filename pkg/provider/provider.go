@@ -1,6 +1,9 @@
-// Package provider is the contract between the engine and whatever makes one resource exist: Cloud Control,
-// a service's own API, a custom resource's handler, the sandbox. It holds the interface, its typed errors
-// and the registry that chooses a provider; each implementation has a package of its own below this one.
+// Package provider defines the contract between the engine and the code that creates, updates and deletes one resource: Cloud Control,
+// a service's own API, a custom resource's handler, or the sandbox. It has the Provider interface, its typed errors, and the Registry
+// that chooses a provider. Each implementation is a subpackage.
+//
+// An operation is one create, update or delete of a resource. A step is one call of a Provider method. A slow operation takes several
+// steps, which a Handle connects.
 package provider
 
 import (
@@ -13,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Route names the layer that owns a resource, as the state record's provisionedBy does
-// (docs/state-format.md#state-file): "sdk" for a direct provider, "cc-api" for Cloud Control. It is sticky.
+// Route names the kind of provider that manages a resource, as provisionedBy does in the state (docs/state-format.md#state-file): "sdk"
+// for an SDK provider, "cc-api" for Cloud Control. An existing resource keeps its route.
 type Route string
 
 // The two routes of the state format.
@@ -34,31 +37,30 @@ type Request struct {
 	LogicalID string
 	Type      string
 
-	// Registered describes the type where only the registry of the account does, and is nil otherwise.
+	// Registered is the type's schema if only the account's registry has the type, and nil otherwise.
 	Registered *schema.Type
 	// PhysicalID is empty for a create.
 	PhysicalID string
 	// Properties are the resolved desired properties, without intrinsics: JSON values with json.Number for
 	// numbers. Create and Update only.
 	Properties map[string]any
-	// Previous are the properties that the record holds: for an update what was sent last, for a delete
-	// what the resource was made from.
+	// Previous are the properties in the state, which were last sent for the resource. An update starts from them.
 	Previous map[string]any
-	// Attributes are those the record holds. Update, Delete and Read only.
+	// Attributes are the attributes in the state. Update, Delete and Read only.
 	Attributes map[string]any
 
-	// Token makes the call repeatable: two requests with one token are one request. At most 128 characters
-	// of [-A-Za-z0-9+/=], as Cloud Control's ClientToken demands.
+	// Token makes the call idempotent: two requests with the same token count as one. It has at most 128 characters of
+	// [-A-Za-z0-9+/=], as Cloud Control's ClientToken requires.
 	Token string
 	// Attempt is 1 for the first try. A deliberate retry after a recorded failure raises it (and so the token).
 	Attempt int
-	// Operation names the operation that the step belongs to: it is the same for all its attempts, where Token
-	// changes. Empty: the token stands for it.
+	// Operation identifies the operation that the step belongs to. Unlike Token, it is the same for all attempts. If it is empty,
+	// Token is used instead.
 	Operation string
-	// Repeat: an earlier call under Operation may have been made, with an answer that nobody has seen. A create
-	// then looks for what that call has left before it makes another one.
+	// Repeat is true if an earlier call of this Operation may have been sent and its outcome is unknown. A create then looks for that
+	// call's resource before it creates another.
 	Repeat bool
-	// Undoing: the operation is part of a rollback. What AWS can't take back, such as a size that has grown, stays then.
+	// Undoing is true if the operation is part of a rollback. Changes that AWS can't revert, such as an increased size, are then kept.
 	Undoing bool
 	// Former is set in the rollback of an update that added properties. It has their live values from before that update, and nil
 	// for one that was unset. A property that was not read is absent. A kept setting inside a property has its path as the key, with
@@ -70,22 +72,22 @@ type Request struct {
 	UpdatePolicy, CreationPolicy map[string]any
 	// Signals is set for a resource whose instances call cfn-init or cfn-signal, or did so before the operation.
 	Signals *Signals
-	// FinalSnapshot is the name under which a Delete takes a final snapshot before the resource goes, "" for none. The
-	// same name stands for the same snapshot when the deletion is repeated. A provider that can't take one answers
-	// NoFinalSnapshot and deletes nothing.
+	// FinalSnapshot is the name of the final snapshot that Delete takes first, or "" for none. A repeated deletion uses the same name
+	// for the same snapshot. A provider that can't take one returns NoFinalSnapshot and deletes nothing.
 	FinalSnapshot string
-	// NameSuffix is set when a resource with a generated name is replaced: the new half must not collide
-	// with the old one, which still stands.
+	// NameSuffix is set when a resource with a generated name is replaced, so that the replacement's name differs from that of the old
+	// resource, which still exists.
 	NameSuffix string
-	// NameEnd ends the generated name of a resource in a stack whose names are made from its instance id: it is another
-	// one for every account, region, stack and life of the resource. Empty in an older stack.
+	// NameEnd is the ending of a generated name, in a stack that derives names from its instance ID. It differs for every account,
+	// region, stack and incarnation of the resource. It is empty in older stacks.
 	NameEnd string
 	// WantAttributes names the attributes that the template reads of this resource.
 	WantAttributes []string
 	// AlsoRead names properties that a Read returns in full although the request does not give them. A provider otherwise skips
 	// the properties that need an API call of their own.
 	AlsoRead []string
-	// Release is closed once others wait for the step to return: what goes on by itself answers with a handle then. nil is never.
+	// Release is closed when other work is waiting for the step to return. An operation that continues on its own should then return a
+	// handle. A nil channel never releases.
 	Release <-chan struct{}
 }
 
@@ -95,13 +97,13 @@ func (r Request) Schema() *schema.Type {
 	return cmp.Or(r.Registered, embedded, &schema.Type{})
 }
 
-// AskAgain is how long the response of a custom resource's handler is left alone before it is looked for once more: about a tenth of the
-// time that it has taken, from a second to half a minute.
+// AskAgain returns the delay before the next poll for a custom resource's response. It is about a tenth of the time waited so far,
+// between one second and half a minute.
 func AskAgain(asked int) time.Duration {
 	return min(time.Duration(math.Pow(1.1, float64(min(asked, 40)))*float64(time.Second)), 30*time.Second)
 }
 
-// WaitMode says how far a create or an update is followed. A deletion is always followed to its end.
+// WaitMode says how long to wait for a create or an update to stabilize. A deletion is always awaited until it ends.
 type WaitMode string
 
 // The modes.
@@ -114,32 +116,32 @@ const (
 	WaitFull WaitMode = "full"
 )
 
-// Handle is a slow operation in flight: what Poll needs to go on with it in another process, later.
-// It is stored, so it is versioned and holds no secret.
+// Handle has what Poll needs to continue a slow operation later, possibly in another process. It is stored, so it is versioned and
+// contains no secret.
 type Handle struct {
 	Version  int             `json:"version"`
 	Provider string          `json:"provider"`
 	Data     json.RawMessage `json:"data"`
 }
 
-// Progress is the answer to a step: either done, with what is now known of the resource, or a handle.
+// Progress is the result of a step. Either the operation is done and Progress describes the resource, or Handle continues it.
 type Progress struct {
 	Done bool
-	// PhysicalID is the id that the record will hold (docs/state-format.md#physical-ids). It may be known before Done: it is
-	// then recorded, so that a failed create can be cleaned up.
+	// PhysicalID is the ID to store in the state (docs/state-format.md#physical-ids). If it is set before Done, it is recorded
+	// immediately, so that a failed create can be cleaned up.
 	PhysicalID string
 	// Attributes are the values that Fn::GetAtt reads, by attribute name; nested ones as flat dotted keys
 	// or nested objects.
 	Attributes map[string]any
-	// Effective replaces the recorded properties when the provider sent something else than it was given.
-	// nil means: record what was asked for.
+	// Effective has the properties to store in the state if the provider sent other values than it was given. If it is nil, the
+	// requested properties are stored.
 	Effective map[string]any
 	// Observed is the live model after the step, the later drift baseline. nil when it was not read.
 	Observed map[string]any
 	// Unread names the properties that the provider skipped when it read Observed.
 	Unread []string
-	// NoEcho: the attributes are secret. They reach other resources of the same run through its vault, and are recorded
-	// as "***".
+	// NoEcho is true if the attributes are secret. Other resources of the same run get them through its vault, and the state stores
+	// "***".
 	NoEcho bool
 	// Skipped says why a delete could not address the resource; the record is then kept and the run is
 	// PARTIAL.
@@ -150,7 +152,7 @@ type Progress struct {
 
 	// Handle continues the operation when Done is false.
 	Handle *Handle
-	// Throttled: the wait is there because the service asked to slow down.
+	// Throttled is true if the wait is caused by throttling.
 	Throttled bool
 	// RetryAfter is the earliest useful moment for the next Poll.
 	RetryAfter time.Duration
@@ -167,28 +169,27 @@ type Snapshot struct {
 	Unstable bool
 }
 
-// Provider makes resources of some types exist.
+// Provider creates, updates, deletes and reads the resources of some types.
 //
-// Every step may be repeated with the same token, after a crash or a lost answer, and then has the effect
-// of one. Errors are *Error values; their Kind decides what the engine does. A failed step leaves nothing
-// behind that the returned error (Error.PhysicalID) does not name. No call sleeps: slow work is a Handle.
+// Every step is idempotent for one token, so the engine may repeat it after a crash or a lost response. Errors are *Error values, whose
+// Kind decides what the engine does. If a failed step leaves a resource behind, Error.PhysicalID names it. No method sleeps; slow work
+// returns a Handle.
 type Provider interface {
-	// Create makes the resource. IsAlreadyExists when its name is taken by another one.
+	// Create creates the resource. If another resource has its name, the error satisfies IsAlreadyExists.
 	Create(ctx context.Context, req Request) (Progress, error)
 	// Update changes the resource in place from req.Previous to req.Properties.
 	Update(ctx context.Context, req Request) (Progress, error)
-	// Delete removes the resource, after its final snapshot where req asks for one; one that is already gone is Done.
+	// Delete deletes the resource, after a final snapshot if req asks for one. If the resource does not exist, the result is Done.
 	Delete(ctx context.Context, req Request) (Progress, error)
-	// Poll continues an operation that answered with a handle. req is the request that started it.
+	// Poll continues an operation that returned a handle. req is the request that started it.
 	Poll(ctx context.Context, req Request, h Handle) (Progress, error)
-	// Read returns the live resource: for drift, import and recovery. IsNotFound when there is none.
+	// Read returns the live resource, for drift detection, import and recovery. If it does not exist, the error satisfies IsNotFound.
 	Read(ctx context.Context, req Request) (Snapshot, error)
 }
 
-// Cleaner is a provider that keeps something for the length of a step: what it needs to be repeatable, until the
-// result of the step is recorded.
+// Cleaner is a provider that stores temporary data to make a step idempotent. The data is needed until the step's result is recorded.
 type Cleaner interface {
-	// Clean removes what a step has left for its repetition. req is the request that started it. It may be repeated,
-	// and not be called at all: what it leaves is of no further use.
+	// Clean removes the temporary data of a step. req is the request that started the step. Clean may be called repeatedly or never;
+	// data that remains is not used again.
 	Clean(ctx context.Context, req Request) error
 }

@@ -7,22 +7,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Registry chooses the provider of a resource (docs/state-format.md#state-file): custom resources have one of their own; a
-// resource that is already there stays with the layer that made it; otherwise a direct provider comes first
-// and Cloud Control takes the rest. What a direct provider made that this release does not have goes to Cloud Control,
-// too, where that can provision the type: most physical ids are the same for both.
+// Registry chooses the provider of a resource (docs/state-format.md#state-file). Custom resources have their own provider. An existing
+// resource keeps the route that created it. A new resource uses its type's SDK provider if there is one, and otherwise Cloud Control.
+//
+// If a resource was created by an SDK provider that this release does not have, Cloud Control takes it over where it supports the type.
+// Most physical IDs are the same for both.
 type Registry struct {
 	// Custom serves Custom::* and AWS::CloudFormation::CustomResource.
 	Custom Provider
 	// Direct serves the types that it has, by type name.
 	Direct map[string]Provider
-	// Fallback serves types that neither Direct nor Cloud Control has; nil where there is none. The sandbox
-	// sets it: its direct API stands in for the services' own.
+	// Fallback serves the types that neither Direct nor Cloud Control supports. It may be nil. The sandbox sets it, because its direct
+	// API simulates the services' own APIs.
 	Fallback Provider
 	// CloudControl serves every type that Provisionable says Cloud Control can.
 	CloudControl  Provider
 	Provisionable func(typeName string) bool
-	// Unhandled returns which of the properties the direct provider of a type can't set; nil: it can set all.
+	// Unhandled returns those of the properties that the type's SDK provider can't set. Nil means that it can set all.
 	Unhandled func(typeName string, properties []string) []string
 	// Identifier returns Cloud Control's identifier for a resource of an SDK provider, or "" if the request does not determine it.
 	// Without it, only the types that SharesID can be handed over.

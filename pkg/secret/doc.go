@@ -2,9 +2,8 @@
 // references resolve to. To seal a value means to encrypt it.
 //
 //   - Vault stores the secrets of a run, sealed by a Sealer. The run's files contain a Handle in place of each secret.
-//   - Redactor redacts secrets by value, and Mask by position.
+//   - Redactor redacts secrets by value. Replace puts Mask in place of a secret by position.
 //   - Resolver resolves {{resolve:…}} references from a Source.
-//   - Walk finds the positions in a template that derive from secret parameters.
 //
 // The engine decides when each of these is used.
 package secret

@@ -11,7 +11,7 @@
 // The files:
 //
 //   - scheduler.go and gate.go control execution, and faults.go defines the faults.
-//   - objects.go, log.go, executions.go, cloud.go and direct.go are the fakes.
+//   - stores.go, executions.go, cloud.go and direct.go are the fakes.
 //   - graph.go generates templates, history.go the users' commands, and second.go the concurrent actions of another tool.
 //   - invariants.go has the checks. shrink.go, report.go and coverage.go report the results.
 //   - accounts.go copies the app to other accounts, and providers.go routes requests to each account's fake cloud.

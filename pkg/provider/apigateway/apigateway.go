@@ -1,5 +1,5 @@
-// Package apigateway provisions the REST APIs of Amazon API Gateway through its own API. Every call has its effect when it is answered;
-// only the cache of a stage is built in the background.
+// Package apigateway provisions the REST APIs of Amazon API Gateway through its own API. Every call is synchronous, except that the
+// cache of a stage is built in the background.
 package apigateway
 
 import (

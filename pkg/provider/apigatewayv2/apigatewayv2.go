@@ -1,5 +1,5 @@
-// Package apigatewayv2 provisions the HTTP and WebSocket APIs of Amazon API Gateway through its own API. Its update calls change what
-// they are given and leave the rest: what the template no longer has is given its default.
+// Package apigatewayv2 provisions the HTTP and WebSocket APIs of Amazon API Gateway through its own API. Update calls leave omitted
+// fields unchanged, so the provider sends the default for a property that was removed from the template.
 package apigatewayv2
 
 import (

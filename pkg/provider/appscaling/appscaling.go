@@ -1,5 +1,5 @@
-// Package appscaling provisions scalable targets and their policies through the API of Application Auto Scaling. Its creates overwrite
-// what is there, so both look first. Their ids are Cloud Control's.
+// Package appscaling provisions scalable targets and their policies through the API of Application Auto Scaling. Its create calls
+// overwrite an existing resource, so both providers check for one first. The physical IDs are the same as Cloud Control's.
 package appscaling
 
 import (

@@ -1,4 +1,5 @@
-// Package appsync provisions the GraphQL APIs of AWS AppSync through its own API. An update replaces: what is not sent goes.
+// Package appsync provisions the GraphQL APIs of AWS AppSync through its own API. An update call replaces the whole configuration, so
+// it removes any setting that is not sent.
 package appsync
 
 import (

@@ -1,14 +1,14 @@
-// Package cloudcontrol provisions resources through the AWS Cloud Control API: one asynchronous protocol for
-// every type that the CloudFormation registry has handlers for.
+// Package cloudcontrol provisions resources through the AWS Cloud Control API, one asynchronous protocol for every type that has
+// handlers in the CloudFormation registry.
 //
-// A step starts a request under the caller's client token, so that a repeated step finds the same request
-// again for 36 hours, and answers with a handle; Poll reads the request's status and, at its end, the
-// resource itself, whose model becomes the attributes. That model has what Fn::GetAtt reads (attributes_test.go counts the exceptions);
-// what only derives from the identifier, package intrinsic derives.
+// A step starts a request with the caller's client token and returns a handle. For 36 hours, a repeated step finds the same request.
+// Poll reads the request's status and, once it has finished, reads the resource, whose model becomes the attributes. That model has the
+// values that Fn::GetAtt reads (attributes_test.go counts the exceptions). Package intrinsic computes the attributes that derive from
+// the identifier alone.
 //
-// A request is never cancelled (CancelResourceRequest): a cancelled run follows what is in flight to its end, the
-// settling of a dead one does too, and a request that is cut off leaves a resource of which nobody knows how far it has come. One that
-// somebody else cancels has failed, and names what it has left.
+// The provider never calls CancelResourceRequest, because an aborted request leaves the resource in an unknown state. A canceled run,
+// and the recovery of an interrupted run, both wait for the requests in flight. If someone else cancels a request, the step fails and
+// its error names the resource that was left behind.
 package cloudcontrol
 
 import (

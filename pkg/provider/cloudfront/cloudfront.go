@@ -1,5 +1,5 @@
-// Package cloudfront provisions the resource types of Amazon CloudFront through its own API. Every change there names the version that
-// it starts from, so each is a read and a write.
+// Package cloudfront provisions the resource types of Amazon CloudFront through its own API. Every change must name the resource's
+// current version, so it takes a read and then a write.
 package cloudfront
 
 import (

@@ -1,6 +1,6 @@
-// Package conformance puts the direct provider of every type through its life against an emulator of AWS, and
-// keeps the matrix: type × emulator × what was tried. The cases are data (testdata/*.json, one resource each); the
-// checks are the same for all types. The test that runs them carries the build tag "emulators".
+// Package conformance tests the lifecycle of every type's SDK provider against an AWS emulator, and maintains the matrix of results by
+// type, emulator and check. The cases are data (testdata/*.json, one resource each), and the checks are the same for all types. The
+// test that runs them has the build tag "emulators".
 package conformance
 
 import (
@@ -20,28 +20,28 @@ var files embed.FS
 // Case is one resource. Values may refer to the resources that it needs, {"Ref": "Key"} and {"Fn::GetAtt": ["Key", "Arn"]},
 // and to the account and region of the run, {"Fn::Sub": "arn:aws:sqs:${AWS::Region}:${AWS::AccountId}:q"}.
 type Case struct {
-	// Name is the file's, without ".json".
+	// Name is the file's name without ".json".
 	Name string `json:"-"`
 	Type string `json:"type"`
-	// Needs are made before, in their order, and deleted after.
+	// Needs are the resources to create, in order, before the case runs. They are deleted afterward.
 	Needs []Need `json:"needs"`
 	// Properties are those to create with.
 	Properties map[string]any `json:"properties"`
-	// Named: the properties hold a name that only one resource can have.
+	// Named is true if the properties include a name that must be unique.
 	Named bool `json:"named"`
-	// Shared: a second create puts what is there already, as CloudFormation's does.
+	// Shared is true if a second create succeeds on the existing resource, as it does in CloudFormation.
 	Shared bool `json:"shared"`
-	// Heals: an update of what is gone makes it again, as that can't be told from an update that was half made.
+	// Heals is true if updating a deleted resource recreates it, because the provider can't distinguish that from a partial update.
 	Heals bool `json:"heals"`
-	// Stays: it can still be read after its deletion, as it is a setting of something else.
+	// Stays is true if the resource can still be read after its deletion, because it is a setting of another resource.
 	Stays bool `json:"stays"`
-	// Once is the pattern of the id of a type whose create can't be repeated, as only its answer has the secret.
+	// Once is the pattern of the physical ID, for a type whose create can't be repeated because only its response has the secret.
 	Once string `json:"once"`
 	// Replace holds other values for properties that replace the resource.
 	Replace map[string]any `json:"replace"`
 	// Change holds another value for every mutable property. Each is changed alone and back, then all together and back.
 	Change map[string]any `json:"change"`
-	// Together lists properties that are only changed with all others: alone the service refuses them.
+	// Together lists properties that the test changes only with all the others, because the service rejects changing them alone.
 	Together []string `json:"together"`
 	// Faults is the property that is changed while calls fail; the first of Change when empty.
 	Faults string `json:"faults"`
@@ -52,14 +52,15 @@ type Case struct {
 	Unread []string `json:"unread"`
 	// Attributes are those that must have a value after the create, dotted.
 	Attributes []string `json:"attributes"`
-	// Unlike says, by attribute or for "id", why no emulator answers it in the shape that AWS and the sandbox give it. It has to differ.
+	// Unlike explains, by attribute or for "id", why no emulator returns the value in the format that AWS and the sandbox use. The
+	// value must actually differ.
 	Unlike map[string]string `json:"unlike"`
-	// Creates is the call that makes a new resource each time; "" where made twice it makes one.
+	// Creates is the API call that creates a new resource each time. It is "" if the create call is idempotent.
 	Creates string `json:"creates"`
 	// Calls is how many calls each step may make.
 	Calls Calls `json:"calls"`
-	// Differs lists what an emulator does otherwise than AWS. The check runs, and has to fail: what has been mended there is
-	// to be taken out here.
+	// Differs lists where an emulator differs from AWS. The check still runs and must fail, so that the entry is removed once the
+	// emulator is fixed.
 	Differs []Difference `json:"differs"`
 }
 
@@ -70,10 +71,10 @@ type Need struct {
 	Properties map[string]any `json:"properties"`
 }
 
-// Calls are at most so many calls, with those that read back.
+// Calls has the maximum number of API calls per step, including those that read the resource back.
 type Calls struct {
 	Create int `json:"create"`
-	// Update is one changed property; the dearest counts.
+	// Update is the limit for changing one property, whichever needs the most calls.
 	Update int `json:"update"`
 	Delete int `json:"delete"`
 }

@@ -1,6 +1,6 @@
-// Package coverage is what the direct providers can set, as data: which types have one, and which properties. Whoever has to
-// route a type as on AWS and has no use for the services' clients asks it. The data is generated from the providers
-// (SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance); its test keeps it true.
+// Package coverage lists, as data, the types that have an SDK provider and the properties that each can set. It is for code that must
+// route types as on AWS without linking the services' clients. The data is generated from the providers (SLIPWAY_TEST_UPDATE=1 go test
+// ./pkg/provider/conformance), and a test checks that it is current.
 package coverage
 
 import (

@@ -20,16 +20,16 @@ import (
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-presigned-url.html).
 const urlValidity = 2 * time.Hour
 
-// Bucket keeps responses in S3. The client must be of the bucket's own region: a URL is signed for one.
+// Bucket stores the responses of handlers in S3. The client must be for the bucket's region, because a URL is signed for one region.
 type Bucket struct {
 	Client *s3.Client
 	Name   string
 	// Owner is the account that the bucket must belong to.
 	Owner string
-	// Signer gives the credentials that sign URLs, asked anew for each; nil is the client's. A URL has their rights and
-	// ends with them.
+	// Signer provides the credentials that sign URLs, and is called for each URL. Nil means the client's credentials. A URL has their
+	// permissions and expires with them.
 	Signer aws.CredentialsProvider
-	// Clock tells until when a URL is good; nil is the real one.
+	// Clock is used to compute when a URL expires. Nil means the real clock.
 	Clock clock.Clock
 }
 

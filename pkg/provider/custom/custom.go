@@ -1,10 +1,9 @@
-// Package custom provisions custom resources: Custom::* and AWS::CloudFormation::CustomResource, whose handler is a
-// Lambda function or whoever listens to an SNS topic
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-custom-resources.html).
+// Package custom provisions custom resources (Custom::* and AWS::CloudFormation::CustomResource), whose handler is a Lambda function or
+// a subscriber of an SNS topic (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/template-custom-resources.html).
 //
-// A step sends the handler one request and waits for its response, an object that the handler puts through a presigned
-// URL. The request id derives from the step's token: a repeated step is the same request to the handler, and a response
-// that is there already ends the step without a call. No step waits for long: what takes time is a handle.
+// A step sends the handler one request and waits for the response, which the handler uploads to a presigned URL. The request ID derives
+// from the step's token, so the handler sees a repeated step as the same request. If the response already exists, the step finishes
+// without an invocation. A step never waits long; it returns a handle for polling instead.
 package custom
 
 import (
@@ -24,19 +23,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Provider implements provider.Provider for custom resources. All members but Attend must be set.
+// Provider implements provider.Provider for custom resources. All fields except Attend must be set.
 type Provider struct {
 	Functions func(account, region string) Functions
 	Topics    func(account, region string) Topics
 	Responses Responses
 	Clock     clock.Clock
-	// Attend is how long an invocation is attended, unless others wait for the step: what the handler says within that time, above all
-	// that it has failed, is known at once. 0 means five seconds. After it the function goes on and its response is polled for.
+	// Attend is how long a step waits for an invocation to return, unless Request.Release ends the wait. A result within that time,
+	// especially a failure, is known immediately. After it, the function keeps running and the provider polls for its response. 0
+	// means five seconds.
 	Attend time.Duration
 }
 
-// Functions is the part of the Lambda client that is used. Its own retries must be off for Invoke: an invocation whose
-// answer is lost is waited for, not made again.
+// Functions is the part of the Lambda client that the provider uses. The client must not retry Invoke. If the result of an invocation
+// is lost, the provider waits for the handler's response instead of invoking it again.
 type Functions interface {
 	GetFunctionConfiguration(context.Context, *lambda.GetFunctionConfigurationInput, ...func(*lambda.Options)) (*lambda.GetFunctionConfigurationOutput, error)
 	Invoke(context.Context, *lambda.InvokeInput, ...func(*lambda.Options)) (*lambda.InvokeOutput, error)
@@ -49,16 +49,16 @@ type Topics interface {
 
 // Responses is where handlers put their responses.
 type Responses interface {
-	// URL returns a presigned URL under which a handler can put its response, as it is sent: without a checksum of the
-	// payload, which no handler computes.
+	// URL returns a presigned URL to which a handler can upload its response. It requires no payload checksum, because handlers don't
+	// compute one.
 	URL(ctx context.Context, key string) (string, error)
 	// Get returns a response, or false while there is none.
 	Get(ctx context.Context, key string) (body []byte, there bool, err error)
-	// Delete removes a response; nothing there is success.
+	// Delete removes a response. It succeeds if there is none.
 	Delete(ctx context.Context, key string) error
 }
 
-// ExpiringResponses are Responses that know until when a URL is good: S3 refuses what a handler puts later.
+// ExpiringResponses is a Responses that also reports when a URL expires. S3 rejects a handler's upload after that time.
 type ExpiringResponses interface {
 	Responses
 	// ExpiringURL is URL, with the time at which the URL ends.

@@ -1,12 +1,14 @@
-// Package direct provisions resources through their services' own APIs. A Kind says what is particular to one
-// resource type, as data and small functions; this package makes a provider.Provider of it: the phases of an operation,
-// what to do when an answer is lost, waiting, retries, tags, errors, mapping, reading back. README.md
-// shows how to write a Kind.
+// Package direct is the framework for SDK providers, which provision resources through their services' own APIs. A Kind describes one
+// resource type with data and small functions. The package turns it into a provider.Provider, and supplies recovery from lost
+// responses, waiting, retries, tags, error classification, property mapping and reading back. README.md shows how to write a Kind.
 //
-// An operation is a row of phases. A create is made (create), looked for when its answer was lost (doubt), awaited
-// (stable), completed by the facets that the create call does not set (facets), awaited again and read. An
-// update is the facets whose properties differ. A deletion is prepared, made and followed until the resource is gone.
-// Between two phases that wait there is a handle: nothing sleeps, and another process can go on.
+// A facet is a group of properties that has its own API call. The mark identifies the operation that created a resource, usually in a
+// tag, so that the provider can find the resource after a lost response.
+//
+// An operation is a sequence of phases. A create sends the request (create), searches for the resource if the outcome is unknown
+// (doubt), waits for it (stable), applies the facets that the request did not set (facets), waits again, and reads the resource. An
+// update applies the facets whose properties differ. A delete prepares the resource, deletes it, and waits until it is gone. Instead of
+// sleeping, a step returns a handle, with which any process can continue.
 package direct
 
 import (
@@ -17,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Identity says how a create that may have been made already is told from one that was not.
+// Identity says how the provider finds out whether a create with an unknown outcome took effect.
 type Identity int
 
 // The identities.
@@ -34,7 +36,7 @@ const (
 	ByPut
 )
 
-// Level is how far a resource has come.
+// Level is how far a resource has stabilized.
 type Level int
 
 // The levels.
@@ -45,7 +47,7 @@ const (
 	Usable
 	// Ready: whatever in the deploy needs it will work, and nothing of it can fail any more. The default stops here.
 	Ready
-	// Settled: as CloudFormation waits for it. --full-wait stops here.
+	// Settled means that the resource is stable by CloudFormation's criteria. --full-wait waits for this level.
 	Settled
 )
 
@@ -54,7 +56,7 @@ type Kind[C any] struct {
 	// Type is the CloudFormation type.
 	Type     string
 	Identity Identity
-	// LookFirst: the service answers the creation of a name that is taken with the resource that has it, so that Find is asked
+	// LookFirst is true if the service responds to a create with a taken name by returning the existing resource. Find is then called
 	// before the first create. ByName only.
 	LookFirst bool
 	// Unmarkable is true for a type that has no place for the mark, so that Find returns its properties. Those can't tell our resource
@@ -62,12 +64,12 @@ type Kind[C any] struct {
 	// ByName only.
 	Unmarkable bool
 
-	// Create makes the resource and returns its physical id (docs/state-format.md#physical-ids). It is one call: what the call
-	// can't set is a facet.
+	// Create creates the resource and returns its physical ID (docs/state-format.md#physical-ids). It makes one API call. Properties
+	// that this call can't set belong in a facet.
 	Create func(ctx context.Context, c *Call[C]) (id string, err error)
-	// NeedsMark: what is read of other resources depends on the mark of this one, so that it is never made without.
+	// NeedsMark is true if reading other resources depends on this one's mark, so it must never be created without the mark.
 	NeedsMark bool
-	// DeniedAtFirst: the service may deny the first calls on a new resource to the very account that has made it.
+	// DeniedAtFirst is true if the service may briefly deny access to a new resource, even to the account that created it.
 	DeniedAtFirst bool
 	// CreateOnly lists the top-level properties that Create sets and no facet changes. Where the type can be updated in one of them and
 	// provider.SharesID, that update is left to Cloud Control.
@@ -76,12 +78,13 @@ type Kind[C any] struct {
 	Implied map[string]any
 	// CheckUpdate rejects an update that the service would fail halfway. It is called before the first facet and sends no request.
 	CheckUpdate func(c *Call[C]) error
-	// Find reads what an earlier create has made: by name, or by Call.Mark. KindNotFound or a zero Found: nothing.
+	// Find looks for the resource of an earlier create, by name or by Call.Mark. If there is none, it returns KindNotFound or a zero
+	// Found.
 	Find func(ctx context.Context, c *Call[C]) (Found, error)
-	// Stable returns how far the resource has come; nil: it is Settled when the call has been answered. An error ends the
-	// operation: the resource will not come any further.
+	// Stable returns how far the resource has stabilized. If it is nil, the resource is Settled as soon as the call returns. An error
+	// ends the operation, because the resource will not stabilize.
 	Stable func(ctx context.Context, c *Call[C]) (Level, error)
-	// Facets are the aspects that can be changed, in the order in which they are put.
+	// Facets are the groups of properties that can be updated, in the order in which they are applied.
 	Facets []Facet[C]
 	// Read returns the live resource c.PhysicalID, KindNotFound when there is none. c.Properties is empty in a drift check.
 	Read func(ctx context.Context, c *Call[C]) (Live, error)
@@ -89,44 +92,45 @@ type Kind[C any] struct {
 	Prepare func(ctx context.Context, c *Call[C]) error
 	// Delete removes the resource. After a KindNotFound, Gone or Read has to confirm that it is gone.
 	Delete func(ctx context.Context, c *Call[C]) error
-	// Snapshots: Prepare or Delete takes the final snapshot that Call.FinalSnapshot names.
+	// Snapshots is true if Prepare or Delete takes the final snapshot that Call.FinalSnapshot names.
 	Snapshots bool
-	// Gone reports whether a deleted resource has gone (KindNotFound: it has); nil: it has when Delete has been answered.
+	// Gone reports whether a deletion has finished; KindNotFound also means that it has. If Gone is nil, the deletion is finished when
+	// Delete returns.
 	Gone func(ctx context.Context, c *Call[C]) (bool, error)
 
-	// Unhandled lists properties of the type that this Kind can't set, with the reason: a resource that has one is made
-	// through Cloud Control.
+	// Unhandled lists the properties that this Kind can't set, with the reason. A resource that has one is created through Cloud
+	// Control.
 	Unhandled map[string]string
-	// Window is how long a create whose answer was lost is looked for, 30 seconds when it is 0. ByMark only.
+	// Window is how long to search for a resource after the response to its create was lost. 0 means 30 seconds. ByMark only.
 	Window time.Duration
 	// Deadline is how long an operation may take, 30 minutes when it is 0.
 	Deadline time.Duration
 }
 
-// Facet is an aspect of a resource that has a call of its own.
+// Facet is a group of a resource's properties that has its own API call, such as the versioning of a bucket.
 type Facet[C any] struct {
 	// Properties are the top-level properties that it covers.
 	Properties []string
-	// Created: Create sets them as well, so that a create does not put the facet.
+	// Created is true if Create also sets these properties, so a create skips Put.
 	Created bool
 	// AfterCreate makes every create put the facet. It is for a side effect that no property describes.
 	AfterCreate bool
-	// Defaults are what a property that is removed from the template becomes: Put finds it among the properties as if the
-	// template gave it. For a property without one Put asks Call.Removed. A property that is provider.KeptWhenRemoved gets its
-	// default only in a rollback to a resource that had no value for it. Every other default that is not empty needs a source in
-	// the Removals of package resourcetype.
+	// Defaults has the values for properties that are removed from the template. Put sees them as if the template had set them. For a
+	// property without a default, Put uses Call.Removed. A property that is provider.KeptWhenRemoved gets its default only in a
+	// rollback to a resource that had no value for it. Every other default that is not empty needs a source in the Removals of package
+	// resourcetype.
 	Defaults map[string]any
-	// Put sets the facet to c.Properties. It has the same effect made twice. A facet that takes several calls, each of which
-	// has to wait for the one before, makes one of them and answers ErrAgain while others are left.
+	// Put applies the facet's values from c.Properties. It must be idempotent. If a facet needs several calls that each wait for the
+	// previous one, Put makes one call and returns ErrAgain while more remain.
 	Put func(ctx context.Context, c *Call[C]) error
-	// Settle: the resource has to be Usable again before the next facet.
+	// Settle is true if the provider must wait until the resource is Usable again before it applies the next facet.
 	Settle bool
 }
 
 // ErrAgain is what Put answers to be called once more when the resource is Usable again.
 var ErrAgain = errors.New("the facet is to be put again")
 
-// Found is what Find has found.
+// Found is the result of Kind.Find.
 type Found struct {
 	// ID is the physical id; "" when there is nothing.
 	ID string
@@ -150,7 +154,7 @@ type Live struct {
 type Call[C any] struct {
 	provider.Request
 	Client C
-	// Doubt: an earlier call of this operation, without an answer, may have made what is to be created.
+	// Doubt is true if an earlier call of this operation has an unknown outcome, and may already have created the resource.
 	Doubt bool
 	// unmarked: see position.
 	unmarked bool

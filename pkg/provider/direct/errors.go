@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Errors are the kinds of a service's own error codes. They come before those that all services share (commonErrors).
+// Errors classifies a service's own error codes. It takes precedence over the codes that all services share (commonErrors).
 type Errors map[string]provider.Kind
 
 // Codes returns Errors from the codes of each kind, with spaces between them.
@@ -126,7 +126,7 @@ func HandOver(message string) error {
 	return &provider.Error{Kind: provider.KindImmutable, Code: provider.CodeHandOver, Message: message}
 }
 
-// Says reports whether a service has refused a call with some words: for what it has no code of its own.
+// Says reports whether a service's error message contains the given words. Use it for errors that have no code of their own.
 func Says(err error, words string) bool {
 	refusal, ok := errors.AsType[smithy.APIError](err)
 	return ok && strings.Contains(refusal.ErrorMessage(), words)

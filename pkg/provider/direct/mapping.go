@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Renames are the fields that a service calls otherwise than CloudFormation, case aside: by CloudFormation's path
-// ("Code/ImageUri", "Rules/*/Id"), the service's name of the last element.
+// Renames lists the fields whose name in the service's API differs from CloudFormation's by more than case. The key is CloudFormation's
+// path ("Code/ImageUri", "Rules/*/Id"), and the value is the service's name for the last element.
 type Renames map[string]string
 
 // Into writes properties into an SDK input, by name without regard to case. Only the properties named are taken: all when

@@ -8,17 +8,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// PolicyOn describes a type that is one policy on several resources, like AWS::SNS::TopicPolicy. Its id is made of those that it was
-// created with.
+// PolicyOn describes a type that applies one policy to several resources, like AWS::SNS::TopicPolicy. Its physical ID is built from the
+// resources that it was created with.
 type PolicyOn[C any] struct {
 	Type string
 	// Property lists the resources; What is the word for one.
 	Property, What string
-	// FirstOnly: the id is the first of the resources. Otherwise it is all of them, with commas between.
+	// FirstOnly is true if the physical ID is the first resource. Otherwise it is all of them, separated by commas.
 	FirstOnly bool
 	// Errors are those of the service.
 	Errors Errors
-	// Put sets the policy of a resource, Remove goes back to that of a new one, and Get reads it: nil where it is that of a new one.
+	// Put sets the policy of a resource. Remove restores the default policy. Get reads the policy, and returns nil for the default.
 	Put    func(ctx context.Context, c *Call[C], resource, policy string) error
 	Remove func(ctx context.Context, c *Call[C], resource string) error
 	Get    func(ctx context.Context, c *Call[C], resource string) (*string, error)

@@ -46,7 +46,7 @@ type position struct {
 	Tries int `json:"tries,omitempty"`
 	// Stumbles counts the calls that failed in this phase, one after the other: waiting for the resource does not use them up.
 	Stumbles int `json:"stumbles,omitempty"`
-	// Doubts counts the creates without an answer; DoubtSince is when the last one was made.
+	// Doubts counts the create calls with an unknown outcome. DoubtSince is the time of the last one.
 	Doubts     int       `json:"doubts,omitempty"`
 	DoubtSince time.Time `json:"doubtSince,omitzero"`
 	// Unsent is true until the lookup before the first create has ended. No create request of the operation has been sent until then.

@@ -28,7 +28,8 @@ func (c *Call[C]) Emptied(property string) bool {
 	return len(Texts(c.Previous[property])) > 0 && len(Texts(c.Properties[property])) == 0
 }
 
-// Members tells what to add to a live list, and what to take out, for it to follow a property. What somebody else has added stays.
+// Members returns the items to add to and remove from a live list so that it reflects a list property. Items that someone else added
+// are kept.
 func (c *Call[C]) Members(property string, live []string) (add, drop []string) {
 	want := Texts(c.Properties[property])
 	gone := Without(Texts(c.Previous[property]), want)

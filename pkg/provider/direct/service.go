@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// Service is the types of one AWS service.
+// Service groups the resource types of one AWS service.
 type Service[C any] struct {
 	// Name is the service's endpoint prefix: "sqs".
 	Name string
@@ -27,7 +27,7 @@ func NewService[C, O any](name string, client func(aws.Config, ...func(*O)) C, e
 	return Service[C]{Name: name, New: func(cfg aws.Config) C { return client(cfg) }, Errors: errors, Kinds: kinds}
 }
 
-// Set is a Service of whatever client.
+// Set is a Service with any client type.
 type Set interface {
 	// Providers makes a provider for each type.
 	Providers(Env) map[string]provider.Provider
@@ -42,17 +42,17 @@ type Env struct {
 	Clock  clock.Clock
 }
 
-// Coverage tells which properties of a type its provider can set.
+// Coverage lists which properties of a type its provider can set.
 type Coverage struct {
 	Type    string
 	Handled []string
-	// Fixed are the handled ones that nothing can change once the resource is made.
+	// Fixed are the handled properties that can't be changed after the resource is created.
 	Fixed []string
 	// Defaults are the values that its facets send for removed properties.
 	Defaults map[string]any
 	// Unhandled are the others, with the reason.
 	Unhandled map[string]string
-	// CloudControl: it takes the resources that have one of the others.
+	// CloudControl is true if Cloud Control provisions the resources that have an unhandled property.
 	CloudControl bool
 }
 

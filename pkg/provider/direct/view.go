@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-// View says where a service's description of a resource has what, by paths like "Groups/*/GroupId".
+// View locates properties and attributes in a service's description of a resource, by paths like "Groups/*/GroupId".
 type View struct {
 	// Properties are those that are not under their own names. One with the path "" is not read.
 	Properties map[string]string
@@ -94,7 +94,7 @@ func Dig(v any, path string) any {
 	return nil
 }
 
-// Asks is AsksAny for one property.
+// Asks reports whether a Read should make the extra API call that one property needs. See AsksAny.
 func (c *Call[C]) Asks(property string) bool { return c.AsksAny(property) }
 
 // AsksAny reports whether a Read should make the extra API call that some properties need. It should if the template or the state has

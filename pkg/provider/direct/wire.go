@@ -8,13 +8,13 @@ import (
 	"github.com/aws/smithy-go/middleware"
 )
 
-// Recorder notes the calls that clients make: add Middleware to the APIOptions of their configuration.
+// Recorder records the calls that clients make. Add its Middleware to the APIOptions of their configuration.
 type Recorder struct {
-	// Lose, when there is one, is asked before each call is sent, counted from 1. It may return an error to answer with: at once,
-	// or, when sent is true, after the service has done what it was asked to.
+	// Lose, if set, is called before each request, with n counting from 1. It may return an error to inject. If sent is true, the
+	// service still executes the request first.
 	Lose func(n int, operation string) (answer error, sent bool)
 
-	// Heard, when there is one, is told of each call that has ended.
+	// Heard, if set, is called after each call has ended.
 	Heard func(WireCall)
 
 	mu    sync.Mutex
@@ -24,9 +24,9 @@ type Recorder struct {
 // WireCall is one call.
 type WireCall struct {
 	Operation string // "CreateQueue"
-	// Sent: the service has got it.
+	// Sent is true if the service received the request.
 	Sent bool
-	// Err is what the caller got; Answer what the service said.
+	// Err is the error that the caller got, and Answer is the error that the service returned.
 	Err, Answer error
 }
 

@@ -1,5 +1,5 @@
-// Package ecs provisions clusters, task definitions and services through the API of Amazon Elastic Container Service. What is deleted
-// there is still described for a while, as INACTIVE.
+// Package ecs provisions clusters, task definitions and services through the API of Amazon Elastic Container Service. ECS keeps
+// describing a deleted resource for a while, with the status INACTIVE.
 package ecs
 
 import (

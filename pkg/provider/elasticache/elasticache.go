@@ -1,5 +1,5 @@
 // Package elasticache provisions cache clusters, replication groups and their subnet groups through the API of Amazon ElastiCache.
-// Resharding, and what else takes a group through several steps, is Cloud Control's.
+// Cloud Control handles resharding and other changes to a group that take several steps.
 package elasticache
 
 import (

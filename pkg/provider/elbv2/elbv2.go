@@ -1,5 +1,5 @@
 // Package elbv2 provisions load balancers, their target groups, listeners and rules through the API of Elastic Load Balancing. Its
-// creates answer a name that is taken with the resource that has it, where the settings are the same: all look first.
+// create calls return the existing resource if the name is taken and the settings match, so every provider checks for one first.
 package elbv2
 
 import (

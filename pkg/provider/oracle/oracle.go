@@ -1,7 +1,6 @@
-// Package oracle compares two ways to deploy one template: an emulator's own CloudFormation, and the engine with the
-// direct providers on the services of the same emulator. What the two leave is read through the services and compared resource
-// by resource, value by value. Every difference is mended or explained (differences.json), with the page that decides.
-// The test that deploys carries the build tag "emulators".
+// Package oracle deploys one template to an emulator in two ways: with the emulator's own CloudFormation, and with the engine and the
+// SDK providers. It reads both results through the services and compares every value of every resource. Each difference must be fixed,
+// or explained in differences.json with the documentation page that decides it. The test that deploys has the build tag "emulators".
 package oracle
 
 import (

@@ -1,9 +1,9 @@
-// Package pace puts a token bucket in front of a provider: one for each account, region, service and kind of call,
-// shared by everything that one process does. A bucket that is let down by its service shrinks its rate at once and
-// wins it back slowly (additive increase, multiplicative decrease: https://en.wikipedia.org/wiki/Additive_increase/multiplicative_decrease),
-// so that a wave settles at what the service takes instead of meeting its refusals over and over.
+// Package pace rate-limits a provider with token buckets. A process shares one bucket per account, region, service and kind of call.
+// When the service throttles a request, the bucket lowers its rate at once and then raises it slowly (additive increase, multiplicative
+// decrease: https://en.wikipedia.org/wiki/Additive_increase/multiplicative_decrease). A wave thus converges on the rate that the
+// service accepts instead of being throttled repeatedly.
 //
-// What several processes do at a time is not known here; the planner paces that (plan.Pace).
+// The planner limits the combined rate of several processes (plan.Pace).
 package pace
 
 import (

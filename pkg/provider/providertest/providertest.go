@@ -1,8 +1,8 @@
-// Package providertest is the conformance suite of provider.Provider: what every implementation must do with a
-// resource from its creation to after its end, whichever service is behind it.
+// Package providertest is the conformance suite for provider.Provider. It checks what every implementation must do during a resource's
+// lifecycle and after its deletion.
 //
-// A provider's test describes resources as cases and calls Run. The suite knows no service. It never sleeps: a
-// subject whose operations take time hands in how time passes.
+// A provider's test describes resources as cases and calls Run. The suite is independent of any service. It never sleeps: if the
+// provider's operations take time, the test supplies a way to advance the time.
 package providertest
 
 import (

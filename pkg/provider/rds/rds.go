@@ -1,5 +1,5 @@
-// Package rds provisions databases, their clusters, subnet groups and parameter groups through the API of Amazon RDS. Restores and
-// replicas are Cloud Control's.
+// Package rds provisions databases, their clusters, subnet groups and parameter groups through the API of Amazon RDS. Cloud Control
+// handles restores and replicas.
 package rds
 
 import (

@@ -1,5 +1,5 @@
-// Package secretsmanager provisions the resource types of AWS Secrets Manager through its own API. What a secret holds
-// is sent and never read: no attribute, live property or error has it.
+// Package secretsmanager provisions the resource types of AWS Secrets Manager through its own API. The provider sends a secret's value
+// but never reads it, so no attribute, live property or error contains it.
 package secretsmanager
 
 import (

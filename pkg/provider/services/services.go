@@ -1,4 +1,4 @@
-// Package services lists the services whose resource types have direct providers: one line each.
+// Package services lists the services whose resource types have SDK providers, one per line.
 package services
 
 import (

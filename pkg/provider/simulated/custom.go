@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-// Custom sends the requests of custom resources to the sandbox's simulated handler. The client token is the request id, so a
-// repeated step is one request to the handler. Like the handlers of AWS it is attended until others wait for the step, and its
-// response is polled for then.
+// Custom sends the requests of custom resources to the sandbox's simulated handler. The client token is the request ID, so the handler
+// sees a repeated step as the same request. As on AWS, a step waits for the handler until Request.Release is closed, and the response
+// is polled for after that.
 type Custom struct{ Client Client }
 
 var _ provider.Provider = (*Custom)(nil)

@@ -1,6 +1,6 @@
-// Package simulated provides what the sandbox serves beside Cloud Control: types through its direct API, which stands for
-// the services' own, and custom resources, through its simulated handler. Both are recorded as "sdk", as the services'
-// own providers are, and have the physical ids and attributes that those give them.
+// Package simulated has the sandbox's providers other than Cloud Control. Direct provisions types through the sandbox's direct API,
+// which simulates the services' own APIs. Custom provisions custom resources through a simulated handler. Both use the route "sdk", and
+// return the same physical IDs and attributes as the real providers.
 package simulated
 
 import (
@@ -19,8 +19,8 @@ import (
 // Client returns the sandbox's client for one account and region.
 type Client func(account, region string) *sandbox.Client
 
-// Direct provisions types through the direct API: those that have a direct provider, and those that Cloud Control cannot
-// provision.
+// Direct provisions types through the sandbox's direct API: those that have an SDK provider, and those that Cloud Control does not
+// support.
 type Direct struct {
 	Client Client
 	Clock  clock.Clock

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-// Snapshots wraps a provider of sandbox resources and takes the final snapshots that it can't take itself: in the
-// sandbox those are a note of what was there.
+// Snapshots wraps a provider of sandbox resources and takes the final snapshots that the provider can't take itself. In the sandbox, a
+// snapshot is a record of the deleted resource.
 type Snapshots struct {
 	provider.Provider
 	Client Client

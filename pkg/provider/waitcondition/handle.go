@@ -1,5 +1,6 @@
-// Package waitcondition provisions wait conditions and their handles. Only CloudFormation has an address that anybody can signal for twelve
-// hours and that counts every signal, so each handle is a small stack there, slipway-wait-…, and its conditions are resources of that stack.
+// Package waitcondition provisions wait conditions and their handles. Only CloudFormation offers a URL that anyone can signal for
+// twelve hours and that counts every signal. So each handle is a small CloudFormation stack, slipway-wait-…, and its wait conditions
+// are resources of that stack.
 package waitcondition
 
 import (

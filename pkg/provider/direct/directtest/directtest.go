@@ -1,4 +1,4 @@
-// Package directtest lets the tests of direct providers answer for the services.
+// Package directtest lets the tests of SDK providers supply the services' responses.
 package directtest
 
 import (

@@ -18,7 +18,7 @@ import (
 type Operation struct {
 	Types   direct.Set
 	Request provider.Request
-	// Answer stands for the service. It is told the call: its Action or X-Amz-Target, else its method and path.
+	// Answer returns the fake service's response. call is the request's Action or X-Amz-Target, or else its method and path.
 	Answer func(call, sent string) (status int, answer string)
 	// Crashing: every poll is made twice, as by a process that dies before it has stored its handle, and the next one.
 	Crashing bool

@@ -1,6 +1,6 @@
-// Package mapped makes a direct.Kind of a mapping: which calls of a service create, read and delete a type, and what they call the resource.
-// It serves the services that speak JSON, through internal/aws/jsonapi, and links no client of theirs. What is special about a type is a
-// function in its own package.
+// Package mapped builds a direct.Kind from a declaration of the API calls that create, read and delete a type, and of the fields that
+// identify the resource. It supports services with a JSON protocol through internal/aws/jsonapi, without linking their SDK clients.
+// Behavior that is specific to a type is a function in that type's package.
 package mapped
 
 import (

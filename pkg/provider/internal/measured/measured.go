@@ -1,4 +1,4 @@
-// Package measured keeps what runs against emulators have measured, a JSON file for each case.
+// Package measured stores the measurements of runs against emulators, in one JSON file per case.
 package measured
 
 import (
