@@ -44,7 +44,10 @@ func Scrub(ctx context.Context, s *Session) error {
 	known := map[string]string{}
 	for _, st := range stacks {
 		c := &scrubbing{Session: s, stack: st, known: known}
-		if at := slices.IndexFunc(plans, func(p *planner.Stack) bool { return p.View.Stack == st.Name && p.View.Region == st.Region }); at >= 0 {
+		same := func(p *planner.Stack) bool {
+			return p.View.Stack == st.Name && p.View.Account == st.Account && p.View.Region == st.Region
+		}
+		if at := slices.IndexFunc(plans, same); at >= 0 {
 			c.wanted, c.outputs = plans[at].Wanted(), plans[at].Outputs.Values
 		}
 		if err := c.collectSecrets(ctx); err != nil {
