@@ -362,9 +362,7 @@ func caller(getenv func(string) string) string {
 	if u, err := user.Current(); err == nil && u.Username != "" {
 		name = u.Username
 	}
-	if name == "" {
-		name = "unknown"
-	}
+	name = cmp.Or(name, "unknown")
 	host, err := os.Hostname()
 	if err != nil {
 		host = "unknown"

@@ -64,10 +64,7 @@ func holder(l state.StandingLock) string {
 	if l.Unreadable {
 		return "an unreadable lock"
 	}
-	who := l.Owner
-	if who == "" {
-		who = "an unknown owner"
-	}
+	who := cmp.Or(l.Owner, "an unknown owner")
 	if l.Operation != "" {
 		who += " for " + l.Operation
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,10 +15,7 @@ const helpWidth = 100
 // our own and not cobra's template, because cobra can't group flags and its template functions are global.
 func helpText(cmd *cobra.Command) string {
 	var b strings.Builder
-	text := cmd.Long
-	if text == "" {
-		text = cmd.Short + "."
-	}
+	text := cmp.Or(cmd.Long, cmd.Short+".")
 	b.WriteString(strings.TrimSpace(text) + "\n\nUsage\n  ")
 	if cmd.HasAvailableSubCommands() && cmd.Use == cmd.Name() {
 		b.WriteString(cmd.CommandPath() + " COMMAND [flags]\n")
@@ -94,10 +92,7 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 		if sets[h] == nil {
 			continue
 		}
-		title := h
-		if title == "" {
-			title = "Other flags"
-		}
+		title := cmp.Or(h, "Other flags")
 		b.WriteString("\n" + title + "\n" + strings.TrimRight(sets[h].FlagUsagesWrapped(helpWidth), "\n") + "\n")
 	}
 }

@@ -102,8 +102,7 @@ func (env *environment) exitCode(ctx context.Context, cmd *cobra.Command, err er
 	if err == nil {
 		return exitDone
 	}
-	var exit exitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[exitError](err); ok {
 		return exit.code
 	}
 	list := problems(cmd, err)

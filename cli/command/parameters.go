@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -202,8 +203,7 @@ func (f parameterFlags) readFile(ctx context.Context, stacks []*assembly.Stack) 
 	if err == nil {
 		body, err = input.JSON(body)
 	}
-	var text *input.Error
-	if errors.As(err, &text) {
+	if _, ok := errors.AsType[*input.Error](err); ok {
 		err = fmt.Errorf("%s: %w", f.File, err)
 	}
 	if err != nil {
@@ -260,7 +260,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 			if e.UsePreviousValue && e.ParameterValue == nil {
 				continue // what a deploy does with what it is not given
 			}
-			value, ok := parameterText(e.ParameterValue)
+			value, ok := scalar.Text(e.ParameterValue)
 			if e.ParameterKey == "" || !ok {
 				return nil, "entry " + strconv.Itoa(i+1) + " needs a ParameterKey and a ParameterValue that is text"
 			}
@@ -273,7 +273,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 		return nil, problem
 	}
 	for _, e := range entries {
-		if value, ok := parameterText(e.value); ok {
+		if value, ok := scalar.Text(e.value); ok {
 			list = append(list, given{key: e.key, value: value, from: "--parameters-file"})
 			continue
 		}
@@ -282,7 +282,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 			return nil, e.key + " is neither text nor an object of a stack's parameters"
 		}
 		for _, p := range inner {
-			value, ok := parameterText(p.value)
+			value, ok := scalar.Text(p.value)
 			if !ok {
 				return nil, e.key + "." + p.key + " is not text, a number or a boolean"
 			}
@@ -343,20 +343,4 @@ func rest(dec *json.Decoder) ([]entry, string) {
 		return nil, invalid
 	}
 	return list, ""
-}
-
-// parameterText is the text of a parameter's value as JSON gives it.
-func parameterText(v any) (string, bool) {
-	switch v := v.(type) {
-	case string:
-		return v, true
-	case json.Number:
-		return v.String(), true
-	case bool:
-		if v {
-			return "true", true
-		}
-		return "false", true
-	}
-	return "", false
 }

@@ -233,12 +233,7 @@ func (p planPrinter) change(c diff.Change, actions map[string]diff.Action) {
 }
 
 func namesReplacement(c diff.Change) bool {
-	for _, ch := range c.Changes {
-		if ch.Replacement != schema.ReplaceNever {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.Changes, func(ch diff.PropertyChange) bool { return ch.Replacement != schema.ReplaceNever })
 }
 
 func (p planPrinter) property(c diff.Change, ch diff.PropertyChange, actions map[string]diff.Action) {

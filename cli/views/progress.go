@@ -3,6 +3,7 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -61,9 +62,7 @@ func newProgress(expect Expectation) *progress {
 		done:     map[opKey]int{},
 		stacks:   map[string]int{},
 	}
-	for stack, n := range expect {
-		p.stacks[stack] = n
-	}
+	maps.Copy(p.stacks, expect)
 	return p
 }
 
@@ -99,9 +98,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	r := p.run(e)
 	switch e.Type {
 	case runlog.RunStarted:
-		if p.command == "" {
-			p.command = e.Command
-		}
+		p.command = cmp.Or(p.command, e.Command)
 	case runlog.Planned:
 		r.total = e.Total
 		delete(p.stacks, p.plannedAs(r.stack))
@@ -213,14 +210,9 @@ func (p *progress) counts() (ended, total int) {
 
 // flights lists what is going on, the oldest first.
 func (p *progress) flights() []*flight {
-	list := make([]*flight, 0, len(p.inFlight))
-	for _, f := range p.inFlight {
-		list = append(list, f)
-	}
-	slices.SortFunc(list, func(a, b *flight) int {
+	return slices.SortedFunc(maps.Values(p.inFlight), func(a, b *flight) int {
 		return cmp.Or(a.since.Compare(b.since), cmp.Compare(a.name, b.name), cmp.Compare(a.verb, b.verb))
 	})
-	return list
 }
 
 func (p *progress) rollingBack() bool {

@@ -88,10 +88,7 @@ func (s *Streams) StateTable(list []StateEntry) {
 		case e.Newer:
 			n = "newer format"
 		}
-		lock := e.LockedBy
-		if lock == "" {
-			lock = "-"
-		}
+		lock := cmp.Or(e.LockedBy, "-")
 		rows = append(rows, []string{e.Stack, e.Region, n, moment(e.LastModified), lock})
 	}
 	s.tableWithAccounts([]string{"stack", "region", "resources", "last modified", "locked by"}, rows, func(i int) string { return list[i].Account })
@@ -116,10 +113,7 @@ func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[s
 	}
 	var rows [][]string
 	for _, r := range resources {
-		by := r.ProvisionedBy
-		if by == "" {
-			by = "sdk"
-		}
+		by := cmp.Or(r.ProvisionedBy, "sdk")
 		rows = append(rows, []string{r.LogicalID, r.Type, r.PhysicalID, by})
 	}
 	if len(rows) > 0 {

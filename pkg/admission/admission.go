@@ -305,9 +305,7 @@ func (a *admitting) deploy(ctx context.Context, arch *archive, asm *assembly.Ass
 // request asks the policy for every stack and makes the request.
 func (a *admitting) request(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, region, role string) (run.Request, error) {
 	d := a.desk
-	if region == "" {
-		region = d.Region
-	}
+	region = cmp.Or(region, d.Region)
 	if len(stacks) == 0 {
 		return run.Request{}, refusal("the submission names no stack", "", "")
 	}

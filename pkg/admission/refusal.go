@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -34,9 +35,7 @@ func illegal(s runlog.StackRef) string {
 }
 
 func refusal(summary, detail, next string) diag.Diagnostics {
-	if next == "" {
-		next = "Run the command again, with the release of Slipway that the control plane has."
-	}
+	next = cmp.Or(next, "Run the command again, with the release of Slipway that the control plane has.")
 	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
 }
 

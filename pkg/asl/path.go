@@ -2,6 +2,7 @@ package asl
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/theory/jsonpath"
@@ -148,9 +149,7 @@ func (p path) setAt(v any, steps []step, value any) (any, error) {
 		return nil, err
 	}
 	changed := make(map[string]any, len(object)+1)
-	for k, old := range object {
-		changed[k] = old
-	}
+	maps.Copy(changed, object)
 	changed[steps[0].name] = below
 	return changed, nil
 }

@@ -132,8 +132,7 @@ func (v *visit) serviceFailure(err error) error {
 	if errors.Is(err, ErrClosed) {
 		return err
 	}
-	var refused *APIError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*APIError](err); ok {
 		cause := fmt.Sprintf("%s (Service: AWSStepFunctions; Status Code: 400; Error Code: %s; Request ID: %s; Proxy: null)", refused.Message, refused.Code, v.requestID())
 		return &failure{name: "StepFunctions." + refused.Code + "Exception", cause: cause}
 	}

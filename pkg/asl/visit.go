@@ -147,8 +147,7 @@ func (v *visit) fill(t *template, data any) (any, error) {
 		return data, nil
 	}
 	filled, err := t.fill(data, v.context)
-	var missing *missingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*missingError](err); ok {
 		// Step Functions names this States.Runtime, although its guide lists States.ParameterPathFailure.
 		return nil, v.runtime("%s", missing.Error())
 	}

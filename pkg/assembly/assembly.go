@@ -2,7 +2,11 @@
 // annotations. Package synth runs the app that writes the assembly, and package asset publishes the assets.
 package assembly
 
-import "github.com/slipway-cdk/slipway/pkg/construct"
+import (
+	"cmp"
+
+	"github.com/slipway-cdk/slipway/pkg/construct"
+)
 
 // MissingContext is a value that the app asked for and the manifest lists as missing.
 type MissingContext struct {
@@ -67,14 +71,7 @@ func (s *Stack) Dependencies() []*Stack { return append([]*Stack(nil), s.deps...
 
 // Env is the environment as the manifest writes it: "aws://unknown-account/eu-west-1".
 func (s *Stack) Env() string {
-	account, region := s.Account, s.Region
-	if account == "" {
-		account = "unknown-account"
-	}
-	if region == "" {
-		region = "unknown-region"
-	}
-	return "aws://" + account + "/" + region
+	return "aws://" + cmp.Or(s.Account, "unknown-account") + "/" + cmp.Or(s.Region, "unknown-region")
 }
 
 // AssetKind distinguishes files from container images.

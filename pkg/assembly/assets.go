@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -196,10 +197,7 @@ func badAsset(id, why string) error {
 
 // label is how messages call an asset.
 func label(a Asset) string {
-	if a.DisplayName != "" {
-		return a.DisplayName
-	}
-	return a.ID
+	return cmp.Or(a.DisplayName, a.ID)
 }
 
 // annotations collects the messages that constructs left (Annotations.of(…).addWarning and its like), the

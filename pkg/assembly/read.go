@@ -124,10 +124,7 @@ func (r *reader) directory(dir, idPrefix string) ([]*Stack, error) {
 }
 
 func stackName(id string, a *artifact) string {
-	if a.Properties.StackName != "" {
-		return a.Properties.StackName
-	}
-	return id
+	return cmp.Or(a.Properties.StackName, id)
 }
 
 // stack reads one stack artifact: template, assets, annotations.
@@ -141,9 +138,7 @@ func (r *reader) stack(dir, id string, a *artifact, byID map[string]*artifact) (
 		TerminationProtection: a.Properties.TerminationProtection,
 		NotificationARNs:      a.Properties.NotificationARNs,
 	}
-	if s.DisplayName == "" {
-		s.DisplayName = id
-	}
+	s.DisplayName = cmp.Or(s.DisplayName, id)
 	var err error
 	if s.Account, s.Region, err = parseEnvironment(a.Environment); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package assembly
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"path/filepath"
@@ -41,13 +42,10 @@ func (f files) template(path string) ([]byte, error) {
 	if err == nil && isYAML(path, b) {
 		b, err = template.FromYAML(b)
 	}
-	var problems diag.Diagnostics
-	if errors.As(err, &problems) {
+	if problems, ok := errors.AsType[diag.Diagnostics](err); ok {
 		why := problems[0]
 		why.Summary, why.Detail = "cannot read "+path, why.Summary+": "+why.Detail
-		if why.Next == "" {
-			why.Next = "Correct the template."
-		}
+		why.Next = cmp.Or(why.Next, "Correct the template.")
 		return nil, diag.Diagnostics{why}
 	}
 	if err != nil {

@@ -4,6 +4,7 @@
 package asset
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -219,9 +220,7 @@ func Resolve(d assembly.Destination, env Env) (Location, error) {
 		}
 		*f.to = v
 	}
-	if loc.Region == "" {
-		loc.Region = env.Region
-	}
+	loc.Region = cmp.Or(loc.Region, env.Region)
 	return loc, nil
 }
 
@@ -251,8 +250,5 @@ func substitute(s string, env Env) (string, error) {
 func PartitionOf(region string) string { return partition.Of(region).Name }
 
 func label(a assembly.Asset) string {
-	if a.DisplayName != "" {
-		return a.DisplayName
-	}
-	return a.ID
+	return cmp.Or(a.DisplayName, a.ID)
 }

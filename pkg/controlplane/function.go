@@ -160,8 +160,7 @@ func (a about) texts() map[string]string {
 
 // nameOf is the name under which the state machine sees a failure.
 func nameOf(err error) string {
-	var failed *run.HandlerError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		return failed.Name
 	}
 	return run.ErrorUnavailable

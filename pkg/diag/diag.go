@@ -5,7 +5,9 @@
 package diag
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -80,12 +82,7 @@ type Diagnostics []Diagnostic
 
 // HasErrors reports whether any entry stops the work.
 func (ds Diagnostics) HasErrors() bool {
-	for _, d := range ds {
-		if d.Severity == Error {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ds, func(d Diagnostic) bool { return d.Severity == Error })
 }
 
 // Err returns the list as an error if it holds an error, and nil otherwise.
@@ -116,9 +113,7 @@ func Errorf(summary, detail string) Diagnostics {
 func (ds Diagnostics) InStack(stack string) Diagnostics {
 	out := make(Diagnostics, len(ds))
 	for i, d := range ds {
-		if d.Stack == "" {
-			d.Stack = stack
-		}
+		d.Stack = cmp.Or(d.Stack, stack)
 		out[i] = d
 	}
 	return out
@@ -130,12 +125,10 @@ func From(err error) Diagnostics {
 	if err == nil {
 		return nil
 	}
-	var list Diagnostics
-	if errors.As(err, &list) {
+	if list, ok := errors.AsType[Diagnostics](err); ok {
 		return list
 	}
-	var one Diagnostic
-	if errors.As(err, &one) {
+	if one, ok := errors.AsType[Diagnostic](err); ok {
 		return Diagnostics{one}
 	}
 	return Diagnostics{{Severity: Error, Summary: err.Error()}}

@@ -165,8 +165,7 @@ func (x *examination) otherStorage(ctx context.Context, name string, inside *aws
 	// S3 tells everybody whether a bucket name is taken. This request uses the caller's own credentials.
 	bucket, repository := targets[0], targets[1]
 	err := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: account}, false).CheckTarget(ctx, bucket)
-	var missing *asset.MissingTargetError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*asset.MissingTargetError](err); ok {
 		x.say(name, Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)
 		return
 	}

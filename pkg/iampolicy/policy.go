@@ -11,6 +11,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strconv"
 )
 
@@ -49,9 +50,7 @@ func (s Statement) If(operator, key string, values ...string) Statement {
 		if condition[o] == nil {
 			condition[o] = map[string][]string{}
 		}
-		for k, v := range keys {
-			condition[o][k] = v
-		}
+		maps.Copy(condition[o], keys)
 	}
 	s.Condition = condition
 	return s

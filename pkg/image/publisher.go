@@ -81,8 +81,7 @@ func (p *Publisher) PublishImage(ctx context.Context, a assembly.Asset, env asse
 		out.Status, out.Reason = asset.Skipped, none.Error()+"; --build makes that an error"
 		return out, nil
 	}
-	var said diag.Diagnostics
-	if errors.As(err, &said) {
+	if _, ok := errors.AsType[diag.Diagnostics](err); ok {
 		return asset.Outcome{}, err // it names the image
 	}
 	if err != nil {

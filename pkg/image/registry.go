@@ -78,8 +78,7 @@ func (r Remote) Has(ctx context.Context, at Place) (bool, error) {
 		return false, err
 	}
 	_, err = remote.Head(tag, options...)
-	var refused *transport.Error
-	if errors.As(err, &refused) && refused.StatusCode == http.StatusNotFound {
+	if refused, ok := errors.AsType[*transport.Error](err); ok && refused.StatusCode == http.StatusNotFound {
 		return false, nil
 	}
 	return err == nil, refusal(ctx, at, err)

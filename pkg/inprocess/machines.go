@@ -77,8 +77,7 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	if err != nil && f.plane.Unwritable != nil && f.plane.Unwritable(err) {
 		f.plane.leave(err)
 	}
-	var failed *run.HandlerError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*run.HandlerError](err); ok {
 		return nil, &asl.FunctionError{Type: failed.Name, Message: failed.Error()}
 	}
 	return out, err

@@ -3,6 +3,7 @@ package intrinsic
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -27,9 +28,7 @@ func (b bindings) has(name string) bool {
 func (b bindings) with(name string) bindings {
 	out := b
 	out.values = make(map[string]string, len(b.values)+1)
-	for k, v := range b.values {
-		out.values[k] = v
-	}
+	maps.Copy(out.values, b.values)
 	out.longest = max(b.longest, len(name))
 	return out
 }

@@ -3,6 +3,8 @@ package intrinsic
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"sort"
 	"strconv"
 	"sync"
@@ -69,11 +71,7 @@ func (r *Resolver) evaluation(p place) *evaluation {
 }
 
 func conditionNames(s *Scope) []string {
-	var names []string
-	for name := range s.Conditions {
-		names = append(names, name)
-	}
-	return names
+	return slices.Collect(maps.Keys(s.Conditions))
 }
 
 func (e *evaluation) suggest(name string, candidates []string) string {

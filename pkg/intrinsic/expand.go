@@ -3,6 +3,7 @@ package intrinsic
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
@@ -39,9 +40,7 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 	}
 	x := &expansion{source: t, resolver: NewResolver(&Scope{Template: t, Parameters: params, Pseudo: pseudo}), loops: map[string]string{}}
 	root := make(map[string]any, len(t.Document))
-	for k, v := range t.Document {
-		root[k] = v
-	}
+	maps.Copy(root, t.Document)
 	order := map[string][]string{"Parameters": t.SectionOrder["Parameters"]}
 	section := func(name string, one func(v any, path string) any) bool {
 		if m, ok := t.Document[name].(map[string]any); ok {

@@ -1,11 +1,13 @@
 package intrinsic
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -81,9 +83,7 @@ func (e *evaluation) getAZs(arg any, path string) any {
 	if !ok {
 		return e.fail(path, "Fn::GetAZs takes the name of a region", "found "+kindOf(v))
 	}
-	if region == "" {
-		region = e.scope.Pseudo.Region
-	}
+	region = cmp.Or(region, e.scope.Pseudo.Region)
 	zones := e.scope.Zones[region]
 	if len(zones) == 0 {
 		if e.needs != nil {
@@ -92,11 +92,7 @@ func (e *evaluation) getAZs(arg any, path string) any {
 		}
 		return e.fail(path, "the availability zones of "+region+" are not known", "the region does not exist or is not enabled for the account")
 	}
-	out := make([]any, len(zones))
-	for i, z := range zones {
-		out[i] = z
-	}
-	return out
+	return collections.AnyList(zones)
 }
 
 // What another stack publishes is named, in Unknown.Refs and Mark.Secrets, by one of these and the export's name or StackOutput.Key.

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
@@ -81,11 +82,7 @@ func (p Pseudo) Value(name string) (any, bool) {
 	case "AWS::AccountId":
 		return p.AccountID, true
 	case "AWS::NotificationARNs":
-		out := make([]any, len(p.NotificationARNs))
-		for i, arn := range p.NotificationARNs {
-			out[i] = arn
-		}
-		return out, true
+		return collections.AnyList(p.NotificationARNs), true
 	case "AWS::NoValue":
 		return NoValue{}, true
 	case "AWS::Partition":

@@ -4,6 +4,7 @@
 package intrinsic
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync"
@@ -155,9 +156,7 @@ func InResource(err error, logicalID string) error {
 	}
 	out := make(diag.Diagnostics, len(ds))
 	for i, d := range ds {
-		if d.LogicalID == "" {
-			d.LogicalID = logicalID
-		}
+		d.LogicalID = cmp.Or(d.LogicalID, logicalID)
 		out[i] = d
 	}
 	return out

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -79,11 +80,7 @@ func (e *evaluation) split(arg any, path string) any {
 		return failed{}
 	}
 	parts := strings.Split(s, sep)
-	out := make([]any, len(parts))
-	for i, p := range parts {
-		out[i] = p
-	}
-	return out
+	return collections.AnyList(parts)
 }
 
 // selectItem evaluates Fn::Select. Items that are not chosen may be unknown

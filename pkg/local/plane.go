@@ -3,6 +3,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -75,13 +76,7 @@ var _ plane.Plane = (*Plane)(nil)
 
 // Open opens the plane in a directory, and makes it if it is not there.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
-	p := &Plane{account: opts.Account, region: opts.Region, dir: opts.Dir}
-	if p.account == "" {
-		p.account = sandbox.DefaultAccount
-	}
-	if p.region == "" {
-		p.region = sandbox.DefaultRegion
-	}
+	p := &Plane{account: cmp.Or(opts.Account, sandbox.DefaultAccount), region: cmp.Or(opts.Region, sandbox.DefaultRegion), dir: opts.Dir}
 	// Neither is touched unless both can be used.
 	if err := errors.Join(localdb.Check(ctx, filepath.Join(opts.Dir, localdir.Database)), sandbox.CheckDatabase(ctx, opts.Dir)); err != nil {
 		return nil, p.Explain(err)

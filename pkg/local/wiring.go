@@ -102,8 +102,7 @@ func (f facts) TypeSchema(_ context.Context, _, _, typeName string) ([]byte, err
 // is known.
 func (f facts) Attribute(ctx context.Context, account, region, typeName, id, name string) (string, bool, error) {
 	r, err := f.sandbox.Show(ctx, sandbox.Caller{Account: account, Region: region}, strings.TrimSuffix(typeName, "::Id"), id)
-	var refusal *sandbox.Refusal
-	if errors.As(err, &refusal) {
+	if _, ok := errors.AsType[*sandbox.Refusal](err); ok {
 		return "", false, nil
 	}
 	if err != nil {

@@ -46,10 +46,7 @@ func Refuse(stack string, uses []template.MacroUse) diag.Diagnostics {
 			continue
 		}
 		seen = append(seen, u.Name)
-		name := u.Name
-		if name == "" {
-			name = "that it does not name"
-		}
+		name := cmp.Or(u.Name, "that it does not name")
 		ds = append(ds, diag.Diagnostic{
 			Severity: diag.Error, Stack: stack, Path: u.Path,
 			Summary: "the template of stack " + stack + " needs the macro " + name,

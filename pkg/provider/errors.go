@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -55,10 +56,7 @@ func (e *Error) Error() string {
 	if msg == "" && e.Err != nil {
 		msg = e.Err.Error()
 	}
-	code := e.Code
-	if code == "" {
-		code = string(e.Kind)
-	}
+	code := cmp.Or(e.Code, string(e.Kind))
 	return fmt.Sprintf("%s: %s", code, msg)
 }
 
@@ -70,8 +68,7 @@ func KindOf(err error) Kind {
 	if err == nil {
 		return ""
 	}
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind
 	}
 	return KindFailed

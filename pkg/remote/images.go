@@ -71,8 +71,7 @@ func (p *Plane) images(ctx context.Context, stacks []*assembly.Stack) (map[strin
 }
 
 func inStack(err error, stack string) error {
-	var diags diag.Diagnostics
-	if errors.As(err, &diags) {
+	if diags, ok := errors.AsType[diag.Diagnostics](err); ok {
 		return diags.InStack(stack)
 	}
 	return err

@@ -15,6 +15,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"go.starlark.net/starlark"
@@ -88,9 +89,7 @@ func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 	}
 	thread.Load = modulesFor(driverModules)
 	own := starlark.StringDict{"get_object": driverModules["module:kubernetes"]["get_object"]}
-	for name, v := range universe {
-		own[name] = v
-	}
+	maps.Copy(own, universe)
 	for _, name := range lent {
 		own[name] = engine[name]
 	}

@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -95,13 +96,7 @@ func (c *Client) call(ctx context.Context, operation string, in directInput, out
 	if err != nil {
 		return fmt.Errorf("calling the sandbox: %w", err)
 	}
-	account, region := c.Account, c.Region
-	if account == "" {
-		account = DefaultAccount
-	}
-	if region == "" {
-		region = DefaultRegion
-	}
+	account, region := cmp.Or(c.Account, DefaultAccount), cmp.Or(c.Region, DefaultRegion)
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set(directHeader, directPrefix+operation)
 	// The sandbox reads the credential scope and checks no signature.

@@ -185,12 +185,7 @@ func (m *maker) candidates(path string) []string {
 	random := m.random(lowerDigits, 12)
 	var out []string
 	has := func(suffixes ...string) bool {
-		for _, s := range suffixes {
-			if strings.HasSuffix(last, s) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(last, s) })
 	}
 	switch {
 	case has("Arn", "ARN"):

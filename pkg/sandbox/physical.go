@@ -185,8 +185,6 @@ func attributesOf(t *schema.Type, model, answers map[string]any) map[string]any 
 			out[name] = v
 		}
 	}
-	for name, v := range answers {
-		out[name] = v
-	}
+	maps.Copy(out, answers)
 	return out
 }

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"maps"
@@ -127,9 +128,7 @@ func (w *referenceWalk) value(p *schema.Property, v any, path string, required b
 				e = *p.Elem
 			}
 			// A list's relation is that of its items.
-			if e.RelationType == "" {
-				e.RelationType = p.RelationType
-			}
+			e.RelationType = cmp.Or(e.RelationType, p.RelationType)
 			elem = &e
 		}
 		for _, item := range v {

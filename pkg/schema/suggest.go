@@ -2,6 +2,7 @@ package schema
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,10 +22,7 @@ func (t *Type) SuggestProperty(def *Definition, name string) string {
 	if def == nil {
 		def = &t.Definition
 	}
-	names := make([]string, 0, len(def.Properties))
-	for property := range def.Properties {
-		names = append(names, property)
-	}
+	names := slices.Collect(maps.Keys(def.Properties))
 	if found := closest(name, names, 1); len(found) > 0 {
 		return found[0]
 	}
@@ -33,10 +31,7 @@ func (t *Type) SuggestProperty(def *Definition, name string) string {
 
 // SuggestAttribute names the attribute that name may have been meant to be, "" when nothing is close.
 func (t *Type) SuggestAttribute(name string) string {
-	names := make([]string, 0, len(t.Attributes))
-	for attribute := range t.Attributes {
-		names = append(names, attribute)
-	}
+	names := slices.Collect(maps.Keys(t.Attributes))
 	if found := closest(name, names, 1); len(found) > 0 {
 		return found[0]
 	}

@@ -152,8 +152,7 @@ func (k *KMS) unwrap(ctx context.Context, wrapped []byte, context string) ([]byt
 	out, err := k.Client.Decrypt(ctx, &kms.DecryptInput{
 		KeyId: aws.String(k.KeyID), CiphertextBlob: wrapped, EncryptionContext: map[string]string{contextName: context},
 	})
-	var invalid *types.InvalidCiphertextException
-	if errors.As(err, &invalid) {
+	if _, ok := errors.AsType[*types.InvalidCiphertextException](err); ok {
 		return nil, ErrSealed
 	}
 	if err != nil {

@@ -74,8 +74,7 @@ func (k *SSMKeys) load(ctx context.Context) ([]byte, error) {
 		return k.keys, nil
 	}
 	keys, err := k.read(ctx)
-	var absent *types.ParameterNotFound
-	if errors.As(err, &absent) {
+	if _, ok := errors.AsType[*types.ParameterNotFound](err); ok {
 		if err = k.draw(ctx); err == nil {
 			keys, err = k.read(ctx)
 		}

@@ -3,6 +3,7 @@
 package statebucket
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,10 +75,7 @@ var ErrNone = errors.New("there is no state bucket")
 // Resolve finds the bucket of a choice for the account whose credentials cfg has, in whatever region it is. region is
 // the command's own; it is part of the legacy name only.
 func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choice) (Found, error) {
-	r := resolver{cfg: cfg, account: account, prefix: c.Prefix}
-	if r.prefix == "" {
-		r.prefix = DefaultPrefix
-	}
+	r := resolver{cfg: cfg, account: account, prefix: cmp.Or(c.Prefix, DefaultPrefix)}
 	if c.Bucket != "" {
 		at, err := r.look(ctx, c.Bucket)
 		switch {

@@ -149,13 +149,11 @@ func (d *decoder) member(key string, path []string) (any, error) {
 
 // explain adds line and column to a syntax error.
 func (d *decoder) explain(err error) error {
-	var ds diag.Diagnostics
-	if errors.As(err, &ds) {
+	if ds, ok := errors.AsType[diag.Diagnostics](err); ok {
 		return ds
 	}
 	offset := d.json.InputOffset()
-	var syntax *json.SyntaxError
-	if errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		offset = syntax.Offset
 	}
 	line, column := position(d.data, min(int(offset), len(d.data)))

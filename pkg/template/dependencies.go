@@ -1,6 +1,9 @@
 package template
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Live reports whether a resource exists under the evaluated conditions.
 func (t *Template) Live(id string, conditions map[string]bool) bool {
@@ -148,12 +151,7 @@ func firstTarget(t *Template, v any, typ string) string {
 }
 
 func refersTo(edges []Reference, target string) bool {
-	for _, e := range edges {
-		if e.Target == target {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(edges, func(e Reference) bool { return e.Target == target })
 }
 
 // closure is everything that a resource waits for, directly or not.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -141,11 +142,7 @@ func (g *gathering) asset(ctx context.Context, a assembly.Asset) error {
 func (g *gathering) digest(ctx context.Context) (*Package, error) {
 	limits := DefaultLimits()
 	p := &Package{paths: g.paths, Files: len(g.paths)}
-	names := make([]string, 0, len(g.paths))
-	for name := range g.paths {
-		names = append(names, name)
-	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(g.paths))
 	known := newNames()
 	for _, name := range names {
 		if err := ctx.Err(); err != nil {

@@ -64,8 +64,7 @@ func (i publishedImages) Published(ctx context.Context) ([]unused.Asset, error) 
 	})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
-		var absent *ecrtypes.RepositoryNotFoundException
-		if errors.As(err, &absent) {
+		if _, ok := errors.AsType[*ecrtypes.RepositoryNotFoundException](err); ok {
 			return nil, nil
 		}
 		if err != nil {

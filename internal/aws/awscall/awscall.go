@@ -11,8 +11,7 @@ import (
 
 // Code returns the AWS error code of a failed call, or "" if there is no code or there was no response.
 func Code(err error) string {
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		return api.ErrorCode()
 	}
 	return ""

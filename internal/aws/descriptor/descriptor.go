@@ -92,9 +92,7 @@ type ParameterReader interface {
 // Read reads the descriptor of the named control plane from the client's account and region. An empty name means DefaultName. If there is
 // no such control plane, the error wraps ErrNoPlane.
 func Read(ctx context.Context, client ParameterReader, plane string) (Descriptor, error) {
-	if plane == "" {
-		plane = DefaultName
-	}
+	plane = cmp.Or(plane, DefaultName)
 	if !planeName().MatchString(plane) {
 		return Descriptor{}, fmt.Errorf("%q cannot be the name of a control plane: names have up to 31 lower-case letters, digits and hyphens and begin with a letter", plane)
 	}

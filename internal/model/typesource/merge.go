@@ -1,6 +1,7 @@
 package typesource
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -104,9 +105,7 @@ func (m *merger) specFacts(t *schema.Type, s *specResource) {
 	case len(s.RefIdentifier) > 1:
 		t.RefIdentifier = s.RefIdentifier
 	}
-	if t.TagProperty == "" {
-		t.TagProperty = s.Tags.Property
-	}
+	t.TagProperty = cmp.Or(t.TagProperty, s.Tags.Property)
 	t.Replacements = m.replacements(t, s)
 }
 

@@ -1,6 +1,7 @@
 package typesource
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -100,9 +101,7 @@ func (m *merger) match(spec, reg []alternative) []alternative {
 			if a.kind != b.kind {
 				a.kind = schema.KindNumber
 			}
-			if a.name == "" {
-				a.name = b.name
-			}
+			a.name = cmp.Or(a.name, b.name)
 			break
 		}
 		if !slices.ContainsFunc(all, func(b alternative) bool { return same(a, b) }) {
@@ -224,9 +223,7 @@ func (m *merger) hasProperties(r *regSchema, depth int) bool {
 
 func (m *merger) shape(a alternative, both bool, hint string) *schema.Property {
 	p := &schema.Property{Kind: a.kind}
-	if a.name == "" {
-		a.name = hint
-	}
+	a.name = cmp.Or(a.name, hint)
 	switch a.kind {
 	case schema.KindObject:
 		p.Ref = m.define(a)

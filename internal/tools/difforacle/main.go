@@ -14,6 +14,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 )
 
@@ -79,9 +80,7 @@ type pair struct {
 // after returns the resource's properties with the change applied.
 func (p pair) after(before map[string]any) map[string]any {
 	out := make(map[string]any, len(before)+1)
-	for k, v := range before {
-		out[k] = v
-	}
+	maps.Copy(out, before)
 	if p.Gone {
 		delete(out, p.Property)
 	} else {

@@ -1,6 +1,7 @@
 package bridge
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -74,9 +75,7 @@ func New(opts Options) *Bridge {
 	if b.clock == nil {
 		b.clock = clock.Real{}
 	}
-	if b.opts.Concurrency == 0 {
-		b.opts.Concurrency = defaultConcurrency
-	}
+	b.opts.Concurrency = cmp.Or(b.opts.Concurrency, defaultConcurrency)
 	b.base, b.closing = context.WithCancel(context.Background())
 	return b
 }

@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -238,11 +240,7 @@ func s3Operation(r *http.Request) string {
 }
 
 func names(q url.Values) string {
-	var out []string
-	for name := range q {
-		out = append(out, name)
-	}
-	return strings.Join(out, ",")
+	return strings.Join(slices.Collect(maps.Keys(q)), ",")
 }
 
 // table is the table that a call of DynamoDB names, the first one of a transaction.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -133,9 +134,7 @@ func (b *Bridge) environment(f Function, dir, api string) ([]string, error) {
 		"AWS_ACCESS_KEY_ID": account, "AWS_SECRET_ACCESS_KEY": "bridge", "AWS_SESSION_TOKEN": "bridge",
 		"AWS_EC2_METADATA_DISABLED": "true",
 	}
-	for name, value := range f.Environment {
-		values[name] = value
-	}
+	maps.Copy(values, f.Environment)
 	values["AWS_LAMBDA_RUNTIME_API"] = api
 	if b.opts.Endpoint != nil {
 		endpoint, err := b.opts.Endpoint(f.Name)

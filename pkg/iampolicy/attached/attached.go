@@ -31,8 +31,7 @@ type Role struct {
 func ReadRole(ctx context.Context, client *iam.Client, name string) (Role, error) {
 	var role Role
 	got, err := client.GetRole(ctx, &iam.GetRoleInput{RoleName: &name})
-	var missing *types.NoSuchEntityException
-	if errors.As(err, &missing) {
+	if _, ok := errors.AsType[*types.NoSuchEntityException](err); ok {
 		return role, ErrNoRole
 	}
 	if err != nil {

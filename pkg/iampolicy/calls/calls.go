@@ -7,6 +7,7 @@
 package calls
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -50,9 +51,7 @@ func Of(r *http.Request, body []byte, in Place) ([]iampolicy.Call, error) {
 	if !ok {
 		return nil, fmt.Errorf("%s %s is not signed", r.Method, r.URL.Path)
 	}
-	if in.Partition == "" {
-		in.Partition = "aws"
-	}
+	in.Partition = cmp.Or(in.Partition, "aws")
 	q := request{Request: r, body: body, place: in, region: s.Region}
 	switch s.Service {
 	case "s3":

@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"net/http"
@@ -71,10 +72,7 @@ func (q request) s3() ([]iampolicy.Call, error) {
 
 // owner is the account whose bucket is meant.
 func (q request) owner() map[string][]string {
-	owner := q.Header.Get("X-Amz-Expected-Bucket-Owner")
-	if owner == "" {
-		owner = q.place.Account
-	}
+	owner := cmp.Or(q.Header.Get("X-Amz-Expected-Bucket-Owner"), q.place.Account)
 	return map[string][]string{"aws:ResourceAccount": {owner}}
 }
 
@@ -117,9 +115,7 @@ func Absent(r *http.Request, in Place) []iampolicy.Call {
 	if !ok || s.Service != "s3" || r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return nil
 	}
-	if in.Partition == "" {
-		in.Partition = "aws"
-	}
+	in.Partition = cmp.Or(in.Partition, "aws")
 	q := request{Request: r, place: in, region: s.Region}
 	bucket, key := q.bucketAndKey()
 	if key == "" {

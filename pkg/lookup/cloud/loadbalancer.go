@@ -77,8 +77,7 @@ func loadBalancers(ctx context.Context, client *elb.Client, q loadBalancerQuery)
 	pages := elb.NewDescribeLoadBalancersPaginator(client, input)
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
-		var none *types.LoadBalancerNotFoundException
-		if errors.As(err, &none) {
+		if _, ok := errors.AsType[*types.LoadBalancerNotFoundException](err); ok {
 			return nil, nil
 		}
 		if err != nil {

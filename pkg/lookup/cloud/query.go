@@ -23,8 +23,7 @@ func decode(q lookup.Query, into any) error {
 		return fmt.Errorf("reading the query's properties: %w", err)
 	}
 	err = format.Unmarshal(b, into)
-	var wrong *json.UnmarshalTypeError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Errorf("the query's %s is not of type %s", wrong.Field, wrong.Type)
 	}
 	if err != nil {

@@ -12,6 +12,7 @@
 package cloudcontrol
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -204,10 +205,7 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 	if ev == nil {
 		return provider.Progress{}, &provider.Error{Kind: provider.KindUnavailable, Message: "Cloud Control returned no progress event"}
 	}
-	id := aws.ToString(ev.Identifier)
-	if id == "" {
-		id = req.PhysicalID
-	}
+	id := cmp.Or(aws.ToString(ev.Identifier), req.PhysicalID)
 	switch ev.OperationStatus {
 	case types.OperationStatusSuccess:
 		if ev.Operation == types.OperationDelete {
@@ -269,8 +267,7 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	if reads < maxReads && (provider.Retryable(err) || provider.IsNotFound(err)) {
 		return unfinished(req, ev, id, reads+1, readDelay(reads))
 	}
-	var failure *provider.Error
-	if errors.As(err, &failure) && ev.Operation == types.OperationCreate {
+	if failure, ok := errors.AsType[*provider.Error](err); ok && ev.Operation == types.OperationCreate {
 		named := *failure
 		named.PhysicalID, named.Err, named.Undecided = id, err, false
 		return provider.Progress{}, &named

@@ -478,8 +478,7 @@ func unimplemented(err error) bool {
 	if errors.As(err, &response) && response.HTTPStatusCode() == http.StatusNotFound && errors.As(err, &malformed) {
 		return true
 	}
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		switch api.ErrorCode() {
 		case "NotImplemented", "NotImplementedException", "InvalidAction", "UnknownOperationException", "UnknownOperation", "UnsupportedOperation":
 			return true

@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -78,12 +79,7 @@ func faultCases(cases []Case) []Case {
 			of[c.Type] = c
 		}
 	}
-	var out []Case
-	for _, c := range of {
-		out = append(out, c)
-	}
-	slices.SortFunc(out, func(a, b Case) int { return strings.Compare(a.Type, b.Type) })
-	return out
+	return slices.SortedFunc(maps.Values(of), func(a, b Case) int { return strings.Compare(a.Type, b.Type) })
 }
 
 // better is the emulator on which a case passes more checks, of those that keep what faults are about: that a second resource

@@ -52,8 +52,7 @@ func wrap(err error) *provider.Error {
 
 func classified(err error) *provider.Error {
 	e := &provider.Error{Kind: provider.KindUnavailable, Err: err}
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		e.Code, e.Message, e.Kind = api.ErrorCode(), api.ErrorMessage(), provider.KindFailed
 	}
 	var rid interface{ ServiceRequestID() string }

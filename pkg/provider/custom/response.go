@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"cmp"
 	"fmt"
 	"unicode/utf8"
 
@@ -77,10 +78,7 @@ func (r response) complete(requestType string) error {
 // progress is what a response means for the step.
 func (r response) progress(req provider.Request, requestType string) (provider.Progress, error) {
 	if r.Status == statusFailed {
-		reason := r.Reason
-		if reason == "" {
-			reason = "the handler gives no reason; see its log"
-		}
+		reason := cmp.Or(r.Reason, "the handler gives no reason; see its log")
 		failure := &provider.Error{Kind: provider.KindFailed, Code: provider.CodeHandlerFailed, Message: reason}
 		if requestType == requestCreate {
 			// What a failed creation has left is deleted under the id that its handler gives it.

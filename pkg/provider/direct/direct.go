@@ -12,6 +12,7 @@
 package direct
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -190,8 +191,5 @@ func (c *Call[C]) Removed(property string) bool {
 
 // operation names the operation, the same for all its attempts.
 func (c *Call[C]) operation() string {
-	if c.Operation != "" {
-		return c.Operation
-	}
-	return c.Token
+	return cmp.Or(c.Operation, c.Token)
 }

@@ -57,8 +57,7 @@ var commonErrors = Codes(map[provider.Kind]string{
 
 // wrap is err as the engine reads it. The code decides; where it is unknown, the status.
 func (e Errors) wrap(err error) *provider.Error {
-	var done *provider.Error
-	if errors.As(err, &done) {
+	if done, ok := errors.AsType[*provider.Error](err); ok {
 		return done
 	}
 	failure := &provider.Error{Kind: provider.KindFailed, Err: err}

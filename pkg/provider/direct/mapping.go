@@ -71,8 +71,7 @@ func describe(err error) string {
 			}
 			return
 		}
-		var at *mapstructure.DecodeError
-		if errors.As(err, &at) {
+		if at, ok := errors.AsType[*mapstructure.DecodeError](err); ok {
 			if text := at.Unwrap().Error(); strings.HasPrefix(text, "has invalid keys") {
 				all = append(all, strings.TrimSpace(at.Name()+" "+text))
 				return

@@ -1,6 +1,7 @@
 package dynamodb
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -236,10 +237,7 @@ func billingMode(live *types.TableDescription) types.BillingMode {
 // changeBilling sets the mode and the throughput of the table and its indexes in one call, since a table that
 // becomes a provisioned one needs all of it at once.
 func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTableInput, error) {
-	mode := types.BillingMode(c.Text("BillingMode"))
-	if mode == "" {
-		mode = types.BillingModeProvisioned
-	}
+	mode := cmp.Or(types.BillingMode(c.Text("BillingMode")), types.BillingModeProvisioned)
 	provisioned := mode == types.BillingModeProvisioned
 	var in, want dynamodb.UpdateTableInput
 	due := false

@@ -3,6 +3,7 @@ package ec2
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -195,9 +196,7 @@ func liveRule(live types.SecurityGroupRule) rule {
 func (r rule) written(recorded []rule, egress bool) map[string]any {
 	model := map[string]any{"IpProtocol": r.protocol}
 	if i := slices.IndexFunc(recorded, func(e rule) bool { return e.key() == r.key() }); i >= 0 {
-		for name, value := range recorded[i].model {
-			model[name] = value
-		}
+		maps.Copy(model, recorded[i].model)
 		delete(model, "Description")
 	} else {
 		if r.protocol != "-1" && r.from != nil && r.to != nil {

@@ -3,6 +3,7 @@ package ec2
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -175,9 +176,7 @@ func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
 	parts := strings.Split(c.PhysicalID, "|")
 	model := map[string]any{}
 	for _, properties := range []map[string]any{c.Previous, c.Properties} {
-		for name, v := range properties {
-			model[name] = v
-		}
+		maps.Copy(model, properties)
 	}
 	if len(parts) == 5 && len(model) == 0 {
 		model = map[string]any{"IpProtocol": parts[1], "FromPort": parts[2], "ToPort": parts[3], otherSide(parts[4], egress): parts[4]}

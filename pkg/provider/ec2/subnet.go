@@ -1,6 +1,7 @@
 package ec2
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -89,10 +90,7 @@ func putDNSNames(ctx context.Context, c *call) error {
 	if err := direct.Into(given, &options, nil); err != nil {
 		return err
 	}
-	kind := options.HostnameType
-	if kind == "" {
-		kind = types.HostnameTypeIpName
-	}
+	kind := cmp.Or(options.HostnameType, types.HostnameTypeIpName)
 	for _, in := range []ec2.ModifySubnetAttributeInput{
 		{PrivateDnsHostnameTypeOnLaunch: kind},
 		{EnableResourceNameDnsARecordOnLaunch: &types.AttributeBooleanValue{Value: aws.Bool(aws.ToBool(options.EnableResourceNameDnsARecord))}},

@@ -1,6 +1,7 @@
 package iam
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -33,10 +34,7 @@ func managedPolicy() direct.Kind[*iam.Client] {
 			return *out.Policy.Arn, nil
 		},
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {
-			path := c.Text("Path")
-			if path == "" {
-				path = "/"
-			}
+			path := cmp.Or(c.Text("Path"), "/")
 			arn := "arn:" + direct.Partition(c.Region) + ":iam::" + c.Account + ":policy" + path + c.Text("ManagedPolicyName")
 			out, err := c.Client.GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &arn})
 			if err != nil {

@@ -1,6 +1,7 @@
 package lambda
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -155,9 +156,7 @@ func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 }
 
 func failed(code string, reason *string, otherwise string) error {
-	if code == "" {
-		code = "Failed"
-	}
+	code = cmp.Or(code, "Failed")
 	if aws.ToString(reason) == "" {
 		reason = &otherwise
 	}

@@ -40,8 +40,7 @@ func (l *life) another(r made) {
 		if !provider.IsAlreadyExists(err) {
 			l.Fatalf("a second create under the name answers %v", err)
 		}
-		var e *provider.Error
-		if errors.As(err, &e) && e.PhysicalID != "" {
+		if e, ok := errors.AsType[*provider.Error](err); ok && e.PhysicalID != "" {
 			l.Error("the failed create claims the resource that was there before")
 		}
 	} else {
@@ -305,8 +304,7 @@ func (l *life) invalid() {
 		if text, ok := l.c.Invalid[name].(string); ok && err != nil && text != "" && strings.Contains(err.Error(), text) {
 			l.Errorf("the error repeats the value of %s", name)
 		}
-		var e *provider.Error
-		if errors.As(err, &e) && e.PhysicalID != "" {
+		if e, ok := errors.AsType[*provider.Error](err); ok && e.PhysicalID != "" {
 			l.Errorf("a refused create names %s as left behind", e.PhysicalID)
 		}
 	}

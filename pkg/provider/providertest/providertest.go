@@ -6,6 +6,7 @@
 package providertest
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -64,10 +65,7 @@ func Run(t *testing.T, s Subject, cases []Case) {
 		s.Pass = func(time.Duration) {}
 	}
 	for _, c := range cases {
-		name := c.Name
-		if name == "" {
-			name = c.Type
-		}
+		name := cmp.Or(c.Name, c.Type)
 		t.Run(name, func(t *testing.T) {
 			l := &life{T: t, s: s, c: c, p: s.Open(t), tokens: new(int)}
 			t.Run("life", func(t *testing.T) { l.at(t).live() })

@@ -116,10 +116,7 @@ func ownership(c *call) string {
 // putAccess: lists can be given only while they are in force and not blocked, and they can't be taken out of force while they give
 // anything to others. So what gives more comes last, and what gives less first.
 func putAccess(ctx context.Context, c *call) error {
-	list := cannedACLs[c.Text("AccessControl")]
-	if list == "" {
-		list = types.BucketCannedACLPrivate
-	}
+	list := cmp.Or(cannedACLs[c.Text("AccessControl")], types.BucketCannedACLPrivate)
 	if list == types.BucketCannedACLPrivate {
 		// Where lists are not in force there is none to take back.
 		if err := putACL(ctx, c, list); absent(err, "AccessControlListNotSupported") != nil {

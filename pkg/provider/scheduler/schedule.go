@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -69,10 +70,7 @@ func schedule() direct.Kind[*scheduler.Client] {
 }
 
 func group(properties map[string]any) *string {
-	name := direct.Text(properties["GroupName"])
-	if name == "" {
-		name = defaultGroup
-	}
+	name := cmp.Or(direct.Text(properties["GroupName"]), defaultGroup)
 	return &name
 }
 

@@ -161,8 +161,7 @@ func wrap(err error) error {
 	if err == nil {
 		return nil
 	}
-	var refusal *sandbox.Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*sandbox.Refusal](err); ok {
 		return provider.Refined(&provider.Error{Kind: cloudcontrol.APIKind(refusal.Code), Code: refusal.Code, Message: refusal.Message, Err: err})
 	}
 	return &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Err: err}

@@ -3,6 +3,7 @@ package ssm
 import (
 	"context"
 	"encoding/json"
+	"maps"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
@@ -119,9 +120,7 @@ func describe(ctx context.Context, c *call, properties map[string]any) error {
 		return err
 	}
 	about := out.Parameters[0]
-	for name, value := range direct.From(c.Type, about, nil) {
-		properties[name] = value
-	}
+	maps.Copy(properties, direct.From(c.Type, about, nil))
 	delete(properties, "Policies")
 	var policies []json.RawMessage
 	for _, p := range about.Policies {

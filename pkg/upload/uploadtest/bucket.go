@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -83,12 +84,7 @@ func (b *Bucket) Body(key string) ([]byte, bool) {
 func (b *Bucket) Keys() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	var out []string
-	for key := range b.objects {
-		out = append(out, key)
-	}
-	slices.Sort(out)
-	return out
+	return slices.Sorted(maps.Keys(b.objects))
 }
 
 // Calls returns the names of the calls so far, in order.

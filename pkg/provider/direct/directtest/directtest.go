@@ -2,6 +2,7 @@
 package directtest
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"strings"
@@ -35,9 +36,7 @@ func (s Service) Do(r *http.Request) (*http.Response, error) {
 func Provider(t *testing.T, types direct.Set, typeName string, clk clock.Clock, s Service) provider.Provider {
 	t.Helper()
 	p := types.Providers(direct.Env{Clock: clk, Config: func(_, region string) aws.Config {
-		if region == "" {
-			region = "eu-west-1"
-		}
+		region = cmp.Or(region, "eu-west-1")
 		return aws.Config{Region: region, HTTPClient: s, Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")}
 	}})[typeName]
 	if p == nil {
