@@ -48,7 +48,7 @@ func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 		return fmt.Errorf("starting a process for run %s: %w", h.RunID, err)
 	}
 	for {
-		now, err := runlog.Standing(ctx, p.Engine.Log, h.RunID) // another process writes it
+		now, err := p.uncachedHeader(ctx, h.RunID) // another process writes it
 		if err != nil {
 			return fmt.Errorf("reading the header of run %s: %w", h.RunID, err)
 		}
@@ -70,4 +70,12 @@ func (p *Plane) handOver(ctx context.Context, h runlog.Header) error {
 			return err
 		}
 	}
+}
+
+// uncachedHeader reads a run's header past the cache of this process, in the same way as the engine.
+func (p *Plane) uncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	if p.Engine.UncachedHeader != nil {
+		return p.Engine.UncachedHeader(ctx, runID)
+	}
+	return runlog.Standing(ctx, p.Engine.Log, runID)
 }

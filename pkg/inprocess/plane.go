@@ -47,7 +47,8 @@ type Plane struct {
 	// Account and Region are where environment-agnostic stacks go.
 	Account, Region string
 	Holder          Holder
-	// Fresh, when set, reports whether other processes still take this one for alive. It is false after a long suspension.
+	// Fresh, when set, reports whether other processes still take this one for alive. It is false after a long suspension. If it
+	// is nil, Start uses the Fresh method of Holder, if there is one.
 	Fresh func() bool
 	// Role is what AWS is called under for all stacks; nil: the process's own credentials.
 	Role *run.Role
@@ -93,6 +94,10 @@ func (p *Plane) Start() error {
 	machines, err := machines()
 	if err != nil {
 		return err
+	}
+	// Programs written for release 0.2.0 provide Fresh as a method of their Holder.
+	if holder, ok := p.Holder.(interface{ Fresh() bool }); ok && p.Fresh == nil {
+		p.Fresh = holder.Fresh
 	}
 	p.Engine.Executions, p.Engine.Holder, p.Engine.Judge = p, p.Holder.Name(), planpolicy.Judge
 	p.executor = &asl.Executor{
