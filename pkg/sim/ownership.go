@@ -70,6 +70,23 @@ func (w *world) creator(key string) string {
 	return w.access.creators[key]
 }
 
+// noteCreator records a stack's account as the creator of its files under the shared keys. It is for files that the simulation has written
+// itself before the first run, whose writes watchWrite does not see.
+func (w *world) noteCreator(s *stack) {
+	if s.env.account != account && !w.isLegacy(s.ref()) {
+		return
+	}
+	infos, err := w.objects.List(context.Background(), strings.TrimSuffix(w.states.StateKey(s.name, s.env.region), stateName))
+	if err != nil {
+		panic(err) // memory does not fail
+	}
+	w.access.mu.Lock()
+	defer w.access.mu.Unlock()
+	for _, info := range infos {
+		w.access.creators[info.Key] = s.env.account
+	}
+}
+
 // tenant returns the account whose state or sidecar is under the shared keys of a stack's outermost parent, or "" if they are free.
 func (w *world) tenant(name, region string) string {
 	name = state.OutermostStack(name)

@@ -244,6 +244,7 @@ func (w *world) tellOfThePast(rng *rand.Rand) {
 				panic(err) // memory does not fail
 			}
 		}
+		w.noteCreator(s)
 	}
 }
 
