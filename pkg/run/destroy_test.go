@@ -25,6 +25,33 @@ func TestADestroyedStackLeavesNoFile(t *testing.T) {
 	}
 }
 
+// A journal names no account. If it outlived the state, a stack of another account that gets these keys would take it for its own.
+func TestAnInterruptedDestroyLeavesNoJournalWithoutState(t *testing.T) {
+	w := newWorld(t)
+	w.deploy(one("A", topic(object{})))
+	w.putJournal(segmentOf(""))
+	m := w.submit(order{command: runlog.CommandDestroy})
+	m.until(m.atClose)
+	w.faults.killAt("delete "+w.states.StateKey("App", region), true)
+	if _, err := w.engine.Close(t.Context(), m.next); err == nil {
+		t.Fatal("the process has not died")
+	}
+	w.holds(w.header(m.runID), unrecorded, noJournal)
+}
+
+// After a first deploy that has left only a remnant, the sidecar is the only file that says which account has the stack's keys.
+func TestADestroyKeepsTheAccountInTheSidecarOfAStackWithoutState(t *testing.T) {
+	w := newWorld(t)
+	w.cloud.script("create A", script{remnant: true, fails: fails(provider.KindInvalid)})
+	w.cloud.script("delete A", script{fails: fails(provider.KindFailed)})
+	w.failed(w.deploy(one("A", topic(object{})), noRollback), unrecorded, awaits(1))
+	w.cloud.script("delete A", script{})
+	m := w.submit(order{command: runlog.CommandDestroy})
+	m.until(m.atClose)
+	w.holds(w.header(m.runID), awaits(0))
+	equal(t, account, w.sidecar().Next.Account, "the sidecar names the account %q")
+}
+
 // destroyPlanOf is what a plan run shows of a destroy of the stack.
 func destroyPlanOf(w *world, options run.Options) plan.StackView {
 	w.Helper()

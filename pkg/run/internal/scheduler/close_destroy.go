@@ -75,7 +75,8 @@ func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *work
 	return c.dropJournal(ctx, h, ws)
 }
 
-// deleteStackFiles deletes the state, the sidecar and the rollback journal of an empty stack.
+// deleteStackFiles deletes the rollback journal, the state and the sidecar of an empty stack, in that order. A journal does not name its
+// account, so one that outlived the other two would be taken for the journal of the next stack at this address.
 func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
 	if err := ws.SaveRetainedAssets(ctx, c.States.Of(h.State())); err != nil {
 		return err
@@ -83,17 +84,18 @@ func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *work
 	if err := c.deleteInstanceFiles(ctx, ws, h.State()); err != nil {
 		return err
 	}
+	if err := c.dropJournal(ctx, h, ws); err != nil {
+		return err
+	}
 	if ws.Persisted != nil {
 		if err := c.States.Of(h.State()).Delete(ctx, ws.StateETag); err != nil {
 			return err
 		}
 	}
-	if ws.SidecarETag != "" {
-		if err := c.States.Of(h.State()).DeleteSidecar(ctx, ws.SidecarETag); err != nil {
-			return err
-		}
+	if ws.SidecarETag == "" {
+		return nil
 	}
-	return c.dropJournal(ctx, h, ws)
+	return c.States.Of(h.State()).DeleteSidecar(ctx, ws.SidecarETag)
 }
 
 // deleteInstanceFiles deletes the token and instance files that cdkd stores next to a state. It runs before the state is deleted.

@@ -195,7 +195,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time
 		ws.Record = CopyRecord(ws.Persisted, runlog.StackRef{})
 	case ws.CleanupChanged || ws.generationChanged(gen) || ws.assetsNeedWrite(assets):
 		ws.Sidecar.Assets = assets
-		if err := ws.setGeneration(gen); err != nil {
+		if err := ws.setGeneration(gen, files.Account); err != nil {
 			return done, err
 		}
 		etag, err := files.SaveSidecar(ctx, ws.Sidecar, ws.SidecarETag)
@@ -223,10 +223,11 @@ func (ws *State) generationChanged(gen state.Generation) bool {
 		!reflect.DeepEqual(was.TerminationProtection, gen.TerminationProtection)
 }
 
-// setGeneration makes gen the sidecar's description of the persisted state, for a save in which the state does not change.
-func (ws *State) setGeneration(gen state.Generation) error {
+// setGeneration makes gen the sidecar's description of the persisted state, for a save in which the state does not change. account is
+// the stack's account. gen may lack it, because a destroy takes the account from the persisted state.
+func (ws *State) setGeneration(gen state.Generation, account string) error {
 	if ws.Persisted == nil {
-		ws.Sidecar.Next.Account = gen.Account // the resources to clean up must not be taken for those of another account
+		ws.Sidecar.Next.Account = account // the sidecar and its resources to clean up must not be taken for those of another account
 		return nil
 	}
 	digest, err := ws.persistedDigest()
