@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"context"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -40,6 +41,42 @@ func TestARunThatEndsBetweenTwoAttemptsRecordsHowFarAnUpdateHasCome(t *testing.T
 			m.buried()
 		}
 		same(w, "the record", half, w.record("App").Resources["A"].Properties)
+	}
+}
+
+func TestAFailedUpdateWhoseResourceCannotBeReadIsSentAgain(t *testing.T) {
+	for name, fail := range map[string]func(w *world, next object){
+		"its last attempt fails": func(w *world, next object) { w.failed(w.deploy(next, noRollback)) },
+		"its rollback fails too": func(w *world, next object) { w.failed(w.deploy(next)) },
+		"its run ends between two attempts": func(w *world, next object) {
+			w.cloud.script("update A", script{fails: fails(provider.KindUnavailable), leaves: object{"DisplayName": "two", "SignatureVersion": "1"}})
+			m := w.submitDeploy(next)
+			m.until(m.atNext)
+			m.buried()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, old, next := halfUpdated(t)
+			readable := w.cloud.unread
+			w.cloud.unread = func(context.Context, provider.Request) *provider.Error { return fails(provider.KindThrottled)(1) }
+			fail(w, next)
+			same(w, "the unsettled properties", []string{"DisplayName", "SignatureVersion"}, w.record("App").Resources["A"].UnsettledProperties)
+			w.cloud.unread = readable
+			w.cloud.script("update A", script{})
+			w.succeeded(w.deploy(old), did(counts{Updated: 1}))
+			same(w, "what is live", object{"DisplayName": "one", "SignatureVersion": "1"}, w.cloud.live[w.record("App").Resources["A"].PhysicalID].Properties)
+			w.succeeded(w.deploy(old), did(counts{Unchanged: 1}))
+		})
+	}
+}
+
+func TestAFailedUpdateOfAResourceThatIsGoneOrHasNoReadLeavesItsEntry(t *testing.T) {
+	for _, kind := range []provider.Kind{provider.KindNotFound, provider.KindUnsupported} {
+		w, _, next := halfUpdated(t)
+		before := w.record("App").Resources["A"]
+		w.cloud.unread = func(context.Context, provider.Request) *provider.Error { return fails(kind)(1) }
+		w.failed(w.deploy(next, noRollback))
+		same(w, "the entry", before, w.record("App").Resources["A"])
 	}
 }
 

@@ -193,7 +193,7 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 	return req, before, nil
 }
 
-// readUnsettled puts the live values of the unsettled properties into req.Previous. cdkd marks properties as unsettled after an update that
+// readUnsettled puts the live values of the unsettled properties into req.Previous. Properties are marked as unsettled after an update that
 // failed partway, when AWS may have either the old or the new value. A property that can't be read is sent as if it were new.
 func readUnsettled(ctx context.Context, p provider.Provider, req provider.Request, action plan.Action, before *state.Resource) (provider.Request, error) {
 	if action != plan.ActionUpdate || before == nil || len(before.UnsettledProperties) == 0 {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -117,8 +116,8 @@ var errRemains = errors.New("it still exists")
 // and do not revert them after an error. It reads the resource, and puts the properties that already have their new values into op.After.
 // Otherwise a deploy of the old template would see no difference from the state, and would leave the new values in place.
 //
-// If the resource can't be read, the state stays unchanged. Properties with secrets are skipped, because the state does not have their
-// values.
+// If the read fails, the changed properties are marked as unsettled instead. Properties with secrets are not taken over, because the state
+// does not have their values.
 func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, req provider.Request, call failedCall, op runlog.Op) (runlog.Op, error) {
 	op.After = nil
 	if call.before == nil || !runstore.MayHaveUpdated(op) || retry.Due(op) {
@@ -127,18 +126,14 @@ func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, 
 	read := req
 	read.Previous = call.before.Properties
 	found, err := p.Read(ctx, read)
-	if err != nil {
-		if ctx.Err() != nil {
-			return op, fmt.Errorf("reading %s after its update has failed: %w", op.LogicalID, ctx.Err())
-		}
+	if err != nil && ctx.Err() != nil {
+		return op, fmt.Errorf("reading %s after its update has failed: %w", op.LogicalID, ctx.Err())
+	}
+	after := workingstate.AfterFailedUpdate(call.before, call.recorded, req.Properties, found.Properties, err)
+	if after == nil {
 		return op, nil
 	}
-	after := *call.before
-	after.Properties = workingstate.AppliedProperties(call.before.Properties, call.before.ObservedProperties, call.recorded, req.Properties, found.Properties)
-	if reflect.DeepEqual(after.Properties, call.before.Properties) {
-		return op, nil
-	}
-	if op.After, err = format.Marshal(&after); err != nil {
+	if op.After, err = format.Marshal(after); err != nil {
 		return op, fmt.Errorf("encoding how far the update of %s has come: %w", op.LogicalID, err)
 	}
 	return op, nil

@@ -3,9 +3,9 @@ package scheduler
 import (
 	"context"
 	"maps"
-	"reflect"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -13,7 +13,7 @@ import (
 )
 
 // recordPartialUpdates records which properties have already changed for each update whose run ended between two attempts. The executor
-// does this only after the last attempt. If the resource can't be read, its entry stays unchanged.
+// does this only after the last attempt.
 func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, ops map[string]runlog.Op, ws *workingstate.State) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
@@ -29,14 +29,12 @@ func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, 
 			return err
 		}
 		if current := ws.Record.Resources[op.LogicalID]; workingstate.SameResource(current, before) {
-			found, err := w.Live.Probe(ctx, h.Stack, current)
-			if err != nil || found.Properties == nil {
+			found, err := w.Live.Read(ctx, h.Stack, current, provider.Request{})
+			if err == nil && found.Properties == nil {
 				continue
 			}
-			after := *current
-			after.Properties = workingstate.AppliedProperties(current.Properties, current.ObservedProperties, in.Recordable(), in.Properties, found.Properties)
-			if !reflect.DeepEqual(after.Properties, current.Properties) {
-				ws.Record.Resources[op.LogicalID], ws.Changed = &after, true
+			if after := workingstate.AfterFailedUpdate(current, in.Recordable(), in.Properties, found.Properties, err); after != nil {
+				ws.Record.Resources[op.LogicalID], ws.Changed = after, true
 			}
 		}
 	}

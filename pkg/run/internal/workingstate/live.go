@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -51,13 +52,37 @@ func (reader LiveReader) ProbeFunc(ref runlog.StackRef) func(context.Context, *s
 	return func(ctx context.Context, r *state.Resource) (Live, error) { return reader.Probe(ctx, ref, r) }
 }
 
-// AppliedProperties returns the properties of a resource after an update that may have been applied in part. It starts from before, and
+// AfterFailedUpdate returns a resource's entry after an update that may have been applied in part, or nil if the entry stays as it is. sent
+// are the properties of the update, and recorded is their redacted form. live and readErr are the result of reading the resource.
+//
+// If the read has failed, AWS may have either value of each property that the update changes. These properties are marked as unsettled, so
+// that the next deploy sends them whichever value its template has. The entry of a resource that is gone, or whose type can't be read at
+// all, stays as it is.
+func AfterFailedUpdate(before *state.Resource, recorded, sent, live map[string]any, readErr error) *state.Resource {
+	after := *before
+	switch {
+	case readErr == nil:
+		after.Properties = appliedProperties(before.Properties, before.ObservedProperties, recorded, sent, live)
+	case provider.IsNotFound(readErr) || provider.IsUnsupported(readErr):
+	default:
+		for _, name := range collections.UnionKeys(before.Properties, recorded) {
+			if !reflect.DeepEqual(before.Properties[name], recorded[name]) && !slices.Contains(after.UnsettledProperties, name) {
+				after.UnsettledProperties = append(slices.Clip(after.UnsettledProperties), name)
+			}
+		}
+	}
+	if reflect.DeepEqual(&after, before) {
+		return nil
+	}
+	return &after
+}
+
+// appliedProperties returns the properties of a resource after an update that may have been applied in part. It starts from before, and
 // takes over each change that the live resource shows.
 //
-// sent are the properties of the update, and recorded is their redacted form. A value that differs between the two is not taken over.
-// observed is what the service reported before the update. A property counts as removed only if the service reported it then and no longer
-// does.
-func AppliedProperties(before, observed, recorded, sent, live map[string]any) map[string]any {
+// A value that differs between sent and recorded is not taken over. observed is what the service reported before the update. A property
+// counts as removed only if the service reported it then and no longer does.
+func appliedProperties(before, observed, recorded, sent, live map[string]any) map[string]any {
 	out := make(map[string]any, len(before))
 	for name, value := range before {
 		_, stays := sent[name]
