@@ -12,27 +12,13 @@ import (
 )
 
 // NameRule says how to generate the physical name of a resource whose template has no custom name.
-type NameRule struct {
-	Property string
-	MaxLen   int
-	Lower    bool
-	// Letter is true if the name must begin with a letter.
-	Letter bool
-	// Prefix is put before the generated name (log groups live under a path).
-	Prefix string
-	// FifoProperty: when this boolean property is true the name must end in ".fifo".
-	FifoProperty string
-	// Reserved lists, in lower case, the prefixes (written "^prefix") and suffixes ("suffix$") that the service reserves. An "x" is
-	// added before or after a name that has one, because a template does not control the name of its stack.
-	Reserved []string
-	// Unless is a property whose presence means that no name is generated.
-	Unless string
-}
+// Its fields are Property, MaxLen, Lower, Letter, Prefix, FifoProperty, Reserved and Unless.
+type NameRule = resourcetype.NameRule
 
 // NameRuleOf returns the rule of a type, if Slipway generates its names (docs/state-format.md#names). Generated names are deterministic
 // and contain the name of their stack. Every other type gets its name from its service.
 func NameRuleOf(typeName string) (NameRule, bool) {
-	rule := NameRule(resourcetype.Of(typeName).Name)
+	rule := resourcetype.Of(typeName).Name
 	return rule, rule.Property != ""
 }
 
@@ -52,8 +38,8 @@ func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[str
 	if suffix != "" {
 		full += "-" + suffix
 	}
-	tail := rule.tail(props)
-	name := rule.clean(full)
+	tail := fifoSuffix(rule, props)
+	name := cleanName(rule, full)
 	limit := rule.MaxLen - len(rule.Prefix) - len(tail)
 	if len(name) > limit || len(name) < shortest {
 		sum := sha256.Sum256([]byte(full))
@@ -71,8 +57,8 @@ func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[str
 // name is another one for every account, region, stack and life of the resource, and for logical ids that differ in case
 // alone. It is cdkd's rule since state format 13.
 func StableName(rule NameRule, stack, logicalID, end string, props map[string]any) string {
-	tail := rule.tail(props)
-	name := rule.clean(stack + "-" + logicalID)
+	tail := fifoSuffix(rule, props)
+	name := cleanName(rule, stack+"-"+logicalID)
 	limit := rule.MaxLen - len(rule.Prefix) - len(tail) - len(end) - 1
 	name = strings.TrimPrefix(strings.TrimRight(name[:min(len(name), limit)], "-")+"-"+end, "-")
 	if rule.Lower {
@@ -81,21 +67,21 @@ func StableName(rule NameRule, stack, logicalID, end string, props map[string]an
 	return rule.Prefix + name + tail
 }
 
-// clean leaves the characters that every service accepts, and no beginning or end that one keeps for itself.
-func (rule NameRule) clean(name string) string {
-	return rule.free(strings.Trim(dashes().ReplaceAllString(notNameChar().ReplaceAllString(name, "-"), "-"), "-"))
+// cleanName leaves the characters that every service accepts, and no beginning or end that one keeps for itself.
+func cleanName(rule NameRule, name string) string {
+	return avoidReserved(rule, strings.Trim(dashes().ReplaceAllString(notNameChar().ReplaceAllString(name, "-"), "-"), "-"))
 }
 
-// tail is what the name of a queue or topic that keeps an order must end in.
-func (rule NameRule) tail(props map[string]any) string {
+// fifoSuffix is what the name of a queue or topic that keeps an order must end in.
+func fifoSuffix(rule NameRule, props map[string]any) string {
 	if rule.FifoProperty != "" && isTrue(props[rule.FifoProperty]) {
 		return ".fifo"
 	}
 	return ""
 }
 
-// free is the name without a reserved beginning or end.
-func (rule NameRule) free(name string) string {
+// avoidReserved is the name without a reserved beginning or end.
+func avoidReserved(rule NameRule, name string) string {
 	if rule.Letter && (name == "" || name[0] <= '9') {
 		name = "x" + name
 	}

@@ -97,7 +97,7 @@ func (e *Engine) planner() planner.Planner {
 		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets()},
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
-		Secrets: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
+		Sealing: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
 		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(),
 	}
 }

@@ -1,6 +1,6 @@
 package resourcetype
 
-// NameRule says how a name is generated. It has the fields of provider.NameRule, which applies it.
+// NameRule says how a name is generated. It is released as provider.NameRule, so its fields must stay compatible.
 type NameRule struct {
 	// Property is the property that holds the name.
 	Property string
@@ -13,7 +13,8 @@ type NameRule struct {
 	Prefix string
 	// FifoProperty is a boolean property. If it is true, the name must end in ".fifo".
 	FifoProperty string
-	// Reserved lists the prefixes ("^aws") and suffixes ("-s3alias$") that the service reserves, in lower case.
+	// Reserved lists the prefixes ("^aws") and suffixes ("-s3alias$") that the service reserves, in lower case. An "x" is added before or
+	// after a name that has one, because a template does not control the name of its stack.
 	Reserved []string
 	// Unless is a property that turns the generated name off.
 	Unless string

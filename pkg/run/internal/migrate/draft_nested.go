@@ -59,7 +59,7 @@ func (w *drafter) pass(ctx context.Context, d *stackDraft, want *wantedResource,
 		case !known:
 			to.Passed.Unknown = append(to.Passed.Unknown, name)
 		case hidden:
-			if to.NoEcho[name], err = w.Session.Planner.Secrets.Vault.Put(ctx, w.Session.Request.VaultRun(), text); err != nil {
+			if to.NoEcho[name], err = w.Session.Planner.Sealing.Vault.Put(ctx, w.Session.Request.VaultRun(), text); err != nil {
 				return err
 			}
 		default:

@@ -57,7 +57,7 @@ func (w *drafter) draft(ctx context.Context, d *stackDraft) error {
 		return inStack(d, err)
 	}
 	t := d.Template
-	d.Places = d.Facts.Places(w.Session.Planner.Secrets, d.Requested, t, d.Working.Masked)
+	d.Places = d.Facts.Places(w.Session.Planner.Sealing, d.Requested, t, d.Working.Masked)
 	scope := d.Places.Scope()
 	d.Input = diff.Input{
 		Template: t, Conditions: d.Facts.Conditions, Dependencies: template.Dependencies(t, d.Facts.Conditions), Scope: scope,

@@ -32,7 +32,7 @@ type adopter struct {
 }
 
 func newAdopter(s *statecmd.Session) *adopter {
-	return &adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Secrets.Secrets}, listed: map[string][]string{}, seen: map[[2]string]*found{}}
+	return &adopter{session: s, secrets: &secret.Resolver{Source: s.Planner.Sealing.Secrets}, listed: map[string][]string{}, seen: map[[2]string]*found{}}
 }
 
 // FromCloudFormation returns the entry for a resource that CloudFormation has created from the draft's template.

@@ -97,7 +97,7 @@ func (c *comparison) compare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.places = c.facts.Places(c.Secrets, c.stack, t, ws.Masked)
+	c.places = c.facts.Places(c.Sealing, c.stack, t, ws.Masked)
 	var failure error
 	kept := func(id string, m intrinsic.Mark) (any, bool) {
 		value, same, err := c.places.Unchanged(ctx, id, m, ws.Persisted.Resources[id])

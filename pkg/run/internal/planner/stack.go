@@ -45,7 +45,7 @@ type Planner struct {
 	Macros     resolver.MacroRunner
 	Fetcher    nested.Fetcher
 	Exports    resolver.ExportGuard
-	Secrets    secrets.Vault
+	Sealing    secrets.Vault
 	Judge      plan.Judge
 	Targets    asset.TargetChecker
 	// CloudFormation is nil in the simulated AWS, which has none.

@@ -186,7 +186,7 @@ func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider
 
 // Redactor returns a redactor for the secrets of a resource in the state. It is safe for concurrent use.
 func (st *Stack) Redactor(ctx context.Context, r *state.Resource) secrets.Redactor {
-	return st.session.Planner.Secrets.RedactorFor(st.Context(ctx), r)
+	return st.session.Planner.Sealing.RedactorFor(st.Context(ctx), r)
 }
 
 // Read reads a live resource, and redacts the values that are secret in its state. also names properties to read although the template does

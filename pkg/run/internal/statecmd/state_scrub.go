@@ -114,12 +114,12 @@ func (c *scrubbing) collectSecrets(ctx context.Context) error {
 			return err
 		}
 		// The state may have the secrets in other places than the template does.
-		current, _ := c.Planner.Secrets.Resolve(st.Context(ctx), c.guide(id))
+		current, _ := c.Planner.Sealing.Resolve(st.Context(ctx), c.guide(id))
 		for value, reference := range current.Secrets {
 			note(value, reference)
 		}
 		c.replace(ctx, c.guide(id), recorded, func(plaintext any, placeholder string) {
-			now, err := c.Planner.Secrets.Resolve(st.Context(ctx), placeholder)
+			now, err := c.Planner.Sealing.Resolve(st.Context(ctx), placeholder)
 			note(fmt.Sprint(plaintext), placeholder)
 			if placeholder != secret.Mask && (err != nil || now.Value != plaintext) {
 				c.Note(diag.Diagnostic{
@@ -177,7 +177,7 @@ func (c *scrubbing) refersToSecret(ctx context.Context, text string) bool {
 	if !secret.HasReference(text) {
 		return false
 	}
-	resolved, err := c.Planner.Secrets.Resolve(c.stack.Context(ctx), text)
+	resolved, err := c.Planner.Sealing.Resolve(c.stack.Context(ctx), text)
 	return err != nil || len(resolved.Secrets) > 0
 }
 
