@@ -1,8 +1,6 @@
 package command
 
 import (
-	"bytes"
-	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/submit"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -113,13 +112,11 @@ func shown(v any) string {
 	if v == nil {
 		return ""
 	}
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
+	encoded, err := format.Marshal(v)
+	if err != nil {
 		return ""
 	}
-	text := strings.TrimSpace(b.String())
+	text := string(encoded)
 	if utf8.RuneCountInString(text) > maxShown {
 		return string([]rune(text)[:maxShown]) + "…"
 	}

@@ -1,36 +1,31 @@
 package views
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"unicode/utf8"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // WriteJSON writes v as one indented JSON document. Control characters that JSON itself allows in a string
 // (DEL and C1) are written as escapes: the value is the same and a terminal stays unharmed.
 func WriteJSON(w io.Writer, v any) error {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
-	if err := enc.Encode(v); err != nil {
+	text, err := jsonvalue.Encode(v, "  ")
+	if err != nil {
 		return fmt.Errorf("encoding the JSON document: %w", err)
 	}
-	_, err := w.Write(escapeControls(b.Bytes()))
+	_, err = w.Write(escapeControls(text))
 	return err
 }
 
 // writeJSONLine writes v as one line of newline-delimited JSON.
 func writeJSONLine(w io.Writer, v any) error {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
+	text, err := jsonvalue.Encode(v, "")
+	if err != nil {
 		return fmt.Errorf("encoding a JSON line: %w", err)
 	}
-	_, err := w.Write(escapeControls(b.Bytes()))
+	_, err = w.Write(escapeControls(text))
 	return err
 }
 

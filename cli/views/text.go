@@ -1,7 +1,6 @@
 package views
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -115,13 +115,11 @@ func plural(n int, noun string) string {
 
 // value writes a JSON value on one line, without control characters, cut to limit columns (0: no limit).
 func value(v any, limit int) string {
-	var b strings.Builder
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
+	text, err := jsonvalue.Encode(v, "")
+	if err != nil {
 		return "(not a JSON value)"
 	}
-	return fit(Clean(b.String()), limit)
+	return fit(Clean(string(text)), limit)
 }
 
 // CountsLine writes counts as words: "3 created, 1 failed". Zeros are left out; with nothing to say it is

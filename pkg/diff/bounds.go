@@ -1,8 +1,7 @@
 package diff
 
 import (
-	"strconv"
-
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -12,9 +11,9 @@ import (
 // so in the middle of the run. What AWS has accepted already says nothing against a deploy: then the schema is stricter
 // than the service, and there is no diagnostic.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
-	value := valueAt(properties, p.Path)
+	value, _ := jsonvalue.At(properties, p.Path)
 	if was := in.recorded(r.LogicalID); was != nil && was.ResourceType == r.Type {
-		if before := valueAt(was.Properties, p.Path); before != nil && (&comparer{t: t}).equal(p.Path, before, value) {
+		if before, _ := jsonvalue.At(was.Properties, p.Path); before != nil && (&comparer{t: t}).equal(p.Path, before, value) {
 			return nil
 		}
 	}
@@ -25,23 +24,4 @@ func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map
 	}
 	d.Next = "Correct the value. If AWS takes it all the same, pass --disable-validation."
 	return diag.Diagnostics{d}
-}
-
-// valueAt is the value at a path of names and positions, nil where there is none.
-func valueAt(v any, path []string) any {
-	for _, name := range path {
-		switch at := v.(type) {
-		case map[string]any:
-			v = at[name]
-		case []any:
-			i, err := strconv.Atoi(name)
-			if err != nil || i < 0 || i >= len(at) {
-				return nil
-			}
-			v = at[i]
-		default:
-			return nil
-		}
-	}
-	return v
 }

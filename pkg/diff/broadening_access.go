@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -40,7 +41,7 @@ type accessReader struct {
 
 func (r *accessReader) read(typ string, properties map[string]any) access {
 	a := accessOf(typ, properties)
-	for _, arn := range itemsOf(properties["ManagedPolicyArns"]) {
+	for _, arn := range jsonvalue.Items(properties["ManagedPolicyArns"]) {
 		if r.denies(readable(arn)) {
 			a.boundaries = append(a.boundaries, entryOf(Broadening{Allows: "no longer denied: what policy " + readable(arn) + " denies"}, "detached", arn))
 		}
@@ -93,17 +94,17 @@ func (a *access) limit(b Broadening, compared ...any) {
 func (a *access) walk(property, name string, v any, policy bool) {
 	switch name {
 	case "Statement":
-		for _, s := range itemsOf(v) {
+		for _, s := range jsonvalue.Items(v) {
 			a.statement(property, s)
 		}
 		return
 	case "ManagedPolicyArns", "ManagedPolicies":
-		for _, arn := range itemsOf(v) {
+		for _, arn := range jsonvalue.Items(v) {
 			a.grant(Broadening{Allows: "policy " + readable(arn)}, property, arn)
 		}
 		return
 	case "SecurityGroupIngress", "SecurityGroupEgress":
-		for _, rule := range itemsOf(v) {
+		for _, rule := range jsonvalue.Items(v) {
 			a.rule(strings.ToLower(strings.TrimPrefix(name, "SecurityGroup")), rule)
 		}
 		return
@@ -243,15 +244,7 @@ func asSet(v any) any {
 		}
 		return out
 	}
-	return slices.SortedFunc(slices.Values(itemsOf(v)), func(a, b any) int { return cmp.Compare(readable(a), readable(b)) })
-}
-
-// itemsOf returns the items of a list, or any other value as the only item.
-func itemsOf(v any) []any {
-	if list, ok := v.([]any); ok || v == nil {
-		return list
-	}
-	return []any{v}
+	return slices.SortedFunc(slices.Values(jsonvalue.Items(v)), func(a, b any) int { return cmp.Compare(readable(a), readable(b)) })
 }
 
 // readable writes a value for people: a list by its items, and an unknown value as "(known after deploy: …)".

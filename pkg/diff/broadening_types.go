@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // grantTypes are the resource types that grant access without a policy document. The whole resource is one grant.
@@ -58,7 +59,7 @@ func (a *access) ofType(typ string, p map[string]any) {
 			a.grant(Broadening{Allows: readable(p["Action"]), To: readable(p["Principal"]), If: readable(p["Condition"])}, p["Action"], p["Principal"], p["Condition"])
 		}
 	case "AWS::IAM::User":
-		for _, group := range itemsOf(p["Groups"]) {
+		for _, group := range jsonvalue.Items(p["Groups"]) {
 			a.grant(Broadening{Allows: "group membership", On: readable(group)}, "Groups", group)
 		}
 	case "AWS::IAM::UserToGroupAddition":
@@ -67,7 +68,7 @@ func (a *access) ofType(typ string, p map[string]any) {
 		// The CDK counts every change of these four properties.
 		policies := p["CustomerManagedPolicyReferences"]
 		b := Broadening{Allows: "permission set " + readable(p["Name"])}
-		if len(itemsOf(policies)) > 0 {
+		if len(jsonvalue.Items(policies)) > 0 {
 			b.Allows += " with policies " + readable(policies)
 		}
 		a.grant(b, p["Name"], p["InstanceArn"], policies, p["PermissionsBoundary"])
@@ -76,7 +77,7 @@ func (a *access) ofType(typ string, p map[string]any) {
 	case "AWS::EC2::SecurityGroupEgress":
 		a.rule("egress", p)
 	case "AWS::EC2::SecurityGroup":
-		if len(itemsOf(p["SecurityGroupEgress"])) == 0 {
+		if len(jsonvalue.Items(p["SecurityGroupEgress"])) == 0 {
 			// A group without egress rules keeps the default rule:
 			// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-securitygroup.html
 			a.rule("egress", map[string]any{"IpProtocol": "-1", "CidrIp": "0.0.0.0/0"})
@@ -104,7 +105,7 @@ func holdersOf(typ string, properties map[string]any) []string {
 	}
 	var holders []string
 	for _, name := range names {
-		for _, holder := range itemsOf(properties[name]) {
+		for _, holder := range jsonvalue.Items(properties[name]) {
 			holders = append(holders, name+": "+readable(holder))
 		}
 	}

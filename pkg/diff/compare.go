@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -156,14 +157,14 @@ func (c *comparer) verdict(l leaf) schema.Replacement {
 		return verdict
 	}
 	_, unknown := l.new.(intrinsic.Unknown)
-	eachLeaf(l.path, l.old, func(path []string) {
+	jsonvalue.Walk(l.old, slices.Clip(l.path), func(path []string, _ any) {
 		found := c.t.Replacement(path)
 		if unknown && found == schema.ReplaceAlways {
 			found = schema.ReplaceMaybe
 		}
 		verdict = harder(verdict, found)
 	})
-	eachLeaf(l.path, l.new, func(path []string) { verdict = harder(verdict, c.t.Replacement(path)) })
+	jsonvalue.Walk(l.new, slices.Clip(l.path), func(path []string, _ any) { verdict = harder(verdict, c.t.Replacement(path)) })
 	return verdict
 }
 
@@ -175,21 +176,6 @@ func harder(a, b schema.Replacement) schema.Replacement {
 		return schema.ReplaceMaybe
 	}
 	return schema.ReplaceNever
-}
-
-func eachLeaf(path []string, v any, visit func(path []string)) {
-	switch v := v.(type) {
-	case map[string]any:
-		for k, member := range v {
-			eachLeaf(join(path, k), member, visit)
-		}
-	case []any:
-		for i, item := range v {
-			eachLeaf(join(path, strconv.Itoa(i)), item, visit)
-		}
-	default:
-		visit(path)
-	}
 }
 
 func dotted(path []string) string { return strings.Join(path, ".") }

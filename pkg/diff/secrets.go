@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -192,42 +193,15 @@ func Redact(v any, secret bool) any {
 		}
 		return Mask
 	}
-	switch v := v.(type) {
-	case intrinsic.Unknown:
-		return "(known after deploy: " + strings.Join(v.Refs, ", ") + ")"
-	case map[string]any:
-		out := make(map[string]any, len(v))
-		for k, member := range v {
-			out[k] = Redact(member, false)
+	return jsonvalue.Map(v, func(leaf any) any {
+		if unknown, ok := leaf.(intrinsic.Unknown); ok {
+			return "(known after deploy: " + strings.Join(unknown.Refs, ", ") + ")"
 		}
-		return out
-	case []any:
-		out := make([]any, len(v))
-		for i, item := range v {
-			out[i] = Redact(item, false)
-		}
-		return out
-	}
-	return v
+		return leaf
+	})
 }
 
 // hasDynamicReference reports whether a value holds a dynamic reference anywhere.
 func hasDynamicReference(v any) bool {
-	switch v := v.(type) {
-	case string:
-		return strings.Contains(v, dynamicReference)
-	case map[string]any:
-		for _, member := range v {
-			if hasDynamicReference(member) {
-				return true
-			}
-		}
-	case []any:
-		for _, item := range v {
-			if hasDynamicReference(item) {
-				return true
-			}
-		}
-	}
-	return false
+	return jsonvalue.Contains(v, dynamicReference)
 }

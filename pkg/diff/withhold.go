@@ -1,7 +1,7 @@
 package diff
 
 import (
-	"strings"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // withholding decides which recorded outputs are not shown, because an older tool may have written a secret in
@@ -73,21 +73,5 @@ func inClear(recorded any) bool { return recorded != Mask && !secretExpression(r
 // is none: what it names is public unless it is a SecureString, and that one is written ssm-secure
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html).
 func secretExpression(v any) bool {
-	switch v := v.(type) {
-	case string:
-		return strings.Contains(v, dynamicReference+"secretsmanager:") || strings.Contains(v, dynamicReference+"ssm-secure:")
-	case map[string]any:
-		for _, member := range v {
-			if secretExpression(member) {
-				return true
-			}
-		}
-	case []any:
-		for _, item := range v {
-			if secretExpression(item) {
-				return true
-			}
-		}
-	}
-	return false
+	return jsonvalue.Contains(v, dynamicReference+"secretsmanager:") || jsonvalue.Contains(v, dynamicReference+"ssm-secure:")
 }

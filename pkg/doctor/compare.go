@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -50,19 +51,7 @@ func appendIf(yes bool, list []string, name string) []string {
 
 // hidden: the record does not have the value itself, at some place, but what stands for a secret.
 func hidden(v any) bool {
-	switch v := v.(type) {
-	case string:
-		return v == "***" || strings.Contains(v, "{{resolve:")
-	case []any:
-		return slices.ContainsFunc(v, hidden)
-	case map[string]any:
-		for _, member := range v {
-			if hidden(member) {
-				return true
-			}
-		}
-	}
-	return false
+	return jsonvalue.Any(v, func(leaf any) bool { return leaf == "***" }) || jsonvalue.Contains(v, "{{resolve:")
 }
 
 // empty: a value that a service may leave out, because it says nothing or is what the service would do anyway.

@@ -5,17 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // Marshal is json.Marshal without the escapes for HTML: what is stored reads as it was written.
 func Marshal(v any) ([]byte, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
-		return nil, err
-	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+	text, err := jsonvalue.Encode(v, "")
+	return bytes.TrimSuffix(text, []byte("\n")), err
 }
 
 // Unmarshal is json.Unmarshal with numbers in untyped members as json.Number: as they were written.

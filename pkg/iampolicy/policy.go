@@ -13,6 +13,8 @@ import (
 	"fmt"
 	"maps"
 	"strconv"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // Version is the version of the policy language.
@@ -61,14 +63,11 @@ func New(statements ...Statement) Document { return Document{Version: Version, S
 
 // JSON renders the policy for people and for IAM: indented, with the characters that IAM expects.
 func (d Document) JSON() ([]byte, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
-	if err := enc.Encode(d); err != nil {
+	text, err := jsonvalue.Encode(d, "  ")
+	if err != nil {
 		return nil, fmt.Errorf("encoding a policy: %w", err)
 	}
-	return b.Bytes(), nil
+	return text, nil
 }
 
 // Parse reads a policy. Where the language takes one value or a list of them, both are read.

@@ -1,6 +1,7 @@
 package intrinsic
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
@@ -91,16 +92,7 @@ func sameValue(a, b any) bool {
 		return ok && slices.EqualFunc(a, b, sameValue)
 	case map[string]any:
 		b, ok := b.(map[string]any)
-		if !ok || len(a) != len(b) {
-			return false
-		}
-		for k, v := range a {
-			w, ok := b[k]
-			if !ok || !sameValue(v, w) {
-				return false
-			}
-		}
-		return true
+		return ok && maps.EqualFunc(a, b, sameValue)
 	}
 	return false
 }

@@ -2,12 +2,12 @@ package intrinsic
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/google/uuid"
 
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
@@ -47,32 +47,12 @@ func (p Pseudo) stackIDPrefix() string {
 func (p Pseudo) WithRecordedStackID(recorded ...any) Pseudo {
 	id := p.stackIDPrefix() + "cdkd"
 	for _, v := range recorded {
-		if holds(v, id) {
+		if jsonvalue.Contains(v, id) {
 			p.StackID = id
 			break
 		}
 	}
 	return p
-}
-
-func holds(v any, part string) bool {
-	switch v := v.(type) {
-	case string:
-		return strings.Contains(v, part)
-	case map[string]any:
-		for _, x := range v {
-			if holds(x, part) {
-				return true
-			}
-		}
-	case []any:
-		for _, x := range v {
-			if holds(x, part) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // Value returns a pseudo parameter by its name. AWS::NoValue gives NoValue

@@ -1,40 +1,23 @@
 package plan
 
 import (
-	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// masked returns the path of the first value that contains "***", or "" if there is none.
-func masked(v any, at []string) string {
-	switch v := v.(type) {
-	case string:
-		if strings.Contains(v, mask) {
-			return strings.Join(at, ".")
-		}
-	case map[string]any:
-		for _, k := range slices.Sorted(maps.Keys(v)) {
-			if found := masked(v[k], append(slices.Clone(at), k)); found != "" {
-				return found
-			}
-		}
-	case []any:
-		for i, x := range v {
-			if found := masked(x, append(slices.Clone(at), fmt.Sprint(i))); found != "" {
-				return found
-			}
-		}
-	}
-	return ""
-}
-
 // MaskedPath returns the path of the first property that the state stores redacted as "***", or "" if there is none. Properties with a
 // redacted value must not be sent to a provider.
-func MaskedPath(properties map[string]any) string { return masked(properties, nil) }
+func MaskedPath(properties map[string]any) string {
+	first := ""
+	jsonvalue.Walk(properties, nil, func(path []string, leaf any) {
+		if first == "" && jsonvalue.Contains(leaf, mask) {
+			first = strings.Join(path, ".")
+		}
+	})
+	return first
+}
 
 func withheld(path string) string {
 	return "the value that Properties." + path + " had is a secret and is not kept"

@@ -5,6 +5,8 @@ import (
 	"encoding/base64"
 	"fmt"
 	"strconv"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // cloudControlInput has the members of all of Cloud Control's requests
@@ -141,7 +143,7 @@ func (s *Sandbox) listResources(ctx context.Context, caller Caller, in cloudCont
 
 func has(model, want map[string]any) bool {
 	for k, v := range want {
-		if !equal(model[k], v) {
+		if !jsonvalue.Equal(model[k], v) {
 			return false
 		}
 	}

@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -39,17 +39,7 @@ func encode(v any) string {
 
 // get returns the value at a path without "*".
 func get(model map[string]any, path string) (any, bool) {
-	var v any = model
-	for _, key := range strings.Split(path, "/") {
-		m, ok := v.(map[string]any)
-		if !ok {
-			return nil, false
-		}
-		if v, ok = m[key]; !ok {
-			return nil, false
-		}
-	}
-	return v, true
+	return jsonvalue.Field(model, strings.Split(path, "/")...)
 }
 
 // getString is get for strings and numbers, "" when there is neither.
@@ -210,52 +200,11 @@ func changedPaths(paths []string, before, after map[string]any) []string {
 		var a, b []any
 		visit(before, keys, func(v any) { a = append(a, v) })
 		visit(after, keys, func(v any) { b = append(b, v) })
-		if !equal(a, b) {
+		if !jsonvalue.Equal(a, b) {
 			out = append(out, p)
 		}
 	}
 	return out
-}
-
-// equal compares JSON values; numbers by their value where both fit a float exactly.
-func equal(a, b any) bool {
-	switch x := a.(type) {
-	case json.Number:
-		y, ok := b.(json.Number)
-		if !ok {
-			return false
-		}
-		if x == y {
-			return true
-		}
-		fx, ex := x.Float64()
-		fy, ey := y.Float64()
-		return ex == nil && ey == nil && fx == fy
-	case map[string]any:
-		y, ok := b.(map[string]any)
-		if !ok || len(x) != len(y) {
-			return false
-		}
-		for k, v := range x {
-			w, ok := y[k]
-			if !ok || !equal(v, w) {
-				return false
-			}
-		}
-		return true
-	case []any:
-		y, ok := b.([]any)
-		if !ok || len(x) != len(y) {
-			return false
-		}
-		for i := range x {
-			if !equal(x[i], y[i]) {
-				return false
-			}
-		}
-		return true
-	}
-	return reflect.DeepEqual(a, b)
 }
 
 // applyPatch applies an RFC 6902 document to a model.

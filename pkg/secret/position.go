@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // Mask stands for a secret value in everything that is stored or shown.
@@ -39,25 +41,7 @@ func ParsePath(key string) Path {
 
 // At returns what is at the position.
 func At(v any, p Path) (any, bool) {
-	for _, segment := range p {
-		switch in := v.(type) {
-		case map[string]any:
-			member, ok := in[segment]
-			if !ok {
-				return nil, false
-			}
-			v = member
-		case []any:
-			i, err := strconv.Atoi(segment)
-			if err != nil || i < 0 || i >= len(in) {
-				return nil, false
-			}
-			v = in[i]
-		default:
-			return nil, false
-		}
-	}
-	return v, true
+	return jsonvalue.At(v, p)
 }
 
 // Replace returns the value with another one at the position. What is on the way is copied, the rest shared; where
@@ -93,21 +77,7 @@ func ReplaceIn(properties map[string]any, p Path, with any) map[string]any {
 
 // Leaves rebuilds a value with every leaf replaced by what f says. Keys are visited in order.
 func Leaves(v any, f func(leaf any) any) any {
-	switch v := v.(type) {
-	case map[string]any:
-		out := make(map[string]any, len(v))
-		for _, k := range slices.Sorted(maps.Keys(v)) {
-			out[k] = Leaves(v[k], f)
-		}
-		return out
-	case []any:
-		out := make([]any, len(v))
-		for i, item := range v {
-			out[i] = Leaves(item, f)
-		}
-		return out
-	}
-	return f(v)
+	return jsonvalue.Map(v, f)
 }
 
 // Masked is a value with every leaf masked. null, which tells nothing, stays.

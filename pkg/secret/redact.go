@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // leastShown is the length from which a value is masked inside of longer text. Shorter ones are only masked where
@@ -137,13 +139,10 @@ func (r *Redactor) Object(m map[string]any) map[string]any {
 
 // Findable reports whether every leaf of a value is long enough to be masked by value. null is no secret.
 func Findable(v any) bool {
-	findable := true
-	Leaves(v, func(leaf any) any {
+	return !jsonvalue.Any(v, func(leaf any) bool {
 		s, ok := scalarText(leaf)
-		findable = findable && (leaf == nil || ok && len(s) >= leastShown)
-		return leaf
+		return leaf != nil && (!ok || len(s) < leastShown)
 	})
-	return findable
 }
 
 // scalarText is the text of a string or a number. Booleans and null are no secrets.

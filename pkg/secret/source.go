@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 )
@@ -85,13 +86,7 @@ type Resolved struct {
 
 // HasReference reports whether a value holds a dynamic reference anywhere.
 func HasReference(v any) bool {
-	found := false
-	Leaves(v, func(leaf any) any {
-		s, ok := leaf.(string)
-		found = found || ok && strings.Contains(s, "{{resolve:")
-		return leaf
-	})
-	return found
+	return jsonvalue.Contains(v, "{{resolve:")
 }
 
 // Resolve replaces every dynamic reference in a value, any number of them in one string. The error is a

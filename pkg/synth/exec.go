@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/util/child"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -88,7 +89,7 @@ func failed(what, line string, err error, tail string) error {
 // appEnv is the environment of the app, and what to call once the app has ended.
 func (s *session) appEnv() ([]string, func(), error) {
 	nothing := func() {}
-	context, err := encode(s.context.merged(), "")
+	context, err := jsonvalue.Encode(s.context.merged(), "")
 	if err != nil {
 		return nil, nothing, fmt.Errorf("encoding the context: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tailscale/hujson"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
@@ -31,7 +32,7 @@ func saveContext(path string, found map[string]any) error {
 			values = map[string]any{}
 		}
 		maps.Copy(values, found)
-		text, err = encode(values, "  ")
+		text, err = jsonvalue.Encode(values, "  ")
 	} else {
 		text, err = writeInto(written, found)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // Deployed has the fields of a resource's state that DeleteEdges needs.
@@ -69,13 +70,13 @@ func (d *deletion) index() {
 				to[dep] = true
 			}
 		}
-		walkTexts(r.Properties, func(s string) {
+		for _, s := range jsonvalue.Texts(r.Properties) {
 			for _, target := range byID[s] {
 				if target != id {
 					to[target] = true
 				}
 			}
-		})
+		}
 		d.refers[id] = to
 	}
 	d.networks = map[string]map[string]bool{}
@@ -219,19 +220,4 @@ func physicalNames(r Deployed) []string {
 		}
 	}
 	return out
-}
-
-func walkTexts(v any, visit func(string)) {
-	switch v := v.(type) {
-	case string:
-		visit(v)
-	case map[string]any:
-		for _, x := range v {
-			walkTexts(x, visit)
-		}
-	case []any:
-		for _, x := range v {
-			walkTexts(x, visit)
-		}
-	}
 }

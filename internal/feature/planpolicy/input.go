@@ -3,6 +3,7 @@ package planpolicy
 import (
 	"encoding/json"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -64,21 +65,10 @@ func variables(view plan.StackView, properties map[string]map[string]any) (value
 
 // known returns a copy of v in which each unknown value is replaced with the placeholder.
 func known(v any) any {
-	switch v := v.(type) {
-	case intrinsic.Unknown:
-		return unknown
-	case []any:
-		out := []any{}
-		for _, item := range v {
-			out = append(out, known(item))
+	return jsonvalue.Map(v, func(leaf any) any {
+		if _, ok := leaf.(intrinsic.Unknown); ok {
+			return unknown
 		}
-		return out
-	case map[string]any:
-		out := map[string]any{}
-		for name, field := range v {
-			out[name] = known(field)
-		}
-		return out
-	}
-	return v
+		return leaf
+	})
 }

@@ -38,9 +38,23 @@ func Omit(m map[string]any, keys ...string) map[string]any {
 
 // AnyList returns the strings as a list of decoded JSON. The result is never nil.
 func AnyList(list []string) []any {
-	out := make([]any, len(list))
-	for i, s := range list {
-		out[i] = s
+	return Map(list, func(s string) any { return s })
+}
+
+// Map returns the results of convert for the items of a list, in order. The result is never nil.
+func Map[T, U any](list []T, convert func(T) U) []U {
+	out := make([]U, len(list))
+	for i, item := range list {
+		out[i] = convert(item)
 	}
 	return out
+}
+
+// Set returns a map in which each item of the list is true. The result is never nil.
+func Set[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, item := range list {
+		set[item] = true
+	}
+	return set
 }

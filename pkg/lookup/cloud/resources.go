@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 )
@@ -160,17 +161,7 @@ func matches(properties, want map[string]any) bool {
 
 // at is the value at a dotted path.
 func at(properties map[string]any, path string) (any, bool) {
-	var v any = properties
-	for _, name := range strings.Split(path, ".") {
-		object, ok := v.(map[string]any)
-		if !ok {
-			return nil, false
-		}
-		if v, ok = object[name]; !ok {
-			return nil, false
-		}
-	}
-	return v, true
+	return jsonvalue.Field(properties, strings.Split(path, ".")...)
 }
 
 func isObjects(v any) bool {

@@ -1,11 +1,11 @@
 package cloudcontrol
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -61,7 +61,7 @@ func (p *patcher) object(path []string, previous, desired, live map[string]any) 
 			p.object(at, was, is, there)
 			continue
 		}
-		same := equal(previous[k], desired[k])
+		same := jsonvalue.Equal(previous[k], desired[k])
 		if same && !p.resent(at) {
 			continue
 		}
@@ -162,49 +162,8 @@ func reaches(patterns []string, path []string) bool {
 
 // holds reports whether an object has a value at a path; "*" and lists end the search.
 func holds(v any, path []string) bool {
-	for _, k := range path {
-		m, ok := v.(map[string]any)
-		if !ok {
-			return false
-		}
-		if v, ok = m[k]; !ok {
-			return false
-		}
-	}
-	return v != nil
-}
-
-// equal compares JSON values; numbers by value, so that 1 and 1.0 are no change.
-func equal(a, b any) bool {
-	switch x := a.(type) {
-	case json.Number:
-		y, ok := b.(json.Number)
-		if !ok || x == y {
-			return ok
-		}
-		fx, ex := x.Float64()
-		fy, ey := y.Float64()
-		return ex == nil && ey == nil && fx == fy
-	case map[string]any:
-		y, ok := b.(map[string]any)
-		if !ok || len(x) != len(y) {
-			return false
-		}
-		for k, v := range x {
-			if w, found := y[k]; !found || !equal(v, w) {
-				return false
-			}
-		}
-		return true
-	case []any:
-		y, ok := b.([]any)
-		return ok && slices.EqualFunc(x, y, equal)
-	}
-	switch b.(type) {
-	case map[string]any, []any:
-		return false
-	}
-	return a == b
+	field, _ := jsonvalue.Field(v, path...)
+	return field != nil
 }
 
 // pointer writes a path as a JSON Pointer (RFC 6901).

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -188,12 +189,12 @@ func TestApplyingThePatchGivesTheDesiredProperties(t *testing.T) {
 		previous, desired := properties.Draw(rt, "previous"), properties.Draw(rt, "desired")
 		ops := Patch(&schema.Type{}, previous, desired, nil)
 		if len(ops) == 0 {
-			if !equal(any(previous), any(desired)) {
+			if !jsonvalue.Equal(any(previous), any(desired)) {
 				rt.Fatalf("there is no patch from %v to %v", previous, desired)
 			}
 			return
 		}
-		if got := apply(rt, previous, ops); !equal(any(got), any(desired)) {
+		if got := apply(rt, previous, ops); !jsonvalue.Equal(any(got), any(desired)) {
 			rt.Fatalf("the patch leads to %v", got)
 		}
 		for _, name := range slices.Sorted(maps.Keys(previous)) {
@@ -206,7 +207,7 @@ func TestApplyingThePatchGivesTheDesiredProperties(t *testing.T) {
 					drifted[k] = v
 				}
 			}
-			if got := apply(rt, drifted, ops); !equal(any(got), any(desired)) {
+			if got := apply(rt, drifted, ops); !jsonvalue.Equal(any(got), any(desired)) {
 				rt.Fatalf("on a resource without %q the patch leads to %v", name, got)
 			}
 		}

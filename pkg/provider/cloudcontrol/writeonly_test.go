@@ -3,6 +3,7 @@ package cloudcontrol
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -38,7 +39,7 @@ func TestWriteOnlyPropertiesThatAHandlerWouldReject(t *testing.T) {
 			return m
 		}
 		typ, _ := schema.Lookup(c.typeName)
-		if got := apply(t, model(c.live), Patch(typ, model(c.previous), model(c.desired), nil)); !equal(got, model(c.want)) {
+		if got := apply(t, model(c.live), Patch(typ, model(c.previous), model(c.desired), nil)); !jsonvalue.Equal(got, model(c.want)) {
 			t.Errorf("%s: the patched model is %v, want %s", c.name, got, c.want)
 		}
 	}

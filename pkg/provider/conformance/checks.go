@@ -16,6 +16,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -51,7 +52,7 @@ func (l *life) checkCreate() error {
 		return err
 	}
 	for _, name := range l.c.Attributes {
-		if at(r.attributes, name) == nil {
+		if jsonvalue.Attribute(r.attributes, name) == nil {
 			return fmt.Errorf("there is no attribute %s", name)
 		}
 	}

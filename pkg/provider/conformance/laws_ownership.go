@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -74,7 +75,7 @@ func (a *audit) checkForeignAttachments(declared made) {
 	known := text(declared.properties) + declared.id
 	for _, name := range slices.Sorted(maps.Keys(a.c.Change)) {
 		list, _ := a.c.Change[name].([]any)
-		for _, foreign := range textsIn(list) {
+		for _, foreign := range jsonvalue.Texts(list) {
 			word := regexp.MustCompile(`["=/>]` + regexp.QuoteMeta(foreign) + `($|["&/< ])`)
 			for _, w := range writes {
 				if detaching.MatchString(w.operation) && !strings.Contains(known, foreign) && word.MatchString(w.request) {
@@ -83,21 +84,6 @@ func (a *audit) checkForeignAttachments(declared made) {
 			}
 		}
 	}
-}
-
-// textsIn returns all strings in a value.
-func textsIn(v any) (all []string) {
-	switch v := v.(type) {
-	case string:
-		return []string{v}
-	case map[string]any:
-		return textsIn(slices.Collect(maps.Values(v)))
-	case []any:
-		for _, item := range v {
-			all = append(all, textsIn(item)...)
-		}
-	}
-	return all
 }
 
 // checkFalseNotFound checks "Gone means gone". The first request of each kind in a delete is answered with a NotFound that is not true.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -60,7 +61,7 @@ func plainlyDiffers(was, is any) bool {
 		before, _ := direct.Parsed(was).(map[string]any)
 		return slices.ContainsFunc(slices.Collect(maps.Keys(is)), func(key string) bool { return plainlyDiffers(before[key], is[key]) })
 	case []any:
-		before := itemsOf(direct.Parsed(was))
+		before := jsonvalue.Items(direct.Parsed(was))
 		return len(before) > 0 && slices.ContainsFunc(is, func(item any) bool {
 			return !slices.ContainsFunc(before, func(old any) bool { return !plainlyDiffers(old, item) })
 		})
@@ -108,23 +109,15 @@ func (a *audit) checkAccess(changed string, r made, to map[string]any, next stri
 	asBefore, _ := a.read(r.id, r.properties)
 	asAfter, _ := a.read(r.id, to)
 	for name, was := range r.properties {
-		if !granting.MatchString(name) || len(itemsOf(was)) == 0 || len(itemsOf(to[name])) == 0 || slices.Contains(a.c.Unread, name) {
+		if !granting.MatchString(name) || len(jsonvalue.Items(was)) == 0 || len(jsonvalue.Items(to[name])) == 0 || slices.Contains(a.c.Unread, name) {
 			continue
 		}
-		live := slices.Concat(itemsOf(asBefore[name]), itemsOf(asAfter[name]))
-		lapsed := slices.ContainsFunc(itemsOf(was), func(item any) bool { return among(itemsOf(to[name]), item) && !among(live, item) })
+		live := slices.Concat(jsonvalue.Items(asBefore[name]), jsonvalue.Items(asAfter[name]))
+		lapsed := slices.ContainsFunc(jsonvalue.Items(was), func(item any) bool { return among(jsonvalue.Items(to[name]), item) && !among(live, item) })
 		if lapsed || len(live) == 0 {
 			a.violates(grantBeforeRevoke, changed, "before %s, %s reads %s", next, name, text(live))
 		}
 	}
-}
-
-// itemsOf returns the items of a list, or any other value as a list of one.
-func itemsOf(v any) []any {
-	if list, ok := v.([]any); ok || v == nil {
-		return list
-	}
-	return []any{v}
 }
 
 func among(list []any, item any) bool {
@@ -163,7 +156,7 @@ func removes(was, is any) bool {
 		object, _ := is.(map[string]any)
 		return slices.ContainsFunc(slices.Collect(maps.Keys(was)), func(key string) bool { return removes(was[key], object[key]) })
 	case []any:
-		return slices.ContainsFunc(was, func(item any) bool { return !among(itemsOf(is), item) })
+		return slices.ContainsFunc(was, func(item any) bool { return !among(jsonvalue.Items(is), item) })
 	}
 	return is == nil || direct.Text(is) == "false" && direct.Text(was) != "false"
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -326,24 +327,11 @@ func (l *life) ref(id, attribute string) (any, error) {
 	if attribute == "" {
 		return r.id, nil
 	}
-	v := at(r.attributes, attribute)
+	v := jsonvalue.Attribute(r.attributes, attribute)
 	if v == nil {
 		return nil, fmt.Errorf("%s has no %s", id, attribute)
 	}
 	return v, nil
-}
-
-// at reads a dotted name from flat or nested attributes.
-func at(attributes map[string]any, name string) any {
-	if v, ok := attributes[name]; ok {
-		return v
-	}
-	head, rest, nested := strings.Cut(name, ".")
-	inner, ok := attributes[head].(map[string]any)
-	if !nested || !ok {
-		return nil
-	}
-	return at(inner, rest)
 }
 
 func text(v any) string {

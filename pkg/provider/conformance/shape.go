@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -176,25 +177,15 @@ func (w words) text(s string) string {
 
 // value writes the texts of a value with placeholders, and every number as one.
 func (w words) value(v any) any {
-	switch v := v.(type) {
-	case string:
-		return w.text(v)
-	case map[string]any:
-		out := map[string]any{}
-		for name, e := range v {
-			out[name] = w.value(e)
+	return jsonvalue.Map(v, func(leaf any) any {
+		switch leaf := leaf.(type) {
+		case string:
+			return w.text(leaf)
+		case bool, nil:
+			return leaf
 		}
-		return out
-	case []any:
-		out := []any{}
-		for _, e := range v {
-			out = append(out, w.value(e))
-		}
-		return out
-	case bool, nil:
-		return v
-	}
-	return "{number}"
+		return "{number}"
+	})
 }
 
 // differences are what a shape has otherwise than all of the recorded ones, as sentences. What one emulator gets wrong, another

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -86,7 +87,7 @@ func checkReplicas(c *call) error {
 	if replicaIn(c.Properties, c.Region) == nil {
 		return direct.Invalid("Replicas has none in the stack's region")
 	}
-	for _, r := range objects(c.Properties["Replicas"]) {
+	for _, r := range jsonvalue.Objects(c.Properties["Replicas"]) {
 		rest := collections.Omit(collections.Omit(r, regional...), "Region", "GlobalSecondaryIndexes", "ReplicaStreamSpecification", "SSESpecification", reads)
 		if len(rest) == 0 {
 			continue
@@ -98,7 +99,7 @@ func checkReplicas(c *call) error {
 
 // itemWith is the object of a list that has a value in a member, nil when there is none.
 func itemWith(list any, member string, value any) map[string]any {
-	for _, item := range objects(list) {
+	for _, item := range jsonvalue.Objects(list) {
 		if direct.Text(item[member]) == direct.Text(value) {
 			return item
 		}
@@ -172,7 +173,7 @@ func readGlobal(ctx context.Context, c *call) (direct.Live, error) {
 		p, tags := live.Properties, direct.TagsOf(live.Properties["Tags"])
 		maps.DeleteFunc(tags, func(k, _ string) bool { return k == direct.MarkKey || strings.HasPrefix(k, "aws:") })
 		p["Region"], p["Tags"] = region, direct.TagModel(tags)
-		for _, part := range append(objects(p["GlobalSecondaryIndexes"]), p) {
+		for _, part := range append(jsonvalue.Objects(p["GlobalSecondaryIndexes"]), p) {
 			limits := object(part["OnDemandThroughput"])
 			maps.DeleteFunc(limits, func(_ string, v any) bool { return direct.Text(v) == "-1" })
 			part[reads], part[writes] = limits, limits

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -156,7 +157,7 @@ func overrides(before, now map[string]any) map[string]any {
 		out["KMSMasterKeyId"] = to
 	}
 	var changed []any
-	for _, index := range objects(now[list]) {
+	for _, index := range jsonvalue.Objects(now[list]) {
 		if to := limit(itemWith(before[list], "IndexName", index["IndexName"]), index); to != nil {
 			changed = append(changed, map[string]any{"IndexName": index["IndexName"], "OnDemandThroughputOverride": to})
 			out[list] = changed

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -97,7 +98,7 @@ func insights(properties map[string]any) map[string]insight {
 		return insight{enabled: direct.Text(spec["Enabled"]) == "true", mode: types.ContributorInsightsMode(direct.Text(spec["Mode"]))}
 	}
 	out := map[string]insight{"": read(properties["ContributorInsightsSpecification"])}
-	for _, i := range objects(properties["GlobalSecondaryIndexes"]) {
+	for _, i := range jsonvalue.Objects(properties["GlobalSecondaryIndexes"]) {
 		out[direct.Text(i["IndexName"])] = read(i["ContributorInsightsSpecification"])
 	}
 	return out

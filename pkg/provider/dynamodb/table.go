@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -65,7 +66,7 @@ func createTable(ctx context.Context, c *call) (string, error) {
 	in := dynamodb.CreateTableInput{Tags: direct.TagList(c.Tags(), tag)}
 	properties := maps.Clone(c.Properties)
 	var indexes []any
-	for _, index := range objects(c.Properties["GlobalSecondaryIndexes"]) {
+	for _, index := range jsonvalue.Objects(c.Properties["GlobalSecondaryIndexes"]) {
 		indexes = append(indexes, collections.Omit(index, "ContributorInsightsSpecification"))
 	}
 	properties["GlobalSecondaryIndexes"] = nil
@@ -156,15 +157,4 @@ func stableTable(ctx context.Context, c *call) (direct.Level, error) {
 func object(v any) map[string]any {
 	m, _ := v.(map[string]any)
 	return m
-}
-
-func objects(v any) []map[string]any {
-	var out []map[string]any
-	list, _ := v.([]any)
-	for _, e := range list {
-		if m := object(e); m != nil {
-			out = append(out, m)
-		}
-	}
-	return out
 }

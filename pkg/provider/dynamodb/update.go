@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -56,7 +57,7 @@ type index struct {
 
 func indexes(v any) ([]index, error) {
 	var out []index
-	for _, given := range objects(v) {
+	for _, given := range jsonvalue.Objects(v) {
 		var i index
 		if err := direct.Into(collections.Omit(given, "ContributorInsightsSpecification"), &i.GlobalSecondaryIndex, nil); err != nil {
 			return nil, err

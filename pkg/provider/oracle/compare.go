@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -155,23 +156,12 @@ func (a Atoms) longestFirst() []string {
 }
 
 func mapped(v any, f func(string) string) any {
-	switch v := v.(type) {
-	case string:
-		return f(v)
-	case []any:
-		out := make([]any, len(v))
-		for i, e := range v {
-			out[i] = mapped(e, f)
+	return jsonvalue.Map(v, func(leaf any) any {
+		if text, ok := leaf.(string); ok {
+			return f(text)
 		}
-		return out
-	case map[string]any:
-		out := make(map[string]any, len(v))
-		for k, e := range v {
-			out[k] = mapped(e, f)
-		}
-		return out
-	}
-	return v
+		return leaf
+	})
 }
 
 // atoms are those of a stack.

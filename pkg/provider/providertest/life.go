@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -17,7 +18,7 @@ func (l *life) live() {
 	r := l.must(l.p.Create, create)
 	l.expect(r, "after the create", l.c.Properties)
 	for _, name := range l.c.Attributes {
-		if attribute(r.attributes, name) == nil {
+		if jsonvalue.Attribute(r.attributes, name) == nil {
 			l.Errorf("there is no attribute %s", name)
 		}
 	}
@@ -330,19 +331,6 @@ func (l *life) inUse() {
 	l.expect(r, "after the refused delete", l.c.Properties)
 	holder.must(holder.p.Delete, holder.removal(held, holder.c.Properties))
 	l.must(l.p.Delete, l.removal(r, l.c.Properties))
-}
-
-// attribute reads a dotted name from flat or nested attributes.
-func attribute(attributes map[string]any, name string) any {
-	if v, ok := attributes[name]; ok {
-		return v
-	}
-	head, rest, nested := strings.Cut(name, ".")
-	inner, ok := attributes[head].(map[string]any)
-	if !nested || !ok {
-		return nil
-	}
-	return attribute(inner, rest)
 }
 
 func sameJSON(a, b any) bool {

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -262,7 +263,7 @@ func putLifecycle(ctx context.Context, c *call) error {
 		in.TransitionDefaultMinimumObjectSize = types.TransitionDefaultMinimumObjectSize(size)
 	}
 	var rules []any
-	for _, r := range objects(given["Rules"]) {
+	for _, r := range jsonvalue.Objects(given["Rules"]) {
 		rules = append(rules, ruleInput(r))
 	}
 	if err := direct.Into(map[string]any{"LifecycleConfiguration": map[string]any{"Rules": rules}}, &in, nil); err != nil {
@@ -292,7 +293,7 @@ func dropNotifications(ctx context.Context, c *call) error {
 // putInventories puts each inventory that differs, and takes away what the template no longer gives.
 func putInventories(ctx context.Context, c *call) error {
 	now := map[string]bool{}
-	for _, given := range objects(c.Properties["InventoryConfigurations"]) {
+	for _, given := range jsonvalue.Objects(c.Properties["InventoryConfigurations"]) {
 		id := direct.Text(given["Id"])
 		now[id] = true
 		in := s3.PutBucketInventoryConfigurationInput{Bucket: &c.PhysicalID, Id: &id}
@@ -303,7 +304,7 @@ func putInventories(ctx context.Context, c *call) error {
 			return err
 		}
 	}
-	for _, before := range objects(c.Previous["InventoryConfigurations"]) {
+	for _, before := range jsonvalue.Objects(c.Previous["InventoryConfigurations"]) {
 		id := direct.Text(before["Id"])
 		if now[id] {
 			continue

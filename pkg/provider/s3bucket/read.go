@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -41,7 +42,7 @@ func readBucket(ctx context.Context, c *call) (direct.Live, error) {
 	if properties["ObjectLockConfiguration"] != nil {
 		properties["ObjectLockEnabled"] = true
 	}
-	for _, rule := range objects(object(properties["ReplicationConfiguration"])["Rules"]) {
+	for _, rule := range jsonvalue.Objects(object(properties["ReplicationConfiguration"])["Rules"]) {
 		if rule["Filter"] == nil && rule["Prefix"] == nil {
 			rule["Filter"] = map[string]any{"Prefix": ""} // which is for all objects
 		}

@@ -5,21 +5,10 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
-
-// objects are the items of a list.
-func objects(v any) []map[string]any {
-	var out []map[string]any
-	list, _ := v.([]any)
-	for _, e := range list {
-		if m, ok := e.(map[string]any); ok {
-			out = append(out, m)
-		}
-	}
-	return out
-}
 
 // object is a member that is an object, or an empty one.
 func object(v any) map[string]any {
@@ -112,7 +101,7 @@ func ruleInput(r map[string]any) map[string]any {
 
 // transitions are those of the list and the single one that templates may give beside it.
 func transitions(r map[string]any, many, one string, names map[string]string) []any {
-	given := objects(r[many])
+	given := jsonvalue.Objects(r[many])
 	if single, ok := r[one].(map[string]any); ok {
 		given = append(given, single)
 	}
@@ -170,7 +159,7 @@ func ruleModel(r map[string]any) map[string]any {
 	}
 	for many, names := range map[string]map[string]string{"Transitions": transition, "NoncurrentVersionTransitions": lateTransition} {
 		var list []any
-		for _, t := range objects(r[many]) {
+		for _, t := range jsonvalue.Objects(r[many]) {
 			n := map[string]any{}
 			move(t, n, reversed(names))
 			list = append(list, n)
@@ -217,7 +206,7 @@ func notificationInput(given map[string]any) map[string]any {
 	}
 	for _, k := range notified {
 		var list []any
-		for _, n := range objects(given[k.list]) {
+		for _, n := range jsonvalue.Objects(given[k.list]) {
 			to := map[string]any{"Events": []any{n["Event"]}, k.theirField: n[k.field]}
 			if filter, ok := n["Filter"].(map[string]any); ok {
 				key, _ := filter["S3Key"].(map[string]any)
@@ -240,7 +229,7 @@ func notificationModel(live map[string]any) map[string]any {
 	}
 	for _, k := range notified {
 		var list []any
-		for _, n := range objects(live[k.theirList]) {
+		for _, n := range jsonvalue.Objects(live[k.theirList]) {
 			events, _ := n["Events"].([]any)
 			for _, event := range events {
 				item := map[string]any{"Event": event, k.field: n[k.theirField]}
@@ -262,7 +251,7 @@ func notificationModel(live map[string]any) map[string]any {
 // filterRules have their names in lower case, as templates write them and the API does not return them.
 func filterRules(v any) []any {
 	var out []any
-	for _, r := range objects(v) {
+	for _, r := range jsonvalue.Objects(v) {
 		out = append(out, map[string]any{"Name": strings.ToLower(direct.Text(r["Name"])), "Value": direct.Text(r["Value"])})
 	}
 	return out

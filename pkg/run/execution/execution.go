@@ -3,13 +3,12 @@
 package execution
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -34,13 +33,11 @@ func (x Upload) Name() string { return Name("deployment", x.Command, x.RunID) }
 
 // Input returns the execution's input as JSON.
 func (x Upload) Input() ([]byte, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(x); err != nil {
+	text, err := format.Marshal(x)
+	if err != nil {
 		return nil, fmt.Errorf("encoding an execution's input: %w", err)
 	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+	return text, nil
 }
 
 var notNameChar = lazy.Regexp(`[^A-Za-z0-9_-]+`)

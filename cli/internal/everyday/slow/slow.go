@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
@@ -174,11 +175,8 @@ func parse(body []byte) object {
 }
 
 func at(v any, path ...string) any {
-	for _, name := range path {
-		o, _ := v.(object)
-		v = o[name]
-	}
-	return v
+	field, _ := jsonvalue.Field(v, path...)
+	return field
 }
 
 func text(v any, path ...string) string {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -34,7 +35,8 @@ func formerValues(req provider.Request, live provider.Snapshot) json.RawMessage 
 	}
 	// These are the settings inside properties that a rollback would remove from the template, and that would keep their new values.
 	for _, setting := range provider.RemovedSettings(req.Type, provider.RouteSDK, req.Properties, req.Previous) {
-		if value := valueAt(live.Properties, setting.Path); value != nil && setting.Value == nil && strings.Contains(setting.Path, ".") {
+		value, _ := jsonvalue.Field(live.Properties, strings.Split(setting.Path, ".")...)
+		if value != nil && setting.Value == nil && strings.Contains(setting.Path, ".") {
 			keep(setting.Path, value, true)
 		}
 	}
@@ -46,15 +48,6 @@ func formerValues(req provider.Request, live provider.Snapshot) json.RawMessage 
 		return nil
 	}
 	return encoded
-}
-
-// valueAt returns the value at a dotted path through objects, or nil.
-func valueAt(value any, path string) any {
-	for name := range strings.SplitSeq(path, ".") {
-		object, _ := value.(map[string]any)
-		value = object[name]
-	}
-	return value
 }
 
 func isNumberOrBoolean(value json.RawMessage) bool {

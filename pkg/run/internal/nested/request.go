@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/assetname"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -161,13 +162,10 @@ func (p Provider) setTemplate(ctx context.Context, root string, s *request.Stack
 
 // isSealed reports whether any part of a value is a vault handle.
 func isSealed(v any) bool {
-	found := false
-	secret.Leaves(v, func(leaf any) any {
+	return jsonvalue.Any(v, func(leaf any) bool {
 		_, _, sealed := secret.ParseHandle(leaf)
-		found = found || sealed
-		return leaf
+		return sealed
 	})
-	return found
 }
 
 // withNoEcho returns a copy of a template that declares the given parameters as NoEcho.

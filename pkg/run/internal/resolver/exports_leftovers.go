@@ -4,9 +4,9 @@ import (
 	"context"
 	"regexp"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -53,14 +53,16 @@ func (g ExportGuard) Users(ctx context.Context, req request.Request, s request.S
 }
 
 // mentions reports whether a property of a stack's resources has a physical ID, alone or as a whole part of an ARN or a URL.
-func mentions(rec *state.Record, physicalID string) (found bool) {
+func mentions(rec *state.Record, physicalID string) bool {
 	whole := regexp.MustCompile(`(^|[^\w.-])` + regexp.QuoteMeta(physicalID) + `($|[^\w-])`)
-	for _, r := range rec.Resources {
-		secret.Leaves(r.Properties, func(leaf any) any {
-			text, _ := leaf.(string)
-			found = found || whole.MatchString(text)
-			return leaf
-		})
+	names := func(leaf any) bool {
+		text, _ := leaf.(string)
+		return whole.MatchString(text)
 	}
-	return found
+	for _, r := range rec.Resources {
+		if jsonvalue.Any(r.Properties, names) {
+			return true
+		}
+	}
+	return false
 }

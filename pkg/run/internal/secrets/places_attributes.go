@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -135,12 +136,9 @@ func WithoutMasked(resources map[string]intrinsic.Resource, masked map[string]st
 func hidden(id string, values map[string]any) map[string]any {
 	out := maps.Clone(values)
 	for name, value := range values {
-		secret.Leaves(value, func(leaf any) any {
-			if s, ok := leaf.(string); ok && strings.Contains(s, secret.Mask) {
-				out[name] = intrinsic.Unknown{Refs: []string{secretPrefix + id + "." + name}}
-			}
-			return leaf
-		})
+		if jsonvalue.Contains(value, secret.Mask) {
+			out[name] = intrinsic.Unknown{Refs: []string{secretPrefix + id + "." + name}}
+		}
 	}
 	return out
 }

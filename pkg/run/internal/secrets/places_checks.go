@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -46,13 +47,8 @@ func (pl *Places) WarnClearText(result diff.Result, rec *state.Record) (diags di
 
 // readable reports whether a stored value is not empty, and has no placeholder for a secret.
 func readable(recorded any) bool {
-	var some, masked bool
-	secret.Leaves(recorded, func(leaf any) any {
-		text, _ := leaf.(string)
-		some, masked = some || leaf != nil && leaf != "", masked || strings.Contains(text, secret.Mask)
-		return leaf
-	})
-	return some && !masked && !secret.HasReference(recorded)
+	hasValue := jsonvalue.Any(recorded, func(leaf any) bool { return leaf != nil && leaf != "" })
+	return hasValue && !jsonvalue.Contains(recorded, secret.Mask) && !secret.HasReference(recorded)
 }
 
 // CheckSSMValueReads rejects a change that reads the Value of an SSM parameter which derives from a secret. The state stores "***" for that

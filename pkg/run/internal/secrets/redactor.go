@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -38,16 +39,15 @@ func (vault Vault) Resolve(ctx context.Context, v any) (secret.Resolved, error) 
 // RedactorFor returns the Redactor for a resource of the stack in ctx. A reference that can't be resolved is treated as a secret.
 func (vault Vault) RedactorFor(ctx context.Context, r *state.Resource) Redactor {
 	v := Redactor{record: r, plain: map[string]bool{}, resolved: map[string]any{}, named: map[string]string{}}
-	secret.Leaves(r.Properties, func(leaf any) any {
-		if text, ok := leaf.(string); ok && secret.HasReference(text) {
+	for _, text := range jsonvalue.Texts(r.Properties) {
+		if secret.HasReference(text) {
 			resolved, err := vault.Resolve(ctx, text)
 			if err == nil {
 				v.plain[text], v.resolved[text] = len(resolved.Secrets) == 0, resolved.Value
 			}
 			maps.Copy(v.named, resolved.Secrets)
 		}
-		return leaf
-	})
+	}
 	v.redactor = secret.NewRedactor(nil, v.named)
 	return v
 }
@@ -96,12 +96,11 @@ func (r Redactor) object(live, before map[string]any) map[string]any {
 
 // secrets counts the leaves of a stored value that are placeholders for a secret.
 func (r Redactor) secrets(recorded any) (n int) {
-	secret.Leaves(recorded, func(leaf any) any {
-		if text, ok := leaf.(string); ok && (strings.Contains(text, secret.Mask) || secret.HasReference(text) && !r.plain[text]) {
+	for _, text := range jsonvalue.Texts(recorded) {
+		if strings.Contains(text, secret.Mask) || secret.HasReference(text) && !r.plain[text] {
 			n++
 		}
-		return leaf
-	})
+	}
 	return n
 }
 

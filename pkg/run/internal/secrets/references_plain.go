@@ -2,12 +2,11 @@ package secrets
 
 import (
 	"context"
-	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -61,16 +60,9 @@ func PlainReferencesWith(properties map[string]any, value func(secret.Path, intr
 
 // EachText visits the strings in a value, with keys in sorted order. The path is only valid during the call of visit.
 func EachText(v any, at secret.Path, visit func(secret.Path, string)) {
-	switch v := v.(type) {
-	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(v)) {
-			EachText(v[key], append(at, key), visit)
+	jsonvalue.Walk(v, at, func(path []string, leaf any) {
+		if text, ok := leaf.(string); ok {
+			visit(path, text)
 		}
-	case []any:
-		for i, item := range v {
-			EachText(item, append(at, strconv.Itoa(i)), visit)
-		}
-	case string:
-		visit(at, v)
-	}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -35,12 +36,7 @@ func OutputDigest(masked map[string]string, name string) string { return masked[
 
 // HasMask reports whether a stored value, or any leaf of it, is "***".
 func HasMask(v any) bool {
-	found := false
-	secret.Leaves(v, func(leaf any) any {
-		found = found || leaf == secret.Mask
-		return leaf
-	})
-	return found
+	return jsonvalue.Any(v, func(leaf any) bool { return leaf == secret.Mask })
 }
 
 // Relay passes secret outputs from a stack to the stacks that read them.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -73,11 +73,9 @@ func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool
 		path := secret.ParsePath(key)
 		sent, _ := secret.At(input.Properties, path)
 		value, _ := secret.At(clear, path)
-		unknown := false
-		secret.Leaves(sent, func(leaf any) any {
+		unknown := jsonvalue.Any(sent, func(leaf any) bool {
 			_, _, known := secret.ParseHandle(leaf)
-			unknown = unknown || !known && leaf != nil
-			return leaf
+			return !known && leaf != nil
 		})
 		if unknown || !secret.Findable(value) {
 			hide[path[0]] = true
@@ -90,12 +88,9 @@ func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool
 	// A secret that was redacted in the previous state may be returned again.
 	for _, values := range []map[string]any{before.Attributes, before.ObservedProperties} {
 		for name, value := range values {
-			secret.Leaves(value, func(leaf any) any {
-				if text, ok := leaf.(string); ok && strings.Contains(text, secret.Mask) {
-					hide[name] = true
-				}
-				return leaf
-			})
+			if jsonvalue.Contains(value, secret.Mask) {
+				hide[name] = true
+			}
 		}
 	}
 	return hide
