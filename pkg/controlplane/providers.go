@@ -6,6 +6,8 @@ import (
 	"log/slog"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/custom"
 )
 
 // Serve is the main of a function: it serves invocations until Lambda ends the process.
@@ -19,6 +21,7 @@ func Serve(handle Handler) {
 // function's own region and credentials.
 func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	p, accounts := withoutProviders(cfg, env, logger)
-	p.Engine.Providers, p.Engine.CustomCleaner = accounts.ProvidersAndCleaner(p.clock, responses(cfg, env, p.bucket))
+	bucket := responses(cfg, env, p.bucket)
+	p.Engine.Providers, p.Engine.CustomCleaner = accounts.Providers(p.clock, bucket), &custom.Provider{Responses: bucket}
 	return p
 }

@@ -118,8 +118,8 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	p.accounts = clients
 	engine := p.engine(clk, logger)
 	engine.States.Prefix, engine.States.Account = opts.Bucket.Prefix, account
-	providers, cleaner := clients.ProvidersAndCleaner(clk, responses{plane: p})
-	engine.Providers, engine.CustomCleaner = wrapped(providers, opts.WrapProvider), cleaner
+	engine.Providers = wrapped(clients.Providers(clk, responses{plane: p}), opts.WrapProvider)
+	engine.CustomCleaner = &custom.Provider{Responses: responses{plane: p}}
 	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
 	engine.AssetTargets = storage
 	engine.Assets = &asset.Publisher{

@@ -17,12 +17,7 @@ import (
 // Providers returns the SDK providers, and Cloud Control for every other type that it can provision. There is no fallback:
 // a type that neither can provision is refused before anything is changed.
 func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provider.Registry {
-	registry, _ := a.ProvidersAndCleaner(clk, responses)
-	return registry
-}
 
-// ProvidersAndCleaner is Providers, and also returns the value for run.Engine.CustomCleaner.
-func (a *Accounts) ProvidersAndCleaner(clk clock.Clock, responses custom.Responses) (*provider.Registry, provider.Cleaner) {
 	handlers := &custom.Provider{Functions: a.functions, Topics: a.topics, Responses: responses, Clock: clk}
 	buckets := &pace.Buckets{Clock: clk}
 	env := direct.Env{Config: a.Config, Clock: clk}
@@ -39,5 +34,5 @@ func (a *Accounts) ProvidersAndCleaner(clk clock.Clock, responses custom.Respons
 		CloudControl:  services.WithSignals(buckets.Wrap(provider.Named{Provider: &cloudcontrol.Provider{Client: a.cloudControl, Clock: clk}}), env),
 		Provisionable: cloudcontrol.Provisionable,
 		Identifier:    physical.CloudControlID,
-	}, handlers
+	}
 }

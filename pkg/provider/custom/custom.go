@@ -151,6 +151,7 @@ func (p *Provider) Read(context.Context, provider.Request) (provider.Snapshot, e
 }
 
 // Clean implements provider.Cleaner: the response goes once the result of its step is recorded. It may hold secrets.
+// Clean uses only the field Responses.
 func (p *Provider) Clean(ctx context.Context, req provider.Request) error {
 	if err := p.Responses.Delete(ctx, responseKey(req)); err != nil {
 		return fmt.Errorf("removing the response of the handler of %s: %w", req.LogicalID, err)
