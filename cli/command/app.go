@@ -3,13 +3,13 @@ package command
 import (
 	"cmp"
 	"context"
-	"maps"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -139,11 +139,7 @@ func refOf(s *assembly.Stack) runlog.StackRef {
 }
 
 func refsOf(stacks []*assembly.Stack) []runlog.StackRef {
-	refs := make([]runlog.StackRef, len(stacks))
-	for i, s := range stacks {
-		refs[i] = refOf(s)
-	}
-	return refs
+	return collections.Map(stacks, refOf)
 }
 
 func stackEntries(stacks []*assembly.Stack) []views.StackEntry {
@@ -196,8 +192,5 @@ func merged[V any](first, second map[string]V) map[string]V {
 	if len(first)+len(second) == 0 {
 		return nil
 	}
-	all := map[string]V{}
-	maps.Copy(all, first)
-	maps.Copy(all, second)
-	return all
+	return collections.Merge(first, second)
 }

@@ -3,6 +3,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -181,10 +182,7 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	absent := errors.Is(err, statebucket.ErrNone)
 	switch {
 	case absent:
-		in.bucket = statebucket.Found{Name: choice.Bucket, Region: cfg.Region, Owner: account}
-		if in.bucket.Name == "" {
-			in.bucket.Name = statebucket.DefaultName(account)
-		}
+		in.bucket = statebucket.Found{Name: cmp.Or(choice.Bucket, statebucket.DefaultName(account)), Region: cfg.Region, Owner: account}
 	case err != nil:
 		return err
 	}

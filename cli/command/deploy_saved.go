@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planfile"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -95,8 +96,7 @@ func (env *environment) savedDesire(ctx context.Context, plane Plane, global glo
 	given, _, err := f.values.resolve(ctx, d.stacks) // the plan has the tags
 	d.parameters = map[string]map[string]string{}
 	for _, s := range d.stacks {
-		d.parameters[s.ID] = map[string]string{}
-		maps.Copy(d.parameters[s.ID], file.Parameters[s.ID])
+		d.parameters[s.ID] = collections.Merge(file.Parameters[s.ID])
 		maps.Copy(d.parameters[s.ID], given[s.ID])
 	}
 	return d, err

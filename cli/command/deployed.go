@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -24,8 +25,7 @@ func (env *environment) deployedWithNames(ctx context.Context, plane Plane, stac
 		all, err := scope{stateAccount: env.scope.stateAccount}.list(ctx, states, states.List, "")
 		return slices.DeleteFunc(identities(all), func(ref runlog.StackRef) bool { return !slices.Contains(names, ref.Name) }), err
 	}
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
+	for _, name := range collections.SortUnique(names) {
 		runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name}, Limit: listedRuns})
 		if err != nil {
 			return nil, fmt.Errorf("listing the runs of stack %s: %w", name, err)

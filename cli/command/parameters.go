@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -162,8 +163,7 @@ func (g given) unknown(known []string) diag.Diagnostic {
 	if g.stack != "" {
 		d.Detail = "its template does not declare it"
 	}
-	slices.Sort(known)
-	if best := template.Closest(g.key, slices.Compact(known)); best != "" {
+	if best := template.Closest(g.key, collections.SortUnique(known)); best != "" {
 		d.Detail = "did you mean " + best + "?"
 	}
 	return d

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -294,10 +295,7 @@ func (p planPrinter) new(ch diff.PropertyChange) string {
 	if ch.Unknown {
 		from := ""
 		if len(ch.NewRefs) > 0 {
-			refs := make([]string, len(ch.NewRefs))
-			for i, r := range ch.NewRefs {
-				refs[i] = valueSource(r)
-			}
+			refs := collections.Map(ch.NewRefs, valueSource)
 			sort.Strings(refs)
 			from = " from " + strings.Join(refs, ", ")
 		}

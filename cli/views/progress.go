@@ -177,11 +177,7 @@ func (p *progress) end(e runlog.Event) {
 
 // drop forgets what a finished run has left in flight.
 func (p *progress) drop(runID string) {
-	for k := range p.inFlight {
-		if k.run == runID {
-			delete(p.inFlight, k)
-		}
-	}
+	maps.DeleteFunc(p.inFlight, func(k opKey, _ *flight) bool { return k.run == runID })
 }
 
 // counts returns the operations on resources and assets that have ended, and how many there are as far as

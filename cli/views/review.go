@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/approval"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -85,9 +86,5 @@ func (s *Streams) ReviewOutcome(d ReviewDocument) {
 
 func stackNames(stacks []runlog.StackRef) string {
 	among := addrs.Of(stacks...)
-	var labels []string
-	for _, stack := range stacks {
-		labels = append(labels, among.Label(stack))
-	}
-	return Clean(strings.Join(labels, ", "))
+	return Clean(strings.Join(collections.Map(stacks, among.Label), ", "))
 }

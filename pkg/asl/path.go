@@ -2,11 +2,12 @@ package asl
 
 import (
 	"fmt"
-	"maps"
 	"strings"
 
 	"github.com/theory/jsonpath"
 	"github.com/theory/jsonpath/spec"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 // path is a reference path: a JSONPath that names exactly one place, $ or $$ followed by member names and
@@ -148,8 +149,5 @@ func (p path) setAt(v any, steps []step, value any) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	changed := make(map[string]any, len(object)+1)
-	maps.Copy(changed, object)
-	changed[steps[0].name] = below
-	return changed, nil
+	return collections.Merge(object, map[string]any{steps[0].name: below}), nil
 }

@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -29,12 +30,7 @@ func order(stacks []*Stack) ([]*Stack, error) {
 }
 
 func allPlaced(stacks []*Stack, placed map[*Stack]bool) bool {
-	for _, s := range stacks {
-		if !placed[s] {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(stacks, func(s *Stack) bool { return !placed[s] })
 }
 
 // circle names one cycle among the stacks that could not be placed. From any of them, following a

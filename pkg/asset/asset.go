@@ -195,9 +195,7 @@ func (p *Publisher) missing(a assembly.Asset, out Outcome) (Outcome, error) {
 
 // Resolve fills in the placeholders of a destination: ${AWS::AccountId}, ${AWS::Region}, ${AWS::Partition}.
 func Resolve(d assembly.Destination, env Env) (Location, error) {
-	if env.Partition == "" {
-		env.Partition = PartitionOf(env.Region)
-	}
+	env.Partition = cmp.Or(env.Partition, PartitionOf(env.Region))
 	var loc Location
 	for _, f := range []struct {
 		to       *string

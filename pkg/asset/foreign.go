@@ -1,6 +1,7 @@
 package asset
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -28,9 +29,7 @@ func To(ctx context.Context, d assembly.Destination, env Env) (context.Context, 
 	if d.AssumeRoleARN == "" {
 		return ctx, env, nil
 	}
-	if env.Partition == "" {
-		env.Partition = PartitionOf(env.Region)
-	}
+	env.Partition = cmp.Or(env.Partition, PartitionOf(env.Region))
 	role, err := substitute(d.AssumeRoleARN, env)
 	if err != nil {
 		return ctx, env, err

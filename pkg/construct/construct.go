@@ -3,6 +3,7 @@
 package construct
 
 import (
+	"cmp"
 	"io/fs"
 	"path"
 	"strings"
@@ -43,10 +44,7 @@ func (o Origin) Label(logicalID string) string {
 	for _, filler := range []string{"/Default", "/Resource", "/Default"} {
 		inner = strings.TrimSuffix(inner, filler)
 	}
-	if inner == "" {
-		return logicalID
-	}
-	return inner
+	return cmp.Or(inner, logicalID)
 }
 
 // SourceIn is Source as seen from a checkout of the app, which may be on another machine: the longest end of its path that names a file

@@ -232,12 +232,9 @@ func nameRank(property string) int {
 }
 
 func identifies(t *schema.Type, names ...string) bool {
-	for _, id := range t.AdditionalIdentifiers {
-		if len(id) == 1 && slices.Contains(names, id[0]) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(names, func(name string) bool { return t.Attributes[name] != nil })
+	named := func(id []string) bool { return len(id) == 1 && slices.Contains(names, id[0]) }
+	isAttribute := func(name string) bool { return t.Attributes[name] != nil }
+	return slices.ContainsFunc(t.AdditionalIdentifiers, named) || slices.ContainsFunc(names, isAttribute)
 }
 
 // arnFields lists the placeholders of an ARN template.

@@ -214,12 +214,9 @@ func (o *outputs) taken(name string) bool {
 
 // givesAway: the name is a NoEcho value, or holds one of at least four characters.
 func (o *outputs) givesAway(name string) bool {
-	for _, secret := range o.secrets {
-		if name == secret || len(secret) >= 4 && strings.Contains(name, secret) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(o.secrets, func(secret string) bool {
+		return name == secret || len(secret) >= 4 && strings.Contains(name, secret)
+	})
 }
 
 func noEchoValues(t *template.Template, parameters map[string]any) []string {
@@ -289,23 +286,14 @@ func (o *outputs) compare() {
 
 // logicalName: names of outputs are alphanumeric, so anything else in a record is an export name.
 func logicalName(name string) bool {
-	for _, r := range name {
-		if (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(name, func(r rune) bool { return (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') })
 }
 
 // secretName: the output is gone, and with it the expression that could tell; its name has to.
 func secretName(name string) bool {
 	name = strings.ToLower(name)
-	for _, word := range []string{"secret", "password", "passwd", "token", "apikey", "credential", "privatekey"} {
-		if strings.Contains(name, word) {
-			return true
-		}
-	}
-	return false
+	words := []string{"secret", "password", "passwd", "token", "apikey", "credential", "privatekey"}
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
 }
 
 // Carry decides what a deploy that changes no resource stores when some outputs can't be resolved (seed of

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -26,8 +27,7 @@ func (d *differ) readers(id string) []string {
 		}
 	}
 	list := d.readersOf[id]
-	slices.Sort(list)
-	return slices.Compact(list)
+	return collections.SortUnique(list)
 }
 
 // changedAttributes lists the attributes, among those that somebody reads, that an update of these

@@ -103,12 +103,7 @@ func position(segment string) bool {
 }
 
 func (c *comparer) secret(path []string) bool {
-	for _, s := range c.secrets {
-		if s.covers(path) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.secrets, func(s secretPlace) bool { return s.covers(path) })
 }
 
 // masked reports whether a recorded value is a masked one, of a NoEcho parameter that has kept its value.

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -13,8 +14,7 @@ import (
 func Traits(logicalID, typeName string, properties map[string]any) [3]string {
 	var traits [3]string
 	t, known := schema.Lookup(typeName)
-	untagged := map[string]any{}
-	maps.Copy(untagged, properties)
+	untagged := collections.Merge(properties)
 	if all := fingerprint(untagged); all != "" && !madeAnew[typeName] {
 		traits[2] = typeName + " " + all
 	}

@@ -14,6 +14,8 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 	"github.com/fsnotify/fsnotify"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 // settled is for how long nothing may change before a change is told of: editors and compilers write many files at once.
@@ -116,8 +118,7 @@ func (w *Watcher) Next(ctx context.Context) (string, error) {
 // Pending returns the paths of the files that have changed since the last call of Next or Pending. It does not wait for a change.
 func (w *Watcher) Pending(ctx context.Context) ([]string, error) {
 	changed, err := w.collect(ctx, time.After(delivered))
-	slices.Sort(changed)
-	return slices.Compact(changed), err
+	return collections.SortUnique(changed), err
 }
 
 // collect returns the paths of changes in their order, once none has followed for a moment. Without a change it returns at the timeout.

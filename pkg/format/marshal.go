@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
@@ -46,11 +47,7 @@ func clone(v any) any {
 		}
 		return out
 	case []any:
-		out := make([]any, len(v))
-		for i, e := range v {
-			out[i] = clone(e)
-		}
-		return out
+		return collections.Map(v, clone)
 	}
 	return v
 }

@@ -194,19 +194,10 @@ func (g *Graph) Reverse() *Graph {
 
 // Ready returns, in insertion order, the nodes that are not in done and whose dependencies all are. O(V+E).
 func (g *Graph) Ready(done map[string]bool) []string {
+	pending := func(i int) bool { return !done[g.nodes[i]] }
 	var ready []string
 	for i, n := range g.nodes {
-		if done[n] {
-			continue
-		}
-		free := true
-		for _, d := range g.in[i] {
-			if !done[g.nodes[d]] {
-				free = false
-				break
-			}
-		}
-		if free {
+		if !done[n] && !slices.ContainsFunc(g.in[i], pending) {
 			ready = append(ready, n)
 		}
 	}

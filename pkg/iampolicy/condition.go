@@ -61,12 +61,7 @@ func arnLike(pattern, value string) bool {
 	if len(p) != 6 || len(v) != 6 {
 		return Matches(pattern, value)
 	}
-	for i := range p {
-		if !Matches(p[i], v[i]) {
-			return false
-		}
-	}
-	return true
+	return slices.EqualFunc(p, v, Matches)
 }
 
 // within reports whether an address is of a range, which may be one address.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -101,7 +102,7 @@ func ParseDynamicReference(text string) (DynamicReference, error) {
 // parameter reads name[:version]. A name may be an ARN, for a parameter that another account shares.
 func (ref *DynamicReference) parameter(rest string) error {
 	ref.Name = rest
-	if i := strings.LastIndexByte(rest, ':'); i >= 0 && isDigits(rest[i+1:]) && !(strings.HasPrefix(rest, "arn:") && strings.Count(rest, ":") == 4) {
+	if i := strings.LastIndexByte(rest, ':'); i >= 0 && texts.IsDigits(rest[i+1:]) && !(strings.HasPrefix(rest, "arn:") && strings.Count(rest, ":") == 4) {
 		ref.Name, ref.Version = rest[:i], rest[i+1:]
 	} else if !strings.HasPrefix(rest, "arn:") && strings.Contains(rest, ":") {
 		return fmt.Errorf("the version of an SSM parameter is a whole number")
@@ -110,15 +111,6 @@ func (ref *DynamicReference) parameter(rest string) error {
 		return fmt.Errorf("the name of the SSM parameter is empty")
 	}
 	return nil
-}
-
-func isDigits(s string) bool {
-	for _, c := range s {
-		if c < '0' || c > '9' {
-			return false
-		}
-	}
-	return s != ""
 }
 
 // secret reads id[:SecretString[:json-key[:version-stage[:version-id]]]]. The id may be an ARN, which itself

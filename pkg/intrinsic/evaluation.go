@@ -1,7 +1,6 @@
 package intrinsic
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -282,26 +282,13 @@ func unknown(refs []string) Unknown {
 
 // kindOf names the kind of a value for messages, which never quote it.
 func kindOf(v any) string {
-	switch v := v.(type) {
-	case nil:
-		return "null"
-	case NoValue:
+	if _, ok := v.(NoValue); ok {
 		return "AWS::NoValue"
-	case map[string]any:
-		if name, _, ok := template.Intrinsic(v); ok {
-			return "the function " + name
-		}
-		return "an object"
-	case []any:
-		return "a list"
-	case string:
-		return "a string"
-	case bool:
-		return "a boolean"
-	case json.Number, int, int64, float64:
-		return "a number"
 	}
-	return fmt.Sprintf("a %T", v)
+	if name, _, ok := template.Intrinsic(v); ok {
+		return "the function " + name
+	}
+	return jsonvalue.Kind(v)
 }
 
 func child(path, step string) string {

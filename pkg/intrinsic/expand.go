@@ -3,10 +3,10 @@ package intrinsic
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -39,8 +39,7 @@ func Expand(t *template.Template, params map[string]any, pseudo Pseudo) (*templa
 		return t, nil
 	}
 	x := &expansion{source: t, resolver: NewResolver(&Scope{Template: t, Parameters: params, Pseudo: pseudo}), loops: map[string]string{}}
-	root := make(map[string]any, len(t.Document))
-	maps.Copy(root, t.Document)
+	root := collections.Merge(t.Document)
 	order := map[string][]string{"Parameters": t.SectionOrder["Parameters"]}
 	section := func(name string, one func(v any, path string) any) bool {
 		if m, ok := t.Document[name].(map[string]any); ok {

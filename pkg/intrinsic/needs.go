@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -82,14 +83,9 @@ func (c *collector) unresolvable(v any, path string) {
 
 func (c *collector) result() Needs {
 	n := c.needs
-	sortDistinct(&n.Imports)
-	sortDistinct(&n.Zones)
+	n.Imports = collections.SortUnique(n.Imports)
+	n.Zones = collections.SortUnique(n.Zones)
 	slices.SortFunc(n.StackOutputs, func(a, b StackOutput) int { return strings.Compare(a.Key(), b.Key()) })
 	n.StackOutputs = slices.Compact(n.StackOutputs)
 	return n
-}
-
-func sortDistinct(list *[]string) {
-	slices.Sort(*list)
-	*list = slices.Compact(*list)
 }

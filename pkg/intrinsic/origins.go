@@ -85,11 +85,7 @@ func (o Origins) choose(v any) any {
 		}
 		return out
 	case []any:
-		out := make([]any, len(v))
-		for i, item := range v {
-			out[i] = o.choose(item)
-		}
-		return out
+		return collections.Map(v, o.choose)
 	default:
 		return v
 	}

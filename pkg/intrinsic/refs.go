@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -261,11 +262,7 @@ func numbersAsText(v any) any {
 	case json.Number:
 		return string(v)
 	case []any:
-		out := make([]any, len(v))
-		for i, item := range v {
-			out[i] = numbersAsText(item)
-		}
-		return out
+		return collections.Map(v, numbersAsText)
 	}
 	return v
 }

@@ -141,12 +141,7 @@ func (e *evaluation) eachMemberEquals(arg any, path string) any {
 	if stop != nil {
 		return stop
 	}
-	for _, x := range values {
-		if x != s {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(values, func(x string) bool { return x != s })
 }
 
 // eachMemberIn evaluates Fn::EachMemberIn [[strings to check], [strings to match]].

@@ -6,7 +6,8 @@ package lookup
 import (
 	"context"
 	"fmt"
-	"sort"
+	"maps"
+	"slices"
 )
 
 // Query is one lookup from the manifest's "missing" list.
@@ -60,11 +61,8 @@ func (r *Registry) Register(kind string, p Provider) {
 
 // Kinds returns the kinds that have a provider, sorted.
 func (r *Registry) Kinds() []string {
-	out := make([]string, 0, len(r.providers))
-	for k := range r.providers {
-		out = append(out, k)
-	}
-	sort.Strings(out)
+	out := slices.AppendSeq([]string{}, maps.Keys(r.providers))
+	slices.Sort(out)
 	return out
 }
 

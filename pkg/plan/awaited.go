@@ -3,16 +3,15 @@ package plan
 import (
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 // Awaited returns the groups of operations in flight whose completion may unblock another operation, once the wave has started. For
 // each waiting operation outside the cleanup phase that waits only for operations in flight, it lists their IDs. Duplicate groups are
 // left out.
 func Awaited(p Plan, states map[string]OpState, w Wave) [][]string {
-	flying := make(map[string]bool, len(w.Start)+len(w.Poll))
-	for _, id := range w.Start {
-		flying[id] = true
-	}
+	flying := collections.Set(w.Start)
 	for id, s := range states {
 		flying[id] = flying[id] || s.Status == StatusRunning
 	}
@@ -31,8 +30,7 @@ func Awaited(p Plan, states map[string]OpState, w Wave) [][]string {
 			continue
 		}
 		group := slices.DeleteFunc(slices.Concat(op.DependsOn, op.After), func(id string) bool { return !flying[id] })
-		slices.Sort(group)
-		group = slices.Compact(group)
+		group = collections.SortUnique(group)
 		if key := strings.Join(group, "\x00"); len(group) > 0 && !seen[key] {
 			out, seen[key] = append(out, group), true
 		}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -52,10 +53,7 @@ func BuildDeployment(in DeploymentInput) Plan {
 				continue
 			}
 			assets[a.ID] = true
-			name := a.Name
-			if name == "" {
-				name = a.ID
-			}
+			name := cmp.Or(a.Name, a.ID)
 			p.Operations = append(p.Operations, Operation{
 				ID: assetID(a.ID), Kind: KindAsset, Action: ActionPublish, Phase: PhaseForward, LogicalID: name,
 			})
@@ -65,10 +63,7 @@ func BuildDeployment(in DeploymentInput) Plan {
 	called := map[string][]string{} // operation IDs, by the ID or name that DependsOn may use
 	taken := map[string]bool{}
 	for i, s := range in.Stacks {
-		name := s.ID
-		if name == "" {
-			name = s.Name
-		}
+		name := cmp.Or(s.ID, s.Name)
 		id := "stack." + name
 		for n := 2; taken[id]; n++ {
 			id = fmt.Sprintf("stack.%s~%d", name, n)

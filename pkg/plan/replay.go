@@ -110,9 +110,7 @@ func BuildReplay(in ReplayInput) Replay {
 	r.out.Undone, r.out.Segments, r.out.Entries = map[string]Undone{}, []SegmentID{}, []Entry{}
 	r.out.Plan.Version = Version
 	if in.Record != nil {
-		for id, res := range in.Record.Resources {
-			r.now[id] = res
-		}
+		maps.Copy(r.now, in.Record.Resources)
 	}
 	for _, seg := range in.Journal.Segments {
 		r.out.Segments = append(r.out.Segments, IDOf(seg))

@@ -88,12 +88,8 @@ func notFound(t *schema.Type, ref reference) failure {
 
 // generated reports whether any part of the identifier was the sandbox's choice.
 func (o *operation) generated(row *resourceRow) bool {
-	for _, p := range o.t.PrimaryIdentifier {
-		if slices.Contains(row.filled, p) {
-			return true
-		}
-	}
-	return len(o.t.PrimaryIdentifier) == 0
+	filled := func(p string) bool { return slices.Contains(row.filled, p) }
+	return len(o.t.PrimaryIdentifier) == 0 || slices.ContainsFunc(o.t.PrimaryIdentifier, filled)
 }
 
 // make completes a model. Values that the sandbox wrote into the previous model (filled) are kept.

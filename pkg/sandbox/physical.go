@@ -164,11 +164,7 @@ func (o *own) owners(model map[string]any) []string {
 // settableOf is the part of a model that a template may set.
 func settableOf(t *schema.Type, model map[string]any) map[string]any {
 	m := withoutReadOnly(t, model)
-	for name := range m {
-		if len(t.Properties) > 0 && !settable(t, []string{name}) {
-			delete(m, name)
-		}
-	}
+	maps.DeleteFunc(m, func(name string, _ any) bool { return len(t.Properties) > 0 && !settable(t, []string{name}) })
 	return m
 }
 

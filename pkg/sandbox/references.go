@@ -139,9 +139,7 @@ func (w *referenceWalk) value(p *schema.Property, v any, path string, required b
 		if p != nil && !w.unrelated[w.t.Name+" "+path] {
 			r.relation = p.RelationType
 		}
-		if r.relation == "" {
-			r.relation = w.related[w.t.Name+" "+path]
-		}
+		r.relation = cmp.Or(r.relation, w.related[w.t.Name+" "+path])
 		w.text(r, v)
 	}
 }

@@ -186,12 +186,7 @@ func (m *maker) hasConditionalParts(path string) bool {
 	if m.shape == nil {
 		return false
 	}
-	for _, r := range m.shape.rules {
-		if r.condition != "" && strings.HasPrefix(r.path, path+"/") {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.shape.rules, func(r rule) bool { return r.condition != "" && strings.HasPrefix(r.path, path+"/") })
 }
 
 func (m *maker) write(path string, value any) {

@@ -115,12 +115,7 @@ func (v *validator) object(def *Definition, value map[string]any, path []string)
 			v.report(append(path, name), ProblemRequired, "", "%s is required", name)
 		}
 	}
-	names := make([]string, 0, len(value))
-	for name := range value {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(value)) {
 		at := append(path, name)
 		p := def.Properties[name]
 		switch {

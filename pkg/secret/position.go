@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
@@ -19,11 +20,7 @@ type Path []string
 // for "~".
 func (p Path) Key() string {
 	escape := strings.NewReplacer("~", "~0", ".", "~1")
-	segments := make([]string, len(p))
-	for i, s := range p {
-		segments[i] = escape.Replace(s)
-	}
-	return strings.Join(segments, ".")
+	return strings.Join(collections.Map(p, escape.Replace), ".")
 }
 
 // ParsePath reads what Key has written.

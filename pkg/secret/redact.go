@@ -25,14 +25,11 @@ type Redactor struct {
 // NewRedactor masks the leaves of values as "***", and the keys of named as what they map to.
 func NewRedactor(values []any, named map[string]string) *Redactor {
 	r := &Redactor{whole: map[string]string{}}
-	for _, v := range values {
-		Leaves(v, func(leaf any) any {
-			if s, ok := scalarText(leaf); ok && s != "" {
-				r.whole[s] = Mask
-			}
-			return leaf
-		})
-	}
+	jsonvalue.Walk(values, nil, func(_ []string, leaf any) {
+		if s, ok := scalarText(leaf); ok && s != "" {
+			r.whole[s] = Mask
+		}
+	})
 	for v, shown := range named {
 		if v != "" {
 			r.whole[v] = shown

@@ -2,8 +2,8 @@ package state
 
 import (
 	"encoding/json"
-	"maps"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -25,7 +25,5 @@ func (r *Resource) SetConstructPath(path string) {
 	if err != nil || path == "" {
 		return
 	}
-	extra := make(map[string]json.RawMessage, len(r.Extra)+1) // copies of a record share theirs
-	maps.Copy(extra, r.Extra)
-	extra[constructPath], r.Extra = raw, extra
+	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{constructPath: raw}) // copies of a record share theirs
 }

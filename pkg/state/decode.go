@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
@@ -95,7 +96,7 @@ const (
 func (d *decoder) damage(logicalID, path, want string, got any, there bool) {
 	found := "missing"
 	if there {
-		found = shapeOf(got)
+		found = jsonvalue.Kind(got)
 	}
 	d.report(logicalID, path, fmt.Sprintf("it must be %s, and is %s", want, found))
 }
@@ -127,7 +128,7 @@ func (d *decoder) record(data []byte) (*Record, error) {
 	if !ok {
 		return nil, &DamagedError{Diagnostics: diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the state is damaged",
-			Detail: "it must be an object, and is " + shapeOf(v), Next: nextRestore,
+			Detail: "it must be an object, and is " + jsonvalue.Kind(v), Next: nextRestore,
 		}}}
 	}
 	rec := &Record{}

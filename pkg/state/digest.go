@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -45,12 +46,7 @@ func (r *Record) hasExtra() bool {
 			return true
 		}
 	}
-	for _, o := range r.Orphans {
-		if len(o.Extra) > 0 || o.Resource != nil && len(o.Resource.Extra) > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.Orphans, func(o Orphan) bool { return len(o.Extra) > 0 || o.Resource != nil && len(o.Resource.Extra) > 0 })
 }
 
 // inOrder encodes the state with the keys of every object sorted, so that their order in Extra does not matter. Resource values, which

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -127,7 +128,7 @@ const (
 func (r *Resource) AfterUpdate(next *Resource) {
 	next.Metadata = r.Metadata
 	next.NameGeneration, next.NameGenerationHigh = r.NameGeneration, r.NameGenerationHigh
-	next.Extra = without(r.Extra, setOf(describeSent))
+	next.Extra = without(r.Extra, collections.Set(describeSent))
 	if _, stands := next.Extra[refused]; !stands {
 		return
 	}
@@ -141,15 +142,7 @@ func (r *Resource) AfterUpdate(next *Resource) {
 }
 
 // DropOutputDetails removes cdkd's fields that described the previous outputs, or that only the deploy which wrote them could know.
-func (r *Record) DropOutputDetails() { r.Extra = without(r.Extra, setOf(describeOutputs)) }
-
-func setOf(names []string) map[string]bool {
-	set := make(map[string]bool, len(names))
-	for _, n := range names {
-		set[n] = true
-	}
-	return set
-}
+func (r *Record) DropOutputDetails() { r.Extra = without(r.Extra, collections.Set(describeOutputs)) }
 
 // Exports returns the outputs that other stacks may import: those in ExportNames, or all outputs if that is nil.
 func (r *Record) Exports() map[string]any {

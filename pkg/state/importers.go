@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -31,10 +32,7 @@ func (s *Store) FindImportersIn(ctx context.Context, scope Scope, stack, region 
 	if err != nil {
 		return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
 	}
-	wanted := map[string]bool{}
-	for _, n := range exportNames {
-		wanted[n] = true
-	}
+	wanted := collections.Set(exportNames)
 	for _, r := range records {
 		if r.ref.Region == Region(region) && within(r.ref.Stack, stack) {
 			continue

@@ -255,11 +255,7 @@ func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Seg
 
 // DeleteJournal removes the journal, and succeeds if there is none. If etag is set and does not match, it returns ErrModified.
 func (s *Store) DeleteJournal(ctx context.Context, stack, region, etag string) error {
-	err := s.Objects.Delete(ctx, s.JournalKey(stack, region), objectstore.Condition{IfMatch: etag})
-	if errors.Is(err, objectstore.ErrPrecondition) {
-		err = ErrModified
-	}
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+	if err := s.remove(ctx, s.JournalKey(stack, region), etag); err != nil {
 		return fmt.Errorf("deleting the rollback journal of stack %s in %s: %w", stack, Region(region), err)
 	}
 	return nil

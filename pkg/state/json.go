@@ -148,23 +148,6 @@ func shape(data json.RawMessage) string {
 
 func is(data json.RawMessage, want string) bool { return shape(data) == want }
 
-// shapeOf is shape for a decoded value.
-func shapeOf(v any) string {
-	switch v.(type) {
-	case map[string]any:
-		return "an object"
-	case []any:
-		return "a list"
-	case string:
-		return "a string"
-	case bool:
-		return "a boolean"
-	case nil:
-		return "null"
-	}
-	return "a number"
-}
-
 // integer reads a number, as an integer where it is one; anything else is 0.
 func integer(raw json.RawMessage) int64 {
 	if n, err := strconv.ParseInt(string(raw), 10, 64); err == nil {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -45,10 +46,7 @@ func (s *Store) prefix() string {
 }
 
 func (s *Store) clock() clock.Clock {
-	if s.Clock == nil {
-		return clock.Real{}
-	}
-	return s.Clock
+	return cmp.Or[clock.Clock](s.Clock, clock.Real{})
 }
 
 func (s *Store) now() time.Time { return s.clock().Now() }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -19,8 +20,7 @@ type LockedError struct {
 
 // AsLocked returns the *LockedError in err's chain, or nil.
 func AsLocked(err error) *LockedError {
-	var l *LockedError
-	if errors.As(err, &l) {
+	if l, ok := errors.AsType[*LockedError](err); ok {
 		return l
 	}
 	return nil
@@ -67,9 +67,7 @@ func holder(l StandingLock) string {
 	if runID, ours := RunOfOwner(l.Owner); ours {
 		owner = clip(Printable(l.Owner[:len(l.Owner)-len(ownerMark)-len(runID)])) + " (run " + Printable(runID) + ")"
 	}
-	if owner == "" {
-		owner = "an unknown owner"
-	}
+	owner = cmp.Or(owner, "an unknown owner")
 	if op := clip(Printable(l.Operation)); op != "" {
 		owner += " for " + op
 	}

@@ -1,6 +1,9 @@
 package state
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // ownerMark separates the caller from the run ID in an owner string.
 const ownerMark = ":slipway:"
@@ -9,11 +12,7 @@ const ownerMark = ":slipway:"
 // "user@host:pid" (docs/state-format.md#lock). It is unique per run, so a process that finds it knows whose lock it is
 // and whether that run still lives.
 func Owner(caller, runID string) string {
-	caller = Printable(caller)
-	if caller == "" {
-		caller = "unknown"
-	}
-	return caller + ownerMark + runID
+	return cmp.Or(Printable(caller), "unknown") + ownerMark + runID
 }
 
 // RunOfOwner returns the run that an owner string names; ours is false for a lock that Slipway has not

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -51,8 +52,7 @@ func withMember(members map[string]json.RawMessage, name string, v any, there bo
 		}
 		return without(members, map[string]bool{name: true})
 	}
-	with := map[string]json.RawMessage{}
-	maps.Copy(with, members)
+	with := collections.Merge(members)
 	with[name], _ = format.Marshal(v) // texts and flags
 	return with
 }

@@ -203,11 +203,7 @@ func (s *Store) SaveSidecar(ctx context.Context, c *Sidecar, etag string) (strin
 // DeleteSidecar removes the sidecar, and succeeds if there is none. It returns ErrModified if the ETag does not match. Call it after
 // deleting the state.
 func (s *Store) DeleteSidecar(ctx context.Context, stack, region, etag string) error {
-	err := s.Objects.Delete(ctx, s.SidecarKey(stack, region), objectstore.Condition{IfMatch: etag})
-	if errors.Is(err, objectstore.ErrPrecondition) {
-		err = ErrModified
-	}
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+	if err := s.remove(ctx, s.SidecarKey(stack, region), etag); err != nil {
 		return fmt.Errorf("deleting the sidecar of stack %s in %s: %w", stack, Region(region), err)
 	}
 	return nil

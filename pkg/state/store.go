@@ -101,12 +101,10 @@ func own(rec *Record, stack, region string) {
 
 // inStack attributes an error to the stack name in the key, whatever name the file has.
 func inStack(err error, stack string) error {
-	var d *DamagedError
-	if errors.As(err, &d) {
+	if d, ok := errors.AsType[*DamagedError](err); ok {
 		return &DamagedError{Diagnostics: named(d.Diagnostics, stack)}
 	}
-	var v *VersionError
-	if errors.As(err, &v) {
+	if v, ok := errors.AsType[*VersionError](err); ok {
 		same := *v
 		same.Stack = Printable(stack)
 		return &same
@@ -240,11 +238,7 @@ func sameRecord(stands []byte, rec *Record) bool {
 // version 1 state of the same stack and region, which would otherwise become visible again. With an empty etag, it removes only that.
 func (s *Store) Delete(ctx context.Context, stack, region, etag string) error {
 	if etag != "" {
-		err := s.Objects.Delete(ctx, s.StateKey(stack, region), objectstore.Condition{IfMatch: etag})
-		if errors.Is(err, objectstore.ErrPrecondition) {
-			err = ErrModified
-		}
-		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		if err := s.remove(ctx, s.StateKey(stack, region), etag); err != nil {
 			return fmt.Errorf("deleting the state of stack %s in %s: %w", stack, Region(region), err)
 		}
 	}
@@ -253,15 +247,24 @@ func (s *Store) Delete(ctx context.Context, stack, region, etag string) error {
 		if of := legacyRegion(obj.Body); of != "" && of != Region(region) {
 			return nil
 		}
-		err = s.Objects.Delete(ctx, s.legacyStateKey(stack), objectstore.Condition{IfMatch: obj.ETag})
-	}
-	if errors.Is(err, objectstore.ErrPrecondition) {
-		err = ErrModified
+		err = s.remove(ctx, s.legacyStateKey(stack), obj.ETag)
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return fmt.Errorf("deleting the version 1 state of stack %s: %w", stack, err)
 	}
 	return nil
+}
+
+// remove deletes an object. It returns ErrModified if the object has another ETag, and succeeds if the object does not exist.
+func (s *Store) remove(ctx context.Context, key, etag string) error {
+	err := s.Objects.Delete(ctx, key, objectstore.Condition{IfMatch: etag})
+	if errors.Is(err, objectstore.ErrPrecondition) {
+		return ErrModified
+	}
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	return err
 }
 
 // List returns every stack that has state, ordered by name and then region. For version 1 state, it reads the region from the body, which

@@ -26,8 +26,7 @@ func versioned(data []byte, into json.Unmarshaler, file, stack, versionName stri
 	}
 	// That it is one JSON value is known by now.
 	if err := into.UnmarshalJSON(data); err != nil {
-		var d *DamagedError
-		if errors.As(err, &d) {
+		if _, ok := errors.AsType[*DamagedError](err); ok {
 			return err
 		}
 		return damagedFile(file, stack, err)

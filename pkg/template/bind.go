@@ -10,6 +10,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -177,13 +178,13 @@ func ssmValue(fact any, list bool) (v any, problem string) {
 		for i, e := range f {
 			s, ok := scalar.Text(e)
 			if !ok {
-				return nil, "an item of its list is " + kindOf(e)
+				return nil, "an item of its list is " + jsonvalue.Kind(e)
 			}
 			texts[i] = s
 		}
 		return ssmValue(texts, list)
 	}
-	return nil, "it is " + kindOf(fact)
+	return nil, "it is " + jsonvalue.Kind(fact)
 }
 
 func splitList(text string) []string {

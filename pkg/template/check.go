@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // checker walks one value and reports its malformed functions and references to nothing.
@@ -95,13 +97,13 @@ func (c *checker) function(name string, arg any, path string) {
 	case "Fn::If":
 		list, ok := arg.([]any)
 		if !ok || len(list) != 3 {
-			c.add(path, "Fn::If takes a condition, a value if true and a value if false", "found "+kindOf(arg), "")
+			c.add(path, "Fn::If takes a condition, a value if true and a value if false", "found "+jsonvalue.Kind(arg), "")
 			return
 		}
 		if cond, isName := list[0].(string); isName {
 			c.condition(cond, item(path, 0))
 		} else if c.section == inResources || c.section == inOutputs {
-			c.add(item(path, 0), "the condition of Fn::If is the name of a condition", "found "+kindOf(list[0]), "")
+			c.add(item(path, 0), "the condition of Fn::If is the name of a condition", "found "+jsonvalue.Kind(list[0]), "")
 		} else {
 			c.value(list[0], item(path, 0))
 		}
@@ -126,7 +128,7 @@ func (c *checker) computed(arg any, path, summary string) {
 		c.add(path, "the name is not computed", "names are computed when the template is expanded, before it is checked", "")
 		return
 	}
-	c.add(path, summary, "found "+kindOf(arg), "A computed name needs the transform "+LanguageExtensions+".")
+	c.add(path, summary, "found "+jsonvalue.Kind(arg), "A computed name needs the transform "+LanguageExtensions+".")
 }
 
 // noResources reports every reference to a resource in a value that must be known before the run
@@ -161,7 +163,7 @@ func (c *checker) sub(arg any, path string) {
 	}
 	body, vars, ok := SubArguments(arg)
 	if !ok {
-		c.add(path, "Fn::Sub takes a string, or a list of a string and a map", "found "+kindOf(arg), "")
+		c.add(path, "Fn::Sub takes a string, or a list of a string and a map", "found "+jsonvalue.Kind(arg), "")
 		return
 	}
 	parts, err := ParseSub(body)
@@ -184,7 +186,7 @@ func (c *checker) sub(arg any, path string) {
 func (c *checker) findInMap(arg any, path string) {
 	list, ok := arg.([]any)
 	if !ok || len(list) < 3 || len(list) > 4 {
-		c.add(path, "Fn::FindInMap takes a mapping, a top-level key and a second-level key", "found "+kindOf(arg), "")
+		c.add(path, "Fn::FindInMap takes a mapping, a top-level key and a second-level key", "found "+jsonvalue.Kind(arg), "")
 		return
 	}
 	if len(list) == 4 {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
@@ -60,7 +61,7 @@ func decode(data []byte) (*document, error) {
 	}
 	root, ok := v.(map[string]any)
 	if !ok {
-		return nil, diag.Errorf("the template is not a JSON object", "found "+kindOf(v))
+		return nil, diag.Errorf("the template is not a JSON object", "found "+jsonvalue.Kind(v))
 	}
 	if n := len(d.order["Resources"]); n > limits.Resources {
 		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the template has too many resources", Detail: fmt.Sprintf("it declares %d, and the limit is %d", n, limits.Resources),
@@ -212,22 +213,3 @@ func child(path, step string) string {
 }
 
 func item(path string, i int) string { return child(path, strconv.Itoa(i)) }
-
-// kindOf names the JSON kind of a value for messages, which never quote the value itself.
-func kindOf(v any) string {
-	switch v.(type) {
-	case nil:
-		return "null"
-	case map[string]any:
-		return "an object"
-	case []any:
-		return "a list"
-	case string:
-		return "a string"
-	case bool:
-		return "a boolean"
-	case json.Number, float64, int, int64:
-		return "a number"
-	}
-	return fmt.Sprintf("a %T", v)
-}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 )
@@ -60,7 +61,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 	path := "Parameters." + name
 	m, ok := v.(map[string]any)
 	if !ok {
-		p.fail(path, "the parameter is not an object", "found "+kindOf(v))
+		p.fail(path, "the parameter is not an object", "found "+jsonvalue.Kind(v))
 		return nil
 	}
 	if !logicalName().MatchString(name) {
@@ -79,17 +80,17 @@ func (p *parser) parameter(name string, v any) *Parameter {
 			}
 		case "Default":
 			if _, ok := scalar.Text(v); !ok {
-				p.fail(path, "a Default is a string, a number or a boolean", "found "+kindOf(v))
+				p.fail(path, "a Default is a string, a number or a boolean", "found "+jsonvalue.Kind(v))
 			}
 			param.Default = v
 		case "AllowedValues":
 			list, ok := v.([]any)
 			if !ok || len(list) == 0 {
-				p.fail(path, "AllowedValues is a list of values", "found "+kindOf(v))
+				p.fail(path, "AllowedValues is a list of values", "found "+jsonvalue.Kind(v))
 			}
 			for i, e := range list {
 				if _, ok := scalar.Text(e); !ok {
-					p.fail(item(path, i), "an allowed value is a string, a number or a boolean", "found "+kindOf(e))
+					p.fail(item(path, i), "an allowed value is a string, a number or a boolean", "found "+jsonvalue.Kind(e))
 				}
 			}
 			param.AllowedValues = list
@@ -113,7 +114,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 		case "NoEcho":
 			text, _ := scalar.Text(v)
 			if text = strings.ToLower(text); text != "true" && text != "false" {
-				p.fail(path, "NoEcho is true or false", "found "+kindOf(v))
+				p.fail(path, "NoEcho is true or false", "found "+jsonvalue.Kind(v))
 			}
 			param.NoEcho = text == "true"
 		default:

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -209,7 +210,7 @@ func (p *parser) section(name string) map[string]any {
 	}
 	m, ok := v.(map[string]any)
 	if !ok {
-		p.fail(name, name+" is not an object", "found "+kindOf(v))
+		p.fail(name, name+" is not an object", "found "+jsonvalue.Kind(v))
 	}
 	return m
 }
@@ -233,7 +234,7 @@ func (p *parser) transform(v any) []string {
 	case map[string]any:
 		return []string{p.str(v["Name"], "Transform.Name")}
 	}
-	p.fail("Transform", "Transform is neither a name nor a list of names", "found "+kindOf(v))
+	p.fail("Transform", "Transform is neither a name nor a list of names", "found "+jsonvalue.Kind(v))
 	return nil
 }
 
@@ -244,12 +245,12 @@ func (p *parser) mappings(t *Template) {
 		}
 		top, ok := t.Mappings[name].(map[string]any)
 		if !ok {
-			p.fail("Mappings."+name, "the mapping is not an object", "found "+kindOf(t.Mappings[name]))
+			p.fail("Mappings."+name, "the mapping is not an object", "found "+jsonvalue.Kind(t.Mappings[name]))
 			continue
 		}
 		for _, key := range slices.Sorted(maps.Keys(top)) {
 			if _, ok := top[key].(map[string]any); !ok && key != "Fn::Transform" {
-				p.fail("Mappings."+name+"."+key, "a mapping's top-level key does not hold an object", "found "+kindOf(top[key]))
+				p.fail("Mappings."+name+"."+key, "a mapping's top-level key does not hold an object", "found "+jsonvalue.Kind(top[key]))
 			}
 			second, _ := top[key].(map[string]any)
 			for _, last := range slices.Sorted(maps.Keys(second)) {
@@ -269,16 +270,16 @@ func (p *parser) rules(t *Template) {
 		}
 		rule, ok := t.Rules[name].(map[string]any)
 		if !ok {
-			p.fail(path, "the rule is not an object", "found "+kindOf(t.Rules[name]))
+			p.fail(path, "the rule is not an object", "found "+jsonvalue.Kind(t.Rules[name]))
 			continue
 		}
 		list, ok := rule["Assertions"].([]any)
 		if !ok {
-			p.fail(path+".Assertions", "a rule needs a list of Assertions", "found "+kindOf(rule["Assertions"]))
+			p.fail(path+".Assertions", "a rule needs a list of Assertions", "found "+jsonvalue.Kind(rule["Assertions"]))
 		}
 		for i, a := range list {
 			if m, ok := a.(map[string]any); !ok || m["Assert"] == nil {
-				p.fail(item(path+".Assertions", i), "an assertion is an object with an Assert", "found "+kindOf(a))
+				p.fail(item(path+".Assertions", i), "an assertion is an object with an Assert", "found "+jsonvalue.Kind(a))
 			}
 		}
 	}
@@ -291,7 +292,7 @@ func (p *parser) resource(id string, v any) *Resource {
 	}
 	m, ok := v.(map[string]any)
 	if !ok {
-		p.failResource(id, "", "the resource is not an object", "found "+kindOf(v))
+		p.failResource(id, "", "the resource is not an object", "found "+jsonvalue.Kind(v))
 		return nil
 	}
 	if !logicalName().MatchString(id) {
@@ -302,7 +303,7 @@ func (p *parser) resource(id string, v any) *Resource {
 	typ, ok := m["Type"].(string)
 	if !ok || typ == "" {
 		if _, there := m["Type"]; there {
-			p.failResource(id, "Type", "the resource's Type is not a type name", "found "+kindOf(m["Type"]))
+			p.failResource(id, "Type", "the resource's Type is not a type name", "found "+jsonvalue.Kind(m["Type"]))
 		} else {
 			p.failResource(id, "Type", "the resource has no Type", "")
 		}
@@ -320,7 +321,7 @@ func (p *parser) resource(id string, v any) *Resource {
 			r.DependsOn = p.dependsOn(id, v)
 		case "Condition":
 			if r.Condition, ok = v.(string); !ok && !p.computed(v) {
-				p.failResource(id, name, "a resource's Condition is the name of a condition", "found "+kindOf(v))
+				p.failResource(id, name, "a resource's Condition is the name of a condition", "found "+jsonvalue.Kind(v))
 			}
 		case "DeletionPolicy":
 			r.DeletionPolicy = p.policy(id, name, v)
@@ -343,7 +344,7 @@ func (p *parser) resource(id string, v any) *Resource {
 func (p *parser) object(id, path string, v any) map[string]any {
 	m, ok := v.(map[string]any)
 	if !ok && v != nil {
-		p.failResource(id, path, path+" is not an object", "found "+kindOf(v))
+		p.failResource(id, path, path+" is not an object", "found "+jsonvalue.Kind(v))
 	}
 	return m
 }
@@ -367,7 +368,7 @@ func (p *parser) dependsOn(id string, v any) []string {
 				continue
 			}
 			if !ok {
-				p.failResource(id, item("DependsOn", i), "DependsOn lists logical IDs", "found "+kindOf(e))
+				p.failResource(id, item("DependsOn", i), "DependsOn lists logical IDs", "found "+jsonvalue.Kind(e))
 				continue
 			}
 			if !slices.Contains(out, s) {
@@ -377,7 +378,7 @@ func (p *parser) dependsOn(id string, v any) []string {
 		return out
 	}
 	if !p.computed(v) {
-		p.failResource(id, "DependsOn", "DependsOn is a logical ID or a list of them", "found "+kindOf(v))
+		p.failResource(id, "DependsOn", "DependsOn is a logical ID or a list of them", "found "+jsonvalue.Kind(v))
 	}
 	return nil
 }
@@ -417,7 +418,7 @@ func (p *parser) policy(id, name string, v any) any {
 	case map[string]any:
 		return v // an intrinsic function
 	}
-	p.failResource(id, name, name+" is not a policy name", "found "+kindOf(v))
+	p.failResource(id, name, name+" is not a policy name", "found "+jsonvalue.Kind(v))
 	return nil
 }
 
@@ -425,7 +426,7 @@ func (p *parser) output(name string, v any) *Output {
 	path := "Outputs." + name
 	m, ok := v.(map[string]any)
 	if !ok {
-		p.fail(path, "the output is not an object", "found "+kindOf(v))
+		p.fail(path, "the output is not an object", "found "+jsonvalue.Kind(v))
 		return nil
 	}
 	if !logicalName().MatchString(name) {
@@ -444,12 +445,12 @@ func (p *parser) output(name string, v any) *Output {
 			o.Description, _ = m[key].(string)
 		case "Condition":
 			if o.Condition, ok = m[key].(string); !ok && !p.computed(m[key]) {
-				p.fail(path+".Condition", "an output's Condition is the name of a condition", "found "+kindOf(m[key]))
+				p.fail(path+".Condition", "an output's Condition is the name of a condition", "found "+jsonvalue.Kind(m[key]))
 			}
 		case "Export":
 			export, ok := m[key].(map[string]any)
 			if !ok || export["Name"] == nil {
-				p.fail(path+".Export", "Export is an object with a Name", "found "+kindOf(m[key]))
+				p.fail(path+".Export", "Export is an object with a Name", "found "+jsonvalue.Kind(m[key]))
 				continue
 			}
 			o.ExportName = export["Name"]
@@ -463,7 +464,7 @@ func (p *parser) output(name string, v any) *Output {
 func (p *parser) str(v any, path string) string {
 	s, ok := v.(string)
 	if !ok {
-		p.fail(path, "the value is not a string", "found "+kindOf(v))
+		p.fail(path, "the value is not a string", "found "+jsonvalue.Kind(v))
 	}
 	return s
 }
@@ -474,7 +475,7 @@ func (p *parser) wholeNumber(v any, path string) *int {
 	if n, err := strconv.Atoi(text); ok && err == nil {
 		return &n
 	}
-	p.fail(path, "the value is not a whole number", "found "+kindOf(v))
+	p.fail(path, "the value is not a whole number", "found "+jsonvalue.Kind(v))
 	return nil
 }
 
@@ -483,7 +484,7 @@ func (p *parser) number(v any, path string) *float64 {
 	if f, err := strconv.ParseFloat(text, 64); ok && err == nil {
 		return &f
 	}
-	p.fail(path, "the value is not a number", "found "+kindOf(v))
+	p.fail(path, "the value is not a number", "found "+jsonvalue.Kind(v))
 	return nil
 }
 

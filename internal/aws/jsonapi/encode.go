@@ -17,6 +17,7 @@ import (
 	"github.com/aws/smithy-go/encoding/httpbinding"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -52,11 +53,7 @@ func (m *model) encode(name string, v any, path string) (_ any, err error) {
 	case Tags:
 		return m.encode(name, v.as(s), path)
 	case []string:
-		list := make([]any, len(v))
-		for i, e := range v {
-			list[i] = e
-		}
-		return m.encode(name, list, path)
+		return m.encode(name, collections.AnyList(v), path)
 	case string:
 		// Templates may write an object as JSON text.
 		if object := (Doc{}); format.Unmarshal([]byte(v), &object) == nil {

@@ -39,8 +39,7 @@ func Properties(found []Difference) []string {
 		name, _, _ := strings.Cut(d.Path, ".")
 		list = append(list, name)
 	}
-	slices.Sort(list)
-	return slices.Compact(list)
+	return collections.SortUnique(list)
 }
 
 // Subject is a resource of the state, with what is needed to compare it with its live model.
@@ -75,8 +74,7 @@ func (s Subject) shape() shape {
 func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 	_, unrecorded := s.Baseline()
 	names := slices.Concat(collections.UnionKeys(live, s.ObservedProperties), unrecorded, collections.UnionKeys(s.Properties, s.Unread))
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
+	for _, name := range collections.SortUnique(names) {
 		differing, gap := s.compare(name, live)
 		if len(differing) > 0 {
 			if by := s.setBy(name); by != "" {

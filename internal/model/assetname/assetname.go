@@ -8,6 +8,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 const (
@@ -128,7 +130,5 @@ func notBase64(r rune) bool { return !alphanumeric(r) && r != '+' && r != '/' }
 
 // Union returns the names of all lists, sorted and each once.
 func Union(lists ...[]string) []string {
-	all := slices.Concat(lists...)
-	slices.Sort(all)
-	return slices.Compact(all)
+	return collections.SortUnique(slices.Concat(lists...))
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -219,9 +220,5 @@ func Text(v any) string {
 		text, _ := scalar.Text(v)
 		return text
 	}
-	parts := make([]string, len(list))
-	for i, item := range list {
-		parts[i] = Text(item)
-	}
-	return strings.Join(parts, ",")
+	return strings.Join(collections.Map(list, Text), ",")
 }

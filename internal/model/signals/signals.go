@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -90,11 +91,7 @@ func script(v any) string {
 		return "?"
 	}
 	parts, _ := args[1].([]any)
-	texts := make([]string, len(parts))
-	for i, part := range parts {
-		texts[i] = script(part)
-	}
-	return strings.Join(texts, script(args[0]))
+	return strings.Join(collections.Map(parts, script), script(args[0]))
 }
 
 // receiverARN matches the receiver, which has the stack's name and an ID that is not known before it exists.

@@ -1,9 +1,9 @@
 package typesource
 
 import (
-	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
@@ -27,8 +27,7 @@ func (s *Sources) Permissions() map[string][]byte {
 				}
 			}
 		}
-		slices.Sort(actions)
-		if actions = slices.Compact(actions); len(actions) > 0 {
+		if actions = collections.SortUnique(actions); len(actions) > 0 {
 			out[name] = []byte(strings.Join(actions, " "))
 		}
 	}

@@ -15,16 +15,7 @@ import (
 type used struct{ seconds, megabytes float64 }
 
 // grow deploys large stacks to a sandbox without latency, and compares their median costs over several rounds.
-func grow(slipway string, rounds int) error {
-	bin, err := filepath.Abs(slipway)
-	if err != nil {
-		return err
-	}
-	work, err := os.MkdirTemp("", "slipway-bench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(work)
+func grow(bin, work string, rounds int) error {
 	deploy := func(write func(string, int) (gen.Spec, error), n int) (used, error) {
 		dir, err := os.MkdirTemp(work, "stack-")
 		if err != nil {

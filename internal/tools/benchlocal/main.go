@@ -25,17 +25,18 @@ func main() {
 	rounds := flag.Int("rounds", 5, "rounds of the deploy; the start is measured four times as often")
 	growth := flag.Bool("growth", false, "measure how the cost of a deploy grows with its stack")
 	flag.Parse()
-	measure := func() error { return run(*slipway, *rounds) }
+	measure := run
 	if *growth {
-		measure = func() error { return grow(*slipway, *rounds) }
+		measure = grow
 	}
-	if err := measure(); err != nil {
+	if err := inTempDir(measure, *slipway, *rounds); err != nil {
 		fmt.Fprintln(os.Stderr, "benchlocal:", err)
 		os.Exit(1)
 	}
 }
 
-func run(slipway string, rounds int) error {
+// inTempDir calls measure with the absolute path of the command and a temporary directory, which it removes afterwards.
+func inTempDir(measure func(bin, work string, rounds int) error, slipway string, rounds int) error {
 	bin, err := filepath.Abs(slipway)
 	if err != nil {
 		return err
@@ -45,6 +46,10 @@ func run(slipway string, rounds int) error {
 		return err
 	}
 	defer os.RemoveAll(work)
+	return measure(bin, work, rounds)
+}
+
+func run(bin, work string, rounds int) error {
 	spec, err := gen.Stack200(filepath.Join(work, "assembly"))
 	if err != nil {
 		return err

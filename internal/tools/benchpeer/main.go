@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 //go:embed baseline.json
@@ -208,10 +209,7 @@ func median(all []cost) cost {
 }
 
 func middle[T cmp.Ordered](all []cost, of func(cost) T) T {
-	values := make([]T, len(all))
-	for i, c := range all {
-		values[i] = of(c)
-	}
+	values := collections.Map(all, of)
 	slices.Sort(values)
 	return values[(len(values)-1)/2]
 }

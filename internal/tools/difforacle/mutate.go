@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -71,8 +72,7 @@ func nested(t *schema.Type) []string {
 	paths = slices.DeleteFunc(paths, func(path string) bool {
 		return !strings.Contains(path, "/") || t.IsReadOnly(strings.Split(path, "/"))
 	})
-	slices.Sort(paths)
-	return slices.Compact(paths)
+	return collections.SortUnique(paths)
 }
 
 // edited returns a copy of value with one edit, at the first match of the path where the edit is possible. member receives the current

@@ -74,12 +74,8 @@ func Pack(metadata string, docs map[string][]byte) ([]byte, error) {
 	header.WriteByte('\n')
 	header.Write(lines.Bytes())
 	packed := encoder.EncodeAll(header.Bytes(), nil)
-	out := append([]byte(magic), binary.BigEndian.AppendUint32(nil, uint32(len(packed)))...)
-	out = append(out, packed...)
-	for _, chunk := range chunks {
-		out = append(out, chunk...)
-	}
-	return out, nil
+	size := binary.BigEndian.AppendUint32(nil, uint32(len(packed)))
+	return slices.Concat([]byte(magic), size, packed, slices.Concat(chunks...)), nil
 }
 
 // Reader reads an archive. It is safe for concurrent use.

@@ -8,17 +8,8 @@ import (
 
 // UnionKeys returns the keys that are in either map, sorted.
 func UnionKeys[A, B any](a map[string]A, b map[string]B) []string {
-	keys := make([]string, 0, len(a))
-	for key := range a {
-		keys = append(keys, key)
-	}
-	for key := range b {
-		if _, both := a[key]; !both {
-			keys = append(keys, key)
-		}
-	}
-	slices.Sort(keys)
-	return keys
+	keys := slices.AppendSeq(make([]string, 0, len(a)+len(b)), maps.Keys(a))
+	return SortUnique(slices.AppendSeq(keys, maps.Keys(b)))
 }
 
 // SortUnique sorts the list in place and returns it without duplicates.
@@ -57,4 +48,13 @@ func Set[T comparable](list []T) map[T]bool {
 		set[item] = true
 	}
 	return set
+}
+
+// Merge returns a new map with the entries of all the given maps. For a key in several maps, the last one wins. The result is never nil.
+func Merge[V any](all ...map[string]V) map[string]V {
+	merged := map[string]V{}
+	for _, m := range all {
+		maps.Copy(merged, m)
+	}
+	return merged
 }

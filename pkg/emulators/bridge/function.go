@@ -3,6 +3,7 @@ package bridge
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -42,10 +43,7 @@ func (f Function) timeout() time.Duration {
 }
 
 func (f Function) version() string {
-	if f.Version == "" {
-		return "$LATEST"
-	}
-	return f.Version
+	return cmp.Or(f.Version, "$LATEST")
 }
 
 // place returns the region and account of an ARN: arn:aws:lambda:REGION:ACCOUNT:function:NAME.

@@ -78,10 +78,7 @@ func (q request) owner() map[string][]string {
 
 func (q request) bucketAndKey() (bucket, key string) {
 	path := strings.TrimPrefix(q.URL.Path, "/")
-	host := q.Host
-	if host == "" {
-		host = q.URL.Host
-	}
+	host := cmp.Or(q.Host, q.URL.Host)
 	if name, rest, ok := strings.Cut(host, ".s3."); ok && name != "" && strings.Contains(rest, ".") {
 		return name, path
 	}

@@ -45,8 +45,7 @@ func BucketRegion(ctx context.Context, client API, bucket, owner string) (string
 		}
 		return "", fmt.Errorf("finding the region of bucket %s: the response does not name it", bucket)
 	}
-	var response *smithyhttp.ResponseError
-	if errors.As(err, &response) && response.HTTPStatusCode() == http.StatusMovedPermanently {
+	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && response.HTTPStatusCode() == http.StatusMovedPermanently {
 		if region := response.Response.Header.Get("X-Amz-Bucket-Region"); region != "" {
 			return region, nil
 		}

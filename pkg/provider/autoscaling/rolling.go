@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/autoscaling/types"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -143,10 +144,7 @@ func (r rolling) illFirst(ctx context.Context, c *call, instances []types.Instan
 
 // split divides instances into those that a list names, and the others.
 func split(instances []types.Instance, list []string) (named, others []types.Instance) {
-	in := map[string]bool{}
-	for _, id := range list {
-		in[id] = true
-	}
+	in := collections.Set(list)
 	return those(instances, func(i types.Instance) bool { return in[*i.InstanceId] }), those(instances, func(i types.Instance) bool { return !in[*i.InstanceId] })
 }
 

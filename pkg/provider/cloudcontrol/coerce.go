@@ -129,12 +129,7 @@ func fits(t *schema.Type, p *schema.Property, v any) bool {
 		if p.Kind != schema.KindList {
 			return false
 		}
-		for _, item := range x {
-			if item != nil && !sameShape(p.Elem, item) {
-				return false
-			}
-		}
-		return true
+		return !slices.ContainsFunc(x, func(item any) bool { return item != nil && !sameShape(p.Elem, item) })
 	case map[string]any:
 		if p.Kind == schema.KindMap {
 			return true

@@ -122,8 +122,7 @@ func wrap(err error) error {
 // failed, or the deadline ended the call.
 func classified(err error) *provider.Error {
 	e := &provider.Error{Kind: provider.KindUnavailable, Err: err}
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		e.Code, e.Message = api.ErrorCode(), api.ErrorMessage()
 		e.Kind = APIKind(e.Code)
 	}
@@ -143,8 +142,7 @@ func classified(err error) *provider.Error {
 			e.Kind = provider.KindUnavailable
 		}
 	}
-	var params smithy.InvalidParamsError
-	if errors.As(err, &params) {
+	if _, ok := errors.AsType[smithy.InvalidParamsError](err); ok {
 		e.Kind, e.Code = provider.KindInvalid, "InvalidParams"
 	}
 	return provider.Refined(e)

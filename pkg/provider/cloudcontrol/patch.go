@@ -137,12 +137,7 @@ func (p *patcher) unreadable(at []string, v any) bool {
 		}
 		return true
 	case []any:
-		for _, e := range x {
-			if !p.unreadable(append(at[:len(at):len(at)], "*"), e) {
-				return false
-			}
-		}
-		return true
+		return !slices.ContainsFunc(x, func(e any) bool { return !p.unreadable(append(slices.Clip(at), "*"), e) })
 	}
 	return false
 }

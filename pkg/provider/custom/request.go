@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -72,11 +73,7 @@ func texts(v any) any {
 		}
 		return out
 	case []any:
-		out := make([]any, len(v))
-		for i, element := range v {
-			out[i] = texts(element)
-		}
-		return out
+		return collections.Map(v, texts)
 	case string:
 		return v
 	case bool:

@@ -57,12 +57,7 @@ func (c comparison) covers(p *schema.Property, live, want any) bool {
 		if p.Unordered {
 			return c.matched(p.Elem, l, w)
 		}
-		for i := range w {
-			if !c.covers(p.Elem, l[i], w[i]) {
-				return false
-			}
-		}
-		return true
+		return slices.EqualFunc(l, w, func(live, want any) bool { return c.covers(p.Elem, live, want) })
 	}
 	if doc, isText := Parsed(want).(map[string]any); isText {
 		return c.covers(p, live, doc)

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 // Given are those of the properties named that the template gives.
@@ -76,8 +78,7 @@ func rewrite(v any, path []string, change func(any) any) any {
 
 // Filled is a copy of an object, with defaults for the members that it lacks.
 func Filled(object any, defaults map[string]any) map[string]any {
-	out := map[string]any{}
-	maps.Copy(out, defaults)
+	out := collections.Merge(defaults)
 	given, _ := object.(map[string]any)
 	for name, v := range given {
 		if v != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -36,11 +37,7 @@ func Texts(v any) []string {
 		}
 		return nil
 	}
-	out := make([]string, 0, len(list))
-	for _, e := range list {
-		out = append(out, Text(e))
-	}
-	return out
+	return collections.Map(list, Text)
 }
 
 // Models is a list of texts as a model has it; nil when it is empty.
@@ -48,11 +45,7 @@ func Models(list []string) any {
 	if len(list) == 0 {
 		return nil
 	}
-	out := make([]any, len(list))
-	for i, e := range list {
-		out[i] = e
-	}
-	return out
+	return collections.AnyList(list)
 }
 
 // Document is a JSON property, written as an object or as text, in the form that services take.

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -92,8 +93,7 @@ func stored(v any) any {
 		for i, item := range v {
 			items[i] = direct.Text(stored(item))
 		}
-		slices.Sort(items)
-		return strings.Join(slices.Compact(items), ",")
+		return strings.Join(collections.SortUnique(items), ",")
 	}
 	if _, account, isIAM := strings.Cut(direct.Text(v), ":iam::"); isIAM && strings.HasSuffix(account, ":root") {
 		return strings.TrimSuffix(account, ":root")

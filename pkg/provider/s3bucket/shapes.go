@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -41,11 +42,7 @@ func set(v any) any {
 		}
 		return out
 	case []any:
-		out := make([]any, len(v))
-		for i, e := range v {
-			out[i] = set(e)
-		}
-		return out
+		return collections.Map(v, set)
 	}
 	return v
 }

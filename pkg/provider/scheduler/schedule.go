@@ -89,8 +89,7 @@ func createSchedule(ctx context.Context, c *call, name string) error {
 	}
 	in.Description = aws.String(c.Marked(c.Text("Description"), maxDescription))
 	_, err := c.Client.CreateSchedule(ctx, &in)
-	var taken *types.ConflictException
-	if errors.As(err, &taken) { // so it says that the name is taken
+	if taken, ok := errors.AsType[*types.ConflictException](err); ok { // so it says that the name is taken
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: taken.ErrorCode(), Message: taken.ErrorMessage(), Err: err}
 	}
 	return err

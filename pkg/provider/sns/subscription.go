@@ -128,8 +128,7 @@ func putSubscriptionAttributes(ctx context.Context, c *call) error {
 // https://docs.aws.amazon.com/sns/latest/dg/sns-delete-subscription-topic.html
 func unsubscribe(ctx context.Context, c *call) error {
 	_, err := c.Client.Unsubscribe(ctx, &sns.UnsubscribeInput{SubscriptionArn: &c.PhysicalID}, at(c.PhysicalID))
-	var invalid *types.InvalidParameterException
-	if errors.As(err, &invalid) && strings.Contains(invalid.ErrorMessage(), "pending confirmation") {
+	if invalid, ok := errors.AsType[*types.InvalidParameterException](err); ok && strings.Contains(invalid.ErrorMessage(), "pending confirmation") {
 		return nil
 	}
 	return err

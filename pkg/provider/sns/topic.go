@@ -80,8 +80,8 @@ func createTopic(ctx context.Context, c *call) (string, error) {
 
 // taken tells that what is there already differs from what was to be created: the service has no code of its own for it.
 func taken(err error, what string) error {
-	var invalid *types.InvalidParameterException
-	if errors.As(err, &invalid) && strings.Contains(strings.ToLower(invalid.ErrorMessage()), "already exists with different") {
+	invalid, ok := errors.AsType[*types.InvalidParameterException](err)
+	if ok && strings.Contains(strings.ToLower(invalid.ErrorMessage()), "already exists with different") {
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: invalid.ErrorCode(), Message: "there is another " + what + " already", Err: err}
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/audit"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -83,14 +84,7 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 
 // Place returns a stack's account, region and name. An environment-agnostic stack gets d.Account and d.Region.
 func (d Desk) Place(s *assembly.Stack) runlog.StackRef {
-	r := runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
-	if r.Account == "" {
-		r.Account = d.Account
-	}
-	if r.Region == "" {
-		r.Region = d.Region
-	}
-	return r
+	return runlog.StackRef{Account: cmp.Or(s.Account, d.Account), Region: cmp.Or(s.Region, d.Region), Name: s.Name}
 }
 
 // request builds the request for the stacks of a submission, without their templates.
@@ -117,9 +111,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 			TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs, Role: d.role(s),
 		}
 		if len(sub.Options.Tags) > 0 {
-			r.Tags = map[string]string{}
-			maps.Copy(r.Tags, s.Tags)
-			maps.Copy(r.Tags, sub.Options.Tags)
+			r.Tags = collections.Merge(s.Tags, sub.Options.Tags)
 		}
 		if sub.Deploys() {
 			var err error

@@ -15,6 +15,7 @@
 package dynamo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -255,10 +256,7 @@ func between(pk, from, to string) *dynamodb.QueryInput {
 }
 
 func (s *Store) clock() clock.Clock {
-	if s.Clock == nil {
-		return clock.Real{}
-	}
-	return s.Clock
+	return cmp.Or[clock.Clock](s.Clock, clock.Real{})
 }
 
 func text(v string) types.AttributeValue { return &types.AttributeValueMemberS{Value: v} }

@@ -65,8 +65,7 @@ func (s *Store) pause(ctx context.Context, n int) error {
 
 // transient reports whether an error is transient: throttling, or a concurrent transaction on the same item.
 func transient(err error) bool {
-	var cancelled *types.TransactionCanceledException
-	if errors.As(err, &cancelled) {
+	if cancelled, ok := errors.AsType[*types.TransactionCanceledException](err); ok {
 		found := false
 		for _, r := range cancelled.CancellationReasons {
 			switch aws.ToString(r.Code) {
@@ -93,8 +92,7 @@ func transient(err error) bool {
 
 // refusedBy reports whether a single write failed its condition, and returns the existing item.
 func refusedBy(err error) (item map[string]types.AttributeValue, refused bool) {
-	var failed *types.ConditionalCheckFailedException
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
 		return failed.Item, true
 	}
 	return nil, false

@@ -24,6 +24,7 @@
 package objects
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -241,10 +242,7 @@ func (s *Store) Head(ctx context.Context, stack runlog.StackRef) (string, error)
 }
 
 func (s *Store) clock() clock.Clock {
-	if s.Clock == nil {
-		return clock.Real{}
-	}
-	return s.Clock
+	return cmp.Or[clock.Clock](s.Clock, clock.Real{})
 }
 
 // newMark returns a mark that identifies one call's write.

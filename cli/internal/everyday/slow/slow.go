@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -146,12 +147,8 @@ func (c Call) Field(name string) string {
 
 // Writes reports whether the call may change something.
 func (c Call) Writes() bool {
-	for _, verb := range []string{"GET ", "HEAD ", "Get", "List", "Describe", "BatchGet"} {
-		if strings.HasPrefix(c.Operation, verb) {
-			return false
-		}
-	}
-	return true
+	reads := []string{"GET ", "HEAD ", "Get", "List", "Describe", "BatchGet"}
+	return !slices.ContainsFunc(reads, func(verb string) bool { return strings.HasPrefix(c.Operation, verb) })
 }
 
 type response struct {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -38,11 +39,7 @@ func (a *AtWork) Await(runID string, groups [][]string, decided time.Duration) {
 	}
 	w := &awaited{released: make(chan struct{}), wave: decided}
 	for _, g := range groups {
-		ids := make(map[string]bool, len(g))
-		for _, id := range g {
-			ids[id] = true
-		}
-		w.groups = append(w.groups, ids)
+		w.groups = append(w.groups, collections.Set(g))
 	}
 	a.awaited[runID] = w
 }

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -79,9 +80,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 		if after.Attributes == nil {
 			after.Attributes = before.Attributes
 		}
-		if after.PhysicalID == "" {
-			after.PhysicalID = before.PhysicalID
-		}
+		after.PhysicalID = cmp.Or(after.PhysicalID, before.PhysicalID)
 	}
 	if input.Operation.Type == nested.Type && plan.RoleOf(input.Operation.ID).Undo && len(p.Attributes) == 0 {
 		// No deploy of this nested stack has resolved its outputs yet, so the next deploy must update it.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -97,14 +98,14 @@ func (d *stackDraft) Apply(exports bool) {
 		l.Record.ExportNames, l.Record.OutputReads = l.Record.ExportList(nil), d.Facts.OutputsFrom
 		d.Generation = l.Protect(d.Generation, d.Requested.TerminationProtection)
 	}
-	d.Generation.Parameters = withDefaults(d.Generation.Parameters, d.Facts.Given)
-	d.Generation.NoEcho = withDefaults(d.Generation.NoEcho, d.Facts.NoEcho.Recorded)
+	d.Generation.Parameters = collections.Merge(d.Facts.Given, d.Generation.Parameters)
+	d.Generation.NoEcho = collections.Merge(d.Facts.NoEcho.Recorded, d.Generation.NoEcho)
 	for _, read := range d.Facts.ImportedFrom {
 		if !slices.Contains(l.Record.Imports, read) {
 			l.Record.Imports = append(slices.Clip(l.Record.Imports), read)
 		}
 	}
-	l.Record.Outputs = withDefaults(l.Record.Outputs, nil)
+	l.Record.Outputs = collections.Merge(l.Record.Outputs)
 	for _, name := range slices.Sorted(maps.Keys(d.Outputs.Values)) {
 		// Only a deploy can pass a secret output on.
 		if l.Record.Outputs[name] != nil || secrets.HasMask(d.Outputs.Values[name]) || d.Outputs.Exports[name] && !exports {
@@ -115,14 +116,6 @@ func (d *stackDraft) Apply(exports bool) {
 		}
 	}
 	l.Changed = true
-}
-
-// withDefaults returns a copy of have, plus the entries of more whose keys it lacks.
-func withDefaults[V any](have, more map[string]V) map[string]V {
-	all := map[string]V{}
-	maps.Copy(all, more)
-	maps.Copy(all, have)
-	return all
 }
 
 // describeEdit returns the report's entry for an action on a resource.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -33,7 +34,7 @@ func (w *drafter) nested(ctx context.Context, d *stackDraft, want *wantedResourc
 	r := *cmp.Or(recorded, &want.Record)
 	r.Attributes = nested.Attributes(&state.Record{Outputs: inner.Outputs.Values})
 	if recorded != nil {
-		r.Attributes = withDefaults(r.Attributes, recorded.Attributes)
+		r.Attributes = collections.Merge(recorded.Attributes, r.Attributes)
 		return &r, nil
 	}
 	r.PhysicalID, d.Added[id] = nested.PhysicalID(d.StackRef, id), &r

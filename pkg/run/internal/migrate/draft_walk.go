@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -215,7 +216,7 @@ func (d *stackDraft) resolve(ctx context.Context, want *wantedResource) error {
 	if err != nil {
 		return diag.From(intrinsic.InResource(err, want.LogicalID))
 	}
-	want.Plaintext = diff.WithStackTags(want.Schema, withDefaults(properties, nil), d.Requested.Tags)
+	want.Plaintext = diff.WithStackTags(want.Schema, collections.Merge(properties), d.Requested.Tags)
 	recorded := maps.Clone(want.Plaintext)
 	for _, m := range marks {
 		value, there := secret.At(want.Plaintext, m.Path)
@@ -244,7 +245,7 @@ func (d *stackDraft) readable(want *wantedResource, r *state.Resource) intrinsic
 		return intrinsic.Resource{Pending: true}
 	}
 	seen := diff.Readable(r)
-	seen.Attributes = withDefaults(seen.Attributes, nil)
+	seen.Attributes = collections.Merge(seen.Attributes)
 	for _, name := range want.Read {
 		_, there := secret.At(r.Attributes, strings.Split(name, "."))
 		missing := !there && r.Attributes[name] == nil && (provider.IsCustom(want.Type) || want.Type == nested.Type)

@@ -203,8 +203,7 @@ func (p Provider) Read(ctx context.Context, req provider.Request) (provider.Snap
 
 // asProviderError classifies an error. Diagnostics are permanent. Any other error comes from a store, so the step can be retried.
 func asProviderError(err error) error {
-	var known *provider.Error
-	if errors.As(err, &known) {
+	if _, ok := errors.AsType[*provider.Error](err); ok {
 		return err
 	}
 	if _, transient := runstore.AsDiagnostics(err); transient == nil {

@@ -166,8 +166,7 @@ func (c *destinationCheck) unchecked(d *destination) diag.Diagnostic {
 		Summary: "the asset " + d.target.String() + " in account " + d.target.Account + " could not be checked",
 		Next:    "The deploy goes on. It fails when it publishes assets if the " + d.target.String() + " does not exist.",
 	}
-	var denied *asset.CheckDeniedError
-	if errors.As(d.err, &denied) {
+	if denied, ok := errors.AsType[*asset.CheckDeniedError](d.err); ok {
 		principal := "the credentials that deploy"
 		if role := asset.ForeignOf(d.ctx).Role; role != "" {
 			principal = "role " + role

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -112,8 +113,7 @@ func (p *parameters) usedBy(condition string, seen map[string]bool) []string {
 	for _, other := range conditionsIn(p.t.Conditions[condition]) {
 		used = append(used, p.usedBy(other, seen)...)
 	}
-	slices.Sort(used)
-	return slices.Compact(used)
+	return collections.SortUnique(used)
 }
 
 // conditionsIn lists the conditions that an expression names: {"Condition": name}, and the first argument of

@@ -15,8 +15,7 @@ func AsDiagnostics(err error) (diag.Diagnostics, error) {
 	if errors.As(err, &diags) || errors.As(err, &version) {
 		return diag.From(err), nil
 	}
-	var one diag.Diagnostic
-	if errors.As(err, &one) {
+	if _, ok := errors.AsType[diag.Diagnostic](err); ok {
 		return diag.From(err), nil
 	}
 	return nil, err

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
@@ -97,8 +98,7 @@ func (t *Turn) resume(ctx context.Context, p *cachedTurn) error {
 	for _, item := range p.last.Step.Items {
 		ids = append(ids, item.Op)
 	}
-	slices.Sort(ids)
-	ids = slices.Compact(ids)
+	ids = collections.SortUnique(ids)
 	var ops []runlog.Op
 	var err error
 	if few := len(t.Ops) / 4; len(ids) <= few {
@@ -134,8 +134,7 @@ func (t *Turn) track(op runlog.Op) {
 // Unended returns the sorted IDs of the operations that are in flight or will be retried.
 func (t *Turn) Unended() []string {
 	ids := slices.Clone(t.open)
-	slices.Sort(ids)
-	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
+	return slices.DeleteFunc(collections.SortUnique(ids), func(id string) bool {
 		op := t.Ops[id]
 		return op.Status.Ended() && !retry.Due(op)
 	})

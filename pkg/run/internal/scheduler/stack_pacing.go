@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -61,10 +62,7 @@ func (s *StackTurn) paced(next plan.Wave, by map[string]plan.Pace, now time.Time
 // learn adjusts the rate limits to the operations that have succeeded or were throttled since the last decision.
 func (s *StackTurn) learn(before map[string]plan.Pace) map[string]plan.Pace {
 	throttled, taken := map[string]int{}, map[string]int{}
-	known := map[string]bool{}
-	for _, key := range slices.Concat(s.Last.Folded, s.Last.Pending) {
-		known[key] = true
-	}
+	known := collections.Set(slices.Concat(s.Last.Folded, s.Last.Pending))
 	began := s.Now()
 	for _, op := range s.Recent {
 		// Count the operations that ended in the last wave, and those that it left open because of throttling.
@@ -90,9 +88,7 @@ func (s *StackTurn) learn(before map[string]plan.Pace) map[string]plan.Pace {
 	for _, service := range slices.Sorted(maps.Keys(throttled)) {
 		out[service] = before[service]
 	}
-	for service, p := range before {
-		out[service] = p
-	}
+	maps.Copy(out, before)
 	for service, p := range out {
 		out[service] = p.Learn(throttled[service], taken[service], max(s.Now().Sub(began), time.Second))
 	}

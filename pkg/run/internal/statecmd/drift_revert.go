@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/drift"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -88,8 +89,7 @@ func (c *driftCheck) step(ctx context.Context, st *Stack, r *revert, f *tasks.Fi
 		updated := *subject.Resource
 		updated.PhysicalID = cmp.Or(progress.PhysicalID, updated.PhysicalID)
 		if len(progress.Attributes) > 0 {
-			updated.Attributes = map[string]any{}
-			maps.Copy(updated.Attributes, subject.Attributes)
+			updated.Attributes = collections.Merge(subject.Attributes)
 			maps.Copy(updated.Attributes, progress.Attributes)
 		}
 		if !reflect.DeepEqual(&updated, subject.Resource) { // Leaving the state unchanged keeps saved plans valid.

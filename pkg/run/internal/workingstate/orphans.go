@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/template"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -60,13 +61,7 @@ func (a *OrphanAdoption) Into(rec *state.Record) *state.Record {
 		return rec
 	}
 	with := *rec
-	with.Resources = make(map[string]*state.Resource, len(rec.Resources)+len(a.adopted))
-	for id, r := range rec.Resources {
-		with.Resources[id] = r
-	}
-	for id, r := range a.adopted {
-		with.Resources[id] = r
-	}
+	with.Resources = collections.Merge(rec.Resources, a.adopted)
 	return &with
 }
 
