@@ -9,10 +9,7 @@
 package rollout
 
 import (
-	"context"
-	"crypto/sha256"
 	_ "embed"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -37,14 +34,18 @@ type Driver struct {
 //go:embed stacks.star
 var stacksSource string
 
+// stacksFile is the name of the built-in driver.
+const stacksFile = "stacks.star"
+
 // StacksSteps begins the step types of the built-in driver.
 const StacksSteps = "com.slipway.steps."
 
 // Stacks is the built-in driver. It needs a host that has the functions builtin://slipway.*.
-func Stacks() Driver { return Driver{Name: "stacks.star", Source: stacksSource} }
+func Stacks() Driver { return Driver{Name: stacksFile, Source: stacksSource} }
 
 // Program is the engine with the drivers of a rollout. It may run any number of rollouts.
 type Program struct {
+	engine  string
 	drivers []Driver
 	// compiled has the engine and the drivers, once NewProgram has loaded them.
 	compiled map[Driver]*starlark.Program
@@ -59,23 +60,10 @@ var ErrNoDeploy = errors.New("it defines no function deploy()")
 var options = &syntax.FileOptions{}
 
 // NewProgram checks the drivers. An error names the driver, and the line where there is one.
-func NewProgram(drivers []Driver) (*Program, error) {
-	p := &Program{drivers: drivers, compiled: map[Driver]*starlark.Program{}, Hash: Hash(drivers)}
-	return p, limited(context.Background(), nil, func(thread *starlark.Thread) error {
-		_, err := p.load(thread)
-		return err
-	})
-}
+func NewProgram(drivers []Driver) (*Program, error) { return current.NewProgram(drivers) }
 
-// Hash is that of the program with these drivers. None of them is run for it.
-func Hash(drivers []Driver) string {
-	h := sha256.New()
-	fmt.Fprintf(h, "%d:%s", len(engineSource), engineSource)
-	for _, d := range drivers {
-		fmt.Fprintf(h, "%d:%s%d:%s", len(d.Name), d.Name, len(d.Source), d.Source)
-	}
-	return hex.EncodeToString(h.Sum(nil))
-}
+// Hash returns the hash of the program that consists of the current engine and these drivers. It runs none of them.
+func Hash(drivers []Driver) string { return current.Hash(drivers) }
 
 // lent are the names of the engine that drivers may use.
 var lent = []string{"register", "failure", "gl_run"}
@@ -83,7 +71,7 @@ var lent = []string{"register", "failure", "gl_run"}
 // load executes the engine and the drivers, which register their step types, and freezes them. It returns the engine's names.
 func (p *Program) load(thread *starlark.Thread) (starlark.StringDict, error) {
 	thread.Load = modulesFor(modules)
-	engine, err := p.execute(thread, Driver{engineFile, engineSource}, universe)
+	engine, err := p.execute(thread, Driver{engineFile, p.engine}, universe)
 	if err != nil {
 		return nil, err
 	}

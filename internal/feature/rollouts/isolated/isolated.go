@@ -32,14 +32,26 @@ const (
 
 // Job is a program with its arguments and the calls that have been recorded so far.
 type Job struct {
+	// Release is the name of the rollout.Release whose engine runs the job. It is "" for the current engine.
+	Release   string
 	Drivers   []rollout.Driver
 	Arguments map[string]any
 	Recorded  rollout.Replay
 }
 
+// JobFor returns a Job with the engine and the drivers of the program that has the given hash. userDrivers does not include the built-in
+// driver. The caller sets Arguments and Recorded. JobFor reports false if this executable has no such program.
+func JobFor(hash string, userDrivers []rollout.Driver) (Job, bool) {
+	release, ok := rollout.Select(hash, userDrivers)
+	if !ok {
+		return Job{}, false
+	}
+	return Job{Release: release.Name, Drivers: release.Drivers(userDrivers)}, true
+}
+
 // Failure is the error of a program that failed or exceeded a limit. A retry would fail in the same way.
 type Failure struct {
-	// Code is one of program_failed, program_too_long, program_too_large and nondeterminism.
+	// Code is one of program_failed, program_too_long, program_too_large, program_changed and nondeterminism.
 	Code    string
 	Message string
 	// Lost is true if the process was terminated, so that the position in the program is unknown.
@@ -57,9 +69,13 @@ var _, _ Runner = Run, Here
 
 // Here is a Runner that runs the program in this process, without the limits on memory and time.
 func Here(ctx context.Context, job Job, host rollout.Host, print func(string)) error {
+	release, ok := rollout.ReleaseNamed(job.Release)
+	if !ok {
+		return &Failure{Code: "program_changed", Message: "this executable does not have the program of release " + job.Release}
+	}
 	var hostErr error
 	replayed := 0
-	p, err := rollout.NewProgram(job.Drivers)
+	p, err := release.NewProgram(job.Drivers)
 	if err == nil {
 		err = p.Run(ctx, rollout.HostFunc(func(ctx context.Context, c rollout.Call) (answer any, _ error) {
 			if c.Seq < len(job.Recorded) {

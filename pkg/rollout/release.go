@@ -1,0 +1,80 @@
+package rollout
+
+import (
+	"context"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/hex"
+	"fmt"
+
+	"go.starlark.net/starlark"
+)
+
+// Release is a version of the engine together with its built-in driver.
+//
+// A journal can be replayed only by the program that wrote it. The folder released therefore keeps exact copies of the programs of
+// earlier releases, so that a rollout that is open during an upgrade can finish. Never edit these copies. The calls that they make, and
+// the results of those calls, must keep their form too.
+type Release struct {
+	// Name is the version of Slipway that released the program, such as "0.2.0". It is "" for the current program.
+	Name           string
+	engine, stacks string
+}
+
+var (
+	//go:embed released/0.2.0/engine.star
+	engine020 string
+	//go:embed released/0.2.0/stacks.star
+	stacks020 string
+)
+
+// current is the program that new rollouts start with.
+var current = Release{engine: engineSource, stacks: stacksSource}
+
+// releases lists the oldest release first, so that an upgrade never changes which release a hash selects.
+var releases = []Release{{"0.2.0", engine020, stacks020}, current}
+
+// Select returns the release whose program has the given hash when it is combined with the user's drivers. userDrivers does not
+// include the built-in driver. Select reports false if no release matches.
+func Select(hash string, userDrivers []Driver) (Release, bool) {
+	for _, r := range releases {
+		if r.Hash(r.Drivers(userDrivers)) == hash {
+			return r, true
+		}
+	}
+	return Release{}, false
+}
+
+// ReleaseNamed returns the release with the given Name. It reports false if there is none.
+func ReleaseNamed(name string) (Release, bool) {
+	for _, r := range releases {
+		if r.Name == name {
+			return r, true
+		}
+	}
+	return Release{}, false
+}
+
+// Drivers returns the release's built-in driver, followed by the user's drivers.
+func (r Release) Drivers(userDrivers []Driver) []Driver {
+	return append([]Driver{{Name: stacksFile, Source: r.stacks}}, userDrivers...)
+}
+
+// Hash returns the hash of the program that consists of the release's engine and exactly these drivers. It runs none of them.
+func (r Release) Hash(drivers []Driver) string {
+	h := sha256.New()
+	fmt.Fprintf(h, "%d:%s", len(r.engine), r.engine)
+	for _, d := range drivers {
+		fmt.Fprintf(h, "%d:%s%d:%s", len(d.Name), d.Name, len(d.Source), d.Source)
+	}
+	return hex.EncodeToString(h.Sum(nil))
+}
+
+// NewProgram is like the function NewProgram, but it uses the release's engine.
+func (r Release) NewProgram(drivers []Driver) (*Program, error) {
+	p := &Program{engine: r.engine, drivers: drivers, compiled: map[Driver]*starlark.Program{}, Hash: r.Hash(drivers)}
+	return p, limited(context.Background(), nil, func(thread *starlark.Thread) error {
+		_, err := p.load(thread)
+		return err
+	})
+}

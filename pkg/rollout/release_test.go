@@ -1,0 +1,57 @@
+package rollout
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"testing"
+)
+
+func TestReleasedProgramsNeverChange(t *testing.T) {
+	// These are the SHA-256 digests of engine.star and stacks.star in each release.
+	digests := map[string][2]string{
+		"0.2.0": {
+			"bc5decc0179796808c1cd01b6e2e04dee8b685abad45e1ba33e046f6cf07964f",
+			"4bc9237739279b9bc85cb2f692d9a77efe178da17bc05aee17266d5372b9ccce",
+		},
+	}
+	if len(releases) != len(digests)+1 {
+		t.Errorf("there are %d kept releases, and digests for %d", len(releases)-1, len(digests))
+	}
+	for name, want := range digests {
+		r, _ := ReleaseNamed(name)
+		for i, source := range []string{r.engine, r.stacks} {
+			if got := fmt.Sprintf("%x", sha256.Sum256([]byte(source))); got != want[i] {
+				t.Errorf("a file in released/%s has the digest %s, want %s: restore it, or that release's rollouts can't finish", name, got, want[i])
+			}
+		}
+	}
+}
+
+func TestAHashSelectsItsProgram(t *testing.T) {
+	drivers := newWorld(t, rolling).drivers
+	for _, r := range releases {
+		hash := r.Hash(r.Drivers(drivers))
+		if got, ok := Select(hash, drivers); !ok || got.engine != r.engine || got.stacks != r.stacks {
+			t.Errorf("the hash of release %q selects %q, %t", r.Name, got.Name, ok)
+		}
+		if got, ok := Select(hash, nil); ok {
+			t.Errorf("the hash of release %q selects %q with other drivers", r.Name, got.Name)
+		}
+	}
+	if _, ok := Select(Hash(append([]Driver{Stacks()}, drivers...)), drivers); !ok {
+		t.Error("the hash of a new rollout selects no program")
+	}
+}
+
+func TestAProgramRunsTheEngineOfItsRelease(t *testing.T) {
+	other := Release{engine: engineSource + "\nprint(\"another engine\")\n"}
+	p, err := other.NewProgram(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := newWorld(t)
+	err = p.Run(t.Context(), w, w.with(waits), func(_, line string) { w.log = append(w.log, line) })
+	if err != nil || !w.said("another engine") || p.Hash == Hash(nil) {
+		t.Errorf("the program with the hash %s printed %q and ended with %v", p.Hash, w.log, err)
+	}
+}
