@@ -109,9 +109,7 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 		return nil, s, err
 	}
 	o.Stacks = spec.StacksOf(asm)
-	if err := assignAccount(o, g.Account); err != nil {
-		return nil, s, err
-	}
+	assignAccount(o, g.Account)
 	stacks := spec.Among(asm, o.Targets()...)
 	if f.VersionSet == "" {
 		o.VersionSet = versionsOf(stacks)
@@ -126,26 +124,15 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 }
 
 // assignAccount puts the environments that name neither an account nor a role into the account of --account.
-func assignAccount(o *spec.Order, account string) error {
+func assignAccount(o *spec.Order, account string) {
 	if account == "" {
-		return nil
+		return
 	}
-	targets := o.Targets()
-	for _, t := range targets {
-		where := spec.Members(o.Environments, t.Environment)
-		if where["account"] != nil || where["role"] != nil {
-			continue
+	for _, t := range o.Targets() {
+		if where := spec.Members(o.Environments, t.Environment); where["account"] == nil && where["role"] == nil {
+			where["account"] = account
 		}
-		// The rollout makes this check itself, but only for environments that name no account.
-		for _, other := range targets {
-			if other.Place == t.Place && other.Environment != t.Environment && !t.Placed && !other.Placed {
-				return usage(fmt.Sprintf("the environments %s and %s would have the same stack %s", t.Environment, other.Environment, t.Place.Name),
-					"Set the account or region of each with --environments.")
-			}
-		}
-		where["account"] = account
 	}
-	return nil
 }
 
 // values takes the parameters out of the environments, and adds those of the command line.

@@ -107,6 +107,9 @@ func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, 
 	if err := env.ready(ctx, p); err != nil {
 		return err
 	}
+	if err := env.checkRollout(ctx, p, o, asm, secrets); err != nil {
+		return err
+	}
 	o.CreatedAt = cmp.Or(p.Capabilities().Clock, env.clock).Now().UTC()
 	o.Origin.Commit = gitCommit(ctx)
 	o.ID, secrets.Token = spec.NewID(o.CreatedAt), token

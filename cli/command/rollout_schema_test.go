@@ -5,37 +5,48 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"unicode/utf16"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 )
 
-func TestTheSchemaOfFlowsTakesTheExampleAndNoFlawInIt(t *testing.T) {
-	schema := jsonschema.NewCompiler().MustCompile("../../pkg/rollout/flow.schema.json")
+// The schema is applied to the value that a file has, however an editor has written the file.
+func TestAFlowIsCheckedInEveryEncoding(t *testing.T) {
 	example, err := os.ReadFile("../../examples/rollout/flow.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for good, bad := range map[string]string{
-		"":                             "",
-		"environments:":                "places:",
-		"services:":                    "stacks:",
-		"name: staging":                "name: []",
-		"reason:":                      "why:",
-		"seconds: 5":                   "seconds: -5",
-		"wait,":                        "wait, environment: staging,",
-		"verify, environment: staging": "verify",
-		"steps.approval":               "steps.own\n    environment: staging",
+	flows := map[string]string{
+		"example.yaml":  string(example),
+		"anchors.yaml":  "x-wait: &wait\n  type: com.gitlab.cd.steps.wait\n  seconds: 5\nsteps:\n  - {<<: *wait, seconds: 1}\n  - *wait\n",
+		"comments.json": "{\n// For the editor.\n\"$schema\": \"flow.schema.json\",\n\"steps\": [{\"type\": \"com.gitlab.cd.steps.wait\", \"seconds\": 5,}],\n}\n",
+	}
+	for encoding, encode := range map[string]func(string) string{
+		"UTF-8": func(s string) string { return s },
+		"BOM":   func(s string) string { return "\ufeff" + s },
+		"CRLF":  func(s string) string { return strings.ReplaceAll(s, "\n", "\r\n") },
+		"UTF-16": func(s string) string {
+			var b []byte
+			for _, unit := range utf16.Encode([]rune("\ufeff" + s)) {
+				b = append(b, byte(unit), byte(unit>>8))
+			}
+			return string(b)
+		},
 	} {
-		path := filepath.Join(t.TempDir(), "flow.yaml")
-		if err := os.WriteFile(path, []byte(strings.Replace(string(example), good, bad, 1)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		o, err := (&flowFlags{}).order(t.Context(), path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := schema.Validate(o.Flow); (err == nil) != (good == bad) {
-			t.Errorf("with %q: %v", bad, err)
+		for name, flow := range flows {
+			for seconds, want := range map[string]int{": 5": 0, ": -5": 1} {
+				path := filepath.Join(t.TempDir(), name)
+				if err := os.WriteFile(path, []byte(encode(strings.Replace(flow, ": 5", seconds, 1))), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				o, err := (&flowFlags{}).order(t.Context(), path)
+				if err != nil {
+					t.Fatalf("%s in %s: %v", name, encoding, err)
+				}
+				if problems := flowcheck.Problems(o); len(problems) != want {
+					t.Errorf("%s in %s with seconds%s has the problems %+v", name, encoding, seconds, problems)
+				}
+			}
 		}
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -34,19 +33,20 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 			if err != nil {
 				return err
 			}
+			var problems []rollout.Data
 			err = env.withOptionalPlane(ctx, global, func(p Plane) (err error) {
 				if o.Origin.Region = global.Region; p != nil {
-					o.Origin.Account, o.Origin.Region, err = p.Identity(ctx)
+					if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
+						return err
+					}
 				}
-				if err == nil {
-					_, _, err = env.addApp(ctx, p, *global, f, o)
+				asm, secrets, err := env.addApp(ctx, p, *global, f, o)
+				if err != nil {
+					return err
 				}
+				problems, err = env.flowProblems(ctx, o, flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), all)
 				return err
 			})
-			if err != nil {
-				return err
-			}
-			problems, err := env.flowProblems(ctx, o, all)
 			if err != nil {
 				return err
 			}
@@ -62,20 +62,25 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 	return cmd
 }
 
-func (env *environment) flowProblems(ctx context.Context, o *spec.Order, all bool) ([]rollout.Data, error) {
+// flowProblems returns the first problem of a rollout, or all. Those of the engine come first, and those of the parameters last.
+func (env *environment) flowProblems(ctx context.Context, o *spec.Order, parameters []rollout.Data, all bool) ([]rollout.Data, error) {
 	for _, p := range o.Policies {
 		if err := policy.Check(ctx, p); p.Language != "" && err != nil {
 			return nil, err
 		}
 	}
-	o.ID = "0"
-	problems, err := rollout.Validation{All: all, Functions: builtin.Offline(o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
-		return isolated.Run(ctx, isolated.Job{Drivers: o.Program(), Arguments: arguments}, host, func(line string) { env.streams.Notice("%s", line) })
-	})
-	if errors.Is(err, rollout.ErrCalls) {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the flow can't be checked here", Detail: err.Error(), Next: "A rollout checks it before its first step."}}
+	problems, err := engineProblems(ctx, *o, all, func(line string) { env.streams.Notice("%s", line) })
+	if err != nil && !errors.Is(err, rollout.ErrCalls) {
+		return nil, refusedDriver(err)
 	}
-	return problems, refusedDriver(err)
+	problems = append(flowcheck.Merge(o, problems), parameters...)
+	switch {
+	case len(problems) == 0 && err != nil:
+		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the flow can't be checked here", Detail: err.Error(), Next: "A rollout checks it before its first step."}}
+	case len(problems) > 1 && !all:
+		return problems[:1], nil
+	}
+	return problems, nil
 }
 
 // refusedDriver says what keeps a driver from being used.

@@ -29,13 +29,24 @@ func (s *Streams) Flow(file string, problems []rollout.Data, asJSON bool) error 
 	case len(problems) == 0:
 		s.Notice("%s can be rolled out.", file)
 	}
-	for _, p := range problems {
-		s.flowFailure(file+" can't be rolled out", p)
-	}
+	s.Diagnostics(s.FlowRefusal(file, problems))
 	return nil
 }
 
+// FlowRefusal returns the problems of the flow definition in a file as diagnostics.
+func (s *Streams) FlowRefusal(file string, problems []rollout.Data) diag.Diagnostics {
+	var list diag.Diagnostics
+	for _, p := range problems {
+		list = append(list, s.flowDiagnostic(file+" can't be rolled out", p))
+	}
+	return list
+}
+
 func (s *Streams) flowFailure(what string, d rollout.Data) {
+	s.Diagnostics(diag.Diagnostics{s.flowDiagnostic(what, d)})
+}
+
+func (s *Streams) flowDiagnostic(what string, d rollout.Data) diag.Diagnostic {
 	problem := diag.Diagnostic{Severity: diag.Error, Summary: what + ": " + d.Error, Path: d.Path()}
 	if code := d.Reason; code != "" {
 		if !s.Verbose { // the namespace of a driver says who has failed, and that of the engine says nothing
@@ -43,5 +54,5 @@ func (s *Streams) flowFailure(what string, d rollout.Data) {
 		}
 		problem.Detail = "reason code " + code
 	}
-	s.Diagnostics(diag.Diagnostics{problem})
+	return problem
 }

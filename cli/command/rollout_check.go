@@ -1,0 +1,70 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// checkRollout rejects a rollout before anything is stored or uploaded. It sets the account and the region of o.Origin.
+//
+// It returns nil for a rollout that will reject itself before its first step, because receivers and scripts expect such a flow to end as a
+// failed rollout. See flowcheck.LeftToRollout.
+func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) (err error) {
+	if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
+		return err
+	}
+	problems := slices.Concat(flowcheck.Problems(o), flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)))
+	if len(problems) == 0 {
+		return nil
+	}
+	rejected, err := engineProblems(ctx, *o, false, func(string) {}) // if the rollout starts, it shows what drivers print
+	failure, failed := errors.AsType[*isolated.Failure](err)
+	if err != nil && !failed && !errors.Is(err, rollout.ErrCalls) {
+		return err
+	}
+	// A driver whose process was lost may succeed the next time, and the rollout would then run with the problems.
+	if flowcheck.LeftToRollout(o, len(rejected) > 0 || failed && !failure.Lost) {
+		return nil
+	}
+	return env.streams.FlowRefusal(o.Name, problems)
+}
+
+// engineProblems runs the checks of the Starlark engine and the drivers. It returns the first problem, or all.
+func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(string)) ([]rollout.Data, error) {
+	o.ID = "0"
+	return rollout.Validation{All: all, Functions: builtin.Offline(&o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
+		return isolated.Run(ctx, isolated.Job{Drivers: o.Program(), Arguments: arguments}, host, printed)
+	})
+}
+
+// previousValues looks for parameter values in the sidecars of deployed stacks. It can't rule a value out if p is nil or if the state can't
+// be read, which is always so for the caller of a control plane.
+func previousValues(ctx context.Context, p Plane) flowcheck.Previous {
+	return func(stack spec.Target, parameter string) bool {
+		if p == nil {
+			return true
+		}
+		files, err := statesOf(p).Find(ctx, stack.Place)
+		if err != nil {
+			return true
+		}
+		sidecar, _, err := files.LoadSidecar(ctx)
+		if err != nil {
+			return !state.IsNotFound(err)
+		}
+		has := func(g *state.Generation) bool {
+			_, plain := g.Parameters[parameter]
+			return plain || g.NoEcho[parameter] != ""
+		}
+		return has(&sidecar.Next) || sidecar.Previous != nil && has(sidecar.Previous)
+	}
+}

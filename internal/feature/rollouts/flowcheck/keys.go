@@ -1,0 +1,70 @@
+package flowcheck
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+)
+
+// The keys that built-in steps read from an environment and from the settings of a service.
+var (
+	environmentKeys = []string{"account", "region", "role", "parameters"}
+	serviceKeys     = []string{"stack"}
+)
+
+// checkKeys finds unknown keys in the environments and in the settings of their services.
+func checkKeys(o *spec.Order, steps []step) []finding {
+	var out []finding
+	for _, environment := range sortedKeys(spec.Members(o.Environments)) {
+		u := useOf(steps, environment)
+		for _, key := range u.unknownKeys(spec.Members(o.Environments, environment), environmentKeys) {
+			subject := "the environment " + environment
+			f := found(u.first, environmentInvalid, unknownKey(subject, key, environmentKeys))
+			f.sameAs, f.secret = mentions(subject+" has "+key+" and no "), closest(key, environmentKeys) == "parameters"
+			out = append(out, f)
+		}
+	}
+	for _, environment := range sortedKeys(spec.Members(o.Flow, "environments")) {
+		services, u := spec.Members(o.Flow, "environments", environment, "services"), useOf(steps, environment)
+		for _, service := range sortedKeys(services) {
+			out = append(out, u.checkService(service, spec.Members(services, service))...)
+		}
+	}
+	return out
+}
+
+func (u use) checkService(service string, settings map[string]any) []finding {
+	var out []finding
+	at, subject := u.first, "the service "+service+" of "+u.first.Environment
+	at.Service = service
+	for _, key := range u.unknownKeys(settings, serviceKeys) {
+		f := found(at, flowInvalid, unknownKey(subject, key, serviceKeys))
+		if key == "parameters" {
+			f.sameAs = mentions(subject + " has parameters") // see spec.Order.Target
+		} else {
+			f.secret = nearMiss(key, "parameters") != ""
+		}
+		out = append(out, f)
+	}
+	// Built-in steps would ignore such a value, and use the stack that has the name of the service.
+	if stack, given := settings["stack"]; given && u.builtin {
+		if text, _ := stack.(string); text == "" {
+			out = append(out, found(at, flowInvalid, "the stack of "+subject+" must be a string that is not empty"))
+		}
+	}
+	return out
+}
+
+// unknownKeys returns the keys of an object that are errors. If only built-in steps use the environment, those are all but the known ones.
+// Otherwise a key may belong to a driver, also to one of another flow that shares the file, and only near misses are errors. A near miss
+// next to the key that it resembles is not a misspelling of it, unless that key is parameters: its values would be stored in clear text.
+func (u use) unknownKeys(object map[string]any, known []string) []string {
+	return slices.DeleteFunc(sortedKeys(object), func(key string) bool {
+		if slices.Contains(known, key) {
+			return true
+		}
+		meant := nearMiss(key, known...)
+		_, both := object[meant]
+		return !u.onlyBuiltin() && (meant == "" || both && meant != "parameters")
+	})
+}

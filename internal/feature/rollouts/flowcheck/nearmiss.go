@@ -1,0 +1,88 @@
+package flowcheck
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/agext/levenshtein"
+
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// synonyms has the names that other tools use for Slipway's keys, in lower case and without separators.
+var synonyms = map[string][]string{
+	"account":    {"accountid", "accountnumber", "awsaccount", "awsaccountid"},
+	"region":     {"awsregion", "regionname"},
+	"role":       {"rolearn", "assumerole", "assumerolearn", "iamrole", "roletoassume"},
+	"parameters": {"param", "params", "parameteroverrides", "parametervalues"},
+	"stack":      {"stackname"},
+}
+
+// otherWords are one edit away from one of Slipway's keys, but are more likely to be keys of a driver.
+var otherWords = []string{"rule", "slack"}
+
+var separators = strings.NewReplacer("_", "", "-", "", " ", "")
+
+// nearMiss returns the one of the known keys that key is almost certainly meant to be, or "". It is strict, because it decides whether a
+// key that may belong to a driver is rejected.
+func nearMiss(key string, known ...string) string {
+	key = separators.Replace(strings.ToLower(key))
+	if slices.Contains(otherWords, key) {
+		return ""
+	}
+	for _, candidate := range known {
+		plain := separators.Replace(candidate)
+		edits := max(1, len(plain)/5)
+		similar := len(key) <= len(plain)+edits && levenshtein.Distance(key, plain, nil) <= edits
+		if similar || transposed(key, plain) || slices.Contains(synonyms[candidate], key) {
+			return candidate
+		}
+	}
+	return ""
+}
+
+// transposed reports whether a is b with two adjacent letters swapped.
+func transposed(a, b string) bool {
+	for i := 1; i < len(b); i++ {
+		if a == b[:i-1]+b[i:i+1]+b[i-1:i]+b[i+1:] {
+			return true
+		}
+	}
+	return false
+}
+
+// closest returns the candidate to suggest for a name that is rejected in any case, or "".
+func closest(name string, candidates []string) string {
+	if meant := nearMiss(name, candidates...); meant != "" {
+		return meant
+	}
+	return template.Closest(name, candidates)
+}
+
+func didYouMean(meant string) string {
+	if meant == "" {
+		return ""
+	}
+	return ": did you mean " + meant + "?"
+}
+
+// unknownKey is the message for a key that subject may not have.
+func unknownKey(subject, key string, known []string) string {
+	message := subject + " has the unknown key " + key
+	if meant := closest(key, known); meant != "" {
+		return message + didYouMean(meant)
+	}
+	if nearMiss(key, "parameters") != "" {
+		return message + ": parameter values belong in the file of --environments, under the environment's key parameters"
+	}
+	return message + ": it may have only " + series(known, "and")
+}
+
+// series joins words as in "a, b and c".
+func series(words []string, conjunction string) string {
+	last := len(words) - 1
+	if last < 1 {
+		return strings.Join(words, "")
+	}
+	return strings.Join(words[:last], ", ") + " " + conjunction + " " + words[last]
+}

@@ -1,0 +1,97 @@
+package flowcheck
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// Previous reports whether a deployed stack may have a value for a parameter, which a deploy keeps if it is given none. It must return
+// true if that is not known.
+type Previous func(stack spec.Target, parameter string) bool
+
+// Parameters checks the parameter values of each environment against the templates of the stacks that its deploy and verify steps use.
+// values has the form of spec.Secrets.Parameters. A parameter without a value and without a Default is a problem if previous returns false
+// for it. asm is nil if the flow needs no app.
+//
+// A template's Rules, and whether the resource that a value names exists, are left to the deploy.
+func Parameters(o *spec.Order, asm *assembly.Assembly, values map[string]map[string]map[string]string, previous Previous) []rollout.Data {
+	if asm == nil {
+		return nil
+	}
+	var out []rollout.Data
+	targets, checked := o.Targets(), map[[2]string]bool{}
+	for _, s := range stepsOf(o.Flow) {
+		for _, t := range targets {
+			key := [2]string{t.Environment, t.Stack.ID}
+			if !s.binds(t) || checked[key] {
+				continue
+			}
+			checked[key] = true
+			at := s.in(t.Environment)
+			at.Service = t.Service
+			for _, stack := range spec.Among(asm, t) {
+				for _, problem := range checkStack(t, stack, values[t.Environment][stack.ID], previous) {
+					out = append(out, found(at, environmentInvalid, fmt.Sprintf("the stack %s in the environment %s: %s", t.Stack.Path, t.Environment, problem)).Data)
+				}
+			}
+		}
+	}
+	return out
+}
+
+// binds reports whether the step evaluates the template of a target with the environment's parameter values.
+func (s step) binds(t spec.Target) bool {
+	if s.StepType != rollout.StacksSteps+"deploy" && s.StepType != rollout.StacksSteps+"verify" || !slices.Contains(s.environments(), t.Environment) {
+		return false
+	}
+	services, chosen := s.fields["services"]
+	return !chosen || slices.Contains(list(services), any(t.Service))
+}
+
+func checkStack(target spec.Target, stack *assembly.Stack, given map[string]string, previous Previous) []string {
+	t, err := template.Parse(stack.Template)
+	if err != nil {
+		return nil // the deploy reports a malformed template, with the construct that it comes from
+	}
+	values := map[string]string{}
+	maps.Copy(values, stack.Parameters)
+	maps.Copy(values, given)
+	var problems []string
+	for _, name := range sortedKeys(t.Parameters) {
+		one := *t
+		one.Parameters = map[string]*template.Parameter{name: t.Parameters[name]}
+		if value, ok := values[name]; ok {
+			problems = append(problems, checkValue(&one, name, value, target.Place.Region)...)
+		} else if needsValue(&one, name) && !previous(target, name) {
+			problems = append(problems, fmt.Sprintf("parameter %s has no value, no Default and no value from an earlier deploy: "+
+				"add it to the environment's parameters, or pass --parameters %s/%s=VALUE", name, target.Environment, name))
+		}
+	}
+	return problems
+}
+
+// checkValue validates a value for the only parameter of t. region is "" if it is not known.
+func checkValue(t *template.Template, name, value, region string) []string {
+	bound, diags := t.BindParameters(map[string]string{name: value}, map[string]any{template.SSMFact(value): ""}) // an SSM parameter is assumed to exist
+	var problems []string
+	for _, d := range append(diags, t.ZonesElsewhere(region, bound)...) {
+		problems = append(problems, texts.JoinNonEmpty(": ", d.Summary, d.Detail))
+	}
+	return slices.Compact(problems) // the items of a list may have the same problem
+}
+
+// needsValue reports whether t can't be deployed without a value for its only parameter. An SSM parameter that nothing uses needs none.
+func needsValue(t *template.Template, name string) bool {
+	if t.Parameters[name].Default != nil {
+		return false
+	}
+	_, diags := t.BindParameters(nil, nil)
+	return diags.HasErrors()
+}

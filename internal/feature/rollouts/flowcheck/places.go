@@ -1,0 +1,68 @@
+package flowcheck
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// checkPlaces finds pairs of environments that built-in steps use and that have a stack in common. A deploy to staging would then change
+// production. An account or a region that is not known is "", which is equal only to the same default in another environment.
+func checkPlaces(o *spec.Order, steps []step) []finding {
+	var used []rollout.Data // the first built-in step of each environment
+	for _, s := range steps {
+		for _, environment := range s.environments() {
+			if s.builtin() && !slices.ContainsFunc(used, func(d rollout.Data) bool { return d.Environment == environment }) {
+				used = append(used, s.in(environment))
+			}
+		}
+	}
+	targets := map[string][]spec.Target{}
+	for _, t := range o.Targets() {
+		targets[t.Environment] = append(targets[t.Environment], t)
+	}
+	var out []finding
+	for i, first := range used {
+		for _, second := range used[i+1:] {
+			if a, b, ok := sharedStack(targets[first.Environment], targets[second.Environment]); ok {
+				out = append(out, samePlace(first, a, b))
+			}
+		}
+	}
+	return out
+}
+
+func sharedStack(first, second []spec.Target) (a, b spec.Target, ok bool) {
+	places := map[runlog.StackRef]spec.Target{}
+	for _, t := range second {
+		places[t.Place] = t
+	}
+	for _, a = range first {
+		if b, ok = places[a.Place]; ok {
+			break
+		}
+	}
+	return a, b, ok
+}
+
+func samePlace(at rollout.Data, a, b spec.Target) finding {
+	problem := fmt.Sprintf("the environments %s and %s would have the same stack ", a.Environment, b.Environment)
+	advice := "say where each is with --environments"
+	if a.Placed || b.Placed {
+		advice = fmt.Sprintf("both are in %s and %s, so give one of them another account or region with --environments",
+			orDefault("account", a.Place.Account), orDefault("region", a.Place.Region))
+	}
+	f := found(at, environmentInvalid, problem+a.Place.Name+": "+advice)
+	f.sameAs, f.failsRollout = mentions(problem), !a.Placed && !b.Placed
+	return f
+}
+
+func orDefault(noun, value string) string {
+	if value == "" {
+		return "the default " + noun
+	}
+	return "the " + noun + " " + value
+}

@@ -1,0 +1,202 @@
+package flowcheck
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/google/jsonschema-go/jsonschema"
+
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// flowSchema is resolved on first use. The library is not santhosh-tekuri/jsonschema, although that reports all errors with their
+// locations, because it compiles five metaschemas when it is initialized. That would delay every command and every function's cold start.
+var flowSchema = sync.OnceValue(func() *jsonschema.Resolved {
+	var s jsonschema.Schema
+	if err := json.Unmarshal([]byte(rollout.FlowSchema()), &s); err != nil {
+		panic(err) // the schema is embedded
+	}
+	return mustResolve(&s)
+})
+
+func mustResolve(s *jsonschema.Schema) *jsonschema.Resolved {
+	resolved, err := s.Resolve(nil)
+	if err != nil {
+		panic(err) // s is the embedded schema or a part of it
+	}
+	return resolved
+}
+
+// checkSchema validates a flow. The library decides whether it is valid, but reports only one error, and in the schema's terms. So an
+// explainer then follows the schema through the flow to describe each violation.
+func checkSchema(flow any) []finding {
+	err := flowSchema().Validate(flow)
+	if err == nil {
+		return nil
+	}
+	e := &explainer{definitions: flowSchema().Schema().Defs, steps: stepsOf(flow)}
+	if e.explain(flowSchema().Schema(), flow, location{}); len(e.findings) == 0 {
+		return []finding{found(rollout.Data{}, flowInvalid, "the flow does not match its schema: "+err.Error())}
+	}
+	return e.findings
+}
+
+// location is the place of a value in a flow: the position of its stage or step, and the keys that lead from there to the value. Without
+// a position, the keys start at the root.
+type location struct {
+	position []int
+	keys     []string
+}
+
+func (l location) key(name string) location {
+	return location{l.position, append(slices.Clone(l.keys), name)}
+}
+
+func (l location) index(i int) location {
+	if slices.Equal(l.keys, []string{"steps"}) {
+		return location{position: append(slices.Clone(l.position), i)}
+	}
+	return l.key(fmt.Sprintf("[%d]", i))
+}
+
+func (l location) String() string {
+	path := strings.Join(append([]string{rollout.Data{Position: l.position}.Path()}, l.keys...), ".")
+	if path == "" {
+		return "the flow"
+	}
+	return strings.ReplaceAll(strings.TrimPrefix(path, "."), ".[", "[")
+}
+
+// inEngine matches the engine's description of a value that is missing or malformed here.
+func (l location) inEngine() func(rollout.Data) bool {
+	switch {
+	case len(l.keys) == 0:
+		return mentionsAt(l.position, "")
+	case len(l.position) == 0 && len(l.keys) > 1:
+		return mentions("flow_definition." + l.String() + " is ") // the engine reports an environment at the steps that use it
+	}
+	return mentionsAt(l.position, l.keys[0])
+}
+
+type explainer struct {
+	definitions map[string]*jsonschema.Schema
+	steps       []step
+	findings    []finding
+}
+
+// finding returns a finding about the stage or step that contains a location.
+func (e *explainer) finding(at location, message string) finding {
+	var data rollout.Data
+	if i := slices.IndexFunc(e.steps, func(s step) bool { return slices.Equal(s.Position, at.position) }); i >= 0 {
+		data = e.steps[i].Data
+	}
+	return found(data, flowInvalid, message)
+}
+
+// malformed records that the value at a location is missing or malformed.
+func (e *explainer) malformed(at location, message string) {
+	f := e.finding(at, message)
+	f.sameAs = at.inEngine()
+	e.findings = append(e.findings, f)
+}
+
+// follow returns the definition that s refers to, or else s.
+func (e *explainer) follow(s *jsonschema.Schema) *jsonschema.Schema {
+	if s != nil && s.Ref != "" {
+		return e.definitions[strings.TrimPrefix(s.Ref, "#/$defs/")]
+	}
+	return s
+}
+
+// explain records how a value violates a schema, which may be nil.
+func (e *explainer) explain(s *jsonschema.Schema, value any, at location) {
+	if s = e.follow(s); s == nil {
+		return
+	}
+	if forbids(s) {
+		e.malformed(at, fmt.Sprintf("%s is not allowed. %s", at, s.Description))
+		return
+	}
+	own := &jsonschema.Schema{
+		Type: s.Type, Types: s.Types, Const: s.Const, Enum: s.Enum, Minimum: s.Minimum, MinLength: s.MinLength, MinItems: s.MinItems, UniqueItems: s.UniqueItems,
+	}
+	if mustResolve(own).Validate(value) != nil {
+		e.malformed(at, fmt.Sprintf("%s must be %s", at, expected(s, value)))
+		return
+	}
+	if object, ok := value.(map[string]any); ok {
+		e.explainObject(s, object, at)
+	}
+	for i, item := range list(value) {
+		e.explain(s.Items, item, at.index(i))
+	}
+	if s.If == nil {
+		return
+	}
+	if mustResolve(e.follow(s.If)).Validate(value) == nil {
+		e.explain(s.Then, value, at)
+	} else {
+		e.explain(s.Else, value, at)
+	}
+}
+
+// forbids reports whether s is the schema false, which the library represents as {"not": {}}.
+func forbids(s *jsonschema.Schema) bool { return s != nil && s.Not != nil }
+
+func (e *explainer) explainObject(s *jsonschema.Schema, object map[string]any, at location) {
+	known := slices.DeleteFunc(sortedKeys(s.Properties), func(key string) bool { return key == "$schema" })
+	suggested := map[string]bool{}
+	for _, key := range sortedKeys(object) {
+		switch {
+		case s.Properties[key] != nil:
+			e.explain(s.Properties[key], object[key], at.key(key))
+		case matchesAny(sortedKeys(s.PatternProperties), key):
+		case forbids(s.AdditionalProperties):
+			f := e.finding(at, unknownKey(at.String(), key, known))
+			f.secret = nearMiss(key, "parameters") != ""
+			e.findings, suggested[closest(key, known)] = append(e.findings, f), true
+		default:
+			e.explain(s.AdditionalProperties, object[key], at.key(key))
+		}
+	}
+	for _, key := range s.Required {
+		if _, given := object[key]; !given && !suggested[key] {
+			e.malformed(at.key(key), fmt.Sprintf("%s has no %s", at, key))
+		}
+	}
+}
+
+func matchesAny(patterns []string, key string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(key) })
+}
+
+var typeNames = map[string]string{"object": "an object", "array": "a list", "string": "a string", "integer": "a whole number"}
+
+// expected describes the values that a schema allows. It does not quote the value that was given, which may be a misplaced secret.
+func expected(s *jsonschema.Schema, given any) string {
+	if s.Enum != nil {
+		var allowed []string
+		for _, value := range s.Enum {
+			allowed = append(allowed, fmt.Sprint(value))
+		}
+		text, _ := given.(string)
+		return series(allowed, "or") + didYouMean(closest(text, allowed))
+	}
+	what := typeNames[s.Type]
+	if len(s.Types) > 0 {
+		what = typeNames[s.Types[0]] // the others are only tolerated
+	}
+	switch {
+	case s.Minimum != nil:
+		return fmt.Sprintf("%s of at least %v", what, *s.Minimum)
+	case s.UniqueItems:
+		return what + " that is not empty and has no duplicates"
+	case s.MinLength != nil || s.MinItems != nil:
+		return what + " that is not empty"
+	}
+	return what
+}

@@ -1,0 +1,153 @@
+package flowcheck
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+const (
+	stageType    = "com.gitlab.cd.steps.stage"
+	waitType     = "com.gitlab.cd.steps.wait"
+	approvalType = "com.gitlab.cd.steps.approval"
+)
+
+// step is a stage or a step of a flow that may be malformed. Data has the fields that an event about it would have.
+type step struct {
+	rollout.Data
+	fields map[string]any
+}
+
+// stepsOf returns the stages and steps of a flow, in order.
+func stepsOf(flow any) []step {
+	var steps []step
+	for i, item := range list(spec.Members(flow)["steps"]) {
+		outer := newStep(item, "", i)
+		if outer.StepType != stageType {
+			steps = append(steps, outer)
+			continue
+		}
+		outer.Stage, _ = outer.fields["name"].(string)
+		steps = append(steps, outer)
+		for j, inner := range list(outer.fields["steps"]) {
+			steps = append(steps, newStep(inner, outer.Stage, i, j))
+		}
+	}
+	return steps
+}
+
+func newStep(item any, stage string, position ...int) step {
+	s := step{Data: rollout.Data{Position: position, Stage: stage}, fields: spec.Members(item)}
+	s.StepType, _ = s.fields["type"].(string)
+	s.Environment, _ = name(s.fields["environment"])
+	return s
+}
+
+func list(v any) []any {
+	items, _ := v.([]any)
+	return items
+}
+
+// name returns a value as the name of an environment. The engine also accepts a number as a name.
+func name(v any) (string, bool) {
+	switch v.(type) {
+	case nil, bool, []any, map[string]any:
+		return "", false
+	}
+	return fmt.Sprint(v), true
+}
+
+func sortedKeys[V any](object map[string]V) []string { return slices.Sorted(maps.Keys(object)) }
+
+func (s step) builtin() bool { return strings.HasPrefix(s.StepType, rollout.StacksSteps) }
+
+// environments returns the environments that the step works in.
+func (s step) environments() []string {
+	switch {
+	case s.StepType == stageType || s.StepType == waitType || s.StepType == approvalType:
+		return nil
+	case s.Environment != "":
+		return []string{s.Environment}
+	case !s.builtin():
+		return nil
+	}
+	var names []string
+	for _, item := range list(s.fields["environments"]) {
+		if one, ok := name(item); ok {
+			names = append(names, one)
+		}
+	}
+	return names
+}
+
+// in returns the data of an event about the step's work in one environment.
+func (s step) in(environment string) rollout.Data {
+	s.Environment = environment
+	return s.Data
+}
+
+// use describes the steps that work in an environment.
+type use struct {
+	// first locates the first of them. It has no position if there is none.
+	first rollout.Data
+	// builtin and driver say whether there are built-in steps and steps of other drivers among them.
+	builtin, driver bool
+}
+
+func useOf(steps []step, environment string) use {
+	u := use{first: rollout.Data{Environment: environment}}
+	for _, s := range steps {
+		if !slices.Contains(s.environments(), environment) {
+			continue
+		}
+		if u.first.Position == nil {
+			u.first = s.in(environment)
+		}
+		u.builtin, u.driver = u.builtin || s.builtin(), u.driver || !s.builtin()
+	}
+	return u
+}
+
+func (u use) onlyBuiltin() bool { return u.builtin && !u.driver }
+
+// checkNames finds unknown names in the environments of a step. The engine does this only for a step's single environment.
+func checkNames(o *spec.Order, steps []step) []finding {
+	var out []finding
+	inFlow, given := spec.Members(o.Flow, "environments"), spec.Members(o.Environments)
+	for _, s := range steps {
+		if s.Environment != "" {
+			continue
+		}
+		for _, environment := range s.environments() {
+			var f finding
+			if _, ok := given[environment]; !ok {
+				f = found(s.in(environment), "com.gitlab.cd.reason.environment_not_found",
+					"the environment "+environment+" is not among environments"+didYouMean(closest(environment, sortedKeys(given))))
+			} else if _, ok := inFlow[environment]; !ok {
+				f = found(s.in(environment), "com.gitlab.cd.reason.service_environment_not_found",
+					"the environment "+environment+" is not among flow_definition.environments")
+			} else {
+				continue
+			}
+			f.sameAs = mentionsAt(s.Position, "environment "+environment)
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+// mentions matches the problems whose message contains a text.
+func mentions(text string) func(rollout.Data) bool {
+	return func(d rollout.Data) bool { return strings.Contains(d.Error, text) }
+}
+
+// mentionsAt matches the problems at a position whose message contains a text, other than in the path of a step.
+func mentionsAt(position []int, text string) func(rollout.Data) bool {
+	return func(d rollout.Data) bool {
+		return slices.Equal(d.Position, position) && strings.Contains(strings.ReplaceAll(d.Error, "steps[", "["), text)
+	}
+}
