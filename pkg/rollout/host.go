@@ -25,7 +25,7 @@ const (
 	KindReceive  Kind = "receive"  // wait for what is sent to a channel: channel, timeout → the value, null when it is over
 	KindEvaluate Kind = "evaluate" // ask the policies: trigger, resource, context → verdict, decision_id
 	KindObject   Kind = "object"   // read an object of a cluster → status, headers, object
-	KindSleep    Kind = "sleep"    // wait: seconds → null
+	KindSleep    Kind = "sleep"    // wait: seconds, clock → null, or the time in RFC 3339 format if clock is true
 )
 
 // Call is a request from a program to its Host, for anything that the program can't compute itself.
@@ -36,6 +36,9 @@ type Call struct {
 	Input map[string]any
 	// At is where the program makes it: file, line and column.
 	At string
+	// Idempotent is true for a read: get_object, or a function that a poll calls. If the outcome of such a call is unknown, the host may
+	// make it again. The field is not part of the call's Record.
+	Idempotent bool
 }
 
 // Host performs the calls of programs.
@@ -48,22 +51,6 @@ type HostFunc func(ctx context.Context, c Call) (any, error)
 
 // Do implements Host.
 func (f HostFunc) Do(ctx context.Context, c Call) (any, error) { return f(ctx, c) }
-
-// future is a call that is made when it is gathered.
-type future struct {
-	kind  Kind
-	input map[string]any
-	// tuple: the answer is a list whose items are handed on one by one.
-	tuple bool
-}
-
-var _ starlark.Value = (*future)(nil)
-
-func (f *future) String() string        { return "<" + string(f.kind) + ">" }
-func (f *future) Type() string          { return "future" }
-func (f *future) Freeze()               {}
-func (f *future) Truth() starlark.Bool  { return true }
-func (f *future) Hash() (uint32, error) { return 0, errors.New("a future can't be a key") }
 
 // Channel names where the reply to a request arrives.
 type Channel string
@@ -83,6 +70,8 @@ type running struct {
 	thread   *starlark.Thread
 	calls    int
 	channels int
+	// polls is the number of polls in progress. It exceeds one if the transform of a polled action polls too.
+	polls int
 }
 
 const runningKey = "rollout"
@@ -96,70 +85,9 @@ func runningOf(thread *starlark.Thread) (*running, error) {
 
 func (r *running) do(kind Kind, input map[string]any) (any, error) {
 	c := Call{Seq: r.calls, Kind: kind, Input: input, At: position(r.thread.CallStack())}
+	c.Idempotent = kind == KindObject || kind == KindFunction && r.polls > 0
 	r.calls++
 	return r.host.Do(r.ctx, c)
-}
-
-// action is a function of a module: it takes the named arguments and returns a future.
-func action(name string, kind Kind, tuple bool, arguments ...string) *starlark.Builtin {
-	return starlark.NewBuiltin(name, func(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
-		values := make([]starlark.Value, len(arguments))
-		var pairs []any
-		for i, argument := range arguments {
-			pairs = append(pairs, argument, &values[i])
-		}
-		if err := starlark.UnpackArgs(b.Name(), args, kwargs, pairs...); err != nil {
-			return nil, err
-		}
-		input := map[string]any{}
-		for i, argument := range arguments {
-			if values[i] == nil {
-				continue
-			}
-			value, err := fromValue(values[i], 0)
-			if err != nil {
-				return nil, fmt.Errorf("%s of %s: %w", argument, b.Name(), err)
-			}
-			input[trimOptional(argument)] = value
-		}
-		return &future{kind: kind, input: input, tuple: tuple}, nil
-	})
-}
-
-func trimOptional(argument string) string {
-	if argument[len(argument)-1] == '?' {
-		return argument[:len(argument)-1]
-	}
-	return argument
-}
-
-// gather makes the call of a future and returns the answer.
-func gather(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
-	var v starlark.Value
-	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 1, &v); err != nil {
-		return nil, err
-	}
-	f, ok := v.(*future)
-	if !ok {
-		return nil, fmt.Errorf("gather takes what an action returns, not a %s", v.Type())
-	}
-	r, err := runningOf(thread)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := r.do(f.kind, f.input)
-	if err != nil {
-		return nil, err
-	}
-	out, err := toValue(answer)
-	if err != nil {
-		return nil, err
-	}
-	out.Freeze()
-	if list, ok := out.(*starlark.List); ok && f.tuple {
-		return starlark.Tuple(slices.Collect(starlark.Elements(list))), nil
-	}
-	return out, nil
 }
 
 // sleep waits for a duration.
@@ -191,9 +119,11 @@ func channel(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, 
 
 // universe are the names that every program finds. There is no clock: time has units only.
 var universe = starlark.StringDict{
-	"gather": starlark.NewBuiltin("gather", gather),
-	"sleep":  starlark.NewBuiltin("sleep", sleep),
-	"json":   json.Module,
+	"gather":         starlark.NewBuiltin("gather", gather),
+	"sleep":          starlark.NewBuiltin("sleep", sleep),
+	"poll":           starlark.NewBuiltin("poll", poll),
+	"derived_action": starlark.NewBuiltin("derived_action", derivedAction),
+	"json":           json.Module,
 	"time": &starlarkstruct.Module{Name: "time", Members: starlark.StringDict{
 		"millisecond": units.Duration(time.Millisecond), "second": units.Duration(time.Second), "minute": units.Duration(time.Minute),
 		"hour": units.Duration(time.Hour),
@@ -203,13 +133,13 @@ var universe = starlark.StringDict{
 // modules are what the engine may load.
 var modules = map[string]starlark.StringDict{
 	"module:gitlab": {
-		"call_api":   action("call_api", KindReport, true, "method", "path", "headers", "body"),
-		"post_value": action("post_value", KindRequest, true, "path", "headers", "value"),
-		"receive":    action("receive", KindReceive, false, "channel", "timeout?"),
+		"call_api":   hostAction("call_api", KindReport, true, "method", "path", "headers", "body"),
+		"post_value": hostAction("post_value", KindRequest, true, "path", "headers", "value"),
+		"receive":    hostAction("receive", KindReceive, false, "channel", "timeout?"),
 		"channel":    starlark.NewBuiltin("channel", channel),
 	},
 	"module:governance": {
-		"evaluate": action("evaluate", KindEvaluate, false, "trigger", "resource", "context"),
+		"evaluate": hostAction("evaluate", KindEvaluate, false, "trigger", "resource", "context"),
 		"ALLOW":    starlark.String("allow"), "DENY": starlark.String("deny"), "REQUIRE_APPROVAL": starlark.String("require_approval"),
 	},
 	"module:gitlab-function": driverModules["module:gitlab-function"],
@@ -219,9 +149,9 @@ var modules = map[string]starlark.StringDict{
 // driverModules are those that a driver may load, too. Reports, questions and policies are the engine's: one rollout speaks with
 // one voice.
 var driverModules = map[string]starlark.StringDict{
-	"module:gitlab-function": {"run": action("run", KindFunction, false, "function", "inputs")},
+	"module:gitlab-function": {"run": hostAction("run", KindFunction, false, "function", "inputs")},
 	"module:kubernetes": {
-		"get_object": action("get_object", KindObject, true, "agent_id", "api_version", "kind", "namespace", "name"),
+		"get_object": hostAction("get_object", KindObject, true, "agent_id", "api_version", "kind", "namespace", "name"),
 	},
 }
 

@@ -1,0 +1,151 @@
+package rollout
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.starlark.net/starlark"
+)
+
+// future is work that is done each time that it is gathered, and never otherwise.
+type future struct {
+	captured
+	name  string
+	await func(*running) (starlark.Value, error)
+}
+
+var _ starlark.Value = (*future)(nil)
+
+func (f *future) String() string        { return "<" + f.name + ">" }
+func (f *future) Type() string          { return "future" }
+func (f *future) Truth() starlark.Bool  { return true }
+func (f *future) Hash() (uint32, error) { return 0, errors.New("a future can't be a key") }
+
+// action is a function that returns a future and has no other effect.
+type action struct {
+	*starlark.Builtin
+	captured
+}
+
+var _ starlark.Callable = (*action)(nil)
+
+func (a *action) Freeze() { a.captured.Freeze() }
+
+// captured holds the Starlark values that a Go closure uses, so that they are frozen together with the value that has the closure.
+type captured struct{ values starlark.Tuple }
+
+// Freeze forgets the values before it freezes them, because they may refer back to their holder. It doesn't write if there are none,
+// because concurrent programs share the actions of the modules.
+func (c *captured) Freeze() {
+	if values := c.values; values != nil {
+		c.values = nil
+		values.Freeze()
+	}
+}
+
+// hostAction returns an action whose future makes one Call with the named arguments. If tuple is true, the future converts a result
+// that is a list to a tuple.
+func hostAction(name string, kind Kind, tuple bool, arguments ...string) *action {
+	return &action{Builtin: starlark.NewBuiltin(name, func(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
+		values := make([]starlark.Value, len(arguments))
+		var pairs []any
+		for i, argument := range arguments {
+			pairs = append(pairs, argument, &values[i])
+		}
+		if err := starlark.UnpackArgs(b.Name(), args, kwargs, pairs...); err != nil {
+			return nil, err
+		}
+		input := map[string]any{}
+		for i, argument := range arguments {
+			if values[i] == nil {
+				continue
+			}
+			value, err := fromValue(values[i], 0)
+			if err != nil {
+				return nil, fmt.Errorf("%s of %s: %w", argument, b.Name(), err)
+			}
+			input[strings.TrimSuffix(argument, "?")] = value
+		}
+		return &future{name: string(kind), await: func(r *running) (starlark.Value, error) {
+			answer, err := r.do(kind, input)
+			if err != nil {
+				return nil, err
+			}
+			out, err := toValue(answer)
+			if err != nil {
+				return nil, err
+			}
+			out.Freeze()
+			if list, ok := out.(*starlark.List); ok && tuple {
+				return starlark.Tuple(slices.Collect(starlark.Elements(list))), nil
+			}
+			return out, nil
+		}}, nil
+	})}
+}
+
+// actionArgument checks that the argument "action" of the function b is an action.
+func actionArgument(b *starlark.Builtin, v starlark.Value) (*action, error) {
+	a, ok := v.(*action)
+	if !ok {
+		return nil, fmt.Errorf(`%s: the action is a %s: pass get_object, run from "module:gitlab-function", or the result of derived_action`, b.Name(), v.Type())
+	}
+	return a, nil
+}
+
+// future calls the action.
+func (a *action) future(thread *starlark.Thread, args starlark.Tuple, kwargs []starlark.Tuple) (*future, error) {
+	v, err := starlark.Call(thread, a, args, kwargs)
+	f, _ := v.(*future)
+	return f, err
+}
+
+// gather does the work of a future and returns the result.
+func gather(thread *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
+	var v starlark.Value
+	if err := starlark.UnpackPositionalArgs(b.Name(), args, kwargs, 1, &v); err != nil {
+		return nil, err
+	}
+	f, ok := v.(*future)
+	if !ok {
+		return nil, fmt.Errorf("gather takes what an action returns, not a %s", v.Type())
+	}
+	r, err := runningOf(thread)
+	if err != nil {
+		return nil, err
+	}
+	return f.await(r)
+}
+
+// derivedAction implements derived_action(action, transform). It returns an action whose future calls transform(invoke, ...) with the
+// action's arguments. invoke calls the original action and gathers it. The journal has the results of invoke, and every replay runs
+// transform again.
+func derivedAction(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
+	var given starlark.Value
+	var transform starlark.Callable
+	if err := starlark.UnpackArgs(b.Name(), args, kwargs, "action", &given, "transform", &transform); err != nil {
+		return nil, err
+	}
+	original, err := actionArgument(b, given)
+	if err != nil {
+		return nil, err
+	}
+	invoke := starlark.NewBuiltin("invoke", func(thread *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
+		f, err := original.future(thread, args, kwargs)
+		if err != nil {
+			return nil, err
+		}
+		return gather(thread, b, starlark.Tuple{f}, nil)
+	})
+	derived := starlark.NewBuiltin(transform.Name(), func(_ *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
+		args, kwargs = append(starlark.Tuple{invoke}, args...), slices.Clone(kwargs)
+		return &future{
+			captured: captured{append(slices.Concat(kwargs...), transform, original, args)},
+			name:     transform.Name(),
+			await:    func(r *running) (starlark.Value, error) { return starlark.Call(r.thread, transform, args, kwargs) },
+		}, nil
+	})
+	return &action{derived, captured{starlark.Tuple{original, transform}}}, nil
+}
