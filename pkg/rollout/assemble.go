@@ -1,7 +1,9 @@
 package rollout
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -20,21 +22,14 @@ func (e *ClashError) Error() string {
 	return fmt.Sprintf("driver %s binds names of the engine or of another driver: %s. Give them other names, or use the engine's", e.Driver, strings.Join(e.Names, ", "))
 }
 
-// Assemble writes the engine and the drivers as one program, for hosts that take a single one. There all names are in one place, so
-// two programs that bind the same name are refused. Each driver's deploy gets a name of its own and is called when the program
-// loads.
+// Assemble writes the engine and the drivers as one program, for hosts that take a single one. That program has one namespace, so it
+// is an error if two parts define the same name (*ClashError), or if a driver uses a name that no part defines. Each driver's deploy is
+// renamed after the driver, without the suffix ".star", and is called when the program loads.
 func Assemble(drivers []Driver) (string, error) {
-	taken, err := bound(engineFile, engineSource)
+	taken, err := reserved(drivers)
 	if err != nil {
 		return "", err
 	}
-	for name := range universe {
-		taken[name] = syntax.Position{}
-	}
-	for _, name := range syntaxUniverse {
-		taken[name] = syntax.Position{}
-	}
-	parts := []string{engineSource}
 	for _, d := range drivers {
 		names, err := bound(d.Name, d.Source)
 		if err != nil {
@@ -46,23 +41,67 @@ func Assemble(drivers []Driver) (string, error) {
 		delete(names, "deploy")
 		var clashes []string
 		for name := range names {
-			if _, there := taken[name]; there {
+			if taken[name] {
 				clashes = append(clashes, name)
 			}
-			taken[name] = syntax.Position{}
+			taken[name] = true
 		}
 		if len(clashes) > 0 {
 			slices.Sort(clashes)
 			return "", &ClashError{Driver: d.Name, Names: clashes}
 		}
-		own := Identifier(d.Name) + "_deploy"
-		source, err := renamed(d, "deploy", own)
+	}
+	parts := []string{engineSource}
+	for _, d := range drivers {
+		file, err := resolved(d, func(name string) bool { return taken[name] })
 		if err != nil {
-			return "", err
+			return "", fmt.Errorf("driver %s: %w", d.Name, err)
 		}
-		parts = append(parts, source, own+"()")
+		own := Identifier(strings.TrimSuffix(d.Name, ".star")) + "_deploy"
+		parts = append(parts, renamed(d.Source, file, "deploy", own), own+"()")
 	}
 	return strings.Join(parts, "\n"), nil
+}
+
+// reserved returns the names that exist before the first driver, and that no driver may define.
+func reserved(drivers []Driver) (map[string]bool, error) {
+	engine, err := bound(engineFile, engineSource)
+	if err != nil {
+		return nil, err
+	}
+	names := map[string]bool{}
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(engine)), universe.Keys(), syntaxUniverse) {
+		names[name] = true
+	}
+	// Drivers that were written for 0.2.0 may define these two names themselves, so they are reserved only if a part needs ours.
+	names["poll"], names["derived_action"] = false, false
+	for _, d := range append([]Driver{{engineFile, engineSource}}, drivers...) {
+		_, err := resolved(d, func(name string) bool {
+			names[name] = names[name] || universe.Has(name)
+			return true
+		})
+		if err != nil {
+			return nil, fmt.Errorf("driver %s: %w", d.Name, err)
+		}
+	}
+	return names, nil
+}
+
+// resolved parses a driver and resolves its names. It calls defined for each name that the driver uses but does not define. The error
+// lists every problem with its position.
+func resolved(d Driver, defined func(name string) bool) (*syntax.File, error) {
+	file, err := options.Parse(d.Name, d.Source, 0)
+	if err != nil {
+		return nil, err
+	}
+	err = resolve.File(file, defined, func(string) bool { return false })
+	if list, ok := errors.AsType[resolve.ErrorList](err); ok {
+		err = nil
+		for _, problem := range list {
+			err = errors.Join(err, problem)
+		}
+	}
+	return file, err
 }
 
 // syntaxUniverse are the names that Starlark itself has. To bind one in a single program would change it for the engine, too.
@@ -99,15 +138,8 @@ func bound(name, source string) (map[string]syntax.Position, error) {
 	return out, nil
 }
 
-// renamed writes a driver with another name for one that it binds, wherever that is used.
-func renamed(d Driver, from, to string) (string, error) {
-	file, err := options.Parse(d.Name, d.Source, 0)
-	if err != nil {
-		return "", err
-	}
-	if err := resolve.File(file, func(string) bool { return true }, func(string) bool { return true }); err != nil {
-		return "", err
-	}
+// renamed returns the source of a resolved file with another name for one of its globals, wherever that global is used.
+func renamed(source string, file *syntax.File, from, to string) string {
 	var at []syntax.Position
 	syntax.Walk(file, func(n syntax.Node) bool {
 		if id, ok := n.(*syntax.Ident); ok && id.Name == from {
@@ -118,14 +150,14 @@ func renamed(d Driver, from, to string) (string, error) {
 		}
 		return true
 	})
-	lines := strings.Split(d.Source, "\n")
+	lines := strings.Split(source, "\n")
 	slices.SortFunc(at, func(a, b syntax.Position) int { return int(b.Col) - int(a.Col) }) // the last of a line first
 	for _, pos := range at {
 		line := []rune(lines[pos.Line-1])
 		start := int(pos.Col) - 1
 		lines[pos.Line-1] = string(line[:start]) + to + string(line[start+len(from):])
 	}
-	return strings.Join(lines, "\n"), nil
+	return strings.Join(lines, "\n")
 }
 
 // Identifier makes an identifier of a driver's name, and of two names never the same: "_" becomes "__", "-" "_d", "." "_p", and any

@@ -85,3 +85,37 @@ func TestOneProgramDoesTheSame(t *testing.T) {
 		t.Errorf("events %v", w.events)
 	}
 }
+
+func TestAnUndefinedNameIsRejectedWithItsPosition(t *testing.T) {
+	_, err := Assemble([]Driver{{Name: "own.star", Source: "def _never_called():\n    return pol(1)\n\ndef deploy():\n    regster('com.x.roll')\n"}})
+	for _, want := range []string{"own.star:2:12: undefined: pol", "own.star:5:5: undefined: regster"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, want %q", err, want)
+		}
+	}
+}
+
+func TestADriverMayUseEveryNameOfTheAssembledProgram(t *testing.T) {
+	names := slices.Concat(lent, universe.Keys(), starlark.Universe.Keys(), []string{"get_object", "_shared"})
+	program, err := Assemble([]Driver{
+		{Name: "first.star", Source: "def deploy():\n    return [" + strings.Join(names, ", ") + "]\n"},
+		{Name: "second.star", Source: "_shared = 1\ndef deploy():\n    pass\n"},
+	})
+	if err != nil || !strings.HasSuffix(program, "\nsecond_deploy()") {
+		t.Errorf("the error is %v, and the program ends with %q", err, program[max(0, len(program)-40):])
+	}
+}
+
+func TestADriverMayDefinePollUnlessAnotherNeedsOurs(t *testing.T) {
+	defines := Driver{Name: "defines", Source: "def poll():\n    pass\n\ndef deploy():\n    poll()\n"}
+	if _, err := Assemble([]Driver{defines}); err != nil {
+		t.Error(err)
+	}
+	if _, err := NewProgram([]Driver{defines}); err != nil {
+		t.Error(err)
+	}
+	_, err := Assemble([]Driver{defines, {Name: "uses", Source: "def deploy():\n    return poll\n"}})
+	if clash, ok := errors.AsType[*ClashError](err); !ok || clash.Driver != "defines" || !slices.Equal(clash.Names, []string{"poll"}) {
+		t.Errorf("the error is %v, want a clash of poll", err)
+	}
+}
