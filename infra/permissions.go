@@ -214,7 +214,7 @@ func findUploads(kept stores) statement {
 	return statement{Sid: "TellAbsentUpload", Action: []string{"s3:ListBucket"}, Resource: []any{kept.uploads.AttrArn()}}
 }
 
-// writeReports lets the planner tell callers of their runs, each in its own prefix.
+// writeReports lets a function respond to callers, each in its own prefix.
 func writeReports(kept stores) statement {
 	return statement{Sid: "Reports", Action: []string{"s3:PutObject"}, Resource: []any{
 		*kept.uploads.AttrArn() + "/" + controlplane.UploadsPrefix + "*/reports/*",

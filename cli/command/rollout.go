@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,7 +27,7 @@ ROLLOUT is a rollout ID, its last digits, or "latest".`,
   slipway rollout approve latest --local`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newRolloutValidate(env, global), newRolloutAssemble(env), newRolloutRun(env, global),
+	cmd.AddCommand(newRolloutValidate(env, global), newRolloutAssemble(env), newRolloutRun(env, global), newRolloutRetry(env, global), newRolloutRevert(env, global),
 		newRolloutList(env, global), newRolloutShow(env, global), newRolloutWatch(env, global), newRolloutCancel(env, global),
 		newRolloutDecide(env, global, spec.Approve, "Approve a rollout that is waiting for approval"),
 		newRolloutDecide(env, global, spec.Reject, "Reject a rollout that is waiting for approval"))
@@ -39,6 +40,14 @@ func rolloutsOf(p Plane) (plane.Rollouts, error) {
 		return r, nil
 	}
 	return nil, usage("this control plane has no rollouts", "`slipway bootstrap` upgrades it.")
+}
+
+// rolloutQueriesOf returns the queries of a plane that remembers versions.
+func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
+	if q := p.Capabilities().RolloutQueries; q != nil {
+		return q, nil
+	}
+	return nil, usage("this control plane does not remember the versions of rollouts", "`slipway bootstrap` upgrades it.")
 }
 
 // aboutRollout makes cmd a command about the rollout that its argument names.
@@ -55,7 +64,7 @@ func (env *environment) aboutRollout(cmd *cobra.Command, global *globalFlags, do
 				return err
 			}
 			r := views.NewRolloutDocument(id)
-			if err := readOn(ctx, p, r); err != nil {
+			if err := env.readOn(ctx, p, r); err != nil {
 				return err
 			}
 			return do(ctx, p, r)
@@ -83,9 +92,23 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 }
 
 // readOn adds the events of a rollout that have come since it was last read.
-func readOn(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+func (env *environment) readOn(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 	events, err := eventlog.Log{Store: p.Log()}.Events(ctx, r.ID, len(r.Events))
 	r.Events = append(r.Events, events...)
 	r.Add(events...)
+	r.Expire(cmp.Or(p.Capabilities().Clock, env.clock).Now())
+	return err
+}
+
+// readPlans adds the plans of the approval that a rollout waits for.
+func readPlans(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+	queries := p.Capabilities().RolloutQueries
+	if r.Approval == nil || queries == nil {
+		return nil
+	}
+	request, err := queries.Plans(ctx, r.ID)
+	if err == nil && request.Reply == r.Approval.Reply {
+		r.Plans = request.Plans
+	}
 	return err
 }

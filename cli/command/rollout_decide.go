@@ -2,36 +2,58 @@ package command
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
 // newRolloutDecide is `slipway rollout approve` and `slipway rollout reject`.
 func newRolloutDecide(env *environment, global *globalFlags, result, short string) *cobra.Command {
-	d := spec.Decision{Result: result}
+	d, yes := spec.Decision{Result: result}, false
 	cmd := &cobra.Command{
 		Use:   result + " ROLLOUT",
 		Short: short,
 		Long: short + `. The first decision is final, and is recorded with your name.
-"slipway rollout show" prints the request.`,
+"slipway rollout show" prints the request with its plans. "latest" is an error while several rollouts are waiting.`,
 		Example: `  slipway rollout ` + result + ` latest --comment "seen in staging" --local`,
+	}
+	if result == spec.Approve {
+		cmd.Long += `
+
+Approve prints the plans of the steps up to the next approval. In a terminal it then asks. The rollout deploys those plans, and
+fails as stale if anything else changes one of their stacks first.`
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&d.Comment, "comment", "", "`TEXT` to record with the decision")
 		fs.StringVar(&d.Reply, "reply", "", "decide only the request with this reply `CHANNEL` (default: the open request)")
+		if result == spec.Approve {
+			fs.BoolVarP(&yes, "yes", "y", false, "don't ask in a terminal")
+		}
 	})
 	return env.aboutRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+		if cmd.Flags().Arg(0) == "latest" {
+			if err := env.checkOnlyWaiting(ctx, p, result); err != nil {
+				return err
+			}
+		}
+		asks := env.streams.InTerminal && !yes && !env.json && d.Reply == ""
 		switch {
 		case d.Reply != "":
 		case r.Approval == nil:
 			return usage("rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway rollout watch "+r.ID+" --until-approval` returns when it does.")
 		default:
 			d.Reply = r.Approval.Reply
+		}
+		if result == spec.Approve && r.Status == eventlog.Waiting && d.Reply == r.Approval.Reply {
+			if err := env.reviewPlans(ctx, p, r, asks); err != nil {
+				return err
+			}
 		}
 		d.Name = caller(env.getenv)
 		d.ID = d.Name
@@ -42,11 +64,47 @@ func newRolloutDecide(env *environment, global *globalFlags, result, short strin
 	})
 }
 
+// searchedForWaiting is how many of the newest rollouts checkOnlyWaiting reads.
+const searchedForWaiting = 100
+
+// checkOnlyWaiting returns an error if several rollouts wait for an approval, because "latest" may then not be the one that the user has seen.
+func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command string) error {
+	list, err := env.newestRollouts(ctx, p, searchedForWaiting)
+	if err != nil {
+		return fmt.Errorf("listing the rollouts: %w", err)
+	}
+	var waiting []string
+	for _, r := range list {
+		if r.Status == eventlog.Waiting {
+			waiting = append(waiting, fmt.Sprintf("%s (%s, by %s)", r.ID, r.Flow, r.Caller))
+		}
+	}
+	if len(waiting) < 2 {
+		return nil
+	}
+	return usage(fmt.Sprintf("%d rollouts are waiting for approval: %s", len(waiting), strings.Join(waiting, ", ")),
+		"Name one: `slipway rollout "+command+" ROLLOUT`. `slipway rollout show ROLLOUT` prints its plans.")
+}
+
+// reviewPlans prints the plans that an approval is for, and asks if there are any.
+func (env *environment) reviewPlans(ctx context.Context, p Plane, r *views.RolloutDocument, asks bool) error {
+	if err := readPlans(ctx, p, r); err != nil {
+		return err
+	}
+	if !env.json {
+		env.streams.RolloutPlans(r)
+	}
+	if !asks || len(r.Plans) == 0 {
+		return nil
+	}
+	return env.confirm(ctx, "Approve rollout "+r.ID+"?")
+}
+
 func newRolloutCancel(env *environment, global *globalFlags) *cobra.Command {
 	return env.aboutRollout(&cobra.Command{
 		Use:   "cancel ROLLOUT",
 		Short: "Stop a rollout after its current operations",
-		Long: `Cancel stops a rollout. Its current run is cancelled, its step and stage are reported as failed, and nothing is
+		Long: `Cancel stops a rollout. Its current runs are cancelled, its step and stage are reported as failed, and nothing is
 rolled back. The command returns at once.`,
 		Example: `  slipway rollout cancel latest --local`,
 	}, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {

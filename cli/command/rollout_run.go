@@ -13,13 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // tokenVariable has the bearer token for --callback. A flag would show it to everybody on the machine.
 const tokenVariable = "SLIPWAY_CALLBACK_TOKEN"
 
-// rolloutRunFlags are the flags of rollout run.
+// rolloutRunFlags are the flags of the commands that start a rollout: run, retry and revert. Each registers those that apply to it.
 type rolloutRunFlags struct {
 	flow flowFlags
 
@@ -27,6 +28,22 @@ type rolloutRunFlags struct {
 	ApprovalTimeout, PolicyTimeout time.Duration
 	Detach, UntilApproval          bool
 }
+
+func (f *rolloutRunFlags) registerReceiver(fs *pflag.FlagSet) {
+	fs.StringVar(&f.Callback, "callback", "", "send events to `URL`/api/v4/rollouts/ID, with the token in env "+tokenVariable)
+	fs.StringVar(&f.Number, "rollout-id", "", "`ID` that the receiver and the policies know the rollout by (default: its own)")
+}
+
+func (f *rolloutRunFlags) registerWaiting(cmd *cobra.Command) {
+	f.PolicyTimeout = defaultPolicyTimeout
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		durationFlag(fs, &f.ApprovalTimeout, "approval-timeout", 7*24*time.Hour, "fail if an approval is not decided within `TIME`, such as 7d")
+		fs.BoolVar(&f.Detach, "detach", false, "return once the rollout has started")
+	})
+	untilApprovalFlag(cmd, &f.UntilApproval)
+}
+
+const defaultPolicyTimeout = 5 * time.Minute
 
 func newRolloutRun(env *environment, global *globalFlags) *cobra.Command {
 	f := &rolloutRunFlags{}
@@ -56,8 +73,7 @@ pauses until "slipway rollout watch" or a decision resumes it, as it does after 
 			if err != nil {
 				return err
 			}
-			o.Callback, o.Organization, o.Number, o.Caller = f.Callback, f.Organization, f.Number, caller(env.getenv)
-			o.ApprovalTimeout, o.PolicyTimeout = int(math.Ceil(f.ApprovalTimeout.Seconds())), int(math.Ceil(f.PolicyTimeout.Seconds()))
+			o.Organization, o.PolicyTimeout = f.Organization, int(math.Ceil(f.PolicyTimeout.Seconds()))
 			if o.StateFormat, err = state.ParseFormat(env.getenv(state.FormatVariable)); err != nil {
 				return err
 			}
@@ -66,14 +82,11 @@ pauses until "slipway rollout watch" or a decision resumes it, as it does after 
 	}
 	f.flow.register(cmd.Flags())
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.StringVar(&f.Callback, "callback", "", "send events to `URL`/api/v4/rollouts/ID, with the token in env "+tokenVariable)
-		fs.StringVar(&f.Number, "rollout-id", "", "`ID` that the receiver and the policies know the rollout by (default: its own)")
+		f.registerReceiver(fs)
 		fs.StringVar(&f.Organization, "organization-id", "1", "`ID` of the organization in the names of steps")
-		durationFlag(fs, &f.ApprovalTimeout, "approval-timeout", 7*24*time.Hour, "fail if an approval is not decided within `TIME`, such as 7d")
-		durationFlag(fs, &f.PolicyTimeout, "policy-timeout", 5*time.Minute, "fail if a policy function does not respond within `TIME`")
-		fs.BoolVar(&f.Detach, "detach", false, "return once the rollout has started")
+		durationFlag(fs, &f.PolicyTimeout, "policy-timeout", defaultPolicyTimeout, "fail if a policy function does not respond within `TIME`")
 	})
-	untilApprovalFlag(cmd, &f.UntilApproval)
+	f.registerWaiting(cmd)
 	jsonFlag(cmd, new(bool), "print one JSON document at the end")
 	return cmd
 }
@@ -96,8 +109,7 @@ func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
 }
 
 func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, f *rolloutRunFlags, o *spec.Order, token string) error {
-	rollouts, err := rolloutsOf(p)
-	if err != nil {
+	if _, err := rolloutsOf(p); err != nil {
 		return err
 	}
 	asm, secrets, err := env.addApp(ctx, p, g, &f.flow, o)
@@ -110,10 +122,16 @@ func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, 
 	if err := env.checkRollout(ctx, p, o, asm, secrets); err != nil {
 		return err
 	}
+	o.Origin.Commit, secrets.Token = gitCommit(ctx), token
+	return env.beginRollout(ctx, p, f, o, secrets, asm)
+}
+
+// beginRollout starts a rollout, and follows it as the flags say. asm is nil if the rollout brings no assembly.
+func (env *environment) beginRollout(ctx context.Context, p Plane, f *rolloutRunFlags, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error {
+	o.Callback, o.Number, o.Caller, o.ApprovalTimeout = f.Callback, f.Number, caller(env.getenv), int(math.Ceil(f.ApprovalTimeout.Seconds()))
 	o.CreatedAt = cmp.Or(p.Capabilities().Clock, env.clock).Now().UTC()
-	o.Origin.Commit = gitCommit(ctx)
-	o.ID, secrets.Token = spec.NewID(o.CreatedAt), token
-	if err := rollouts.Begin(ctx, o, secrets, asm); err != nil {
+	o.ID = spec.NewID(o.CreatedAt)
+	if err := p.Capabilities().Rollouts.Begin(ctx, o, secrets, asm); err != nil {
 		return err
 	}
 	r := views.NewRolloutDocument(o.ID)

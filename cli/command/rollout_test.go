@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -170,11 +171,11 @@ func (e *example) killed(app string, most int) (kills int) {
 		if e.live(e.slipway(append(args, "--until-approval")...), rand.N(life), kills < most) {
 			kills++
 		}
-		before := r.Summary
+		before := len(r.Events)
 		r.ID, err = findRollout(ctx, p, "latest")
-		e.must(errors.Join(err, readOn(ctx, p, r)))
+		e.must(errors.Join(err, (&environment{clock: clock.Real{}}).readOn(ctx, p, r)))
 		// Lives are as long as it takes this machine to get a little further.
-		if life = life * 5 / 4; r.Summary != before {
+		if life = life * 5 / 4; len(r.Events) > before {
 			life /= 3
 		}
 		if r.Approval != nil {
@@ -186,8 +187,9 @@ func (e *example) killed(app string, most int) (kills int) {
 		return 0
 	}
 	const step, stacks = "step_started step_succeeded ", "step_started service_started service_succeeded service_started service_succeeded step_succeeded "
-	want := "stage_started " + stacks + step + stacks + step + "stage_succeeded step_started approval_requested step_succeeded " +
-		"stage_started " + stacks + step + "stage_succeeded rollout_succeeded"
+	const together = "step_started service_started service_started service_succeeded service_succeeded step_succeeded "
+	want := "stage_started " + together + step + stacks + step + "stage_succeeded step_started approval_requested step_succeeded " +
+		"stage_started " + together + step + "stage_succeeded rollout_succeeded"
 	if got := strings.Join(e.receiver.Taken(), " "); got != want || fmt.Sprint(calls) != `[{"in":"staging"} {"in":"production"}]` {
 		e.Fatalf("the function has had %v, and the receiver %s", calls, got)
 	}

@@ -110,9 +110,6 @@ share a namespace, so it is an error if two of them define the same name.`,
 			if err != nil {
 				return err
 			}
-			for i, d := range list {
-				list[i].Name = strings.TrimSuffix(d.Name, ".star")
-			}
 			program, err := rollout.Assemble(list)
 			if err != nil {
 				return refusedDriver(err)

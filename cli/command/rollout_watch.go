@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -43,7 +44,7 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 	for shown := 0; ; shown = len(r.Events) {
 		busy, err := p.Capabilities().Rollouts.Attend(ctx, r.ID)
 		if err == nil {
-			err = readOn(ctx, p, r)
+			err = env.readOn(ctx, p, r)
 		}
 		env.streams.RolloutProgress(r, shown)
 		if err == nil && !busy && (r.Over() || untilApproval && r.Approval != nil) {
@@ -57,10 +58,21 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 			return err
 		}
 	}
-	if err := env.streams.RolloutResult(r, env.json); err != nil || !r.Over() {
+	env.offerPlans(ctx, p, r)
+	switch err := env.streams.RolloutResult(r, env.json); {
+	case err != nil || !r.Over() && r.Failure == nil:
 		return err
+	case !r.Over(): // it has failed, and its revert waits for an approval
+		return exitError{exitFailed}
 	}
 	return exitOf(runlog.Result(r.Status))
+}
+
+// offerPlans is readPlans for a command that is useful without them. It reports an error as a warning.
+func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.RolloutDocument) {
+	if err := readPlans(ctx, p, r); err != nil {
+		env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the plans of the approval can't be read", Detail: err.Error()}})
+	}
 }
 
 // leaveRollout has a rollout go on without this process, and says what was done to it. answered is the reply of
@@ -73,7 +85,7 @@ func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.Roll
 		return err
 	}
 	for until := env.clock.Now().Add(30 * time.Second); ; {
-		if err := readOn(ctx, p, r); err != nil {
+		if err := env.readOn(ctx, p, r); err != nil {
 			return err
 		}
 		if r.Approval == nil || r.Approval.Reply != answered || env.clock.Now().After(until) {

@@ -33,7 +33,7 @@ func newSandbox(env *environment, global *globalFlags) *cobra.Command {
   slipway sandbox reset --yes`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newSandboxList(env, global), newSandboxShow(env, global), newSandboxReset(env, global))
+	cmd.AddCommand(newSandboxList(env, global), newSandboxShow(env, global), newSandboxSetAlarm(env, global), newSandboxReset(env, global))
 	return cmd
 }
 

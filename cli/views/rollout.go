@@ -2,18 +2,32 @@ package views
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
 // RolloutDocument is a rollout with its events.
 type RolloutDocument struct {
 	eventlog.Summary
+	// Plans are the plans of the approval that the rollout waits for. In the output of approve, they are those that were approved.
+	Plans  []review.Plan    `json:"plans,omitempty"`
 	Events []eventlog.Event `json:"events"`
+}
+
+// AlarmDocument is a simulated alarm with the state that it was set to.
+type AlarmDocument struct {
+	Account string `json:"account"`
+	Region  string `json:"region"`
+	Name    string `json:"name"`
+	State   string `json:"state"`
 }
 
 // NewRolloutDocument is a rollout of which nothing has been read.
@@ -37,6 +51,70 @@ func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 	}
 	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows)
 	return nil
+}
+
+// Versions prints which version each environment has.
+func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
+	if asJSON {
+		return WriteJSON(s.Out, list)
+	}
+	if len(list) == 0 {
+		s.Notice("No rollout has deployed a version yet.")
+		return nil
+	}
+	var rows [][]string
+	for _, d := range list {
+		previous, since := "", ""
+		if len(d.Earlier) > 0 {
+			previous = d.Earlier[0]
+		}
+		if !d.Since.IsZero() {
+			since = moment(d.Since)
+		}
+		rows = append(rows, []string{d.Environment, d.Account, d.Region, d.Version, shortCommit(d.Commit), d.Status, since, previous, strings.Join(d.Stacks, ", ")})
+	}
+	s.table([]string{"environment", "account", "region", "version", "commit", "status", "since", "previous", "stacks"}, rows)
+	return nil
+}
+
+func shortCommit(commit string) string {
+	hash, dirty := strings.CutSuffix(commit, "-dirty")
+	if hash = hash[:min(len(hash), 8)]; dirty {
+		hash += "-dirty"
+	}
+	return hash
+}
+
+// RolloutPlans prints the plans of the approval that a rollout waits for, each with its warnings.
+func (s *Streams) RolloutPlans(r *RolloutDocument) {
+	for _, p := range r.Plans {
+		title := place(p.Step)
+		if p.Version != "" {
+			title = "revert of " + p.Step.Environment + " to version " + p.Version
+		} else if p.Step.Environment == p.Step.Stage {
+			title += " in " + p.Step.Environment
+		}
+		s.Text("")
+		s.Out.say(s.Out.palette().bold("Plan for "+Clean(title)), 2)
+		warnings := slices.Clone(p.Warnings)
+		switch {
+		case p.Error != "":
+			warnings = append(warnings, diag.Diagnostic{
+				Severity: diag.Warning, Summary: "the changes of this step are not known, and an approval allows any", Detail: p.Error,
+			})
+		case p.Withheld:
+			s.Text("%s. The admission policy lets you neither plan nor approve these stacks, so the details are not shown.", p.Summary)
+		default:
+			s.Plan(s.Out, p.Stacks, Detail)
+		}
+		for _, why := range p.Stale {
+			warnings = append(warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "this step will fail even if it is approved", Detail: why})
+		}
+		s.Diagnostics(warnings)
+	}
+	if len(r.Plans) > 0 {
+		s.Text("")
+	}
 }
 
 // Rollout prints the events of a rollout, and where it stands.
@@ -77,11 +155,16 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 func rolloutEvent(id string, e eventlog.Event) string {
 	switch e.Type {
 	case eventlog.Started:
+		if e.Version != "" && e.Version != id {
+			return id + ", " + e.Message + ", version " + e.Version + " again, by " + e.By
+		}
 		return id + ", " + e.Message + ", by " + e.By
 	case eventlog.RunStarted:
-		return e.Run
+		return texts.JoinNonEmpty(" in ", e.Run, e.Data.Environment)
+	case eventlog.RevertStarted, eventlog.RevertSucceeded, eventlog.RevertFailed:
+		return texts.JoinNonEmpty(": ", e.Data.Environment+" to version "+e.Version, e.Data.Error)
 	case eventlog.PolicyDecided:
-		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" ", lastWord(e.Trigger), e.Data.Stage), e.Result+" by "+e.By, e.Message)
+		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" ", lastWord(e.Trigger), cmp.Or(e.Data.Stage, e.Data.Environment)), e.Result+" by "+e.By, e.Message)
 	case eventlog.ApprovalDecided:
 		return texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" by ", e.Result, e.By), e.Message)
 	}
@@ -103,13 +186,30 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	if r.Failure != nil {
 		s.flowFailure("the rollout has failed", *r.Failure)
 	}
-	switch {
-	case asJSON:
+	if asJSON {
 		return WriteJSON(s.Out, r)
+	}
+	s.RolloutPlans(r)
+	for _, revert := range r.Reverts {
+		if revert.Error == "" {
+			s.Text("%s is back at version %s.", revert.Environment, revert.Version)
+		} else {
+			s.Text("%s is not back at version %s.", revert.Environment, revert.Version)
+		}
+	}
+	if r.Over() && r.Version != "" && r.Failure != nil && !strings.HasSuffix(r.Failure.Reason, ".stale") && r.hasRun() {
+		s.Notice("`slipway rollout retry %s` runs the failed stage again. `slipway rollout list` shows which version is where.", r.ID)
+	}
+	switch {
 	case r.Over():
 		s.Text("Rollout %s: %s after %s.", r.ID, r.Status, Elapsed(r.FinishedAt.Sub(r.StartedAt)))
 	default:
 		s.Text("Rollout %s: %s.", r.ID, r.Status)
 	}
 	return nil
+}
+
+// hasRun reports whether a rollout has started a run.
+func (r *RolloutDocument) hasRun() bool {
+	return slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == eventlog.RunStarted })
 }

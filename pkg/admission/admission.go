@@ -96,6 +96,8 @@ type admitting struct {
 	command runlog.Command
 	// account is where environment-agnostic stacks go; "" is the control plane's own.
 	account string
+	// uploader is the principal whose prefix has the archive; "" is the caller.
+	uploader string
 	// audit is nil until the upload has been read, which proves whose it is.
 	audit *runlog.Audit
 }
@@ -178,17 +180,7 @@ func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submiss
 	if !sub.Deploys() {
 		return a.request(ctx, nil, s.described(), sub, s.Region, s.Role)
 	}
-	if b, err := hex.DecodeString(s.Assembly); err != nil || len(b) != sha256.Size {
-		return run.Request{}, refusal("the submission has no assembly", "it has no assembly digest", "")
-	}
-	arch, err := a.desk.open(ctx, upload.Ref{Key: ArchiveKey(a.place.who.Principal, s.Assembly)})
-	if err != nil {
-		return run.Request{}, err
-	}
-	if err := arch.reader.Verify(s.Assembly); err != nil {
-		return run.Request{}, err
-	}
-	asm, err := arch.assembly()
+	arch, asm, err := a.uploaded(ctx, s.Assembly)
 	if err != nil {
 		return run.Request{}, err
 	}
@@ -205,6 +197,22 @@ func (a *admitting) submitted(ctx context.Context, s Submission, sub run.Submiss
 		}
 	}
 	return a.deploy(ctx, arch, asm, stacks, sub, s.Images, s.Region, s.Role)
+}
+
+// uploaded opens the archive with a digest, and reads its assembly.
+func (a *admitting) uploaded(ctx context.Context, digest string) (*archive, *assembly.Assembly, error) {
+	if b, err := hex.DecodeString(digest); err != nil || len(b) != sha256.Size {
+		return nil, nil, refusal("the submission has no assembly", "it has no assembly digest", "")
+	}
+	arch, err := a.desk.open(ctx, upload.Ref{Key: ArchiveKey(cmp.Or(a.uploader, a.place.who.Principal), digest)})
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := arch.reader.Verify(digest); err != nil {
+		return nil, nil, err
+	}
+	asm, err := arch.assembly()
+	return arch, asm, err
 }
 
 // described are the stacks as the submission describes them: nothing of them is deployed.

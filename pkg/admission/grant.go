@@ -1,10 +1,12 @@
 package admission
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -101,4 +103,51 @@ func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, a
 	a.record(s.Caller, sub)
 	req, err := a.submitted(ctx, s, sub)
 	return req, asRefusal(err)
+}
+
+// RequestFrom is Request for an assembly that is not in an upload. The run publishes no assets.
+func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submission, sub run.Submission, account string) (run.Request, error) {
+	a := g.a
+	a.runID, a.account = s.RunID, account
+	sub.Commit, sub.Options.SkipAssets = s.Commit, true
+	a.record(s.Caller, sub)
+	stacks, err := s.among(asm)
+	if err != nil {
+		return run.Request{}, err
+	}
+	req, err := a.request(ctx, asm, stacks, sub, s.Region, s.Role)
+	return req, asRefusal(err)
+}
+
+// WithUploadsOf returns a grant whose requests use the archives and images of the caller who uploaded the message under key.
+func (g *Grant) WithUploadsOf(key string) *Grant {
+	other := *g
+	if p, ok := placeOf(key); ok {
+		other.a.uploader = p.who.Principal
+	}
+	return &other
+}
+
+// Assembly reads the assembly in the sender's archive with a digest, and passes it to use.
+func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.Assembly) error) error {
+	arch, asm, err := g.a.uploaded(ctx, digest)
+	if err == nil {
+		err = arch.reason(use(asm))
+	}
+	return asRefusal(err)
+}
+
+// Role returns the role under which an ask of the sender's is granted. The zero value means the control plane's own permissions.
+func (g *Grant) Role(ask Ask) (run.Role, error) {
+	ask.Who, ask.Own = g.a.place.who, g.a.desk.Account
+	role, no := g.a.policy.Decide(ask)
+	if no != nil {
+		return run.Role{}, diag.Diagnostics{*no}
+	}
+	return *cmp.Or(role, &run.Role{}), nil
+}
+
+// Covers reports whether the sender has any rule for a stack.
+func (g *Grant) Covers(stack runlog.StackRef) bool {
+	return g.a.policy.covers(Ask{Who: g.a.place.who, Stack: stack, Own: g.a.desk.Account})
 }

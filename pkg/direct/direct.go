@@ -14,6 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/internal/aws/accounts"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms/cloudwatch"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
@@ -130,6 +132,7 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	p.Plane = p.carrying(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.handingOver(opts.Carrier), !opts.CDKStorage
 	p.RolloutDir, p.Accounts = filepath.Join(opts.Dir, "rollouts"), clients.Config
+	p.CloudWatch = func(as run.Acting) alarms.Reader { return cloudwatch.Reader(clients.Config, as) }
 	p.useCredentials(opts)
 	if err := p.Start(); err != nil {
 		return nil, errors.Join(err, process.Close())

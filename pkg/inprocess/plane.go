@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -74,6 +75,8 @@ type Plane struct {
 	// nil where AWS is simulated.
 	RolloutDir string
 	Accounts   func(account, region string) aws.Config
+	// CloudWatch returns the reader of alarms for the bake steps of rollouts. It is not used where AWS is simulated.
+	CloudWatch func(as run.Acting) alarms.Reader
 	// Poll is how often it is looked whether another process's run has ended; 20 ms when zero.
 	Poll time.Duration
 
@@ -134,7 +137,8 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	}
 	c.Dead = p.Engine.Dead
 	if p.RolloutDir != "" {
-		c.Rollouts = p.rollouts()
+		r := p.rollouts()
+		c.Rollouts, c.RolloutQueries = r, rolloutQueries{r.Engine}
 	}
 	return c
 }

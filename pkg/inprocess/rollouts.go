@@ -4,15 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/localsite"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // rollouts are those of a plane whose processes carry them. One whose process has ended rests until somebody looks after it.
@@ -25,7 +29,7 @@ type rollouts struct {
 var _ plane.Rollouts = rollouts{}
 
 func (p *Plane) rollouts() rollouts {
-	site := localsite.Site{Runs: p.Engine, Dir: p.RolloutDir, Accounts: p.Accounts}
+	site := localsite.Site{Runs: p.Engine, Dir: p.RolloutDir, Accounts: p.Accounts, CloudWatch: p.CloudWatch}
 	return rollouts{plane: p, site: site, Engine: &durable.Engine{
 		Runs: p.Engine, Site: site, Program: isolated.Run, Simulated: p.Accounts == nil,
 		Executions: durable.InProcess{Executor: p.executor, Machine: rolloutMachine},
@@ -64,7 +68,11 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	if p.Role != nil {
 		o.Origin.Role = p.Role.ARN
 	}
-	err := r.site.Keep(o.ID, asm)
+	r.removeCopiesOfEnded(ctx)
+	var err error
+	if asm != nil {
+		err = r.site.Copy(o.ID, asm)
+	}
 	if err == nil {
 		err = r.Engine.Begin(ctx, o, secrets)
 	}
@@ -72,6 +80,29 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 		_ = r.site.Release(o.ID) // what has failed before is what counts
 	}
 	return err
+}
+
+// removeCopiesOfEnded removes this machine's copies of the assemblies of rollouts that another machine has finished. It ignores errors,
+// because the next rollout tries again.
+func (r rollouts) removeCopiesOfEnded(ctx context.Context) {
+	for _, id := range r.site.Copied(clock.Real{}.Now().Add(-24 * time.Hour)) {
+		if open, err := r.IsOpen(ctx, id); err == nil && !open {
+			_ = r.site.Release(id)
+		}
+	}
+}
+
+// rolloutQueries answers from the state bucket, all of which the caller may read.
+type rolloutQueries struct{ engine *durable.Engine }
+
+func anyStack(runlog.StackRef) bool { return true }
+
+func (q rolloutQueries) Plans(ctx context.Context, id string) (review.Request, error) {
+	return q.engine.Plans(ctx, id, anyStack)
+}
+
+func (q rolloutQueries) Versions(ctx context.Context) ([]versions.Deployed, error) {
+	return q.engine.Versions(ctx, anyStack)
 }
 
 // Attend implements plane.Rollouts.
@@ -90,14 +121,26 @@ func (r rollouts) Attend(ctx context.Context, id string) (bool, error) {
 	return busy, r.plane.reason(err)
 }
 
-// here refuses to go on with a rollout whose assembly and programs another machine has. Any machine can end one.
+// here returns an error if this machine lacks something that a rollout needs. The rollout then stays paused instead of failing. Any machine
+// can end a rollout that was cancelled or rejected.
 func (r rollouts) here(ctx context.Context, id string) error {
-	if stop, err := r.Stopped(ctx, id); err != nil || stop != nil || r.site.Keeps(id) {
+	if ending, err := r.IsEnding(ctx, id); err != nil || ending {
 		return err
 	}
+	o, err := r.Order(ctx, id)
+	if err != nil {
+		return err
+	}
+	why := "release 0.2.0 began it, so its assembly is only on the machine that started it"
+	if r.site.CanFetch(o) {
+		if err = r.Usable(ctx, o); err == nil {
+			return nil
+		}
+		why = err.Error()
+	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "rollout " + id + " is paused, and can't be resumed here", Detail: "its files are on the machine that started it",
-		Next: "Run `slipway rollout watch " + id + "` there, or end it with `slipway rollout cancel " + id + "`.",
+		Severity: diag.Error, Summary: "rollout " + id + " is paused, and can't be resumed here", Detail: why,
+		Next: "Run `slipway rollout watch " + id + "` on a machine that has this, or end it with `slipway rollout cancel " + id + "`.",
 	}}
 }
 

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/image"
@@ -149,7 +150,7 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
 	c := p.Plane.Capabilities()
-	c.Simulation = &plane.Simulation{List: p.sandbox.List, StartOver: p.StartOver}
+	c.Simulation = &plane.Simulation{List: p.sandbox.List, StartOver: p.StartOver, SetAlarm: alarms.Simulated{Objects: p.engine.Objects, Clock: p.engine.Clock}.Set}
 	c.Explain, c.Clock = p.Explain, p.time
 	c.Published = func(context.Context) ([]unused.Storage, error) {
 		return []unused.Storage{unused.Folder{Dir: filepath.Join(p.dir, localdir.Assets)}}, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/approval"
 	"github.com/slipway-cdk/slipway/internal/feature/audit"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -65,6 +66,8 @@ type Capabilities struct {
 	TaskReport func(ctx context.Context, runID string) (request.TaskReport, error)
 	// Rollouts take a version through environments in stages.
 	Rollouts Rollouts
+	// RolloutQueries is nil for a control plane of release 0.2.0.
+	RolloutQueries RolloutQueries
 	// Ready waits for the lookups that began when the plane was opened, and returns their diagnostics.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
 	// WatchUploads registers progress callbacks. The plane calls watch before each upload, sent with the uploaded and total bytes, and
@@ -105,4 +108,6 @@ type Simulation struct {
 	List func(ctx context.Context, f sandbox.Filter) ([]sandbox.Resource, error)
 	// StartOver deletes the sandbox and all its state. The plane can't be used afterwards.
 	StartOver func(ctx context.Context) error
+	// SetAlarm sets the state in which the bake steps of rollouts find an alarm.
+	SetAlarm func(ctx context.Context, account, region string, to alarms.Alarm) error
 }

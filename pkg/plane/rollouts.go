@@ -3,7 +3,9 @@ package plane
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
@@ -20,4 +22,13 @@ type Rollouts interface {
 	Attend(ctx context.Context, id string) (bool, error)
 	// Detach makes a rollout continue without this process.
 	Detach(ctx context.Context, id string) error
+}
+
+// RolloutQueries reads what the run log can't have, because not all callers may see it. A control plane responds only about the stacks
+// that the caller is admitted for.
+type RolloutQueries interface {
+	// Plans returns the plans of the approval that a rollout waits for.
+	Plans(ctx context.Context, id string) (review.Request, error)
+	// Versions says which version each environment has.
+	Versions(ctx context.Context) ([]versions.Deployed, error)
 }

@@ -114,6 +114,9 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	}
 	if p.StartRollout != nil && p.Sealer != nil {
 		c.Rollouts = rollouts{p}
+		if p.Protocol > 0 {
+			c.RolloutQueries = rollouts{p}
+		}
 	}
 	return c
 }

@@ -6,7 +6,9 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -59,10 +61,41 @@ func (rollouts) Attend(context.Context, string) (bool, error) { return false, ni
 // Detach implements plane.Rollouts.
 func (rollouts) Detach(context.Context, string) error { return nil }
 
-// send uploads a message, starts the execution that admits it, and waits for the receipt.
-func (r rollouts) send(ctx context.Context, m spec.Message, secrets spec.Secrets) (err error) {
+// Plans implements plane.RolloutQueries.
+func (r rollouts) Plans(ctx context.Context, id string) (request review.Request, err error) {
+	err = r.query(ctx, spec.Message{Rollout: id, Query: spec.QueryPlans}, &request)
+	return request, err
+}
+
+// Versions implements plane.RolloutQueries.
+func (r rollouts) Versions(ctx context.Context) (list []versions.Deployed, err error) {
+	err = r.query(ctx, spec.Message{Query: spec.QueryVersions}, &list)
+	return list, err
+}
+
+// query sends a message and reads the report with its response.
+func (r rollouts) query(ctx context.Context, m spec.Message, into any) error {
+	id := run.NewRunID(r.plane.Clock.Now())
+	if err := r.sendAs(ctx, id, m, spec.Secrets{}); err != nil {
+		return err
+	}
+	report, err := r.plane.taskReport(ctx, id)
+	if err == nil {
+		err = format.Unmarshal(report.Body, into)
+	}
+	if err != nil {
+		return fmt.Errorf("reading the control plane's response to message %s: %w", id, err)
+	}
+	return nil
+}
+
+func (r rollouts) send(ctx context.Context, m spec.Message, secrets spec.Secrets) error {
+	return r.sendAs(ctx, run.NewRunID(r.plane.Clock.Now()), m, secrets)
+}
+
+// sendAs uploads a message under an ID, starts the execution that admits it, and waits for the receipt.
+func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets spec.Secrets) (err error) {
 	p := r.plane
-	id := run.NewRunID(p.Clock.Now())
 	key := admission.RolloutKey(p.Who, id)
 	m.Version = spec.Documents.Newest
 	if m.Sealed, err = secrets.Seal(ctx, p.Sealer, key); err != nil {
@@ -80,6 +113,9 @@ func (r rollouts) send(ctx context.Context, m spec.Message, secrets spec.Secrets
 		Severity: diag.Error, Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
 		Next: "Run `slipway doctor`. The request may still succeed: `slipway rollout show " + m.Rollout + "` shows whether it has.",
 	}}
+	if m.Query != "" {
+		late[0].Next = "Run `slipway doctor`."
+	}
 	var receipt *eventlog.Receipt
 	err = p.start(ctx, p.StartRollout, "message-"+id, input, late, func(ctx context.Context) (_ bool, err error) {
 		receipt, err = (eventlog.Log{Store: p.Runs}).Receipt(ctx, key)

@@ -14,6 +14,7 @@ _STAGE_TYPE = "com.gitlab.cd.steps.stage"
 _WAIT_TYPE = "com.gitlab.cd.steps.wait"
 _APPROVAL_TYPE = "com.gitlab.cd.steps.approval"
 _ACTION_TRIGGERS = {"com.gitlab.cd.action.promote": "com.gitlab.cd.deployment_promoted"}
+_ADVANCED = "com.gitlab.cd.environment_advanced"
 _FLAGS = ["hitl", "governance"]
 
 # The registered step types. They can only be added to while the program loads.
@@ -96,19 +97,38 @@ def _report_failure(emit, data, problem):
 def _service_reporter(emit, data, state):
     """Makes the function with which a handler walks the services of its step. It keeps the first failure: a handler can't lose it."""
 
-    def report(services, deploy_one):
+    def conclude(about, problem):
+        if problem == None:
+            emit("service_succeeded", about)
+            return
+        if not _is_failure(problem):
+            fail("deploying %s returned a %s: None or failure(reason, message) is expected" % (about["service"], type(problem)))
+        _emit_failed(emit, "service_failed", about, problem)
+        state.setdefault("failure", problem)
+
+    def one_by_one(services, deploy_one):
         for service in services:
             about = _with(data, {"service": str(service)})
             emit("service_started", about)
             problem = deploy_one(service)
+            conclude(about, problem)
             if problem != None:
-                if not _is_failure(problem):
-                    fail("deploying %s returned a %s: None or failure(reason, message) is expected" % (service, type(problem)))
-                _emit_failed(emit, "service_failed", about, problem)
-                state.setdefault("failure", problem)
                 return problem
-            emit("service_succeeded", about)
         return None
+
+    def at_once(services, deploy_all):
+        abouts = [_with(data, {"environment": str(environment), "service": str(service)}) for environment, service in services]
+        for about in abouts:
+            emit("service_started", about)
+        problems = deploy_all()
+        if type(problems) != "list" or len(problems) != len(abouts):
+            fail("deploying %d services together must return a list with a result for each" % len(abouts))
+        for about, problem in zip(abouts, problems):
+            conclude(about, problem)
+        return ([problem for problem in problems if problem != None] + [None])[0]
+
+    def report(services, deploy_one, together = False):
+        return (at_once if together else one_by_one)(services, deploy_one)
 
     return report
 
@@ -438,8 +458,11 @@ def _run_step(action, run):
     """Carries out a step. Returns the outcome that its stage has if it fails, None if it succeeds."""
     step, data, emit = action["step"], action["data"], run["emit"]
     declared = _STEPS.get(step["type"], {}).get("action")
-    if declared != None:
-        problem = run["gate"](_ACTION_TRIGGERS[declared], action["resource"], data)
+
+    # A step outside a stage enters its environments by itself, so the policies judge it as they would judge a stage.
+    triggers = [_ADVANCED] if "stage_name" not in data and ("environment" in step or "environments" in step) else []
+    for trigger in triggers + ([_ACTION_TRIGGERS[declared]] if declared != None else []):
+        problem = run["gate"](trigger, action["resource"], data)
         if problem != None:
             _report_failure(emit, data, problem)
             return "refused"
@@ -474,7 +497,7 @@ def _walk(actions, run):
 
     for action in actions:
         if action["kind"] == "stage_started":
-            problem = run["gate"]("com.gitlab.cd.environment_advanced", action["resource"], action["data"])
+            problem = run["gate"](_ADVANCED, action["resource"], action["data"])
             if problem != None:
                 _report_failure(emit, action["data"], problem)
                 return False
@@ -493,6 +516,18 @@ def _walk(actions, run):
                     emit("stage_failed", stage["data"], failing = True)
                 return False
     return True
+
+def _resume(actions, first, ledger):
+    """Returns the actions from the top-level step with the index first. The stages before it have succeeded in an earlier rollout.
+
+    The last approval before that step is repeated, because it was given for other plans.
+    """
+    done = [action for action in actions if action["data"]["position"][0] < first]
+    ledger.extend([{"environment": action["data"]["stage_name"], "outcome": "healthy"} for action in done if action["kind"] == "stage_succeeded"])
+    rest = actions[len(done):]
+    if not done or _steps_of(rest)[0]["step"]["type"] == _APPROVAL_TYPE:
+        return rest
+    return [action for action in _steps_of(done) if action["step"]["type"] == _APPROVAL_TYPE][-1:] + rest
 
 def _prepare(flow, environments, version_set, rollout, flags, answerable, all_problems):
     """Plans the flow and binds its handlers, or lists why not. Nothing has been done when it refuses."""
@@ -538,6 +573,6 @@ def main(w, *args, **kwargs):
     for refusal in refused:
         _report_failure(emit, refusal["data"], refusal["problem"])
     run = {"emit": emit, "gate": gate, "ask": ask, "handlers": handlers, "version_set": version_set, "ledger": ledger}
-    if not refused and _walk(actions, run):
+    if not refused and _walk(_resume(actions, kwargs.get("first_step", 0), ledger), run):
         emit("rollout_succeeded", {})
     return None

@@ -58,6 +58,10 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if diags.HasErrors() {
 		return e.refuse(ctx, h, diags)
 	}
+	if refused := planner.CheckExpectedStates(req, plans); refused != nil {
+		return e.refuse(ctx, h, refused)
+	}
+	warnings := diags
 	req.Slots = planner.SlotHolders(plans)
 	var cleanups map[string][]string
 	if h.Command == runlog.CommandDeploy {
@@ -112,7 +116,11 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		return step.Step{}, err
 	}
 	file := planner.File{Version: runstore.Version, Plan: scheduler.PlanDeployment(order, h.Command, children, cleanups), Limit: slots}
-	if !shown {
+	switch {
+	case shown:
+	case req.Audit != nil && req.Audit.Rollout != "":
+		file.Warnings = warnings // nobody has seen this plan, so the rollout reports its warnings
+	default:
 		file.Warnings = planner.InCloudFormation(plans)
 	}
 	planner.AwaitDestinations(ctx, file.Plan.Operations, req, plans, children)
@@ -133,9 +141,9 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 	}
 	if req.DeferCleanup {
 		s, second := req.Stacks[0], req
-		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
+		s.Unchanged, s.Displaces, s.AccountPrefix, s.ExpectedState = false, "", s.AccountPrefix || moved, nil
 		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = scheduler.CleanupRun(req.SaltedRoot(), s.StackRef), []request.Stack{s}, false, true
-		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", req.PlanRun, planned.NestedWithCleanup(), nil
+		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", cmp.Or(req.PlanRun, req.ShownIn), planned.NestedWithCleanup(), nil
 		second = second.Versioned()
 		if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(second.RunID), &second); err != nil {
 			return err
@@ -157,6 +165,9 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	}
 	if diags = append(diags, more...); diags.HasErrors() {
 		return e.refuse(ctx, h, diags)
+	}
+	if refused := planner.CheckExpectedStates(req, plans); refused != nil {
+		return e.refuse(ctx, h, refused)
 	}
 	views := planner.ViewsToStore(req, plans)
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &views); err != nil {

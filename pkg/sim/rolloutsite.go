@@ -2,11 +2,13 @@ package sim
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"net/http"
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
@@ -15,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -43,6 +46,7 @@ type site struct {
 
 func (site) MayWork(context.Context, *rollouts.Order, builtin.Work) error { return nil }
 func (site) MayReach(context.Context, *rollouts.Order, string) error      { return nil }
+func (site) Keep(context.Context, *rollouts.Order) error                  { return nil }
 func (site) Release(string) error                                         { return nil }
 
 func (s site) Start(ctx context.Context, name string, input []byte) error {
@@ -55,17 +59,26 @@ func (s site) Wake(ctx context.Context, token string) error {
 
 func (s site) Request(ctx context.Context, _ *rollouts.Order, work builtin.Work, runID string) (run.Request, error) {
 	w := s.pl.w
-	of := w.stacks[slices.IndexFunc(w.stacks, func(s *stack) bool { return s.name == work.Stack.ID })]
-	body, key := of.template()
 	req := run.Request{
-		Version: run.RequestVersion, RunID: runID, Command: work.Command, Caller: work.Caller, Region: region, Options: work.Options, CreatedAt: s.p.Now(),
-		Stacks: []run.StackRequest{{StackRef: work.Place, DisplayName: of.name, TemplateKey: key, Nested: w.nestedTemplates(of)}},
+		Version: run.RequestVersion, RunID: runID, Command: work.Command, Of: work.Of, Caller: work.Caller, Region: region, Options: work.Options,
+		CreatedAt: s.p.Now(), Audit: &runlog.Audit{},
+	}
+	for _, t := range work.Targets {
+		of := w.stacks[slices.IndexFunc(w.stacks, func(s *stack) bool { return s.name == t.Stack.ID })]
+		body, key := of.template()
+		if _, err := w.objects.Put(ctx, key, body, objectstore.Condition{}); err != nil {
+			return req, err
+		}
+		req.Stacks = append(req.Stacks, run.StackRequest{StackRef: t.Place, DisplayName: of.name, TemplateKey: key, Nested: w.nestedTemplates(of)})
 	}
 	if s.pl.local {
 		req.Holder = s.pl.p.name
 	}
-	_, err := w.objects.Put(ctx, key, body, objectstore.Condition{})
-	return req, err
+	return req, nil
+}
+
+func (site) Alarms(context.Context, *rollouts.Order, rollouts.Target) (alarms.Reader, error) {
+	return nil, errors.New("the simulation has no alarms")
 }
 
 // Function is one that does not fail, though its caller may die before it or after.

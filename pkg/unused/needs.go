@@ -100,7 +100,7 @@ func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
 func (l listing) describesUse(key string) bool {
 	if rest, ok := strings.CutPrefix(key, rolloutsPrefix); ok {
 		id, _, _ := strings.Cut(rest, "/")
-		return l.has(rolloutsPrefix + "open/" + id)
+		return id == "versions" || l.has(rolloutsPrefix+"open/"+id) // the records of versions name their assets
 	}
 	return strings.HasPrefix(key, state.RetainedAssetsPrefix) ||
 		slices.Contains([]string{stateFile, sidecarFile, journalFile, lockFile, retainedFile}, path.Base(key))

@@ -133,6 +133,9 @@ func runOf(key string) string {
 }
 
 func keepsRuns(key string) bool {
+	if strings.HasPrefix(key, ownPrefix+"rollouts/kept/") {
+		return false // these are encrypted assemblies, and can be large
+	}
 	return strings.HasPrefix(key, ownPrefix+"rollouts/") || slices.Contains([]string{"lock.json", "rollback-journal.json", "sidecar.json"}, path.Base(key))
 }
 

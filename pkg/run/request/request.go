@@ -155,7 +155,13 @@ type Stack struct {
 	Unchanged bool `json:"unchanged,omitempty"`
 	// Approval is nil unless the stack's admission rule demands one.
 	Approval *Approval `json:"approval,omitempty"`
+	// ExpectedState is the ETag that the stack's state must have, or "" if the stack must not exist. The deployment checks it before it
+	// changes anything, and the stack's run checks it again under the lock. If it is nil, any state is accepted.
+	ExpectedState *string `json:"expectedState,omitempty"`
 }
+
+// SummaryUnexpectedState is the summary of the failure of a run that did not find a stack's ExpectedState.
+const SummaryUnexpectedState = "another run has changed the stack since this run was requested"
 
 // ID identifies the stack within its deployment.
 func (s Stack) ID() string { return cmp.Or(s.Label, s.Name) }

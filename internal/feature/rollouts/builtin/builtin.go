@@ -4,19 +4,14 @@ package builtin
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
-	"github.com/slipway-cdk/slipway/pkg/input"
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
-	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -25,11 +20,14 @@ const (
 	Prefix   = "builtin://slipway."
 	Check    = Prefix + "check"    // calls → failures, each with the index of a call that would be rejected
 	Services = Prefix + "services" // environment → the services that are stacks, dependencies first
-	Deploy   = Prefix + "deploy"   // environment, service, options → run
+	Deploy   = Prefix + "deploy"   // environment, service, options → run; the driver of release 0.2.0 deploys one stack at a time
 	Destroy  = Prefix + "destroy"  // same as Deploy
 	Verify   = Prefix + "verify"   // environment, service → run
 	Smoke    = Prefix + "smoke"    // function, or environment, service and output; payload, repeatable
 	Probe    = Prefix + "probe"    // url, or environment, service and output; path, status, contains
+	// DeployAll runs one deployment in each environment, all at once.
+	DeployAll = Prefix + "deploy_all" // environments, services, options → failures, by environment and service
+	Bake      = Prefix + "bake"       // environments, services, alarms, seconds, interval, allowNoData
 )
 
 // Call is a call to a built-in function.
@@ -42,37 +40,36 @@ type Call struct {
 type Inputs struct {
 	Calls                        []Call
 	Environment, Service, Output string
-	Options                      map[string]any
-	Function                     string
-	Payload                      map[string]any
-	Repeatable                   bool
-	URL, Path, Contains          string
-	Status                       int
+	// Services is nil for all services of each environment.
+	Environments, Services []string
+	Options                map[string]any
+	Function               string
+	Payload                map[string]any
+	Repeatable             bool
+	URL, Path, Contains    string
+	Status                 int
+	// Alarms is nil for all alarms of the services.
+	Alarms            []Alarm
+	Seconds, Interval int
+	AllowNoData       bool
 }
 
-// Work is a run on one stack.
-type Work struct {
-	spec.Target
-	run.Submission
-}
+// Alarm names an alarm by its name or ARN, or by the output of a service that has one of them.
+type Alarm struct{ Name, Service, Output string }
 
 // Need is the access that a call requires. Exactly one field is set.
 type Need struct {
-	// Work is the run that the call starts. For a test of a stack output it is a plan of that stack, because a caller that may plan a
-	// stack may also read its outputs.
-	Work     *Work
+	// Work has the runs that the call starts, one for each environment. For a test or a bake it has plans, because a caller that may plan a
+	// stack may also read its outputs and its alarms.
+	Work     []Work
 	Function *spec.Function
 	// Origin is the scheme, host and port of the URL to probe.
 	Origin string
 }
 
-// options lists the fields of run.Options that a step may set.
-var options = []string{"concurrency", "noRollback", "replace", "forceStatefulRecreation", "disableValidation", "removeProtection", "skipFinalSnapshot", "wait"}
-
 // Need returns the access that the call requires. The error is a *spec.Failure.
 func (c Call) Need(o *spec.Order) (Need, error) {
-	in := c.Inputs
-	sub := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}
+	in, command := c.Inputs, runlog.CommandPlan
 	switch {
 	case c.Function == Smoke && in.Service == "":
 		f, err := Declared(o, in.Function)
@@ -80,52 +77,42 @@ func (c Call) Need(o *spec.Order) (Need, error) {
 	case c.Function == Probe && in.Service == "":
 		_, origin, err := in.Address(in.URL)
 		return Need{Origin: origin}, err
-	case c.Function == Deploy:
-		// The next step relies on the new version, so a deploy waits until its services and distributions serve it.
-		sub = run.Submission{Command: runlog.CommandDeploy, Options: run.Options{WaitForLock: run.MaxWaitForLock, StateFormat: o.StateFormat, Wait: provider.WaitFull}}
+	case c.Function == Deploy || c.Function == DeployAll:
+		command = runlog.CommandDeploy
 	case c.Function == Destroy:
-		sub = run.Submission{Command: runlog.CommandDestroy, Options: run.Options{WaitForLock: run.MaxWaitForLock}}
-	case c.Function != Verify && c.Function != Smoke && c.Function != Probe:
+		command = runlog.CommandDestroy
+	case !slices.Contains([]string{Verify, Smoke, Probe, Bake}, c.Function):
 		return Need{}, spec.Failf("function_not_allowed", "there is no function %s", c.Function)
 	}
-	sub.Caller = o.Caller + " by rollout " + o.ID
-	if err := readOptions(in.Options, &sub.Options); err != nil {
-		return Need{}, err
+	if c.Function != DeployAll && c.Function != Bake {
+		in.Environments, in.Services = []string{in.Environment}, []string{in.Service}
 	}
-	target, err := o.Target(in.Environment, in.Service)
-	if err == nil {
-		err = checkNotShared(o, target)
+	if len(in.Environments) == 0 {
+		return Need{}, spec.Failf("step_invalid", "%s needs an environment", c.Function)
 	}
-	return Need{Work: &Work{target, sub}}, err
+	var need Need
+	for _, environment := range in.Environments {
+		targets, err := o.Services(environment, in.Services)
+		if err != nil {
+			return Need{}, err
+		}
+		w, err := NewWork(o, command, targets, in.Options)
+		if err != nil {
+			return Need{}, err
+		}
+		if err := checkAlarms(in.Alarms, w); err != nil {
+			return Need{}, err
+		}
+		need.Work = append(need.Work, w)
+	}
+	return need, nil
 }
 
-func readOptions(given map[string]any, into *run.Options) error {
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		if !slices.Contains(options, name) {
-			return spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(options, ", "))
-		}
-		one, err := json.Marshal(map[string]any{name: given[name]})
-		if err != nil || input.Decode(one, into) != nil || into.Concurrency < 0 {
-			return spec.Failf("step_invalid", "the option %s can't be %v", name, given[name])
-		}
-	}
-	switch into.Wait {
-	case provider.WaitDefault, provider.WaitFull, provider.WaitNone:
-	case "default":
-		into.Wait = provider.WaitDefault
-	default:
-		return spec.Failf("step_invalid", "the option wait can't be %s: it is full, default or none", into.Wait)
-	}
-	return nil
-}
-
-// checkNotShared rejects a stack that two environments would share because neither names an account or a region. Otherwise a deploy to
-// staging would change production.
-func checkNotShared(o *spec.Order, t spec.Target) error {
-	for _, other := range o.Targets() {
-		if other.Place == t.Place && other.Environment != t.Environment && !t.Placed && !other.Placed {
-			return spec.Failf("environment_invalid", "the environments %s and %s would have the same stack %s: say where each is with --environments",
-				t.Environment, other.Environment, t.Place.Name)
+// checkAlarms rejects an alarm whose service or account is not among those of the step.
+func checkAlarms(list []Alarm, w Work) error {
+	for _, a := range list {
+		if _, _, err := w.Locate(a); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -10,8 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/model/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -20,7 +18,10 @@ func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 	switch c.Function {
 	case builtin.Check:
 		return builtin.Checked(c.Inputs.Calls, func(c builtin.Call) error {
-			_, err := t.allowed(ctx, c)
+			need, err := t.allowed(ctx, c)
+			if err == nil && c.Function == builtin.Bake {
+				err = t.checkAlarmAccess(ctx, need.Work)
+			}
 			return err
 		})
 	case builtin.Services:
@@ -33,6 +34,10 @@ func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 		return map[string]any{"services": services}, nil
 	case builtin.Smoke, builtin.Probe:
 		return struct{}{}, t.test(ctx, c)
+	case builtin.Bake:
+		return struct{}{}, t.bake(ctx, c)
+	case builtin.DeployAll:
+		return t.deployAll(ctx, c)
 	}
 	return t.work(ctx, c)
 }
@@ -41,32 +46,35 @@ func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 // here, because Begin has checked them.
 func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error) {
 	need, err := c.Need(t.order)
-	switch {
-	case err != nil:
-	case need.Origin != "":
-		err = t.Site.MayReach(ctx, t.order, need.Origin)
-	case need.Work != nil:
-		if err = t.Site.MayWork(ctx, t.order, *need.Work); err == nil {
-			_, err = t.outputs(ctx, need.Work.Place)
+	if err == nil && need.Origin != "" {
+		err = asFailure("not_allowed", t.Site.MayReach(ctx, t.order, need.Origin))
+	}
+	for _, w := range need.Work {
+		if err == nil {
+			err = t.mayWork(ctx, w)
+		}
+		if err == nil && c.Function != builtin.Bake {
+			_, err = readAll(w.Targets, func(target spec.Target) (observed, error) { return t.observe(ctx, target.Place) })
 		}
 	}
-	return need, asFailure("not_allowed", err)
+	return need, err
 }
 
-// outputs returns the outputs of a stack, or nil if the stack is not deployed.
-func (t *turn) outputs(ctx context.Context, at runlog.StackRef) (map[string]any, error) {
-	files, err := stackstate.New(t.Runs.States, t.Runs.Log).Find(ctx, at)
+func (t *turn) mayWork(ctx context.Context, w builtin.Work) error {
+	return asFailure("not_allowed", t.Site.MayWork(ctx, t.order, w))
+}
+
+// output returns an output of a deployed stack.
+func (t *turn) output(ctx context.Context, target spec.Target, name string) (string, error) {
+	now, err := t.observe(ctx, target.Place)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	rec, _, _, err := files.LoadLenient(ctx)
-	if state.IsNotFound(err) {
-		return nil, nil
+	value, ok := cmp.Or(now.record, &state.Record{}).Outputs[name].(string)
+	if !ok {
+		return "", spec.Failf("output_not_found", "%s in %s has no output %s", target.Service, target.Environment, name)
 	}
-	if err != nil {
-		return nil, unreadable(err)
-	}
-	return rec.Outputs, nil
+	return value, nil
 }
 
 // unreadable converts a permanent error in reading a stack's state to a *spec.Failure. Other errors are returned unchanged.
@@ -74,7 +82,7 @@ func unreadable(err error) error {
 	if _, newer := errors.AsType[*state.VersionError](err); newer || state.IsDamaged(err) {
 		return spec.Failf("record_unreadable", "%v", err)
 	}
-	return err
+	return asFailure("record_unreadable", err)
 }
 
 // test runs a smoke test, or one attempt of a probe.
@@ -85,13 +93,9 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 	}
 	in := c.Inputs
 	if need.Work != nil {
-		outputs, err := t.outputs(ctx, need.Work.Place)
+		value, err := t.output(ctx, need.Work[0].Targets[0], in.Output)
 		if err != nil {
 			return err
-		}
-		value, ok := outputs[in.Output].(string)
-		if !ok {
-			return spec.Failf("output_not_found", "%s in %s has no output %s", in.Service, in.Environment, in.Output)
 		}
 		if t.Simulated {
 			t.warn("the output %s of %s is there and was not tested: the simulated AWS runs no code", in.Output, in.Service)

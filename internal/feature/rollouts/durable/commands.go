@@ -4,81 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // The commands in this file are idempotent, and report a rejection as diag.Diagnostics. The rollout reacts to a command after the next
 // call to Reconcile or Resume.
-
-// Begin stores a new rollout. It fails if the receiver, a function or a policy of the rollout can't be used.
-func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets) error {
-	if err := e.usable(ctx, o); err != nil {
-		return err
-	}
-	sealed, err := secrets.Seal(ctx, e.Runs.Vault.Sealer, openKey(o.ID))
-	if err != nil {
-		return err
-	}
-	o.Hash = rollout.Hash(o.Program())
-	stored, err := write(ctx, e, orderKey(o.ID), o, "")
-	if err != nil {
-		return err
-	}
-	if !stored.CreatedAt.Equal(o.CreatedAt) || stored.Origin.Upload != o.Origin.Upload {
-		return refusal("there is another rollout "+o.ID, "", "Run the command again.")
-	}
-	if _, err := write(ctx, e, openKey(o.ID), &runner{Sealed: sealed}, ""); err != nil {
-		return err
-	}
-	return e.log().Append(ctx, o.ID, started(o))
-}
-
-func started(o *spec.Order) eventlog.Event {
-	return fitted(eventlog.Event{Number: 1, Time: o.CreatedAt, Type: eventlog.Started, Message: o.Name, By: o.Caller, Steps: eventlog.Steps(o.Flow)})
-}
-
-func (e *Engine) usable(ctx context.Context, o *spec.Order) error {
-	var functions []spec.Function
-	for _, name := range slices.Sorted(maps.Keys(o.Functions)) {
-		functions = append(functions, o.Functions[name])
-	}
-	for _, p := range o.Policies {
-		if p.Language == "" {
-			functions = append(functions, spec.Function{ARN: p.Name})
-		} else if err := policy.Check(ctx, p); err != nil {
-			return err
-		}
-	}
-	for _, f := range functions {
-		if _, err := e.Site.Function(ctx, o, f); err != nil {
-			return err
-		}
-	}
-	if o.Callback == "" {
-		return nil
-	}
-	return e.mayReport(ctx, o)
-}
-
-// mayReport returns an error unless the rollout may send events to its receiver.
-func (e *Engine) mayReport(ctx context.Context, o *spec.Order) error {
-	origin, err := callback.Origin(o.Callback)
-	if err != nil {
-		return err
-	}
-	return e.Site.MayReach(ctx, o, origin)
-}
 
 // Order returns the spec that a rollout was started with.
 func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
@@ -101,7 +39,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	case d.Result != spec.Approve && d.Result != spec.Reject:
 		return refusal("the decision neither approves nor rejects", "", "")
 	case now.Approval != nil && now.Approval.Reply == d.Reply:
-		stored, err = write(ctx, e, decisionKey(id, d.Reply), &d, "")
+		stored, err = e.storeDecision(ctx, id, j, d)
 	case slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reply == d.Reply }):
 		stored, _, err = read[spec.Decision](ctx, e, decisionKey(id, d.Reply))
 	}
@@ -110,35 +48,76 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 		return err
 	case stored == nil:
 		return refusal("rollout "+id+" does not wait for this approval", "", next)
+	case stored.Result == expired:
+		return refusal("the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
+			"`slipway rollout watch "+id+"` ends the rollout, and `slipway rollout retry "+id+"` then asks again.")
 	case stored.Result != d.Result:
 		return refusal("the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
 	}
 	return nil
 }
 
-// Cancel requests that a rollout stop. The current run is cancelled, a function call in progress is allowed to finish, and no new step
+// storeDecision stores a decision on the open request, or the request's expiry if the decision is too late. The timeout thus holds even if
+// no process was running the rollout when it elapsed. storeDecision returns the decision that counts.
+func (e *Engine) storeDecision(ctx context.Context, id string, j *journal.Journal, d spec.Decision) (*spec.Decision, error) {
+	o, err := e.Order(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	if !e.now().Before(approvalDeadline(o, j, d.Reply)) {
+		d = spec.Decision{Reply: d.Reply, Result: expired}
+	}
+	return write(ctx, e, decisionKey(id, d.Reply), &d, "")
+}
+
+// Cancel requests that a rollout stop. The current runs are cancelled, a function call in progress is allowed to finish, and no new step
 // starts. Completed steps are not rolled back.
 func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	stop := spec.Failf("cancelled", "%s has cancelled the rollout", by)
 	if _, err := write(ctx, e, stopKey(id), stop, ""); err != nil {
 		return err
 	}
-	j, now, err := e.journal(ctx, id)
+	j, _, err := e.journal(ctx, id)
 	switch {
 	case err != nil:
 		return err
-	case j.ProgramEnded && (now.Failure == nil || now.Failure.Reason != stop.Reason):
+	case j.ProgramEnded && !j.Revert.Open() && !wasStopped(j, stop):
 		return refusal("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway rollout show "+id+"` shows its result.")
-	case j.Pending != nil && j.Pending.Run != "":
-		return e.cancelRun(ctx, j.Pending.Run, by)
 	}
-	return nil
+	for _, runID := range j.Pending.Running() {
+		err = errors.Join(err, e.cancelRun(ctx, runID, by))
+	}
+	return err
+}
+
+// wasStopped reports whether the rollout has reacted to a request to stop.
+func wasStopped(j *journal.Journal, stop *spec.Failure) bool {
+	return slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reason == stop.Reason })
 }
 
 // Stopped returns the reason why the rollout was told to stop, or nil if it wasn't.
 func (e *Engine) Stopped(ctx context.Context, id string) (*spec.Failure, error) {
 	stop, _, err := read[spec.Failure](ctx, e, stopKey(id))
 	return stop, err
+}
+
+// IsOpen reports whether a rollout has begun and not ended.
+func (e *Engine) IsOpen(ctx context.Context, id string) (bool, error) {
+	c, _, err := read[runner](ctx, e, openKey(id))
+	return c != nil, err
+}
+
+// IsEnding reports whether a rollout will start no further step, because it was told to stop or its approval was not given.
+func (e *Engine) IsEnding(ctx context.Context, id string) (bool, error) {
+	if stop, err := e.Stopped(ctx, id); err != nil || stop != nil {
+		return stop != nil, err
+	}
+	_, now, err := e.journal(ctx, id)
+	if err != nil || now.Approval == nil {
+		return false, err
+	}
+	d, _, err := read[spec.Decision](ctx, e, decisionKey(id, now.Approval.Reply))
+	return d != nil && d.Result != spec.Approve, err
 }
 
 func (e *Engine) cancelRun(ctx context.Context, runID, by string) error {

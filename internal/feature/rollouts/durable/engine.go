@@ -12,10 +12,12 @@
 // The files are:
 //   - handler.go: the function's input and output.
 //   - turn.go: replaying the program and recording its calls.
-//   - builtin.go, stacks.go, functions.go: built-in functions, runs on stacks, and the user's functions.
-//   - gates.go: sleeps, approvals and policies.
+//   - builtin.go, functions.go, bake.go: built-in functions, the user's functions, and watching alarms.
+//   - stacks.go: deploying, destroying and verifying stacks. jobs.go follows their runs, and stale.go keeps them from overwriting newer work.
+//   - gates.go, policies.go: sleeps, approvals and policies. plans.go makes the plans that approvers see.
+//   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had.
 //   - outbox.go: delivering events to the run log and the receiver.
-//   - commands.go: starting, approving and cancelling a rollout.
+//   - begin.go, commands.go: starting, approving and cancelling a rollout.
 //   - runner.go: assigning, parking and waking executions. executor.go runs them in this process.
 package durable
 
@@ -24,14 +26,20 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
@@ -57,6 +65,10 @@ type Site interface {
 	// MayWork returns an error unless the rollout may submit the run. Request builds the request for the run.
 	MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error
 	Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error)
+	// Alarms returns the reader of the alarms in the account and region of a target.
+	Alarms(ctx context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error)
+	// Keep stores the assembly of a new rollout with package kept. For a retry, it checks that the assembly is still available.
+	Keep(ctx context.Context, o *spec.Order) error
 	// MayReach returns an error unless the rollout may send HTTP requests to the origin.
 	MayReach(ctx context.Context, o *spec.Order, origin string) error
 	// Function returns a callable function, or an error if the rollout may not call it.
@@ -76,6 +88,14 @@ func stopKey(id string) string            { return Prefix + id + "/stop.json" }
 func decisionKey(id, reply string) string { return Prefix + id + "/decisions/" + reply + ".json" }
 
 func (e *Engine) log() eventlog.Log { return eventlog.Log{Store: e.Runs.Log} }
+
+func (e *Engine) states() stackstate.Bucket { return stackstate.New(e.Runs.States, e.Runs.Log) }
+
+func (e *Engine) kept() kept.Store {
+	return kept.Store{Objects: e.Runs.Objects, Sealer: e.Runs.Vault.Sealer}
+}
+
+func (e *Engine) now() time.Time { return e.Runs.Clock.Now().UTC() }
 
 func (e *Engine) random() uint64 {
 	if e.Random == nil {
@@ -124,4 +144,21 @@ func write[T any](ctx context.Context, e *Engine, key string, v *T, etag string)
 		return nil, fmt.Errorf("writing %s: %w", key, err)
 	}
 	return v, nil
+}
+
+// parallelReads is how many stacks or records are read at once.
+const parallelReads = 16
+
+// readAll calls get for all items concurrently, and returns the results in the order of the items.
+func readAll[T, R any](items []T, get func(T) (R, error)) ([]R, error) {
+	results := make([]R, len(items))
+	var reading errgroup.Group
+	reading.SetLimit(parallelReads)
+	for i, item := range items {
+		reading.Go(func() (err error) {
+			results[i], err = get(item)
+			return err
+		})
+	}
+	return results, reading.Wait()
 }

@@ -2,23 +2,19 @@ package durable
 
 import (
 	"context"
-	"errors"
-	"fmt"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
 const (
 	// shortWait is the longest wait that a cancellation does not interrupt.
 	shortWait = 10 * time.Second
-	// policyTime is the timeout of one attempt to evaluate all policies.
-	policyTime = time.Minute
 	// expired is the result of an approval request that has timed out.
 	expired = "expired"
 )
@@ -32,25 +28,59 @@ func (t *turn) sleep(c rollout.Call) error {
 	if err := c.Argument("seconds", &seconds); err != nil {
 		return err
 	}
-	d := clock.Wall(t.Runs.Clock)(time.Duration(seconds * float64(time.Second)))
-	switch left := t.left(d); {
-	case d <= 0 || left <= 0:
+	d := time.Duration(seconds * float64(time.Second))
+	if wait := t.wait(d, d); wait != nil {
+		return wait
+	}
+	return nil
+}
+
+// wait returns the step that waits for the rest of a duration, counted from the start of the pending call, but for no longer than atMost.
+// It returns nil once the duration has elapsed. Simulated AWS shortens both durations.
+func (t *turn) wait(length, atMost time.Duration) *step {
+	wall := clock.Wall(t.Runs.Clock)
+	switch left := min(t.left(wall(length)), wall(atMost)); {
+	case wall(length) <= 0 || t.left(wall(length)) <= 0:
 		return nil
 	case left > shortWait:
 		return pause(kindPark, left)
 	default:
-		return pause(kindWait, time.Duration(seconds*float64(time.Second)*float64(left)/float64(d)))
+		return pause(kindWait, time.Duration(float64(length)*float64(left)/float64(wall(length))))
 	}
 }
 
-// approval returns the decision on the open approval request, or nil if the request has expired. Until then, its error is a *step that
+// ask executes the program's request for an approval. It first plans the steps that the approval releases.
+func (t *turn) ask(ctx context.Context, c rollout.Call) error {
+	e, err := c.Event()
+	if err != nil {
+		return spec.Failf("program_failed", "%s: %v", c.At, err)
+	}
+	if err := t.planReleased(ctx, e.Data); err != nil {
+		return err
+	}
+	t.requestApproval(e.Data)
+	return nil
+}
+
+func (t *turn) requestApproval(request rollout.Data) {
+	now := t.now()
+	t.emit(eventlog.Event{Type: rollout.ApprovalRequested, Data: request, Time: now, Until: now.Add(time.Duration(t.order.ApprovalTimeout) * time.Second)})
+}
+
+// approvalDeadline returns when the request with a reply channel expires. The events of release 0.2.0 don't say that themselves.
+func approvalDeadline(o *spec.Order, j *journal.Journal, reply string) time.Time {
+	request := j.Events[slices.IndexFunc(j.Events, func(e eventlog.Event) bool { return e.Type == rollout.ApprovalRequested && e.Data.Reply == reply })]
+	return request.Time.Add(time.Duration(o.ApprovalTimeout) * time.Second)
+}
+
+// decision returns the decision on the open approval request, whose result may be expired. Until there is one, its error is a *step that
 // parks the execution.
-func (t *turn) approval(ctx context.Context) (any, error) {
+func (t *turn) decision(ctx context.Context) (*spec.Decision, error) {
 	request := *t.summary.Approval
 	key := decisionKey(t.order.ID, request.Reply)
 	d, _, err := read[spec.Decision](ctx, t.Engine, key)
 	if err == nil && d == nil {
-		if left := t.left(time.Duration(t.order.ApprovalTimeout) * time.Second); left > 0 {
+		if left := approvalDeadline(t.order, t.j, request.Reply).Sub(t.now()); left > 0 {
 			return nil, pause(kindPark, left)
 		}
 		// The write is conditional, so a concurrent decision either wins or is rejected as too late.
@@ -60,56 +90,15 @@ func (t *turn) approval(ctx context.Context) (any, error) {
 		return nil, err
 	}
 	t.emit(eventlog.Event{Type: eventlog.ApprovalDecided, Data: request, Result: d.Result, By: d.Name, Message: d.Comment})
-	if d.Result == expired {
-		return nil, nil
-	}
-	return map[string]any{"position": request.Position, "result": d.Result, "actor": map[string]any{"name": d.Name, "id": d.ID}}, nil
+	return d, nil
 }
 
-// evaluate evaluates all policies and returns the strictest verdict. A policy function that fails is retried until the policy timeout. A
-// policy that gives no verdict blocks the rollout.
-func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
-	in := policy.Input{VersionSet: t.order.VersionSet, Caller: t.order.Caller, Time: t.now().Format(time.RFC3339)}
-	boundary, _ := c.Input["context"].(string)
-	if err := errors.Join(c.Argument("trigger", &in.Trigger), c.Argument("resource", &in.Resource), format.Unmarshal([]byte(boundary), &in)); err != nil {
+// approval executes the program's wait for a decision. It returns nil if the request has expired.
+func (t *turn) approval(ctx context.Context) (any, error) {
+	position := t.summary.Approval.Position
+	d, err := t.decision(ctx)
+	if err != nil || d.Result == expired {
 		return nil, err
 	}
-	input, err := format.Marshal(in)
-	if err != nil {
-		return nil, err
-	}
-	policyCtx, cancel := context.WithTimeout(ctx, policyTime)
-	defer cancel()
-	decided := eventlog.Event{
-		Type: eventlog.PolicyDecided, Trigger: in.Trigger,
-		Data: rollout.Data{Stage: in.Environment.Tier, Resource: in.Resource, DecisionID: fmt.Sprintf("%s-%d", t.order.ID, c.Seq)},
-	}
-	for _, p := range t.order.Policies {
-		answer, err := t.evalPolicy(policyCtx, p, input)
-		verdict, reason := policy.Verdict(answer)
-		switch left := t.left(time.Duration(t.order.PolicyTimeout) * time.Second); {
-		case ctx.Err() != nil:
-			return nil, ctx.Err()
-		case err != nil && p.Language == "" && left > 0:
-			return nil, pause(kindPark, min(left, pollInterval))
-		case err != nil:
-			verdict, reason = policy.Unknown, err.Error()
-		}
-		if policy.Stricter(verdict, decided.Result) {
-			decided.Result, decided.By, decided.Message = verdict, p.Name, reason
-		}
-	}
-	t.emit(decided)
-	return map[string]any{"verdict": decided.Result, "decision_id": decided.Data.DecisionID}, nil
-}
-
-func (t *turn) evalPolicy(ctx context.Context, p spec.Policy, input []byte) (any, error) {
-	if p.Language != "" {
-		return policy.Evaluate(ctx, p, input)
-	}
-	f, err := t.Site.Function(ctx, t.order, spec.Function{ARN: p.Name})
-	if err != nil {
-		return nil, err
-	}
-	return output(f(ctx, input))
+	return map[string]any{"position": position, "result": d.Result, "actor": map[string]any{"name": d.Name, "id": d.ID}}, nil
 }

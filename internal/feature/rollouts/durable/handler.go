@@ -30,6 +30,7 @@ type Input struct {
 const (
 	kindAgain    = "AGAIN"    // nothing
 	kindRun      = "RUN"      // execute the run RunID in the execution named Execution
+	kindRuns     = "RUNS"     // execute all Runs at once
 	kindWait     = "WAIT"     // wait for Seconds, which simulated AWS shortens
 	kindPark     = "PARK"     // wait for a signal, for at most Seconds of real time
 	kindContinue = "CONTINUE" // continue in a new execution named Execution
@@ -38,10 +39,16 @@ const (
 
 // step is the response to "advance". It is also an error, so that a call that has to wait can interrupt the program and end the turn.
 type step struct {
-	Rollout   string `json:"rollout"`
-	Turn      int    `json:"turn"`
-	Kind      string `json:"kind"`
-	Seconds   int    `json:"seconds,omitempty"`
+	Rollout string `json:"rollout"`
+	Turn    int    `json:"turn"`
+	Kind    string `json:"kind"`
+	Seconds int    `json:"seconds,omitempty"`
+	launch
+	Runs []launch `json:"runs,omitempty"`
+}
+
+// launch is a run with the name of its execution.
+type launch struct {
 	RunID     string `json:"runId,omitempty"`
 	Execution string `json:"execution,omitempty"`
 }
@@ -50,7 +57,7 @@ func (s *step) Error() string { return "the rollout waits: " + s.Kind }
 
 const (
 	// turnsPerExecution is the number of turns after which a new execution continues the rollout. A turn adds at most 15 history events,
-	// not counting retries, so the history of an execution stays under 5,000 events.
+	// not counting retries, and 10 more for each parallel run. So the history of an execution stays far below the limit of 25,000 events.
 	turnsPerExecution = 250
 	// longestPause limits the delay that a lost wake-up can cause.
 	longestPause = 15 * time.Minute
@@ -75,7 +82,7 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	switch {
 	case err != nil || !c.is(in.Execution):
 	case (in.Turn+1)%turnsPerExecution == 0:
-		next = &step{Kind: kindContinue, Execution: fmt.Sprintf("%s-%d", c.Execution, in.Turn+1)}
+		next = &step{Kind: kindContinue, launch: launch{Execution: fmt.Sprintf("%s-%d", c.Execution, in.Turn+1)}}
 	default:
 		next, err = e.advance(ctx, in.Rollout, c)
 	}

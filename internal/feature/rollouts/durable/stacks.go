@@ -7,116 +7,280 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/model/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// work executes a deploy, destroy or verify call, each of which is a run on one stack.
+// work executes a call that deploys, destroys or verifies one stack.
 func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
-	h, err := t.runOf(ctx, c)
+	need, err := c.Need(t.order)
 	if err != nil {
 		return nil, err
 	}
-	// Cancel writes the stop signal and then looks for the run. This code creates the run and then looks for the signal, so at least one
-	// of the two cancels the run.
-	stop, err := t.Stopped(ctx, t.order.ID)
-	if stop != nil {
-		err = t.cancelRun(ctx, h.RunID, "rollout "+t.order.ID)
+	p, err := t.runJob(ctx, t.stepJob(need.Work[0]))
+	if err == nil && c.Function == builtin.Verify {
+		err = t.unchanged(ctx, p.Run)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return map[string]any{"run": p.Run}, nil
+}
+
+// deployAll executes a call that runs one deployment in each of several environments. Its result has the failures of their services.
+func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
+	need, err := c.Need(t.order)
+	if err != nil {
+		return nil, err
+	}
+	var jobs []job
+	for _, w := range need.Work {
+		jobs = append(jobs, t.stepJob(w))
+	}
+	if err := t.runJobs(ctx, jobs, len(jobs)); err != nil {
+		return nil, err
+	}
+	failures := map[string]map[string]*spec.Failure{}
+	for _, j := range jobs {
+		p, failed := t.progress(j.key), map[string]*spec.Failure{}
+		for _, target := range j.work.Targets {
+			// A deployment can fail after it has deployed all its stacks. The step has to fail then too.
+			if p.Failure != nil && (!slices.Contains(p.Deployed, target.Service) || len(p.Deployed) == len(j.work.Targets)) {
+				failed[target.Service] = p.Failure
+			}
+		}
+		failures[j.work.Environment()] = failed
+	}
+	return map[string]any{"failures": failures}, nil
+}
+
+// stepJob returns the job for some work of the current step. It is bound to the step's plan, if an approver has been shown one.
+func (t *turn) stepJob(w builtin.Work) job {
+	j := job{key: w.Environment(), work: w}
+	if t.summary.Step != nil && w.Command != runlog.CommandPlan {
+		j.approved = t.planOf(planKey(t.summary.Step.Position, w.Environment()))
+	}
+	return j
+}
+
+// startingStates returns the current states of a job's stacks. It fails if the job would change a stack for which the rollout is stale.
+func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
+	return readAll(j.work.Targets, func(target spec.Target) (observed, error) {
+		if j.work.Command == runlog.CommandPlan {
+			return t.observe(ctx, target.Place)
+		}
+		return t.freshness().check(ctx, target.Place, j.approved)
+	})
+}
+
+// submit submits the run of a job. states are the states of its stacks.
+func (t *turn) submit(ctx context.Context, j job, p *journal.Job, states []observed) (runlog.Header, error) {
+	req, err := t.request(ctx, j.work, p.Run)
+	if err != nil {
+		return runlog.Header{}, err
+	}
+	asPlanned := true
+	for i := range req.Stacks {
+		s := &req.Stacks[i]
+		// The ETag is the one that the run's first submission has checked, because an earlier attempt may have stored the request.
+		if was, known := p.States[s.StackRef.String()]; known {
+			s.ExpectedState = &was.ETag
+			asPlanned = asPlanned && j.approved != nil && j.approved.States[s.StackRef.String()].ETag == was.ETag
+		}
 	}
 	switch {
-	case err != nil:
-		return nil, err
-	case h.Status == runlog.StatusNew:
-		execution, err := t.Runs.ExecutionOf(ctx, h)
-		if err != nil {
-			return nil, err
-		}
-		return nil, &step{Kind: kindRun, RunID: h.RunID, Execution: execution}
-	case h.Status != runlog.StatusClosed:
-		return nil, pause(kindWait, pollInterval) // the run is being recovered
-	case h.Result != runlog.ResultSucceeded && stop != nil:
-		return nil, stop
-	case h.Result == runlog.ResultFailed:
-		return nil, spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details", cause(h), h.RunID)
-	case h.Result == runlog.ResultPartial:
-		t.j.Partial = true
-		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
-	case c.Function == builtin.Verify:
-		err = t.unchanged(ctx, h.RunID)
+	case j.approved == nil || j.approved.Failure != nil:
+	case asPlanned:
+		req.PlanRun = j.approved.Run
+	default:
+		req.ShownIn = j.approved.Run // the rollout itself has changed a stack since, so the plan limits only what is deleted
 	}
-	return map[string]any{"run": h.RunID}, err
-}
-
-// runOf returns the run of the pending call, and submits it if necessary. A run that was interrupted together with an earlier execution
-// is replaced by a new run, which continues from the saved state.
-func (t *turn) runOf(ctx context.Context, c builtin.Call) (runlog.Header, error) {
-	p := t.j.Pending
-	if p.Run != "" {
-		h, err := t.Runs.Log.Header(ctx, p.Run)
-		absent := errors.Is(err, runlog.ErrNotFound)
-		recovered := h.Status == runlog.StatusClosed && h.Result == runlog.ResultFailed && h.Epoch > 0
-		if (absent || recovered) && p.Execution != t.runner.Execution {
-			p.Run = ""
-			return h, &step{Kind: kindAgain}
-		}
-		if !absent {
-			return h, err
-		}
-	}
-	need, err := t.allowed(ctx, c)
-	if err != nil {
-		return runlog.Header{}, err
-	}
-	if p.Run == "" {
-		p.Run, p.Execution = state.DeploymentRunID(t.now(), uint32(t.random())), t.runner.Execution
-		t.emit(eventlog.Event{Type: eventlog.RunStarted, Run: p.Run, Data: rollout.Data{Environment: need.Work.Environment, Service: need.Work.Service}})
-		if err := t.j.Save(ctx); err != nil {
+	if j.work.Command != runlog.CommandPlan {
+		if req.After, err = t.claimAll(ctx, j.work, req, states); err != nil {
 			return runlog.Header{}, err
 		}
 	}
-	return t.submit(ctx, *need.Work, p.Run)
+	return t.Runs.Submit(ctx, req)
 }
 
-func (t *turn) submit(ctx context.Context, w builtin.Work, runID string) (runlog.Header, error) {
-	secrets, err := t.secrets(ctx)
+// request builds the request for some work, with the parameters of its version.
+func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.Request, error) {
+	secrets, err := t.parameters(ctx, w.Version)
 	if err != nil {
-		return runlog.Header{}, err
+		return run.Request{}, unavailable(w.Version, err)
 	}
-	w.Parameters = secrets.Parameters[w.Environment]
+	w.Parameters = secrets.Parameters[w.Environment()]
 	req, err := t.Site.Request(ctx, t.order, w, runID)
 	if err != nil {
-		return runlog.Header{}, asFailure("run_failed", err)
+		return req, asFailure("run_failed", unavailable(w.Version, err))
 	}
-	if len(req.Stacks) != 1 || req.Stacks[0].StackRef != w.Place {
-		return runlog.Header{}, spec.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", w.Place.Name)
-	}
-	if w.Command == runlog.CommandDeploy {
-		if err := t.checkDependencies(ctx, w.Target, req.Stacks[0].DependsOn); err != nil {
-			return runlog.Header{}, err
+	for _, target := range w.Targets {
+		i := slices.IndexFunc(req.Stacks, func(s request.Stack) bool { return s.StackRef == target.Place })
+		if i < 0 || slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return !has(w.Targets, s.StackRef) }) {
+			return req, spec.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", target.Place.Name)
+		}
+		if w.Command == runlog.CommandDeploy && !w.Returning {
+			if err := t.checkDependencies(ctx, w, target, req.Stacks[i].DependsOn); err != nil {
+				return req, err
+			}
 		}
 	}
 	if req.Audit != nil {
 		req.Audit.Rollout = t.order.ID
 	}
-	return t.Runs.Submit(ctx, req)
+	return req, nil
+}
+
+func has(targets []spec.Target, stack runlog.StackRef) bool {
+	return slices.ContainsFunc(targets, func(t spec.Target) bool { return t.Place == stack })
+}
+
+func (t *turn) parameters(ctx context.Context, version string) (spec.Secrets, error) {
+	if version == t.order.ID {
+		return t.secrets(ctx)
+	}
+	return t.kept().Parameters(ctx, version)
+}
+
+// unavailable converts the errors for a version that is gone, or encrypted with another key, to a *spec.Failure.
+func unavailable(version string, err error) error {
+	if errors.Is(err, kept.ErrAbsent) || errors.Is(err, secret.ErrSealed) {
+		return spec.Failf("version_unavailable", "the version %s can't be deployed: %v", version, err)
+	}
+	return err
+}
+
+// claimAll claims the stacks of a run, and returns the run of an older rollout that it has to wait for, or "".
+func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, states []observed) (after string, _ error) {
+	var unfinished []string
+	for i, target := range w.Targets {
+		var version *versions.Version
+		if w.Command == runlog.CommandDeploy && !w.Returning && t.order.Start != nil {
+			s := req.Stacks[slices.IndexFunc(req.Stacks, func(s request.Stack) bool { return s.StackRef == target.Place })]
+			version = &versions.Version{
+				ID: w.Version, Commit: audit.Commit(t.order.Origin.Commit), Target: target, Options: w.StepOptions, Began: t.j.Pending.Since,
+				Fingerprint: states[i].fingerprint, Assets: s.AssetNames,
+			}
+		}
+		earlier, err := t.claim(ctx, target.Place, req.RunID, w.Command, version)
+		if err != nil {
+			return "", err
+		}
+		unfinished = append(unfinished, earlier...)
+	}
+	switch unfinished = collections.SortUnique(unfinished); len(unfinished) {
+	case 0:
+		return "", nil
+	case 1:
+		t.warn("run %s waits for the run %s of an older rollout", req.RunID, unfinished[0])
+		return unfinished[0], nil
+	}
+	return "", pause(kindPark, pollInterval) // a run can wait for only one other run
+}
+
+// recordResult updates the records of the stacks that a closed run has worked on, and reports the warnings of a plan that nobody has seen.
+func (t *turn) recordResult(ctx context.Context, j job, p *journal.Job, h runlog.Header) error {
+	if j.work.Command == runlog.CommandPlan {
+		return nil
+	}
+	succeeded, err := t.succeededStacks(ctx, j.work, h)
+	if err != nil {
+		return err
+	}
+	p.Deployed = nil
+	for _, target := range j.work.Targets {
+		if succeeded[target.Place] {
+			p.Deployed = append(p.Deployed, target.Service)
+		}
+		if err := t.recordStack(ctx, j.work, target.Place, succeeded[target.Place]); err != nil {
+			return err
+		}
+	}
+	if j.approved != nil && j.approved.Failure == nil {
+		return nil
+	}
+	return t.reportWarnings(ctx, h.RunID)
+}
+
+// succeededStacks returns the stacks whose own runs have succeeded. The others have failed, or were not begun.
+func (t *turn) succeededStacks(ctx context.Context, w builtin.Work, h runlog.Header) (map[runlog.StackRef]bool, error) {
+	succeeded := map[runlog.StackRef]bool{}
+	if h.Result != runlog.ResultFailed {
+		for _, target := range w.Targets {
+			succeeded[target.Place] = true
+		}
+		return succeeded, nil
+	}
+	ops, err := t.Runs.Log.Ops(ctx, h.RunID)
+	if err != nil {
+		return nil, err
+	}
+	for _, op := range slices.DeleteFunc(ops, func(op runlog.Op) bool { return op.ChildRun == "" }) {
+		child, err := t.header(ctx, op.ChildRun)
+		if err != nil {
+			return nil, err
+		}
+		earlier, seen := succeeded[child.Stack] // a deferred cleanup is a second run
+		succeeded[child.Stack] = (earlier || !seen) && child.Result != "" && child.Result != runlog.ResultFailed
+	}
+	return succeeded, nil
+}
+
+func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.StackRef, succeeded bool) error {
+	now, err := t.freshness().check(ctx, stack, nil)
+	if unlessFailure(err) != nil {
+		return err
+	}
+	// If somebody else has changed the stack already, its fingerprint is not that of this version.
+	if err != nil {
+		now.fingerprint = "unknown"
+	}
+	return t.updateRecord(ctx, stack, func(r *versions.Record) error {
+		switch {
+		case r.Rank != t.order.Rank():
+		case w.Command == runlog.CommandDestroy && succeeded:
+			r.Versions = nil
+		case w.Command == runlog.CommandDestroy:
+		case succeeded:
+			r.Deployed(w.Version, now.fingerprint, t.now())
+		case !w.Returning:
+			r.Failed(w.Version, now.fingerprint)
+		}
+		return nil
+	})
+}
+
+// maxWarnings is how many warnings of one deployment become events of the rollout.
+const maxWarnings = 20
+
+func (t *turn) reportWarnings(ctx context.Context, runID string) error {
+	events, err := t.Runs.Log.Events(ctx, runID, "")
+	events = slices.DeleteFunc(events, func(e runlog.Event) bool { return e.Type != runlog.Warned })
+	for _, e := range events[:min(len(events), maxWarnings)] {
+		t.warn("%s", e.Message)
+	}
+	return err
 }
 
 // checkDependencies rejects a stack if one of its dependencies belongs only to other environments and is not deployed in this one. ids
 // are the IDs of the stack's dependencies.
-func (t *turn) checkDependencies(ctx context.Context, target spec.Target, ids []string) error {
+func (t *turn) checkDependencies(ctx context.Context, w builtin.Work, target spec.Target, ids []string) error {
 	for _, other := range t.order.Targets() {
 		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}
-		if !slices.Contains(ids, other.Stack.ID) || other.Stack.Region != "" || other.Place == here {
+		if !slices.Contains(ids, other.Stack.ID) || other.Stack.Region != "" || other.Place == here || has(w.Targets, here) {
 			continue
 		}
-		files, err := stackstate.New(t.Runs.States, t.Runs.Log).Find(ctx, here)
+		files, err := t.states().Find(ctx, here)
 		if err != nil {
 			return err
 		}
@@ -129,18 +293,6 @@ func (t *turn) checkDependencies(ctx context.Context, target spec.Target, ids []
 		}
 	}
 	return nil
-}
-
-// cause describes why a run did not succeed.
-func cause(h runlog.Header) string {
-	if f := h.Failure; f != nil {
-		d := diag.Diagnostic{Summary: f.Summary, Detail: f.Detail}
-		if !slices.Contains(strings.Fields(f.Summary), f.LogicalID) {
-			d.LogicalID = f.LogicalID
-		}
-		return d.Error()
-	}
-	return "the run has ended as " + string(h.Result)
 }
 
 // unchanged returns a failure if the plan of the run has changes.

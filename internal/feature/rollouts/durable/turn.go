@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -54,9 +55,13 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 		t.emit(started(t.order))
 	}
 	if !t.j.ProgramEnded {
-		if next, err = t.runProgram(ctx); err != nil {
-			return nil, err
-		}
+		next, err = t.runProgram(ctx)
+	}
+	if err == nil && next == nil {
+		next, err = t.revert(ctx)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if err := t.flush(ctx); err != nil {
 		return nil, err
@@ -70,15 +75,17 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 	return next, t.j.Save(ctx)
 }
 
-func (t *turn) now() time.Time { return t.Runs.Clock.Now().UTC() }
-
 func (t *turn) late() bool { return t.now().Sub(t.began) > turnTime }
 
 // runProgram runs the program. It returns the step that the program waits for, or nil if the program has succeeded or failed.
 func (t *turn) runProgram(ctx context.Context) (*step, error) {
-	job := isolated.Job{Drivers: t.order.Program(), Arguments: t.order.Arguments(), Recorded: t.j.Replay()}
-	var err error = spec.Failf("program_changed", "the rollout was started with a program that differs from this release's")
-	if rollout.Hash(job.Drivers) == t.order.Hash {
+	if t.order.Revert != nil {
+		t.j.ProgramEnded, t.j.Revert = true, &journal.Revert{Returns: t.order.Start.Returns}
+		return nil, nil
+	}
+	var err error = spec.Failf("program_changed", "the rollout was started with a program that this release does not have")
+	if job, known := isolated.JobFor(t.order.Hash, t.order.Drivers); known {
+		job.Arguments, job.Recorded = t.order.Arguments(), t.j.Replay()
 		err = t.Program(ctx, job, rollout.HostFunc(t.execute), t.print)
 	}
 	if next, waits := errors.AsType[*step](err); waits {
@@ -96,7 +103,8 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 		return nil, err
 	}
 	t.j.ProgramEnded, t.j.Pending = true, nil
-	return nil, nil
+	t.j.Revert, err = t.revertAfterFailure(ctx)
+	return nil, err
 }
 
 // execute executes and records a call that is not in the journal yet. Any error stops the program: a *step until the next turn, an
@@ -105,12 +113,10 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if c.Seq >= maxCalls {
 		return nil, spec.Failf("program_too_long", "%s: the program has made %d calls", c.At, maxCalls)
 	}
-	if c.Kind == rollout.KindReport || c.Kind == rollout.KindRequest {
-		e, err := c.Event()
-		if err != nil {
-			return nil, spec.Failf("program_failed", "%s: %v", c.At, err)
+	if c.Kind == rollout.KindReport {
+		if err := t.report(c); err != nil {
+			return nil, err
 		}
-		t.emit(eventlog.Event{Type: e.Type, Data: e.Data})
 		return t.record(c, rollout.Accepted()) // the outbox delivers the event later
 	}
 	if t.j.Pending == nil {
@@ -132,15 +138,37 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	return answer, t.j.Save(context.WithoutCancel(ctx))
 }
 
+// report emits an event of the program.
+func (t *turn) report(c rollout.Call) error {
+	e, err := c.Event()
+	if err != nil {
+		return spec.Failf("program_failed", "%s: %v", c.At, err)
+	}
+	// The program has made its own checks by now, so their reasons come first. The command line makes these checks too, but a control plane
+	// can't rely on that.
+	if starts := e.Type == rollout.StageStarted || e.Type == rollout.StepStarted; starts && t.order.Start != nil && !hasBegun(t.j.Events) {
+		if problems := flowcheck.Problems(t.order); len(problems) > 0 {
+			t.emit(eventlog.Event{Type: rollout.StepFailed, Data: problems[0]})
+			return &spec.Failure{Reason: problems[0].Reason, Message: problems[0].Error}
+		}
+	}
+	t.emit(eventlog.Event{Type: e.Type, Data: e.Data})
+	return nil
+}
+
 func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 	stop, err := t.Stopped(ctx, t.order.ID)
 	switch {
 	case err != nil:
 		return nil, err
-	case stop != nil && t.j.Pending.Run == "": // a run that has started is followed to its end
+	case stop != nil && len(t.j.Pending.Running()) == 0: // a run that has started is followed to its end
 		return nil, stop
+	case c.Kind == rollout.KindRequest:
+		return rollout.Accepted(), t.ask(ctx, c)
 	case c.Kind == rollout.KindSleep:
-		return nil, t.sleep(c)
+		return t.timedSleep(c)
+	case c.Idempotent:
+		return t.idempotentFunction(ctx, c)
 	case c.Kind == rollout.KindReceive:
 		return t.approval(ctx)
 	case c.Kind == rollout.KindEvaluate:
@@ -199,7 +227,7 @@ func (t *turn) secrets(ctx context.Context) (spec.Secrets, error) {
 	return spec.Unseal(ctx, t.Runs.Vault.Sealer, t.runner.Sealed, openKey(t.order.ID))
 }
 
-// close finishes a rollout that has nothing left to do or to send. It emits the result and deletes the rollout's secrets.
+// close finishes a rollout that has nothing left to do or to send. It emits the result and deletes the callback's token.
 func (t *turn) close(ctx context.Context) error {
 	result := runlog.ResultSucceeded
 	if !t.summary.Complete {
@@ -208,6 +236,9 @@ func (t *turn) close(ctx context.Context) error {
 		result = runlog.ResultPartial
 	}
 	if !t.summary.Over() {
+		if err := t.forgetVersions(ctx); err != nil {
+			t.warn("old versions were not deleted, which the next rollout tries again: %v", err)
+		}
 		t.emit(eventlog.Event{Type: eventlog.Ended, Result: string(result)})
 	}
 	if err := t.flush(ctx); err != nil {

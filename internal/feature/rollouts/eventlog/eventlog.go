@@ -3,6 +3,7 @@
 package eventlog
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -12,10 +13,14 @@ import (
 // The event types that Slipway adds to those of the Starlark engine, each with the fields that it sets. They are not sent to the
 // receiver.
 const (
-	Started         = "com.slipway.rollout_started"  // By; Message is the name of the flow
+	Started         = "com.slipway.rollout_started"  // By, Version; Message is the name of the flow
 	RunStarted      = "com.slipway.run_started"      // Run
+	Planned         = "com.slipway.planned"          // Data is the step, Run; Message counts the changes
 	PolicyDecided   = "com.slipway.policy_decided"   // Data.Resource, Data.DecisionID, Trigger, Result; By is the policy
 	ApprovalDecided = "com.slipway.approval_decided" // the request's Data, Result, By; Message is the comment
+	RevertStarted   = "com.slipway.revert_started"   // Data.Environment, Version
+	RevertSucceeded = "com.slipway.revert_succeeded" // Data.Environment, Version
+	RevertFailed    = "com.slipway.revert_failed"    // Data.Environment, Data.Reason, Data.Error, Version
 	Printed         = "com.slipway.printed"          // Message is what a driver printed
 	Warned          = "com.slipway.warning"          // Message
 	Ended           = "com.slipway.rollout_ended"    // Result; this is the last event
@@ -33,17 +38,27 @@ type Event struct {
 	Trigger string       `json:"trigger,omitempty"`
 	Result  string       `json:"result,omitempty"`
 	By      string       `json:"by,omitempty"`
+	// Version is the ID of the rollout whose assembly is deployed. Until is when an approval request expires.
+	Version string    `json:"versionId,omitempty"`
+	Until   time.Time `json:"until,omitzero"`
 	// Steps lists the steps of the flow. Only the first event has it.
 	Steps []rollout.Data `json:"steps,omitempty"`
 }
 
-// Reported reports whether the event is sent to the receiver.
-func (e Event) Reported() bool { return !strings.HasPrefix(e.Type, "com.slipway.") }
+// RevertReply is the reply channel of the approval request for a revert.
+const RevertReply = "revert"
+
+// Reported reports whether the event is sent to the receiver. For the receiver a rollout ends with its failure, so it learns nothing of a
+// revert.
+func (e Event) Reported() bool {
+	return !strings.HasPrefix(e.Type, "com.slipway.") && e.Data.Reply != RevertReply
+}
 
 // The statuses of a rollout that has not ended. Afterwards, its status is a runlog.Result.
 const (
 	Running = "RUNNING"
 	Waiting = "WAITING" // for an approval
+	Expired = "EXPIRED" // the approval request has timed out while no process was running the rollout
 )
 
 // Summary is the current status of a rollout.
@@ -54,14 +69,37 @@ type Summary struct {
 	Status     string    `json:"status"`
 	StartedAt  time.Time `json:"startedAt"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
-	// Stage, Step and Service are the ones in progress. Approval is the open approval request.
+	// Stage, Step and Service are the ones in progress; Service is the first of several. Approval is the open approval request.
 	Stage    *rollout.Data `json:"stage,omitempty"`
 	Step     *rollout.Data `json:"step,omitempty"`
 	Service  *rollout.Data `json:"service,omitempty"`
 	Approval *rollout.Data `json:"approval,omitempty"`
 	Failure  *rollout.Data `json:"failure,omitempty"`
+	// ApprovalUntil is when the open approval request expires.
+	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
+	// Version is the ID of the rollout whose assembly this one deploys. It differs from ID in a retry, and a revert has none.
+	Version string `json:"version,omitempty"`
+	// Reverts are the finished returns of environments to an earlier version.
+	Reverts []Revert `json:"reverts,omitempty"`
+	// services are all services in progress.
+	services []rollout.Data
 	// Complete is true if all steps have succeeded.
 	Complete bool `json:"-"`
+}
+
+// Revert is the result of returning an environment to a version.
+type Revert struct {
+	Environment string `json:"environment"`
+	Version     string `json:"version"`
+	// Error says why the environment has not returned. It is empty if it has.
+	Error string `json:"error,omitempty"`
+}
+
+// Expire changes the status if the open approval request has timed out. With --local and --direct no process may be there to report that.
+func (s *Summary) Expire(now time.Time) {
+	if s.Status == Waiting && !s.ApprovalUntil.IsZero() && now.After(s.ApprovalUntil) {
+		s.Status = Expired
+	}
 }
 
 // Over reports whether the rollout has ended, so that no more events will follow.
@@ -72,7 +110,7 @@ func (s *Summary) Add(events ...Event) {
 	for _, e := range events {
 		switch e.Type {
 		case Started:
-			s.Flow, s.Caller, s.StartedAt, s.Status = e.Message, e.By, e.Time, Running
+			s.Flow, s.Caller, s.StartedAt, s.Status, s.Version = e.Message, e.By, e.Time, Running, e.Version
 		case rollout.StageStarted:
 			s.Stage = &e.Data
 		case rollout.StageSucceeded, rollout.StageFailed:
@@ -82,15 +120,21 @@ func (s *Summary) Add(events ...Event) {
 		case rollout.StepSucceeded:
 			s.Step = nil
 		case rollout.StepFailed:
-			s.Step, s.Approval, s.Failure, s.Status = nil, nil, &e.Data, Running
+			s.Step, s.Failure = nil, &e.Data
+			s.setApproval(nil, time.Time{})
 		case rollout.ServiceStarted:
-			s.Service = &e.Data
+			s.setServices(append(slices.Clone(s.services), e.Data))
 		case rollout.ServiceSucceeded, rollout.ServiceFailed:
-			s.Service = nil
+			s.setServices(slices.DeleteFunc(slices.Clone(s.services), func(d rollout.Data) bool {
+				return d.Environment == e.Data.Environment && d.Service == e.Data.Service
+			}))
 		case rollout.ApprovalRequested:
-			s.Approval, s.Status = &e.Data, Waiting
+			s.setApproval(&e.Data, e.Until)
 		case ApprovalDecided:
-			s.Approval, s.Status = nil, Running
+			s.setApproval(nil, time.Time{})
+		case RevertSucceeded, RevertFailed:
+			s.Reverts = append(s.Reverts, Revert{Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error})
+			s.setApproval(nil, time.Time{})
 		case rollout.RolloutSucceeded:
 			s.Complete = true
 		case Ended:
@@ -99,7 +143,19 @@ func (s *Summary) Add(events ...Event) {
 	}
 }
 
-// CloseOut returns the events that mark the service, step and stage in progress as failed. It is for a program that has stopped without
+func (s *Summary) setApproval(request *rollout.Data, until time.Time) {
+	if s.Approval, s.ApprovalUntil, s.Status = request, until, Running; request != nil {
+		s.Status = Waiting
+	}
+}
+
+func (s *Summary) setServices(services []rollout.Data) {
+	if s.services, s.Service = services, nil; len(services) > 0 {
+		s.Service = &services[0]
+	}
+}
+
+// CloseOut returns the events that mark the services, step and stage in progress as failed. It is for a program that has stopped without
 // emitting them.
 func (s *Summary) CloseOut(reason, message string) []Event {
 	var out []Event
@@ -108,8 +164,8 @@ func (s *Summary) CloseOut(reason, message string) []Event {
 		data.Reason, data.Error = reason, message
 		out = append(out, Event{Type: event, Data: data})
 	}
-	if s.Service != nil {
-		failed(rollout.ServiceFailed, s.Service)
+	for _, service := range s.services {
+		failed(rollout.ServiceFailed, &service)
 	}
 	switch {
 	case s.Failure != nil || s.Complete:

@@ -1,8 +1,9 @@
 package eventlog
 
 import (
-	"encoding/json"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -13,28 +14,13 @@ const (
 	longestName = 100
 )
 
-// Steps lists the steps of a flow, so that users can see what is still to come. It returns nil for a malformed flow, whose errors the
-// program reports.
-func Steps(flow any) []rollout.Data {
-	type step struct {
-		Type, Name, Environment string
-		Steps                   []step
-	}
-	var top step
-	if body, err := json.Marshal(flow); err != nil || json.Unmarshal(body, &top) != nil {
-		return nil
-	}
+// Steps lists the steps that a rollout will run, so that users can see what is still to come.
+func Steps(o *spec.Order) []rollout.Data {
+	short := func(name string) string { return construct.Tail(name, longestName) }
 	var list []rollout.Data
-	add := func(s step, stage string, position ...int) {
-		short := func(name string) string { return construct.Tail(name, longestName) }
-		list = append(list, rollout.Data{Position: position, Stage: short(stage), StepType: short(s.Type), Environment: short(s.Environment)})
-	}
-	for i, outer := range top.Steps {
-		if len(outer.Steps) == 0 {
-			add(outer, "", i)
-		}
-		for j, inner := range outer.Steps {
-			add(inner, outer.Name, i, j)
+	for _, s := range o.Steps() {
+		if o.Start == nil || s.Position[0] >= o.Start.FirstStep {
+			list = append(list, rollout.Data{Position: s.Position, Stage: short(s.Stage), StepType: short(s.Type), Environment: short(strings.Join(s.Environments, ", "))})
 		}
 	}
 	return list[:min(len(list), mostSteps)]

@@ -21,7 +21,7 @@ steps: [
   {ROLL}, {ROLL, environment: 7, environments: whatever}, {WAIT, seconds: 0}, {APPROVAL},
   {STAGE, name: s, on_failure: revert, steps: [
     {type: com.slipway.steps.probe, url: "https://app.test"}, {WAIT, seconds: 5}, {APPROVAL, reason: why},
-    {DEPLOY, environments: [a, b]}, {type: com.slipway.steps.bake, environments: [a]}, {type: com.slipway.steps.revert, environments: [b]}]}]}`
+    {DEPLOY, environments: [a, b]}, {type: com.slipway.steps.bake, environments: [a]}]}]}`
 
 func TestTheSchemaAcceptsEveryDocumentedForm(t *testing.T) {
 	expect(t, flowcheck.Problems(order(t, everyForm, twoRegions)))

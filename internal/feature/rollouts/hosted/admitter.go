@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
@@ -14,6 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -54,8 +59,10 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	case err != nil:
 	case m.Version != spec.Documents.Newest:
 		err = unreadable(fmt.Sprintf("its version is %d, and this control plane reads version %d", m.Version, spec.Documents.Newest))
-	case !spec.ValidID(m.Rollout):
+	case !spec.ValidID(m.Rollout) && m.Query != spec.QueryVersions:
 		err = unreadable("it names no rollout")
+	case m.Query != "":
+		return d.answer(ctx, grant, key, m)
 	case m.Order != nil:
 		err = d.begin(ctx, grant, key, m)
 	case m.Decision != nil:
@@ -74,6 +81,30 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 		return err
 	}
 	return d.Engine.Reconcile(ctx, m.Rollout)
+}
+
+// answer writes the response to a query into the caller's reports. A plan has property values, so it needs the right to plan or to approve.
+func (d Admitter) answer(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
+	var response any
+	switch m.Query {
+	case spec.QueryVersions:
+		response, err = d.Engine.Versions(ctx, grant.Covers)
+	case spec.QueryPlans:
+		response, err = d.Engine.Plans(ctx, m.Rollout, func(stack runlog.StackRef) bool {
+			return grant.Stack(admission.Ask{Command: admission.CommandApprove, Stack: stack}) == nil ||
+				grant.Stack(admission.Ask{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Stack: stack}) == nil
+		})
+	default:
+		err = unreadable("its query is not known")
+	}
+	if err != nil {
+		return err
+	}
+	body, err := format.Marshal(response)
+	if err != nil {
+		return err
+	}
+	return d.Admission.Reports.Finished(ctx, run.Request{RunID: strings.TrimSuffix(path.Base(key), ".json"), From: key}, request.TaskReport{Body: body})
 }
 
 func unreadable(why string) error {

@@ -39,8 +39,10 @@ func Serve() {
 
 // New connects rollouts to a control plane. It makes no requests.
 func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Admitter {
+	bucket := s3.NewClient(cfg, "")
 	uploads := &admission.Desk{
-		Engine: p.Engine, Bucket: s3.NewClient(cfg, ""), Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
+		Engine: p.Engine, Bucket: bucket, Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
+		Reports: &admission.Reports{API: bucket, Bucket: env.UploadsBucket, Account: env.Account()},
 	}
 	p.Engine.Admission = uploads
 	clients := &controlplane.Accounts{Base: cfg, Own: env.Account()}

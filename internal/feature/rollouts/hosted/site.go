@@ -2,15 +2,22 @@ package hosted
 
 import (
 	"context"
+	"errors"
+	"os"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms/cloudwatch"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Site allows a rollout to do what the current admission policy allows the rollout's caller to do.
@@ -21,26 +28,89 @@ type Site struct {
 
 var _ durable.Site = Site{}
 
+func (s Site) kept() kept.Store {
+	return kept.Store{Objects: s.Admission.Engine.Objects, Sealer: s.Admission.Engine.Vault.Sealer}
+}
+
 // MayWork implements durable.Site.
 func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
-	if err != nil {
-		return err
+	for _, t := range w.Targets {
+		if err == nil {
+			err = grant.Stack(admission.Ask{Command: w.Command, Of: w.Of, Stack: t.Place, Options: w.Options, Role: t.Role})
+		}
 	}
-	return grant.Stack(admission.Ask{Command: w.Command, Of: w.Of, Stack: w.Place, Options: w.Options, Role: w.Role})
+	return err
 }
 
-// Request implements durable.Site.
+// Request implements durable.Site. A return uses the kept assembly, because the upload may have expired.
 func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error) {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {
 		return run.Request{}, err
 	}
-	return grant.Request(ctx, admission.Submission{
-		RunID: runID, Assembly: o.Origin.Assembly, Images: o.Origin.Images, Region: w.Place.Region, Role: w.Role,
-		Caller: strings.TrimSuffix(o.Caller, " as "+grant.Principal()), Commit: o.Origin.Commit,
-		Stacks: []admission.Stack{{ID: w.Stack.ID, Name: w.Stack.Name, DisplayName: w.Stack.Path, TerminationProtection: w.Stack.TerminationProtection}},
-	}, w.Submission, w.Place.Account)
+	account, region := w.Home()
+	sub := admission.Submission{
+		RunID: runID, Assembly: o.Origin.Assembly, Images: o.Origin.Images, Region: region, Role: w.Targets[0].Role,
+		Caller: strings.TrimSuffix(o.Caller, " as "+grant.Principal()), Commit: w.Commit,
+	}
+	for _, t := range w.Targets {
+		sub.Stacks = append(sub.Stacks, admission.Stack{
+			ID: t.Stack.ID, Name: t.Stack.Name, DisplayName: t.Stack.Path, Account: t.Place.Account, Region: t.Place.Region,
+			TerminationProtection: t.Stack.TerminationProtection,
+		})
+	}
+	if !w.Returning {
+		return grant.WithUploadsOf(o.Origin.FirstUpload).Request(ctx, sub, w.Submission, account)
+	}
+	dir, err := os.MkdirTemp("", "slipway-version-")
+	if err != nil {
+		return run.Request{}, err
+	}
+	defer os.RemoveAll(dir)
+	if _, err := s.kept().Extract(ctx, w.Version, dir, false); err != nil {
+		return run.Request{}, err
+	}
+	asm, err := assembly.Read(dir)
+	if err != nil {
+		return run.Request{}, diag.From(err)
+	}
+	return grant.RequestFrom(ctx, asm, sub, w.Submission, account)
+}
+
+// Keep implements durable.Site. It copies the manifests and templates out of the upload. A retry needs the upload itself, for its assets.
+func (s Site) Keep(ctx context.Context, o *spec.Order) error {
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	if err != nil {
+		return err
+	}
+	err = grant.WithUploadsOf(o.Origin.FirstUpload).Assembly(ctx, o.Origin.Assembly, func(asm *assembly.Assembly) error {
+		if o.Retry == nil {
+			return s.kept().PutAssembly(ctx, o.ID, asm, nil)
+		}
+		_, err := s.kept().Manifest(ctx, o.Version())
+		return err
+	})
+	if _, refused := errors.AsType[diag.Diagnostics](err); o.Retry != nil && (refused || errors.Is(err, kept.ErrAbsent)) {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Summary: "the assembly of rollout " + o.Version() + " is not available",
+			Detail: "the rollout ended more than a week ago, its upload has expired, or it ran with --direct", Next: "Start a new rollout.",
+		}}
+	}
+	return err
+}
+
+// Alarms implements durable.Site. A caller that may plan a stack may read the alarms of its account and region, under the same role.
+func (s Site) Alarms(ctx context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error) {
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	if err != nil {
+		return nil, err
+	}
+	role, err := grant.Role(admission.Ask{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Stack: at.Place, Role: at.Role})
+	if err != nil {
+		return nil, err
+	}
+	return cloudwatch.Reader(s.Accounts, run.Acting{Role: role, RunID: o.ID, Stack: at.Place}), nil
 }
 
 // MayReach implements durable.Site.

@@ -47,16 +47,88 @@ type Entry struct {
 // Pending is the call that follows the last entry. It has started but has no result yet.
 type Pending struct {
 	Since time.Time `json:"since"`
-	// Run is the ID of the run that performs the call. Execution is the name of the execution that submitted the run.
+	// Jobs are the runs that the call needs.
+	Jobs []*Job `json:"jobs,omitempty"`
+	// Run and Execution are those of the only Job, as release 0.2.0 stored it.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"carrier,omitempty"`
 	// Lease is acquired before a function is called. If the lease has ended, the outcome of the call is unknown.
 	Lease *runlog.Lease `json:"lease,omitempty"`
 }
 
+// Job is a deployment, destroy or plan that the pending call needs. It takes more than one run if a run is interrupted.
+type Job struct {
+	Key string `json:"key"`
+	// Run is the ID of the current run, and Execution is the name of the execution that submitted it. Attempts counts the runs that were
+	// refused because another run came first.
+	Run       string `json:"run,omitempty"`
+	Execution string `json:"execution,omitempty"`
+	Attempts  int    `json:"attempts,omitempty"`
+	// States are the states that the run starts from, by runlog.StackRef.String.
+	States map[string]State `json:"states,omitempty"`
+	// Done is true once the job has its result. Failure is nil if it has succeeded. Deployed lists the services that a failed deployment has
+	// deployed nevertheless.
+	Done     bool          `json:"done,omitempty"`
+	Failure  *spec.Failure `json:"failure,omitempty"`
+	Deployed []string      `json:"deployed,omitempty"`
+}
+
+// State identifies the state of a stack. Both fields are "" if there is none. Content stays the same if the state is only rewritten or moved.
+type State struct {
+	ETag    string `json:"etag,omitempty"`
+	Content string `json:"content,omitempty"`
+}
+
+// Running returns the IDs of the runs whose end the call waits for.
+func (p *Pending) Running() (ids []string) {
+	if p == nil {
+		return nil
+	}
+	if p.Run != "" {
+		ids = append(ids, p.Run)
+	}
+	for _, job := range p.Jobs {
+		if job.Run != "" && !job.Done {
+			ids = append(ids, job.Run)
+		}
+	}
+	return ids
+}
+
+// Plan is the plan of a step in one environment, or of a return. The deployment is bound to it.
+type Plan struct {
+	// Key identifies the step and the environment. Reply is the approval request that shows the plan.
+	Key   string       `json:"key"`
+	Reply string       `json:"reply"`
+	Step  rollout.Data `json:"step"`
+	// Run is the plan's run, and Failure says why there is no plan. Version is set for a return.
+	Run     string        `json:"run,omitempty"`
+	Failure *spec.Failure `json:"failure,omitempty"`
+	Version string        `json:"to,omitempty"`
+	// Stacks are the step's stacks, and States are their states when they were planned.
+	Stacks []runlog.StackRef `json:"stacks"`
+	States map[string]State  `json:"states,omitempty"`
+}
+
+// Revert is the progress of returning environments to their previous version.
+type Revert struct {
+	Returns []spec.Return `json:"returns"`
+	// Planned is true once all returns have their plan, and an approval has been requested if one is needed. Next is the index of the
+	// return that is deployed next.
+	Planned bool `json:"planned,omitempty"`
+	Next    int  `json:"next,omitempty"`
+}
+
+// Open reports whether returns are left. r may be nil.
+func (r *Revert) Open() bool { return r != nil && r.Next < len(r.Returns) }
+
 // Head is the mutable part of the journal: the call in progress and the delivery status of the events.
 type Head struct {
 	Pending *Pending `json:"pending,omitempty"`
+	// Plans are the plans that approvers have been shown, and that steps may still need.
+	Plans []Plan `json:"plans,omitempty"`
+	// Revert follows the program if a stage reverts on failure. It replaces the program in the rollout of `slipway rollout revert`.
+	Revert *Revert `json:"revert,omitempty"`
 	// Logged counts the events in the run log. Sent counts the events that were delivered to the receiver or given up on.
 	Logged int `json:"logged"`
 	Sent   int `json:"sent"`

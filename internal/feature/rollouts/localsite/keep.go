@@ -1,13 +1,18 @@
 package localsite
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -15,10 +20,14 @@ import (
 
 func (s Site) folder(id string) string { return filepath.Join(s.Dir, id) }
 
-// Keep creates the rollout's directory and copies the assembly, if there is one, into it. Production then gets exactly what staging got,
-// even if the app is synthesized again in between.
-func (s Site) Keep(id string, asm *assembly.Assembly) error {
-	if err := os.MkdirAll(s.folder(id), 0o700); err != nil || asm == nil {
+func (s Site) kept() kept.Store {
+	return kept.Store{Objects: s.Runs.Objects, Sealer: s.Runs.Vault.Sealer}
+}
+
+// Copy copies the assembly of a new rollout into its directory. Production then gets exactly what staging got, even if the app is
+// synthesized again in between.
+func (s Site) Copy(id string, asm *assembly.Assembly) error {
+	if err := os.MkdirAll(s.folder(id), 0o700); err != nil {
 		return err
 	}
 	paths := asm.Documents()
@@ -66,11 +75,84 @@ func (n needed) ReadDir(name string) ([]fs.DirEntry, error) {
 func (n needed) ReadLink(name string) (string, error)   { return fs.ReadLink(n.FS, name) }
 func (n needed) Lstat(name string) (fs.FileInfo, error) { return fs.Lstat(n.FS, name) }
 
-// Keeps reports whether this machine has the directory of a rollout.
-func (s Site) Keeps(id string) bool {
-	_, err := os.Stat(s.folder(id))
+// Keep implements durable.Site. It stores what Copy has copied.
+func (s Site) Keep(ctx context.Context, o *spec.Order) error {
+	if o.Version() != o.ID {
+		m, err := s.kept().Manifest(ctx, o.Version())
+		if errors.Is(err, kept.ErrAbsent) || err == nil && m.Whole == 0 {
+			return diag.Diagnostics{{
+				Severity: diag.Error, Summary: "the assembly of rollout " + o.Version() + " is not available",
+				Detail: "the rollout ended more than a week ago, or a control plane has run it", Next: "Start a new rollout, or run this one again in the same mode.",
+			}}
+		}
+		return err
+	}
+	asm, err := assembly.Read(s.folder(o.ID))
+	if err != nil {
+		return diag.From(err)
+	}
+	return s.kept().PutAssembly(ctx, o.ID, asm, os.DirFS(asm.Dir))
+}
+
+// fetch returns the directory with the assembly of a version, and whether that has its assets. If this machine has no such directory, fetch
+// extracts it from the state bucket.
+func (s Site) fetch(ctx context.Context, o *spec.Order, version string) (dir string, assets bool, err error) {
+	if dir, assets = s.folder(o.ID), true; version != o.ID {
+		m, err := s.kept().Manifest(ctx, version)
+		if err != nil {
+			return "", false, err
+		}
+		dir, assets = dir+"-"+version, m.Whole > 0
+	}
+	if exists(dir) {
+		return dir, assets, nil
+	}
+	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
+		return "", false, err
+	}
+	partial, err := os.MkdirTemp(s.Dir, o.ID+"-partial")
+	if err != nil {
+		return "", false, err
+	}
+	defer os.RemoveAll(partial)
+	if assets, err = s.kept().Extract(ctx, version, partial, true); err == nil {
+		err = os.Rename(partial, dir)
+	}
+	return dir, assets, err
+}
+
+func exists(dir string) bool {
+	_, err := os.Stat(dir)
 	return err == nil
 }
 
-// Release implements durable.Site.
-func (s Site) Release(id string) error { return os.RemoveAll(s.folder(id)) }
+// CanFetch reports whether this machine can get the assembly of a rollout. Release 0.2.0 kept it only on the machine that began the rollout.
+func (s Site) CanFetch(o *spec.Order) bool {
+	return o.Start != nil || len(o.Stacks) == 0 || exists(s.folder(o.ID))
+}
+
+// Copied lists the rollouts of which this machine has had a directory since before a time.
+func (s Site) Copied(before time.Time) (ids []string) {
+	entries, _ := os.ReadDir(s.Dir) // without the directory there are none
+	for _, e := range entries {
+		id, _, _ := strings.Cut(e.Name(), "-")
+		if info, err := e.Info(); err == nil && spec.ValidID(id) && info.ModTime().Before(before) {
+			ids = append(ids, id)
+		}
+	}
+	return slices.Compact(ids)
+}
+
+// Release implements durable.Site. It removes this machine's copies.
+func (s Site) Release(id string) error {
+	entries, err := os.ReadDir(s.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), id) {
+			err = errors.Join(err, os.RemoveAll(s.folder(e.Name())))
+		}
+	}
+	return err
+}

@@ -16,7 +16,7 @@ func TestOnlyWhatStaysTheSameIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	keep := func(a assembly.Asset) error {
-		return site.Keep("1", &assembly.Assembly{Dir: dir, Stacks: []*assembly.Stack{{Assets: []assembly.Asset{a}}}})
+		return site.Copy("1", &assembly.Assembly{Dir: dir, Stacks: []*assembly.Stack{{Assets: []assembly.Asset{a}}}})
 	}
 	for why, a := range map[string]assembly.Asset{"outside of it": {Path: t.TempDir()}, "built by a command": {Executable: []string{"make"}}} {
 		if err := keep(a); err == nil || !strings.Contains(err.Error(), why) {

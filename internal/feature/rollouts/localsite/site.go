@@ -1,11 +1,12 @@
-// Package localsite implements durable.Site for --local and --direct. A rollout may do whatever its caller may do, and its assembly is kept
-// in a directory on this machine.
+// Package localsite implements durable.Site for --local and --direct. A rollout may do whatever its caller may do. Its assembly is in the
+// state bucket, and each machine that runs the rollout has a copy in a directory.
 package localsite
 
 import (
 	"context"
 	"os/exec"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
@@ -22,44 +23,69 @@ type Site struct {
 	Runs *run.Engine
 	// Dir has a subdirectory for each open rollout.
 	Dir string
-	// Accounts is nil with simulated AWS.
-	Accounts invoke.Accounts
+	// Accounts is nil with simulated AWS. CloudWatch returns the reader of the alarms in an account and region of AWS.
+	Accounts   invoke.Accounts
+	CloudWatch func(as run.Acting) alarms.Reader
 }
 
 var _ durable.Site = Site{}
 
-// MayWork implements durable.Site. It checks that there are credentials for the stack's account.
+// MayWork implements durable.Site. It checks that there are credentials for the accounts of the stacks.
 func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error {
 	if s.Runs.Roles == nil {
 		return nil
 	}
-	denial, err := s.Runs.Roles.Check(run.WithActing(ctx, run.Acting{Role: run.Role{ARN: w.Role}, RunID: o.ID, Stack: w.Place}), w.Place.Account)
-	if denial == nil {
-		return err
+	for _, t := range w.Targets {
+		denial, err := s.Runs.Roles.Check(run.WithActing(ctx, actingFor(o, t)), t.Place.Account)
+		if err != nil {
+			return err
+		}
+		if denial != nil {
+			if t.Role == "" {
+				denial.Next = "Give the environment " + t.Environment + " a role there."
+			}
+			return diag.Diagnostics{*denial}
+		}
 	}
-	if w.Role == "" {
-		denial.Next = "Give the environment " + w.Environment + " a role there."
-	}
-	return diag.Diagnostics{*denial}
+	return nil
+}
+
+func actingFor(o *spec.Order, t spec.Target) run.Acting {
+	return run.Acting{Role: run.Role{ARN: t.Role}, RunID: o.ID, Stack: t.Place}
 }
 
 // Request implements durable.Site.
 func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error) {
-	asm, err := assembly.Read(s.folder(o.ID))
+	dir, assets, err := s.fetch(ctx, o, w.Version)
+	if err != nil {
+		return run.Request{}, err
+	}
+	asm, err := assembly.Read(dir)
 	if err != nil {
 		return run.Request{}, diag.From(err)
 	}
-	w.Commit = o.Origin.Commit
-	desk := submit.Desk{
-		Engine: s.Runs, Account: w.Place.Account, Region: w.Place.Region, Holder: s.Runs.Holder, RunID: runID,
-		OwnStorage: o.Origin.OwnStorage,
+	roles := map[string]*run.Role{}
+	for _, t := range w.Targets {
+		if s.Accounts != nil && t.Role != "" {
+			roles[t.Stack.ID] = &run.Role{ARN: t.Role}
+		}
 	}
-	if s.Accounts == nil {
-		w.Options.DeleteRetained = w.Command == runlog.CommandDestroy
-	} else if w.Role != "" {
-		desk.Role = &run.Role{ARN: w.Role}
+	desk := submit.Desk{Engine: s.Runs, Holder: s.Runs.Holder, RunID: runID, OwnStorage: o.Origin.OwnStorage, Accounts: &submit.Accounts{ByStack: roles}}
+	desk.Account, desk.Region = w.Home()
+	w.Options.SkipAssets = w.Options.SkipAssets || !assets
+	w.Options.DeleteRetained = s.Accounts == nil && (w.Command == runlog.CommandDestroy || w.Of == runlog.CommandDestroy)
+	return desk.Prepare(ctx, asm, spec.Among(asm, w.Targets...), w.Submission)
+}
+
+// Alarms implements durable.Site.
+func (s Site) Alarms(_ context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error) {
+	switch {
+	case s.Accounts == nil:
+		return alarms.Simulated{Objects: s.Runs.Objects, Clock: s.Runs.Clock}.In(at.Place.Account, at.Place.Region), nil
+	case s.CloudWatch == nil:
+		return nil, diag.Errorf("alarms can't be read", "this program has no client for CloudWatch")
 	}
-	return desk.Prepare(ctx, asm, spec.Among(asm, w.Target), w.Submission)
+	return s.CloudWatch(actingFor(o, at)), nil
 }
 
 // MayReach implements durable.Site.

@@ -30,17 +30,25 @@ type Input struct {
 	Trigger  string `json:"trigger"`
 	Resource string `json:"resource"`
 	// Ledger lists the stages that have ended, each as {environment, outcome}.
-	Ledger any `json:"ledger"`
-	// Environment has the name of the current stage, or "" outside a stage.
-	Environment struct {
-		Tier string `json:"tier"`
-	} `json:"environment"`
+	Ledger      any         `json:"ledger"`
+	Environment Environment `json:"environment"`
+	// StepType is the type of the step that is judged, or "" for a stage or the whole rollout.
+	StepType string `json:"step_type"`
 	// Approval is {decision_id, actor} if an approval was requested and given at this boundary, and null otherwise.
 	Approval   any    `json:"approval"`
 	VersionSet any    `json:"version_set"`
 	Caller     string `json:"caller"`
 	// Time is in RFC 3339 format.
 	Time string `json:"time"`
+}
+
+// Environment says where a stage or a step works. A field is "" if it is not known.
+type Environment struct {
+	// Tier is the name of the stage. For a step outside a stage, it is the name of the environment.
+	Tier    string `json:"tier"`
+	Name    string `json:"name"`
+	Account string `json:"account"`
+	Region  string `json:"region"`
 }
 
 // Verdict parses the result of a policy, which is a verdict, a boolean, or an object with "verdict" and "reason".

@@ -5,7 +5,7 @@ import "github.com/slipway-cdk/slipway/pkg/format"
 // Documents is the versioned format of messages and of everything that is stored for rollouts.
 var Documents = format.Document{Member: "version", Newest: 1}
 
-// Message is what a caller uploads to a control plane: a spec, a decision or a cancellation.
+// Message is what a caller uploads to a control plane: a spec, a decision, a cancellation or a query.
 type Message struct {
 	Version int    `json:"version"`
 	Rollout string `json:"rollout"`
@@ -16,4 +16,12 @@ type Message struct {
 	Sealed   []byte    `json:"sealed,omitempty"`
 	Decision *Decision `json:"decision,omitempty"`
 	Cancel   bool      `json:"cancel,omitempty"`
+	// Query is QueryPlans or QueryVersions. The response is the caller's report with the ID of the message.
+	Query string `json:"query,omitempty"`
 }
+
+// The queries. QueryVersions is about no particular rollout.
+const (
+	QueryPlans    = "plans"
+	QueryVersions = "versions"
+)

@@ -46,6 +46,75 @@ type Order struct {
 	Stacks      []Stack `json:"stacks,omitempty"`
 	StateFormat int     `json:"stateFormat,omitempty"`
 	Origin      Origin  `json:"origin"`
+
+	// Retry is set for a rollout that runs a failed one again, and Revert for one that returns environments to an earlier version. For
+	// these, the caller leaves out the flow and the stacks, and the engine fills them in.
+	Retry  *Retry  `json:"retry,omitempty"`
+	Revert *Revert `json:"revert,omitempty"`
+	// Start is what the engine has determined when it began the rollout. It is nil if release 0.2.0 began it.
+	Start *Start `json:"start,omitempty"`
+}
+
+// Retry names a failed rollout to run again.
+type Retry struct {
+	Of string `json:"of"`
+	// AllowStale makes the rollout count as a new one, so that it may overwrite what was deployed after the failed one began.
+	AllowStale bool `json:"allowStale,omitempty"`
+}
+
+// Revert names the environments to return to an earlier version.
+type Revert struct {
+	Environments []string `json:"environments"`
+	// Stack selects one of several apps whose environments have the same name. To is a version, or "" for the previous one.
+	Stack string `json:"stack,omitempty"`
+	To    string `json:"to,omitempty"`
+	// Review makes the rollout wait for approval even if no data is at risk.
+	Review bool `json:"review,omitempty"`
+}
+
+// Start is the part of a spec that the engine fills in. It ignores what a caller sends here.
+type Start struct {
+	// Version is the ID of the rollout whose assembly and parameters are deployed. Only a retry has another one than its own.
+	Version string `json:"versionId"`
+	// Rank orders rollouts by age. A rollout never overwrites what one with a greater rank has deployed.
+	Rank string `json:"rank"`
+	// Baseline identifies the content of each stack's state when the rollout began, by runlog.StackRef.String. It is "" without state.
+	Baseline map[string]string `json:"baseline,omitempty"`
+	// FirstStep is the index of the top-level step that a retry begins with.
+	FirstStep int `json:"firstStep,omitempty"`
+	// Returns are the deployments of a revert.
+	Returns []Return `json:"returns,omitempty"`
+}
+
+// Return is a deployment that takes stacks of one environment back to an earlier version.
+type Return struct {
+	Environment string `json:"environment"`
+	// From is the version that the stacks have, and To is the one that they get.
+	From    string   `json:"from"`
+	To      string   `json:"to"`
+	Targets []Target `json:"targets"`
+	// Options are the options of the deploy step that deployed the earlier version.
+	Options map[string]any `json:"options,omitempty"`
+	// Replace is true if a later version was deployed with the option replace, which its return then needs too.
+	Replace bool `json:"replace,omitempty"`
+	// Cautions are reasons to wait for an approval that the plan does not show.
+	Cautions []string `json:"cautions,omitempty"`
+}
+
+// Version returns the ID of the rollout whose assembly and parameters this one deploys.
+func (o *Order) Version() string {
+	if o.Start == nil {
+		return o.ID
+	}
+	return o.Start.Version
+}
+
+// Rank returns Start.Rank. Without a Start, it returns the rank that follows from the time at which the rollout began.
+func (o *Order) Rank() string {
+	if o.Start == nil {
+		return o.CreatedAt.UTC().Format("20060102T150405.000") + "-" + o.ID
+	}
+	return o.Start.Rank
 }
 
 // Origin is the part of a spec that the plane fills in.
@@ -65,6 +134,8 @@ type Origin struct {
 	Upload   string            `json:"upload,omitempty"`
 	Assembly string            `json:"assembly,omitempty"`
 	Images   map[string]string `json:"images,omitempty"`
+	// FirstUpload is the Upload of the rollout that a retry repeats. The assembly and the images are below that caller's prefix.
+	FirstUpload string `json:"firstUpload,omitempty"`
 }
 
 // Function is a Lambda function, or a program on the machine that runs the rollout.
@@ -129,11 +200,15 @@ func (o *Order) Program() []rollout.Driver {
 // Arguments returns the arguments of the Starlark engine's main function. The callback token is a placeholder. It is always set, because
 // events always go to the run log, and the program never needs the real token.
 func (o *Order) Arguments() map[string]any {
-	return map[string]any{
+	arguments := map[string]any{
 		"flow_definition": o.Flow, "environments": o.Environments, "version_set": o.VersionSet,
 		"callback_token": "kept by the host", "rollout_id": o.PublicID(), "organization_id": o.Organization,
 		"feature_flags": map[string]any{"hitl": true, "governance": len(o.Policies) > 0}, "approval_timeout": o.ApprovalTimeout,
 	}
+	if o.Start != nil {
+		arguments["first_step"] = o.Start.FirstStep
+	}
+	return arguments
 }
 
 // Failure is the reason why a rollout can't continue, in the form that drivers and events use.

@@ -33,13 +33,14 @@ func StacksOf(asm *assembly.Assembly) []Stack {
 
 // Target is a service in an environment, resolved to a stack and the account and region that it is deployed to.
 type Target struct {
-	Environment, Service string
-	Stack                Stack
-	Place                runlog.StackRef
+	Environment string          `json:"environment"`
+	Service     string          `json:"service"`
+	Stack       Stack           `json:"stack"`
+	Place       runlog.StackRef `json:"place"`
 	// Role is the ARN of the requested role, or "" to let the plane choose.
-	Role string
+	Role string `json:"role,omitempty"`
 	// Placed is true if the environment names an account or a region.
-	Placed bool
+	Placed bool `json:"-"`
 }
 
 // Members returns the object at a path in a JSON value, or nil if there is none.
@@ -167,6 +168,11 @@ func (o *Order) stack(environment, service string) (Stack, error) {
 // Targets returns the services of all environments that resolve to stacks, dependencies first. The rollout can work on no other stack.
 func (o *Order) Targets() []Target {
 	var out []Target
+	if o.Start != nil {
+		for _, r := range o.Start.Returns {
+			out = append(out, r.Targets...)
+		}
+	}
 	for environment, settings := range Members(o.Flow, "environments") {
 		for service := range Members(settings, "services") {
 			if t, err := o.Target(environment, service); err == nil {
@@ -178,6 +184,26 @@ func (o *Order) Targets() []Target {
 		return cmp.Or(slices.Index(o.Stacks, a.Stack)-slices.Index(o.Stacks, b.Stack), cmp.Compare(a.Environment, b.Environment), cmp.Compare(a.Service, b.Service))
 	})
 	return out
+}
+
+// Services resolves some services of an environment, or all of them if names is nil. Dependencies come first. The error is a *Failure.
+func (o *Order) Services(environment string, names []string) ([]Target, error) {
+	if names == nil {
+		names = slices.Sorted(maps.Keys(Members(o.Flow, "environments", environment, "services")))
+	}
+	if len(names) == 0 {
+		return nil, Failf("environment_invalid", "the flow has no services in the environment %s", environment)
+	}
+	var out []Target
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		t, err := o.Target(environment, name)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, t)
+	}
+	slices.SortStableFunc(out, func(a, b Target) int { return slices.Index(o.Stacks, a.Stack) - slices.Index(o.Stacks, b.Stack) })
+	return out, nil
 }
 
 // Among returns the stacks of an assembly that are among the targets.

@@ -1,0 +1,102 @@
+package command
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+)
+
+func newRolloutRetry(env *environment, global *globalFlags) *cobra.Command {
+	f, allowStale := &rolloutRunFlags{}, false
+	cmd := &cobra.Command{
+		Use:   "retry ROLLOUT",
+		Short: "Run a failed rollout again from the stage that failed",
+		Long: `Retry starts a new rollout with the assembly, the parameters and the flow of a failed one. It skips the stages that have
+succeeded. It repeats the last approval before the failed stage, with new plans. It does not run the app.
+
+The retry is as old as the failed rollout, so it fails as stale if something newer has been deployed since.`,
+		Example: `  slipway rollout retry latest --local
+
+  # Overwrite what was deployed after the failed rollout began
+  slipway rollout retry 261226040701878845 --allow-stale`,
+	}
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&allowStale, "allow-stale", false, "overwrite what was deployed after the failed rollout began")
+		f.registerReceiver(fs)
+	})
+	f.registerWaiting(cmd)
+	return env.aboutRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+		return env.beginWithoutApp(ctx, p, f, &spec.Order{Retry: &spec.Retry{Of: r.ID, AllowStale: allowStale}})
+	})
+}
+
+func newRolloutRevert(env *environment, global *globalFlags) *cobra.Command {
+	f, revert := &rolloutRunFlags{}, &spec.Revert{}
+	cmd := &cobra.Command{
+		Use:   "revert ENVIRONMENT…",
+		Short: "Return environments to their previous version",
+		Long: `Revert deploys the version that an environment had before its last rollout, with that version's parameters. It does not run
+the app. The revert is a rollout of its own. It waits for "slipway rollout approve" if its plan deletes or replaces a stateful
+resource, or if it discards a deploy that no rollout made. "slipway rollout list" shows the versions.
+
+To undo a single failed deploy, use "slipway rollback".`,
+		Example: `  slipway rollout revert production --local
+
+  # Choose the version, and read the plan first
+  slipway rollout revert production-eu production-us --to 261226040701878845 --review --until-approval`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return usage(cmd.CommandPath()+" needs an ENVIRONMENT", "`slipway rollout list` shows the environments.")
+			}
+			return nil
+		},
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			for _, name := range args {
+				if !slices.Contains(revert.Environments, name) {
+					revert.Environments = append(revert.Environments, name)
+				}
+			}
+			return env.withPlane(ctx, global, func(p Plane) (err error) {
+				if revert.To != "" && !spec.ValidID(revert.To) {
+					if revert.To, err = findRollout(ctx, p, revert.To); err != nil {
+						return err
+					}
+				}
+				return env.beginWithoutApp(ctx, p, f, &spec.Order{Name: "revert " + strings.Join(revert.Environments, " "), Revert: revert})
+			})
+		},
+	}
+	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
+		fs.StringVar(&revert.To, "to", "", "return to this `VERSION` (default: the previous one)")
+		fs.StringVar(&revert.Stack, "stack", "", "choose the app with this `STACK`, if several have an environment of that name")
+	})
+	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&revert.Review, "review", false, "wait for an approval of the plan in any case")
+	})
+	f.registerWaiting(cmd)
+	jsonFlag(cmd, new(bool), "print one JSON document at the end")
+	return cmd
+}
+
+// beginWithoutApp starts a rollout of a version that the plane has kept.
+func (env *environment) beginWithoutApp(ctx context.Context, p Plane, f *rolloutRunFlags, o *spec.Order) error {
+	token, err := f.check(env.getenv)
+	if err != nil {
+		return err
+	}
+	if _, err := rolloutQueriesOf(p); err != nil {
+		return err
+	}
+	if err := env.ready(ctx, p); err != nil {
+		return err
+	}
+	return env.beginRollout(ctx, p, f, o, spec.Secrets{Token: token}, nil)
+}

@@ -1,0 +1,54 @@
+package command
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+)
+
+func newSandboxSetAlarm(env *environment, global *globalFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "set-alarm NAME STATE",
+		Short: "Set the state of a simulated CloudWatch alarm",
+		Long: `Set-alarm sets the state in which the bake steps of rollouts find an alarm: OK, ALARM or INSUFFICIENT_DATA. The simulated AWS
+has no metrics, so an alarm is OK until you set it, and keeps the state that you set. The alarm need not exist yet.`,
+		Example: `  slipway sandbox set-alarm orders-errors ALARM --account 444455556666 --region us-east-1`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 2 || args[0] == "" || !slices.Contains([]string{alarms.OK, alarms.Firing, alarms.NoData}, strings.ToUpper(args[1])) {
+				return usage(cmd.CommandPath()+" needs a NAME and a STATE", "The state is OK, ALARM or INSUFFICIENT_DATA.")
+			}
+			return nil
+		},
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, g := cmd.Context(), *global
+			g.Local = true
+			if err := g.check(env.getenv); err != nil {
+				return err
+			}
+			return env.withPlane(ctx, &g, func(p Plane) error {
+				account, region, err := p.Identity(ctx)
+				if err != nil {
+					return err
+				}
+				doc := views.AlarmDocument{Account: cmp.Or(g.Account, account), Region: region, Name: args[0], State: strings.ToUpper(args[1])}
+				to := alarms.Alarm{Name: doc.Name, State: doc.State, Reason: "`slipway sandbox set-alarm` has set it"}
+				if err := p.Capabilities().Simulation.SetAlarm(ctx, doc.Account, doc.Region, to); err != nil {
+					return err
+				}
+				if env.json {
+					return views.WriteJSON(env.streams.Out, doc)
+				}
+				env.streams.Text("The alarm %s in %s/%s is %s.", doc.Name, doc.Account, doc.Region, doc.State)
+				return nil
+			})
+		},
+	}
+	jsonFlag(cmd, new(bool), "print a JSON document")
+	return cmd
+}

@@ -1,0 +1,94 @@
+// Package alarms reads the CloudWatch alarms that a bake step watches, and simulates them for --local. Package cloudwatch below it calls AWS.
+package alarms
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+)
+
+// The states of an alarm.
+const (
+	OK     = "OK"
+	Firing = "ALARM"
+	NoData = "INSUFFICIENT_DATA"
+)
+
+// Alarm is a metric alarm or a composite alarm.
+type Alarm struct {
+	Name  string `json:"name"`
+	State string `json:"state"`
+	// Reason explains the state.
+	Reason string `json:"reason,omitempty"`
+	// Fired is true if the alarm is in the state ALARM, or has been at any time since the one that the reader was asked about.
+	Fired bool `json:"-"`
+}
+
+// Reader reads the alarms with these names in one account and region. It leaves out those that don't exist. A denial is diag.Diagnostics.
+type Reader func(ctx context.Context, names []string, since time.Time) ([]Alarm, error)
+
+// Simulated has the alarms of the sandbox. The sandbox has no metrics, so every alarm is OK until somebody sets it.
+type Simulated struct {
+	Objects objectstore.Store
+	Clock   clock.Clock
+}
+
+// stored is a simulated alarm. Cleared is when it last left the state ALARM.
+type stored struct {
+	Alarm
+	Cleared time.Time `json:"cleared,omitzero"`
+}
+
+func key(account, region, name string) string {
+	return "slipway/sandbox/alarms/" + account + "/" + region + "/" + url.QueryEscape(name) + ".json"
+}
+
+func (s Simulated) read(ctx context.Context, account, region, name string) (stored, error) {
+	a := stored{Alarm: Alarm{Name: name, State: OK}}
+	obj, err := s.Objects.Get(ctx, key(account, region, name))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return a, nil
+	}
+	if err != nil {
+		return a, fmt.Errorf("reading the simulated alarm %s: %w", name, err)
+	}
+	err = spec.Documents.Decode(obj.Key, obj.Body, &a)
+	return a, err
+}
+
+// Set changes the state of an alarm, as CloudWatch's SetAlarmState does.
+func (s Simulated) Set(ctx context.Context, account, region string, to Alarm) error {
+	a, err := s.read(ctx, account, region, to.Name)
+	if err != nil {
+		return err
+	}
+	if a.State == Firing {
+		a.Cleared = s.Clock.Now().UTC()
+	}
+	body, err := spec.Documents.Encode(stored{to, a.Cleared})
+	if err == nil {
+		_, err = s.Objects.Put(ctx, key(account, region, to.Name), body, objectstore.Condition{})
+	}
+	return err
+}
+
+// In returns the Reader for an account and a region.
+func (s Simulated) In(account, region string) Reader {
+	return func(ctx context.Context, names []string, since time.Time) (list []Alarm, _ error) {
+		for _, name := range names {
+			a, err := s.read(ctx, account, region, name)
+			if err != nil {
+				return nil, err
+			}
+			a.Fired = a.State == Firing || a.Cleared.After(since)
+			list = append(list, a.Alarm)
+		}
+		return list, nil
+	}
+}

@@ -1,0 +1,102 @@
+// Package cloudwatch reads alarms from AWS. It is separate from package alarms so that a program with only --local needs no client for it.
+package cloudwatch
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	sdk "github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/acting"
+)
+
+// namesPerCall is the limit of DescribeAlarms.
+const namesPerCall = 100
+
+// Without these, both calls return only metric alarms.
+var bothTypes = []types.AlarmType{types.AlarmTypeMetricAlarm, types.AlarmTypeCompositeAlarm}
+
+// API is the part of the CloudWatch client that the reader uses.
+type API interface {
+	sdk.DescribeAlarmsAPIClient
+	sdk.DescribeAlarmHistoryAPIClient
+}
+
+// Reader returns a reader for the account and region of as.Stack, under its role. config returns the AWS configuration for them.
+func Reader(config func(account, region string) aws.Config, as acting.Acting) alarms.Reader {
+	client := sdk.NewFromConfig(config(as.Stack.Account, as.Stack.Region))
+	return func(ctx context.Context, names []string, since time.Time) ([]alarms.Alarm, error) {
+		list, err := Read(acting.With(ctx, as), client, names, since)
+		if code := awscall.Code(err); code == "AccessDenied" || code == "AccessDeniedException" || awscall.Status(err) == http.StatusForbidden {
+			return nil, diag.Diagnostics{{
+				Severity: diag.Error, Summary: "the alarms of " + as.Stack.Account + "/" + as.Stack.Region + " can't be read", Detail: err.Error(),
+				Next: "Allow cloudwatch:DescribeAlarms and cloudwatch:DescribeAlarmHistory on all resources.",
+			}}
+		}
+		return list, err
+	}
+}
+
+// Read is an alarms.Reader with its client. It reads the history of the alarms whose state has changed since, so it misses no alarm that
+// fired between two calls.
+func Read(ctx context.Context, api API, names []string, since time.Time) ([]alarms.Alarm, error) {
+	var list []alarms.Alarm
+	add := func(name *string, state types.StateValue, reason *string, updated *time.Time) (err error) {
+		a := alarms.Alarm{Name: aws.ToString(name), State: string(state), Reason: aws.ToString(reason), Fired: state == types.StateValueAlarm}
+		if !a.Fired && (updated == nil || !updated.Before(since)) {
+			a.Fired, err = firedSince(ctx, api, a.Name, since)
+		}
+		list = append(list, a)
+		return err
+	}
+	for some := range slices.Chunk(names, namesPerCall) {
+		for pages := sdk.NewDescribeAlarmsPaginator(api, &sdk.DescribeAlarmsInput{AlarmNames: some, AlarmTypes: bothTypes}); pages.HasMorePages(); {
+			page, err := pages.NextPage(ctx)
+			if err != nil {
+				return nil, fmt.Errorf("describing alarms: %w", err)
+			}
+			for _, a := range page.MetricAlarms {
+				if err := add(a.AlarmName, a.StateValue, a.StateReason, a.StateUpdatedTimestamp); err != nil {
+					return nil, err
+				}
+			}
+			for _, a := range page.CompositeAlarms {
+				if err := add(a.AlarmName, a.StateValue, a.StateReason, a.StateUpdatedTimestamp); err != nil {
+					return nil, err
+				}
+			}
+		}
+	}
+	return list, nil
+}
+
+// firedSince reports whether an alarm has entered or left the state ALARM since a time.
+func firedSince(ctx context.Context, api API, name string, since time.Time) (bool, error) {
+	in := &sdk.DescribeAlarmHistoryInput{AlarmName: &name, AlarmTypes: bothTypes, HistoryItemType: types.HistoryItemTypeStateUpdate, StartDate: &since}
+	items, err := awscall.All(ctx, sdk.NewDescribeAlarmHistoryPaginator(api, in), func(page *sdk.DescribeAlarmHistoryOutput) []types.AlarmHistoryItem {
+		return page.AlarmHistoryItems
+	})
+	if err != nil {
+		return false, fmt.Errorf("reading the history of alarm %s: %w", name, err)
+	}
+	return slices.ContainsFunc(items, func(item types.AlarmHistoryItem) bool {
+		if item.Timestamp != nil && item.Timestamp.Before(since) {
+			return false
+		}
+		var change struct{ OldState, NewState struct{ StateValue string } }
+		if json.Unmarshal([]byte(aws.ToString(item.HistoryData)), &change) != nil || change.NewState.StateValue == "" {
+			return strings.Contains(aws.ToString(item.HistorySummary), alarms.Firing) // "Alarm updated from OK to ALARM"
+		}
+		return change.OldState.StateValue == alarms.Firing || change.NewState.StateValue == alarms.Firing
+	}), nil
+}

@@ -1,0 +1,205 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// Begin stores a new rollout. It fails if the receiver, a function or a policy of the rollout can't be used. It is idempotent, and reports
+// a rejection as diag.Diagnostics.
+func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets) error {
+	stored, _, err := read[spec.Order](ctx, e, orderKey(o.ID))
+	if err == nil && stored == nil {
+		stored, err = e.create(ctx, o, secrets)
+	}
+	if err != nil {
+		return err
+	}
+	if !stored.CreatedAt.Equal(o.CreatedAt) || stored.Origin.Upload != o.Origin.Upload {
+		return refusal("there is another rollout "+o.ID, "", "Run the command again.")
+	}
+	sealed, err := secrets.Seal(ctx, e.Runs.Vault.Sealer, openKey(o.ID))
+	if err != nil {
+		return err
+	}
+	if _, err := write(ctx, e, openKey(o.ID), &runner{Sealed: sealed}, ""); err != nil {
+		return err
+	}
+	return e.log().Append(ctx, o.ID, started(stored))
+}
+
+// create completes a spec, and stores it with its version. It returns the spec that is stored.
+func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets) (*spec.Order, error) {
+	o.Start = nil
+	o.Start = &spec.Start{Version: o.ID, Rank: o.Rank()}
+	var err error
+	switch {
+	case o.Retry != nil && o.Revert != nil:
+		err = refusal("a rollout can't be both a retry and a revert", "", "")
+	case o.Retry != nil:
+		err = e.prepareRetry(ctx, o)
+	case o.Revert != nil:
+		err = e.prepareRevert(ctx, o)
+	}
+	if err == nil {
+		err = e.Usable(ctx, o)
+	}
+	if err == nil && o.Start.Baseline == nil {
+		o.Start.Baseline, err = e.baseline(ctx, o.Targets())
+	}
+	if err == nil && o.Version() == o.ID && len(o.Stacks) > 0 {
+		err = e.kept().PutParameters(ctx, o.ID, secrets)
+	}
+	if err == nil && len(o.Stacks) > 0 {
+		err = e.Site.Keep(ctx, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.Hash = rollout.Hash(o.Program())
+	return write(ctx, e, orderKey(o.ID), o, "")
+}
+
+// prepareRetry fills in a spec from the failed rollout that it repeats. Only the receiver, the approval timeout and the credentials are the caller's,
+// so nobody can send another rollout's secret parameters to a stack of their own.
+func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
+	if !spec.ValidID(o.Retry.Of) {
+		return refusal("the retry names no rollout", "", "")
+	}
+	failed, err := e.Order(ctx, o.Retry.Of)
+	if err != nil {
+		return err
+	}
+	j, summary, err := e.journal(ctx, failed.ID)
+	what := "rollout " + failed.ID + " can't be run again"
+	switch {
+	case err != nil:
+		return err
+	case !summary.Over() || summary.Failure == nil:
+		return refusal(what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
+	case failed.Revert != nil:
+		return refusal(what, "it is a revert", "Run `slipway rollout revert` again.")
+	case failed.Start == nil:
+		return refusal(what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
+	}
+	o.Name, o.Drivers, o.Functions, o.Policies, o.Organization = failed.Name, failed.Drivers, failed.Functions, failed.Policies, failed.Organization
+	o.Flow, o.Environments, o.VersionSet, o.Stacks, o.StateFormat = failed.Flow, failed.Environments, failed.VersionSet, failed.Stacks, failed.StateFormat
+	o.PolicyTimeout = failed.PolicyTimeout
+	mine := o.Origin
+	o.Origin = failed.Origin
+	o.Origin.Role, o.Origin.Roles, o.Origin.Upload = mine.Role, mine.Roles, mine.Upload
+	o.Origin.FirstUpload = cmp.Or(failed.Origin.FirstUpload, failed.Origin.Upload)
+	o.Start.Version, o.Start.FirstStep = failed.Version(), failed.Start.FirstStep
+	// A check before the first step can also fail at a position, although the stages before it have not run.
+	if at := summary.Failure.Position; len(at) > 0 && hasBegun(j.Events) {
+		o.Start.FirstStep = max(at[0], o.Start.FirstStep)
+	}
+	if !o.Retry.AllowStale {
+		o.Start.Rank, o.Start.Baseline = failed.Start.Rank, failed.Start.Baseline
+	}
+	return nil
+}
+
+// hasBegun reports whether a rollout has passed its checks and started a stage or a step.
+func hasBegun(events []eventlog.Event) bool {
+	return slices.ContainsFunc(events, func(e eventlog.Event) bool { return e.Type == rollout.StageStarted || e.Type == rollout.StepStarted })
+}
+
+// prepareRevert works out the deployments that return the environments of a spec to an earlier version.
+func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
+	o.Drivers, o.Functions, o.Policies, o.Flow, o.Environments, o.Stacks, o.Callback = nil, nil, nil, nil, nil, nil, ""
+	all, err := e.observeRecords(ctx, func(r *versions.Record) bool {
+		return len(r.Versions) > 0 && slices.Contains(o.Revert.Environments, r.Versions[0].Target.Environment)
+	})
+	if err != nil {
+		return err
+	}
+	for _, environment := range o.Revert.Environments {
+		stacks, err := versions.InEnvironment(all, environment, o.Revert.Stack)
+		if err != nil {
+			return err
+		}
+		returns, why := versions.Restore(stacks, o.Revert.To), "it does not remember the version "+o.Revert.To
+		if o.Revert.To == "" {
+			returns, _ = versions.Undo(stacks, versions.Latest(stacks))
+			why = "it remembers no version before " + versions.Latest(stacks)
+		}
+		if len(returns) == 0 {
+			return refusal("the environment "+environment+" can't be reverted", why, "`slipway rollout list` shows the versions of each environment.")
+		}
+		o.Start.Returns = append(o.Start.Returns, returns...)
+	}
+	if len(o.Start.Returns) == 0 {
+		return refusal("the revert names no environment", "", "")
+	}
+	for i := range o.Start.Returns {
+		if err := e.checkReturn(ctx, o, &o.Start.Returns[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkReturn gives a return the roles of the caller who asks for it, and checks that this caller may deploy it.
+func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return) error {
+	w, err := e.returnWork(ctx, o, *r)
+	if failed, ok := errors.AsType[*spec.Failure](err); ok {
+		return refusal("the environment "+r.Environment+" can't be reverted", failed.Message, "")
+	}
+	if err != nil {
+		return err
+	}
+	r.Targets = w.Targets
+	return e.Site.MayWork(ctx, o, w)
+}
+
+func started(o *spec.Order) eventlog.Event {
+	e := eventlog.Event{Number: 1, Time: o.CreatedAt, Type: eventlog.Started, Message: o.Name, By: o.Caller, Steps: eventlog.Steps(o)}
+	if o.Revert == nil && len(o.Stacks) > 0 {
+		e.Version = o.Version()
+	}
+	return fitted(e)
+}
+
+// Usable returns an error unless the receiver, the functions and the policies of a rollout can be used here.
+func (e *Engine) Usable(ctx context.Context, o *spec.Order) error {
+	var functions []spec.Function
+	for _, name := range slices.Sorted(maps.Keys(o.Functions)) {
+		functions = append(functions, o.Functions[name])
+	}
+	for _, p := range o.Policies {
+		if p.Language == "" {
+			functions = append(functions, spec.Function{ARN: p.Name})
+		} else if err := policy.Check(ctx, p); err != nil {
+			return err
+		}
+	}
+	for _, f := range functions {
+		if _, err := e.Site.Function(ctx, o, f); err != nil {
+			return err
+		}
+	}
+	if o.Callback == "" {
+		return nil
+	}
+	return e.mayReport(ctx, o)
+}
+
+// mayReport returns an error unless the rollout may send events to its receiver.
+func (e *Engine) mayReport(ctx context.Context, o *spec.Order) error {
+	origin, err := callback.Origin(o.Callback)
+	if err != nil {
+		return err
+	}
+	return e.Site.MayReach(ctx, o, origin)
+}

@@ -1,0 +1,213 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// maxAttempts is how often a job is submitted while other runs keep changing its stacks first.
+const maxAttempts = 5
+
+// job is a deployment, destroy or plan that the pending call needs. Its progress is the journal.Job with the same key.
+type job struct {
+	key  string
+	work builtin.Work
+	// approved is the plan that the run is bound to, or nil.
+	approved *journal.Plan
+	// preview is true for a plan that is shown to approvers.
+	preview bool
+}
+
+// errAgain means that the job needs a new run.
+var errAgain = errors.New("the job needs another run")
+
+// progress returns the journal's entry for a job, and creates it if necessary.
+func (t *turn) progress(key string) *journal.Job {
+	p := t.j.Pending
+	if i := slices.IndexFunc(p.Jobs, func(j *journal.Job) bool { return j.Key == key }); i >= 0 {
+		return p.Jobs[i]
+	}
+	p.Jobs = append(p.Jobs, &journal.Job{Key: key, Run: p.Run, Execution: p.Execution})
+	p.Run, p.Execution = "", ""
+	return p.Jobs[len(p.Jobs)-1]
+}
+
+// runJobs runs jobs, at most limit at once. It returns a *step until all of them are done. Each result is then in the job's progress.
+func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
+	var launches []launch
+	var waiting *step
+	for _, j := range jobs {
+		p := t.progress(j.key)
+		if p.Done || len(launches) == limit {
+			continue
+		}
+		err := t.advanceJob(ctx, j, p)
+		next, waits := errors.AsType[*step](err)
+		failed, _ := errors.AsType[*spec.Failure](err)
+		switch {
+		case errors.Is(err, errAgain):
+			p.Run, waiting = "", &step{Kind: kindAgain}
+		case waits && next.Kind == kindRun:
+			launches = append(launches, next.launch)
+		case waits:
+			waiting = cmp.Or(waiting, next)
+		case err == nil || failed != nil:
+			p.Done, p.Failure = true, failed
+		default:
+			return err
+		}
+	}
+	switch {
+	case len(launches) == 1:
+		return &step{Kind: kindRun, launch: launches[0]}
+	case len(launches) > 1:
+		return &step{Kind: kindRuns, Runs: launches}
+	case waiting != nil:
+		return waiting
+	}
+	return nil
+}
+
+// runJob is runJobs for one job. It returns the job's failure as its error.
+func (t *turn) runJob(ctx context.Context, j job) (*journal.Job, error) {
+	if err := t.runJobs(ctx, []job{j}, 1); err != nil {
+		return nil, err
+	}
+	p := t.progress(j.key)
+	if p.Failure != nil {
+		return p, p.Failure
+	}
+	return p, nil
+}
+
+// advanceJob takes the next step of a job. It returns nil if the job has succeeded, and a *spec.Failure if it has failed.
+func (t *turn) advanceJob(ctx context.Context, j job, p *journal.Job) error {
+	h, err := t.runOf(ctx, j, p)
+	if err != nil {
+		return err
+	}
+	// Cancel writes the stop signal and then looks for the run. This code creates the run and then looks for the signal, so at least one
+	// of the two cancels the run. The claim of a newer rollout works in the same way.
+	stop, err := t.Stopped(ctx, t.order.ID)
+	if err == nil && stop == nil && j.work.Command != runlog.CommandPlan && (h.Status == runlog.StatusNew || h.Result == runlog.ResultFailed) {
+		stop, err = t.supersededIn(ctx, j.work)
+	}
+	if stop != nil && h.Status != runlog.StatusClosed {
+		err = t.cancelRun(ctx, h.RunID, "rollout "+t.order.ID)
+	}
+	switch {
+	case err != nil:
+		return err
+	case h.Status == runlog.StatusNew:
+		execution, err := t.Runs.ExecutionOf(ctx, h)
+		if err != nil {
+			return err
+		}
+		return &step{Kind: kindRun, launch: launch{RunID: h.RunID, Execution: execution}}
+	case h.Status != runlog.StatusClosed:
+		return pause(kindWait, pollInterval) // the run is being recovered
+	}
+	if err := t.recordResult(ctx, j, p, h); err != nil {
+		return err
+	}
+	interrupted := h.Epoch > 0 && p.Execution != t.runner.Execution
+	switch {
+	case h.Result == runlog.ResultSucceeded:
+	case stop != nil:
+		return stop
+	case h.Result == runlog.ResultPartial:
+		t.j.Partial = true
+		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
+	case interrupted:
+		return errAgain // a new run continues from the saved state
+	case h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState && p.Attempts < maxAttempts:
+		p.Attempts++
+		return errAgain // the next attempt finds out whether that change makes the rollout stale
+	default:
+		return spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details", cause(h), h.RunID)
+	}
+	return nil
+}
+
+// supersededIn returns the failure of a rollout whose stacks a newer one has claimed, or nil.
+func (t *turn) supersededIn(ctx context.Context, w builtin.Work) (*spec.Failure, error) {
+	_, err := readAll(w.Targets, func(target spec.Target) (struct{}, error) {
+		record, _, err := t.recordOf(ctx, target.Place)
+		if err == nil {
+			err = t.freshness().superseded(record)
+		}
+		return struct{}{}, err
+	})
+	failed, _ := errors.AsType[*spec.Failure](err)
+	return failed, unlessFailure(err)
+}
+
+// runOf returns the run of a job, and submits it if necessary.
+func (t *turn) runOf(ctx context.Context, j job, p *journal.Job) (runlog.Header, error) {
+	if p.Run != "" {
+		h, err := t.header(ctx, p.Run)
+		if err != nil || h.RunID != "" {
+			return h, err
+		}
+		if p.Execution != t.runner.Execution {
+			return h, errAgain // the request may be stored already, and name a process that has died
+		}
+	}
+	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
+		return runlog.Header{}, cmp.Or[error](err, stop)
+	}
+	if err := t.mayWork(ctx, j.work); err != nil {
+		return runlog.Header{}, err
+	}
+	states, err := t.startingStates(ctx, j)
+	if err != nil {
+		return runlog.Header{}, err
+	}
+	if p.Run == "" {
+		p.Run, p.Execution, p.States = state.DeploymentRunID(t.now(), uint32(t.random())), t.runner.Execution, map[string]journal.State{}
+		for i, target := range j.work.Targets {
+			p.States[target.Place.String()] = states[i].State
+		}
+		if !j.preview {
+			t.emit(eventlog.Event{Type: eventlog.RunStarted, Run: p.Run, Data: about(j.work)})
+		}
+		if err := t.j.Save(ctx); err != nil {
+			return runlog.Header{}, err
+		}
+	}
+	return t.submit(ctx, j, p, states)
+}
+
+// about names the environment of some work, and its service if it has only one.
+func about(w builtin.Work) rollout.Data {
+	d := rollout.Data{Environment: w.Environment()}
+	if len(w.Targets) == 1 {
+		d.Service = w.Targets[0].Service
+	}
+	return d
+}
+
+// cause describes why a run did not succeed.
+func cause(h runlog.Header) string {
+	if f := h.Failure; f != nil {
+		d := diag.Diagnostic{Summary: f.Summary, Detail: f.Detail}
+		if !slices.Contains(strings.Fields(f.Summary), f.LogicalID) {
+			d.LogicalID = f.LogicalID
+		}
+		return d.Error()
+	}
+	return "the run has ended as " + string(h.Result)
+}

@@ -1,0 +1,128 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const (
+	// recordsPrefix has a versions.Record for each stack that a rollout has worked on. gc keeps the assets that they name.
+	recordsPrefix = Prefix + "versions/"
+	// retryTime is how long after the end of a rollout its version is kept, even if no stack remembers it.
+	retryTime = 7 * 24 * time.Hour
+)
+
+func recordKey(stack runlog.StackRef) string {
+	return recordsPrefix + stack.String() + "/versions.json"
+}
+
+// recordOf returns the record of a stack and its ETag. The record is empty if no rollout has worked on the stack.
+func (e *Engine) recordOf(ctx context.Context, stack runlog.StackRef) (*versions.Record, string, error) {
+	r, etag, err := read[versions.Record](ctx, e, recordKey(stack))
+	return cmp.Or(r, &versions.Record{Stack: stack}), etag, err
+}
+
+// updateRecord applies change to the record of a stack. If another process writes the record first, it applies change to that one.
+func (e *Engine) updateRecord(ctx context.Context, stack runlog.StackRef, change func(*versions.Record) error) error {
+	for {
+		r, etag, err := e.recordOf(ctx, stack)
+		if err == nil {
+			err = change(r)
+		}
+		if err != nil {
+			return err
+		}
+		// write returns another pointer if its condition fails. Each such conflict is another rollout's progress, so the loop ends.
+		if stored, err := write(ctx, e, recordKey(stack), r, etag); err != nil || stored == r {
+			return err
+		}
+	}
+}
+
+func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
+	infos, err := e.Runs.Objects.List(ctx, recordsPrefix)
+	if err != nil {
+		return nil, fmt.Errorf("listing the versions of stacks: %w", err)
+	}
+	return readAll(infos, func(info objectstore.Info) (*versions.Record, error) {
+		r, _, err := read[versions.Record](ctx, e, info.Key)
+		return cmp.Or(r, &versions.Record{}), err
+	})
+}
+
+// observeRecords returns the wanted records with the current fingerprints of their stacks.
+func (e *Engine) observeRecords(ctx context.Context, wanted func(*versions.Record) bool) ([]versions.Observed, error) {
+	all, err := e.records(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return readAll(slices.DeleteFunc(all, func(r *versions.Record) bool { return !wanted(r) }), func(r *versions.Record) (versions.Observed, error) {
+		now, err := e.observe(ctx, r.Stack)
+		return versions.Observed{Record: *r, Fingerprint: now.fingerprint}, unlessFailure(err)
+	})
+}
+
+// Versions says which version is where, for the stacks that visible accepts.
+func (e *Engine) Versions(ctx context.Context, visible func(runlog.StackRef) bool) ([]versions.Deployed, error) {
+	stacks, err := e.observeRecords(ctx, func(r *versions.Record) bool { return len(r.Versions) > 0 && visible(r.Stack) })
+	return versions.Describe(stacks), err
+}
+
+// forgetVersions deletes the assemblies and parameters that nothing needs: no stack remembers them, no open rollout deploys them, and their
+// rollout ended more than retryTime ago.
+func (e *Engine) forgetVersions(ctx context.Context) error {
+	before := e.now().Add(-retryTime)
+	old, err := e.kept().StoredBefore(ctx, before)
+	if err != nil || len(old) == 0 {
+		return err
+	}
+	// The open rollouts are read first. One that ends in between has written its records by then.
+	needed, err := e.openVersions(ctx)
+	if err != nil {
+		return err
+	}
+	records, err := e.records(ctx)
+	if err != nil {
+		return err
+	}
+	for _, r := range records {
+		for _, v := range r.Versions {
+			needed[v.ID] = true
+		}
+	}
+	for _, id := range slices.DeleteFunc(old, func(id string) bool { return needed[id] }) {
+		infos, err := e.Runs.Objects.List(ctx, Prefix+id+"/")
+		if err == nil && !slices.ContainsFunc(infos, func(info objectstore.Info) bool { return info.LastModified.After(before) }) {
+			err = e.kept().Delete(ctx, id)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// openVersions returns the versions that the open rollouts deploy.
+func (e *Engine) openVersions(ctx context.Context) (map[string]bool, error) {
+	infos, err := e.Runs.Objects.List(ctx, openPrefix)
+	if err != nil {
+		return nil, err
+	}
+	open := map[string]bool{}
+	for _, info := range infos {
+		o, err := e.Order(ctx, strings.TrimPrefix(info.Key, openPrefix))
+		if err != nil {
+			return nil, err
+		}
+		open[o.Version()] = true
+	}
+	return open, nil
+}

@@ -1,0 +1,236 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// A revert returns environments to an earlier version. It runs after the program, when a stage with "on_failure: revert" has failed, or
+// instead of the program. It is not part of the program, so it also follows a failure that aborts the program.
+
+// revertAfterFailure returns the revert that the failed stage asks for, or nil. It covers the stacks that the stage has begun to deploy.
+func (t *turn) revertAfterFailure(ctx context.Context) (*journal.Revert, error) {
+	failure := t.summary.Failure
+	if failure == nil || len(failure.Position) == 0 || t.order.Start == nil {
+		return nil, nil
+	}
+	stage := failure.Position[:1]
+	if !slices.ContainsFunc(t.order.Steps(), func(s spec.Step) bool { return s.Within(stage) && s.RevertsOnFailure }) {
+		return nil, nil
+	}
+	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
+		return nil, err
+	}
+	var environments []string
+	stacks := map[string][]versions.Observed{}
+	for _, e := range slices.Backward(t.j.Events) {
+		if e.Type != rollout.ServiceStarted || e.Data.StepType != spec.DeployType || e.Data.Position[0] != stage[0] {
+			continue
+		}
+		name := e.Data.Environment
+		target, err := t.order.Target(name, e.Data.Service)
+		if err != nil || slices.ContainsFunc(stacks[name], func(o versions.Observed) bool { return o.Stack == target.Place }) {
+			continue
+		}
+		record, _, err := t.recordOf(ctx, target.Place)
+		if err != nil {
+			return nil, err
+		}
+		now, err := t.observe(ctx, target.Place)
+		if unlessFailure(err) != nil {
+			return nil, err
+		}
+		if stacks[name] == nil {
+			environments = append(environments, name)
+		}
+		stacks[name] = append(stacks[name], versions.Observed{Record: *record, Fingerprint: now.fingerprint})
+	}
+	revert := &journal.Revert{}
+	for _, name := range environments {
+		returns, first := versions.Undo(stacks[name], t.order.Version())
+		revert.Returns = append(revert.Returns, returns...)
+		if len(first) > 0 {
+			t.warn("%s in %s can't be reverted, because no rollout has deployed an earlier version", strings.Join(first, ", "), name)
+		}
+	}
+	return revert, nil
+}
+
+// returnWork returns the deployment of a return. It has the options with which the version was deployed, except those that allowed a
+// destructive change at that time.
+func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (builtin.Work, error) {
+	if _, err := e.kept().Manifest(ctx, r.To); err != nil {
+		return builtin.Work{}, unavailable(r.To, err)
+	}
+	source, err := e.Order(ctx, r.To)
+	if err != nil {
+		return builtin.Work{}, asFailure("version_unavailable", err)
+	}
+	source.Origin.Role, source.Origin.Roles = o.Origin.Role, o.Origin.Roles
+	var services []string
+	for _, target := range r.Targets {
+		services = append(services, target.Service)
+	}
+	targets, err := source.Services(r.Environment, services)
+	if err != nil {
+		return builtin.Work{}, err
+	}
+	options := collections.Omit(r.Options, "forceStatefulRecreation", "noRollback", "recreateVia", "replace", "skipFinalSnapshot", "removeProtection")
+	w, err := builtin.NewWork(o, runlog.CommandDeploy, targets, options)
+	w.Version, w.Returning, w.Commit, w.Options.Replace = r.To, true, source.Origin.Commit, r.Replace
+	return w, err
+}
+
+func returnKey(i int) string { return fmt.Sprint("revert/", i) }
+
+// revert continues the revert. It returns the step to wait for, or nil when the revert has ended. A return that fails does not keep the
+// other environments from returning.
+func (t *turn) revert(ctx context.Context) (*step, error) {
+	r := t.j.Revert
+	for r.Open() {
+		if t.j.Pending == nil {
+			t.j.Pending = &journal.Pending{Since: t.now()}
+		}
+		if t.late() {
+			return &step{Kind: kindAgain}, nil
+		}
+		if err := t.flush(ctx); err != nil {
+			return nil, err
+		}
+		advance, affected := t.deployReturn, r.Returns[r.Next:r.Next+1]
+		if !r.Planned {
+			advance, affected = t.planRevert, r.Returns
+		} else if t.summary.Approval != nil {
+			advance, affected = t.awaitRevertApproval, r.Returns
+		}
+		err := advance(ctx)
+		if next, waits := errors.AsType[*step](err); waits {
+			return next, nil
+		}
+		failed, ok := errors.AsType[*spec.Failure](err)
+		if err != nil && !ok {
+			return nil, err
+		}
+		if failed != nil {
+			for _, one := range affected {
+				t.endReturn(one, failed)
+			}
+		}
+		t.j.Pending = nil
+	}
+	return nil, nil
+}
+
+// endReturn reports the result of the next return. failed is nil if it has succeeded. The last one ends the rollout of a revert command.
+func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
+	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
+	if failed != nil {
+		e.Type, e.Data.Reason, e.Data.Error = eventlog.RevertFailed, failed.Reason, failed.Message
+	}
+	t.emit(e)
+	if t.j.Revert.Next++; t.j.Revert.Open() || t.order.Revert == nil {
+		return
+	}
+	if i := slices.IndexFunc(t.j.Events, func(e eventlog.Event) bool { return e.Type == eventlog.RevertFailed }); i >= 0 {
+		t.emit(t.summary.CloseOut(t.j.Events[i].Data.Reason, t.j.Events[i].Data.Error)...)
+	} else {
+		t.emit(eventlog.Event{Type: rollout.RolloutSucceeded})
+	}
+}
+
+// planRevert plans all returns, and requests an approval if one of them may lose data or discards a change that no version has.
+func (t *turn) planRevert(ctx context.Context) error {
+	var previews []preview
+	for i, r := range t.j.Revert.Returns {
+		w, err := t.returnWork(ctx, t.order, r)
+		if unlessFailure(err) != nil {
+			return err
+		}
+		if err == nil { // otherwise deployReturn reports the failure
+			previews = append(previews, preview{job{key: returnKey(i), work: w.Preview(), preview: true}, rollout.Data{Environment: r.Environment}, w.Targets})
+		}
+	}
+	if err := t.makePlans(ctx, previews, eventlog.RevertReply); err != nil {
+		return err
+	}
+	var reasons []string
+	for i, r := range t.j.Revert.Returns {
+		made := t.planOf(returnKey(i))
+		if made == nil || made.Failure != nil {
+			continue
+		}
+		shown, err := t.show(ctx, *made)
+		if err != nil {
+			return err
+		}
+		if names, _ := review.StatefulAtRisk(shown.Stacks); len(names) > 0 {
+			reasons = append(reasons, "In "+r.Environment+" it deletes or replaces stateful resources: "+strings.Join(names, ", ")+".")
+		}
+		for _, caution := range r.Cautions {
+			reasons = append(reasons, caution+".")
+		}
+	}
+	if t.j.Revert.Planned = true; len(reasons) > 0 || t.order.Revert != nil && t.order.Revert.Review {
+		reason := strings.Join(append([]string{"Approve the revert."}, reasons...), " ")
+		t.requestApproval(rollout.Data{Position: []int{}, Reply: eventlog.RevertReply, Reason: reason})
+	}
+	return nil
+}
+
+func (t *turn) awaitRevertApproval(ctx context.Context) error {
+	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
+		return cmp.Or[error](err, stop)
+	}
+	switch d, err := t.decision(ctx); {
+	case err != nil:
+		return err
+	case d.Result == expired:
+		return spec.Failf("revert_not_approved", "nobody has approved the revert within %d seconds", t.order.ApprovalTimeout)
+	case d.Result != spec.Approve:
+		return spec.Failf("revert_not_approved", "%s has rejected the revert", d.Name)
+	}
+	return nil
+}
+
+// deployReturn deploys the plan of the next return, which has been approved if it replaces a stateful resource.
+func (t *turn) deployReturn(ctx context.Context) error {
+	key, r := returnKey(t.j.Revert.Next), t.j.Revert.Returns[t.j.Revert.Next]
+	w, err := t.returnWork(ctx, t.order, r)
+	if err != nil {
+		return err
+	}
+	made := t.planOf(key)
+	if made == nil {
+		return spec.Failf("version_unavailable", "the version %s could not be planned", r.To)
+	}
+	if made.Failure != nil {
+		return made.Failure
+	}
+	shown, err := t.show(ctx, *made)
+	if err != nil {
+		return err
+	}
+	_, w.Options.ForceStatefulRecreation = review.StatefulAtRisk(shown.Stacks)
+	if len(t.j.Pending.Jobs) == 0 {
+		t.emit(eventlog.Event{Type: eventlog.RevertStarted, Data: rollout.Data{Environment: r.Environment}, Version: r.To})
+	}
+	if _, err := t.runJob(ctx, job{key: key, work: w, approved: made}); err != nil {
+		return err
+	}
+	t.endReturn(r, nil)
+	return nil
+}

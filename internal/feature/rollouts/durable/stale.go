@@ -1,0 +1,245 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// A rollout must not overwrite work that is newer than itself, and must not deploy anything but the plan that was approved. Three
+// mechanisms ensure that.
+//
+//  1. Before each run, checkFresh compares the stack's state with the one at the rollout's start and the one of the approved plan. If it
+//     differs, the run that wrote it decides.
+//  2. The run's request has the ETag that was checked, and the run refuses any other state under the stack's lock.
+//  3. A rollout claims a stack in its versions.Record. That stops an older rollout even if the newer one had nothing to change, and so
+//     left no trace in the state. The older one submits its run and then reads the record again, while the newer one writes the record and
+//     then looks for earlier runs. So either the older run is cancelled, or the newer one waits for it.
+
+// observed is the current state of a stack.
+type observed struct {
+	journal.State
+	// fingerprint identifies the deployed template and parameters. writer is the run that wrote the state, or "" if another tool did.
+	fingerprint, writer string
+	modified            time.Time
+	record              *state.Record
+}
+
+// observe reads the state of a stack. The error is a *spec.Failure if the state is unreadable.
+func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, error) {
+	files, err := e.states().Find(ctx, stack)
+	if err != nil {
+		return observed{}, unreadable(err)
+	}
+	rec, etag, _, err := files.LoadLenient(ctx)
+	if state.IsNotFound(err) {
+		return observed{}, nil
+	}
+	if err != nil {
+		return observed{}, unreadable(err)
+	}
+	sidecar, _, err := files.LoadSidecar(ctx)
+	if err != nil && !state.IsNotFound(err) {
+		return observed{}, unreadable(err)
+	}
+	digest, err := state.Digest(rec)
+	now := observed{fingerprint: digest, modified: time.UnixMilli(rec.LastModified), record: rec}
+	if g := sidecar.For(digest); g != nil {
+		now.writer, now.fingerprint = g.RunID, hash(g.TemplateDigest, g.Parameters, g.NoEcho)
+	}
+	// The state has "***" for a secret, so only the fingerprint shows that one has changed.
+	now.State = journal.State{ETag: etag, Content: hash(digest, now.fingerprint)}
+	return now, err
+}
+
+func hash(values ...any) string {
+	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q", values))) // fmt sorts the keys of maps
+}
+
+// unlessFailure returns nil for a *spec.Failure, and any other error unchanged.
+func unlessFailure(err error) error {
+	if _, permanent := errors.AsType[*spec.Failure](err); permanent {
+		return nil
+	}
+	return err
+}
+
+// baseline returns spec.Start.Baseline. It ignores unreadable state, which the rollout's checks report.
+func (e *Engine) baseline(ctx context.Context, targets []spec.Target) (map[string]string, error) {
+	states, err := readAll(targets, func(t spec.Target) (observed, error) {
+		now, err := e.observe(ctx, t.Place)
+		return now, unlessFailure(err)
+	})
+	contents := map[string]string{}
+	for i, t := range targets {
+		contents[t.Place.String()] = states[i].Content
+	}
+	return contents, err
+}
+
+// freshness decides whether the stacks of a rollout are stale.
+type freshness struct {
+	*Engine
+	order  *spec.Order
+	events []eventlog.Event
+}
+
+func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j.Events} }
+
+// check returns the current state of a stack, and a *spec.Failure if the rollout must not overwrite it. approved may be nil.
+func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *journal.Plan) (observed, error) {
+	now, err := f.observe(ctx, stack)
+	if err != nil {
+		return now, err
+	}
+	record, _, err := f.recordOf(ctx, stack)
+	if err != nil {
+		return now, err
+	}
+	if err := f.superseded(record); err != nil {
+		return now, err
+	}
+	sinceStart, err := f.changedSinceStart(ctx, stack, now)
+	sincePlan := approved != nil && approved.Failure == nil && approved.States[stack.String()].Content != now.Content
+	if err != nil || !sinceStart && !sincePlan {
+		return now, err
+	}
+	by, err := f.writerOf(ctx, now, record)
+	switch {
+	case err != nil || by.own:
+		return now, err
+	case sinceStart && (by.rank == "" || by.rank > f.order.Rank()):
+		return now, f.stale(true, "%s was %s after this rollout began", stack, by.change)
+	case sincePlan:
+		return now, f.stale(false, "%s was %s after the plan for the approval was made", stack, by.change)
+	}
+	return now, nil
+}
+
+// superseded returns a *spec.Failure if a newer rollout has claimed the stack.
+func (f freshness) superseded(r *versions.Record) error {
+	if r.Rank > f.order.Rank() {
+		return f.stale(true, "the newer rollout %s has begun to change %s", r.Rollout, r.Stack)
+	}
+	return nil
+}
+
+// stale returns the failure for a stale stack. newer says that the change which the rollout would overwrite is newer than the rollout.
+func (f freshness) stale(newer bool, format string, args ...any) error {
+	next := "Start a new rollout."
+	switch {
+	case f.order.Revert != nil:
+		next = "Run `slipway rollout revert` again."
+	case f.order.Start == nil:
+	case newer:
+		next = "Start a new rollout, or overwrite that with `slipway rollout retry " + f.order.ID + " --allow-stale`."
+	default:
+		next = "`slipway rollout retry " + f.order.ID + "` asks for an approval of the new plan."
+	}
+	return spec.Failf("stale", "the rollout is stale: %s. %s", fmt.Sprintf(format, args...), next)
+}
+
+// changedSinceStart reports whether a stack has changed since the rollout began. Release 0.2.0 stored no baseline, so for its rollouts the
+// time of the change decides.
+func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef, now observed) (bool, error) {
+	switch {
+	case f.order.Start != nil:
+		return f.order.Start.Baseline[stack.String()] != now.Content, nil
+	case now.record != nil:
+		return now.modified.After(f.order.CreatedAt), nil
+	}
+	last, err := f.Runs.Log.Head(ctx, stack)
+	if err != nil || last == "" {
+		return false, err
+	}
+	h, err := f.header(ctx, last)
+	return h.Command == runlog.CommandDestroy && h.FinishedAt.After(f.order.CreatedAt) && !f.started(h.Root), err
+}
+
+// header returns the header of a run, or an empty one if the run log doesn't have it.
+func (e *Engine) header(ctx context.Context, runID string) (runlog.Header, error) {
+	h, err := e.Runs.Log.Header(ctx, runID)
+	if errors.Is(err, runlog.ErrNotFound) {
+		return runlog.Header{}, nil
+	}
+	return h, err
+}
+
+// started reports whether the rollout has started a deployment.
+func (f freshness) started(runID string) bool {
+	return runID != "" && slices.ContainsFunc(f.events, func(e eventlog.Event) bool { return e.Type == eventlog.RunStarted && e.Run == runID })
+}
+
+// writer describes who has last changed a stack.
+type writer struct {
+	// own is true for this rollout. rank is that of another rollout, or "" if no rollout made the change.
+	own  bool
+	rank string
+	// change completes "the stack was …".
+	change string
+}
+
+func (f freshness) writerOf(ctx context.Context, now observed, record *versions.Record) (writer, error) {
+	switch {
+	case now.record == nil && record.Destroyed:
+		return writer{own: record.Rollout == f.order.ID, rank: record.Rank, change: "destroyed by rollout " + record.Rollout}, nil
+	case now.record == nil:
+		return writer{change: "destroyed"}, nil
+	case now.writer == "":
+		return writer{change: "changed by another tool"}, nil
+	}
+	h, err := f.header(ctx, now.writer)
+	if err == nil && h.Root != "" && h.Root != h.RunID {
+		h, err = f.header(ctx, h.Root)
+	}
+	by := writer{own: f.started(h.RunID), change: "changed by run " + cmp.Or(h.RunID, now.writer)}
+	if err != nil || by.own || h.Audit == nil {
+		return by, err
+	}
+	if h.Audit.Rollout == "" {
+		by.change = texts.JoinNonEmpty(" of ", by.change, h.Audit.Name)
+		return by, nil
+	}
+	by.change = "changed by rollout " + h.Audit.Rollout
+	other, _, err := read[spec.Order](ctx, f.Engine, orderKey(h.Audit.Rollout))
+	if other != nil {
+		by.rank = other.Rank()
+	}
+	return by, err
+}
+
+// claim records that a run is about to change a stack, unless a newer rollout has claimed it. version is the version that the run deploys,
+// or nil. claim returns the runs of other rollouts that may still change the stack.
+func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, version *versions.Version) (earlier []string, err error) {
+	err = t.updateRecord(ctx, stack, func(r *versions.Record) error {
+		if err := t.freshness().superseded(r); err != nil {
+			return err
+		}
+		earlier = nil
+		for _, id := range r.Runs {
+			if h, err := t.header(ctx, id); err != nil {
+				return err
+			} else if id != runID && h.RunID != "" && h.Status != runlog.StatusClosed {
+				earlier = append(earlier, id)
+			}
+		}
+		r.Rollout, r.Rank, r.Runs, r.Destroyed = t.order.ID, t.order.Rank(), append(slices.Clone(earlier), runID), command == runlog.CommandDestroy
+		if version != nil {
+			r.Push(*version)
+		}
+		return nil
+	})
+	return earlier, err
+}

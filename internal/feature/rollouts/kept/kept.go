@@ -1,0 +1,175 @@
+// Package kept stores the assembly and the parameters of each version in the state bucket. Any machine can then continue a rollout, run it
+// again, or return an environment to it.
+//
+// A version has an archive of its manifests and templates. With --local and --direct it has a second one that also has the sources of its
+// assets. An archive is a compressed tar file. It is stored in parts, because the object store takes whole objects, and each part is
+// encrypted, because a template can have the default value of a NoEcho parameter. The manifest is written last, so a version without one
+// is incomplete.
+package kept
+
+import (
+	"archive/tar"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// Prefix is the key prefix of all kept versions.
+const Prefix = "slipway/rollouts/kept/"
+
+// ErrAbsent means that a version is not stored: release 0.2.0 began its rollout, or it was forgotten.
+var ErrAbsent = errors.New("its assembly is not in the state bucket")
+
+// Store stores versions. All its writes are idempotent.
+type Store struct {
+	Objects objectstore.Store
+	Sealer  secret.Sealer
+}
+
+// Manifest counts the parts of the archives of a version.
+type Manifest struct {
+	Documents int `json:"documents"`
+	// Whole is 0 if the sources of the assets are not stored. A control plane does not need them, because it has published the assets of
+	// every version that an environment can return to.
+	Whole int `json:"whole,omitempty"`
+}
+
+func manifestKey(id string) string   { return Prefix + id + "/manifest.json" }
+func parametersKey(id string) string { return Prefix + id + "/parameters" }
+
+func partKey(id, archive string, n int) string {
+	return fmt.Sprintf("%s%s/%s-%05d", Prefix, id, archive, n)
+}
+
+// PutAssembly stores the documents of an assembly. If whole is not nil, it also stores all files of that.
+func (s Store) PutAssembly(ctx context.Context, id string, asm *assembly.Assembly, whole fs.FS) error {
+	var m Manifest
+	var body []byte
+	err := s.putArchive(ctx, id, "documents", &m.Documents, func(w *tar.Writer) error { return addDocuments(w, asm) })
+	if err == nil && whole != nil {
+		err = s.putArchive(ctx, id, "whole", &m.Whole, func(w *tar.Writer) error { return w.AddFS(whole) })
+	}
+	if err == nil {
+		body, err = spec.Documents.Encode(m)
+	}
+	if err == nil {
+		_, err = s.Objects.Put(ctx, manifestKey(id), body, objectstore.Condition{IfNoneMatch: true})
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+		return fmt.Errorf("storing the assembly of rollout %s: %w", id, err)
+	}
+	return nil
+}
+
+func (s Store) putArchive(ctx context.Context, id, archive string, parts *int, add func(*tar.Writer) error) error {
+	return pack(add, func(part []byte) error {
+		*parts++
+		return s.putSealed(ctx, partKey(id, archive, *parts), part)
+	})
+}
+
+// putSealed never overwrites an object, so a second rollout with the same ID can't replace the version of the first.
+func (s Store) putSealed(ctx context.Context, key string, plain []byte) error {
+	sealed, err := s.Sealer.Seal(ctx, plain, key)
+	if err == nil {
+		_, err = s.Objects.Put(ctx, key, sealed, objectstore.Condition{IfNoneMatch: true})
+	}
+	if errors.Is(err, objectstore.ErrPrecondition) {
+		return nil
+	}
+	return err
+}
+
+// Manifest returns the manifest of a version, or ErrAbsent.
+func (s Store) Manifest(ctx context.Context, id string) (m Manifest, err error) {
+	obj, err := s.Objects.Get(ctx, manifestKey(id))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return m, ErrAbsent
+	}
+	if err != nil {
+		return m, fmt.Errorf("reading %s: %w", manifestKey(id), err)
+	}
+	err = spec.Documents.Decode(obj.Key, obj.Body, &m)
+	return m, err
+}
+
+// Extract writes the assembly of a version into an empty directory. With assets it includes their sources, if those are stored. It reports
+// whether it has. The error has ErrAbsent if the version is not stored.
+func (s Store) Extract(ctx context.Context, id, dir string, assets bool) (whole bool, err error) {
+	m, err := s.Manifest(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	archive, parts, n := "documents", m.Documents, 0
+	if whole = assets && m.Whole > 0; whole {
+		archive, parts = "whole", m.Whole
+	}
+	err = unpack(dir, func() ([]byte, error) {
+		if n++; n > parts {
+			return nil, io.EOF
+		}
+		obj, err := s.Objects.Get(ctx, partKey(id, archive, n))
+		if err != nil {
+			return nil, err
+		}
+		return s.Sealer.Open(ctx, obj.Body, obj.Key)
+	})
+	if err != nil {
+		return false, fmt.Errorf("reading the assembly of rollout %s: %w", id, err)
+	}
+	return whole, nil
+}
+
+// PutParameters stores the parameter values of a version, if it has any.
+func (s Store) PutParameters(ctx context.Context, id string, secrets spec.Secrets) error {
+	sealed, err := spec.Secrets{Parameters: secrets.Parameters}.Seal(ctx, s.Sealer, parametersKey(id))
+	if err == nil && sealed != nil {
+		_, err = s.Objects.Put(ctx, parametersKey(id), sealed, objectstore.Condition{IfNoneMatch: true})
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
+		return fmt.Errorf("storing the parameters of rollout %s: %w", id, err)
+	}
+	return nil
+}
+
+// Parameters returns what PutParameters has stored.
+func (s Store) Parameters(ctx context.Context, id string) (spec.Secrets, error) {
+	obj, err := s.Objects.Get(ctx, parametersKey(id))
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return spec.Secrets{}, fmt.Errorf("reading the parameters of rollout %s: %w", id, err)
+	}
+	return spec.Unseal(ctx, s.Sealer, obj.Body, parametersKey(id))
+}
+
+// StoredBefore lists the versions that have an object older than a time, in order.
+func (s Store) StoredBefore(ctx context.Context, before time.Time) (ids []string, err error) {
+	infos, err := s.Objects.List(ctx, Prefix)
+	for _, info := range infos {
+		if id, _, _ := strings.Cut(strings.TrimPrefix(info.Key, Prefix), "/"); info.LastModified.Before(before) {
+			ids = append(ids, id)
+		}
+	}
+	return slices.Compact(ids), err
+}
+
+// Delete deletes a version. The manifest goes first, so that nobody deploys a version whose parameters are gone.
+func (s Store) Delete(ctx context.Context, id string) error {
+	if err := s.Objects.Delete(ctx, manifestKey(id), objectstore.Condition{}); err != nil {
+		return err
+	}
+	infos, err := s.Objects.List(ctx, Prefix+id+"/")
+	for _, info := range infos {
+		err = errors.Join(err, s.Objects.Delete(ctx, info.Key, objectstore.Condition{}))
+	}
+	return err
+}

@@ -1,0 +1,122 @@
+package spec
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+// The step types that the host has to recognize.
+const (
+	StageType    = "com.gitlab.cd.steps.stage"
+	ApprovalType = "com.gitlab.cd.steps.approval"
+	DeployType   = rollout.StacksSteps + "deploy"
+	DestroyType  = rollout.StacksSteps + "destroy"
+)
+
+// Step is a step of the flow, other than a stage. The host reads the flow to look ahead of the program.
+type Step struct {
+	Position    []int
+	Stage, Type string
+	// Environments has the step's "environment", or its "environments". Services is nil if the step names none.
+	Environments, Services []string
+	Options                map[string]any
+	// RevertsOnFailure is true if the step's stage has "on_failure: revert".
+	RevertsOnFailure bool
+}
+
+// Steps lists the steps of the flow in order. It ignores whatever is malformed, because the program reports that.
+func (o *Order) Steps() []Step {
+	var steps []Step
+	top, _ := Members(o.Flow)["steps"].([]any)
+	for i, outer := range top {
+		stage := Members(outer)
+		if stage["type"] != StageType {
+			steps = append(steps, stepOf(stage, i))
+			continue
+		}
+		children, _ := stage["steps"].([]any)
+		for j, child := range children {
+			s := stepOf(Members(child), i, j)
+			s.Stage, _ = stage["name"].(string)
+			s.RevertsOnFailure = stage["on_failure"] == "revert"
+			steps = append(steps, s)
+		}
+	}
+	return steps
+}
+
+func stepOf(fields map[string]any, position ...int) Step {
+	s := Step{Position: position, Environments: names(fields["environments"]), Services: names(fields["services"]), Options: Members(fields, "options")}
+	s.Type, _ = fields["type"].(string)
+	if name, ok := fields["environment"]; ok {
+		s.Environments = []string{fmt.Sprint(name)}
+	}
+	return s
+}
+
+func names(value any) (out []string) {
+	list, _ := value.([]any)
+	for _, name := range list {
+		out = append(out, fmt.Sprint(name))
+	}
+	return out
+}
+
+// Within reports whether the step is at a position, or in the stage at that position. The empty position is the whole rollout.
+func (s Step) Within(position []int) bool {
+	return len(position) <= len(s.Position) && slices.Equal(s.Position[:len(position)], position)
+}
+
+// ReleasedBy returns the steps that an approval lets run. An approval step releases all steps up to the next one. The approval that a policy
+// requires releases only the step, the stage or the rollout that the policy has judged.
+func (o *Order) ReleasedBy(request rollout.Data) []Step {
+	var released []Step
+	for _, s := range o.Steps() {
+		covered := slices.Compare(s.Position, request.Position) > 0
+		if request.DecisionID != "" {
+			covered = s.Within(request.Position)
+		}
+		switch {
+		case !covered || o.Start != nil && s.Position[0] < o.Start.FirstStep:
+		case s.Type == ApprovalType:
+			return released
+		default:
+			released = append(released, s)
+		}
+	}
+	return released
+}
+
+// Location is an environment with one account and region that it deploys to.
+type Location struct{ Environment, Account, Region string }
+
+// Locations returns where the steps at a position work. An environment has several locations if the app puts its stacks into several.
+func (o *Order) Locations(position []int) []Location {
+	var all []Location
+	targets := o.Targets()
+	for _, s := range slices.DeleteFunc(o.Steps(), func(s Step) bool { return !s.Within(position) }) {
+		for _, name := range s.Environments {
+			for _, l := range o.locationsOf(name, targets) {
+				if !slices.Contains(all, l) {
+					all = append(all, l)
+				}
+			}
+		}
+	}
+	return all
+}
+
+func (o *Order) locationsOf(environment string, targets []Target) (all []Location) {
+	for _, t := range targets {
+		if t.Environment == environment {
+			all = append(all, Location{environment, t.Place.Account, t.Place.Region})
+		}
+	}
+	if all == nil { // only a driver knows where an environment without stacks is, unless it says so itself
+		where, _ := o.where(environment)
+		all = []Location{{environment, where["account"], where["region"]}}
+	}
+	return all
+}
