@@ -261,3 +261,94 @@ func TestImporters(t *testing.T) {
 		t.Fatalf("Importers = %v", err)
 	}
 }
+
+func TestALookupSearchesOnlyIfTheIndexHasNoValidEntry(t *testing.T) {
+	errListed := errors.New("the bucket was listed")
+	for _, c := range []struct {
+		name   string
+		scope  Scope
+		self   string
+		search bool
+	}{
+		{name: "the entry is valid", self: "App"},
+		{name: "the entry names the caller", self: "Second", search: true},
+		{name: "the entry is not read", scope: Scope{Read: except("Second", nil)}, self: "App", search: true},
+		{name: "the entry does not match", scope: Scope{Match: except("Second", nil)}, self: "App", search: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s, _, _ := newStore(t)
+			exporter(t, s, "Unindexed", "Vpc")
+			exporter(t, s, "Second", "Vpc")
+			self, want := Ref{c.self, "eu-west-1"}, "Second"
+			if c.search {
+				want = "Unindexed"
+			}
+			_, err := failing(s, "list", "", errListed).LookupExportIn(t.Context(), c.scope, "eu-west-1", "Vpc", self)
+			wantEqual(t, "whether the bucket was listed", c.search, errors.Is(err, errListed))
+			got, err := s.LookupExportIn(t.Context(), c.scope, "eu-west-1", "Vpc", self)
+			if err != nil {
+				t.Fatal(err)
+			}
+			wantEqual(t, "the export", Export{Value: want, ProducerStack: want, ProducerRegion: "eu-west-1"}, got)
+		})
+	}
+}
+
+func TestAnEntryOfTheIndexRegionIsNotReplacedFromAnotherRegion(t *testing.T) {
+	for _, c := range []struct{ first, second, want string }{
+		{"eu-west-1", "us-west-2", "1 of A in eu-west-1"},
+		{"us-west-2", "eu-west-1", "2 of B in eu-west-1"},
+		{"eu-west-1", "eu-west-1", "2 of B in eu-west-1"},
+		{"us-west-2", "us-east-1", "2 of B in us-east-1"},
+	} {
+		t.Run(c.first+" and then "+c.second, func(t *testing.T) {
+			s, _, _ := newStore(t)
+			updateExports(t, s, "A", c.first, map[string]any{"X": "1"})
+			updateExports(t, s, "B", c.second, map[string]any{"X": "2"})
+			wantIndex(t, s, map[string]string{"X": c.want})
+		})
+	}
+}
+
+func TestAnUpdateOfTheIndexWaitsOnlyBetweenAttempts(t *testing.T) {
+	for conflicts, want := range []time.Duration{0, 100 * time.Millisecond, 300 * time.Millisecond} {
+		t.Run(fmt.Sprint(conflicts, " conflicts"), func(t *testing.T) {
+			s, f, clk := newStore(t)
+			other := &Store{Objects: f.Store, Clock: clk}
+			f.then = map[int]func(){}
+			for n := 1; n <= conflicts; n++ {
+				f.then[n] = func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": n}) }
+			}
+			updateExports(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
+			wantEqual(t, "the delay on the fake clock", want, clk.Now().Sub(start))
+		})
+	}
+}
+
+func TestWhichStacksCountAsImporters(t *testing.T) {
+	const imports = `[{"sourceStack":"Network","sourceRegion":"eu-west-1","exportName":"Vpc"}]`
+	for _, c := range []struct {
+		name, stack, region, version string
+		scope                        Scope
+		found, unread                int
+	}{
+		{name: "another stack", stack: "App", region: "eu-west-1", version: "8", found: 1},
+		{name: "not the producer's nested stack", stack: "Network~Child", region: "eu-west-1", version: "8"},
+		{name: "a stack with the producer's name in another region", stack: "Network", region: "us-west-2", version: "8", found: 1},
+		{name: "a stack whose name starts like the producer's", stack: "Network2", region: "eu-west-1", version: "8", found: 1},
+		{name: "not a stack outside the scope", stack: "App", region: "eu-west-1", version: "8", scope: Scope{Match: except("App", nil)}},
+		{name: "newer state, which may have more imports", stack: "App", region: "eu-west-1", version: "99", found: 1, unread: 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s, _, _ := newStore(t)
+			put(t, s, s.StateKey(c.stack, c.region), stateWith("version", c.version, "imports", imports))
+			found, unread, err := s.FindImportersIn(t.Context(), c.scope, "Network", "eu-west-1", []string{"Vpc"})
+			if err != nil || len(found) != c.found || len(unread) != c.unread {
+				t.Fatalf("FindImportersIn = %v, %v, %v", found, unread, err)
+			}
+			for _, got := range found {
+				wantEqual(t, "the importer", Importer{c.stack, c.region, "Vpc"}, got)
+			}
+		})
+	}
+}

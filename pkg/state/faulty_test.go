@@ -2,9 +2,12 @@ package state
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
@@ -109,4 +112,40 @@ func save(t *testing.T, s *Store, r *Record, etag string) string {
 		t.Fatal(err)
 	}
 	return etag
+}
+
+// failing returns a view of s in which one kind of call, such as "get" or "list", returns err for the keys that end in suffix.
+func failing(s *Store, call, suffix string, err error) *Store {
+	view := *s
+	view.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
+		if strings.HasPrefix(c.Name, call) && strings.HasSuffix(c.Of, suffix) {
+			return err
+		}
+		return do(s.Objects)
+	})
+	return &view
+}
+
+// reloaded saves the state of stack App in an empty store, and returns it as the next process reads it.
+func reloaded(t *testing.T, r *Record) *Record {
+	t.Helper()
+	s, _, _ := newStore(t)
+	save(t, s, r, "")
+	return load(t, s).rec
+}
+
+func decoded(t *testing.T, text string) *Record {
+	t.Helper()
+	r, err := Decode([]byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func wantEqual[T any](t *testing.T, what string, want, got T) {
+	t.Helper()
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("%s (-want +got):\n%s", what, d)
+	}
 }

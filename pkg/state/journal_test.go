@@ -116,3 +116,22 @@ func TestUnknownMembersOfAJournalSurvive(t *testing.T) {
 	}
 	sameJSON(t, "journal", []byte(data), got)
 }
+
+func TestListJournalsNamesOnlyTheStacksOfTheStore(t *testing.T) {
+	s, _, _ := newStore(t)
+	want := []Ref{{"App", "eu-west-1"}, {"App", "us-west-2"}, {"App-2", "eu-west-1"}}
+	for _, ref := range want {
+		if err := s.AppendSegment(t.Context(), ref.Stack, ref.Region, segment("1", ReasonInterrupted)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	save(t, s, rec("Healthy", "1"), "")
+	for _, key := range []string{s.OfAccount("222222222222").JournalKey("Far", "eu-west-1"), s.JournalKey("", "eu-west-1"), s.JournalKey("App", "")} {
+		put(t, s, key, "{}")
+	}
+	got, err := s.ListJournals(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantEqual(t, "the stacks", want, got)
+}

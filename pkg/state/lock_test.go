@@ -525,3 +525,26 @@ func TestKeepSurvivesAShortOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestALockExpiresAtTheEndOfItsTTL(t *testing.T) {
+	s, _, _ := newStore(t)
+	info := acquire(t, s, mine).Info()
+	for age, want := range map[time.Duration]bool{0: false, LockTTL - time.Millisecond: false, LockTTL: true, 2 * LockTTL: true} {
+		wantEqual(t, "Expired after "+age.String(), want, info.Expired(start.Add(age)))
+	}
+}
+
+func TestWhoDescribesTheHolderOfALock(t *testing.T) {
+	long := strings.Repeat("x", 40)
+	for _, c := range []struct{ name, owner, operation, want string }{
+		{"a run", mine, "deploy", "me@host (run run-1) for deploy"},
+		{"cdkd", cdkds, "destroy", "golden@vm:29677 for destroy"},
+		{"no owner", "", "", "an unknown owner"},
+		{"the longest owner that is shown completely", long, "", long},
+		{"a long caller is shortened, but not its run ID", Owner(long+"y", "run-1"), "", long + "… (run run-1)"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			wantEqual(t, "Who", c.want, StandingLock{LockInfo: LockInfo{Owner: c.owner, Operation: c.operation}}.Who())
+		})
+	}
+}

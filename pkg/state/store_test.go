@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -255,5 +256,81 @@ func TestAFailingStoreIsNeitherNotFoundNorModified(t *testing.T) {
 		if err != nil && !strings.Contains(err.Error(), "App") {
 			t.Errorf("the error does not name the stack: %v", err)
 		}
+	}
+}
+
+func TestTheETagIsThatOfTheLastSave(t *testing.T) {
+	s, _, _ := newStore(t)
+	if etag, err := s.ETag(t.Context(), "App", "eu-west-1"); etag != "" || err != nil {
+		t.Fatalf("ETag without state = %q, %v", etag, err)
+	}
+	want := save(t, s, rec("App", "2"), save(t, s, rec("App", "1"), ""))
+	if etag, err := s.ETag(t.Context(), "App", "EU-west-1"); etag != want || err != nil {
+		t.Fatalf("ETag = %q, %v, want %q", etag, err, want)
+	}
+}
+
+func TestLookReadsNewerStateOnlyIfItAllowsThisRelease(t *testing.T) {
+	newest, newer := strconv.Itoa(NewestVersion), strconv.Itoa(NewestVersion+1)
+	for _, c := range []struct {
+		name     string
+		fields   []string
+		readable bool
+	}{
+		{"it allows every release", []string{"minReaderVersion", "1"}, true},
+		{"it allows this release", []string{"minReaderVersion", newest}, true},
+		{"it needs the next release", []string{"minReaderVersion", newer}, false},
+		{"it has no minimum", nil, false},
+		{"its minimum is zero", []string{"minReaderVersion", "0"}, false},
+		{"its minimum is a string", []string{"minReaderVersion", `"8"`}, false},
+		{"it allows this release, but a field has another type", []string{"minReaderVersion", newest, "outputs", "[]"}, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s, _, _ := newStore(t)
+			put(t, s, s.StateKey("App", "eu-west-1"), stateWith(append([]string{"version", newer}, c.fields...)...))
+			var version *VersionError
+			if _, _, err := s.Load(t.Context(), "App", "eu-west-1"); !errors.As(err, &version) {
+				t.Fatalf("Load = %v, want a VersionError, because its result may be saved", err)
+			}
+			r, err := s.Look(t.Context(), "App", "eu-west-1")
+			if c.readable && (err != nil || r.Resources["R"].PhysicalID != "p") || !c.readable && !errors.As(err, &version) {
+				t.Fatalf("Look = %+v, %v", r, err)
+			}
+		})
+	}
+}
+
+func TestAFailureOfTheStoreIsNeverAnEmptyResult(t *testing.T) {
+	ctx := t.Context()
+	errorOf := func(_ any, err error) error { return err }
+	owners := func(s *Store) error {
+		return errorOf(s.ExportOwnersIn(ctx, Scope{}, []string{"a:b"}, Ref{"App", "eu-west-1"}))
+	}
+	forget := func(s *Store) error { return s.ForgetDeployments(ctx, "App", "eu-west-1", "9") }
+	for _, c := range []struct {
+		name, call, key string
+		do              func(*Store) error
+	}{
+		{"reading the ETag", "head", "state.json", func(s *Store) error { return errorOf(s.ETag(ctx, "App", "eu-west-1")) }},
+		{"listing journals", "list", "", func(s *Store) error { return errorOf(s.ListJournals(ctx)) }},
+		{"listing deployments", "list", "", func(s *Store) error { return errorOf(s.DeploymentIDs(ctx, "App", "eu-west-1")) }},
+		{"reading the deployments index", "get", "index.json", forget},
+		{"writing the deployments index", "put", "index.json", forget},
+		{"reading the exports index", "get", "exports.json", owners},
+		{"searching for exports", "list", "", owners},
+		{"reading pending moves", "get", "pending.json", func(s *Store) error { return errorOf(s.PendingMoves(ctx)) }},
+		{"deleting the instance file", "delete", "", func(s *Store) error { return s.DeleteInstance(ctx, "App", "eu-west-1") }},
+		{"saving retained assets", "put", "", func(s *Store) error { return s.SaveRetainedAssets(ctx, "App", "eu-west-1", RetainedAssets{}) }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s, _, _ := newStore(t)
+			write(t, s, 1)
+			if err := c.do(s); err != nil {
+				t.Fatalf("without a failure: %v", err)
+			}
+			if err := c.do(failing(s, c.call, c.key, errCrash)); !errors.Is(err, errCrash) {
+				t.Fatalf("the error is %v, want that of the store", err)
+			}
+		})
 	}
 }

@@ -1,0 +1,135 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"testing"
+)
+
+// exporter saves the state of a stack in eu-west-1 that exports the names, and adds them to the index.
+func exporter(t *testing.T, s *Store, name string, exports ...string) {
+	t.Helper()
+	r := rec(name, "1")
+	r.Outputs, r.ExportNames = map[string]any{}, exports
+	for _, export := range exports {
+		r.Outputs[export] = name
+	}
+	save(t, s, r, "")
+	updateExports(t, s, name, "eu-west-1", r.Outputs)
+}
+
+// except returns a check for a Scope that rejects one stack with the error, which may be nil.
+func except(stack string, err error) func(context.Context, Ref) (bool, error) {
+	return func(_ context.Context, ref Ref) (bool, error) {
+		if ref.Stack == stack {
+			return false, err
+		}
+		return true, nil
+	}
+}
+
+func TestExportOwnersInAScope(t *testing.T) {
+	network, self := Ref{"Network", "eu-west-1"}, Ref{"App", "eu-west-1"}
+	both := map[string]Ref{"Vpc": network, "net:subnet": network}
+	overwrite := func(key, text string) func(*testing.T, *Store) {
+		return func(t *testing.T, s *Store) { put(t, s, "cdkd/"+key, text) }
+	}
+	shadow := func(t *testing.T, s *Store) { exporter(t, s, "Other", "Vpc") }
+	for _, c := range []struct {
+		name   string
+		change func(*testing.T, *Store)
+		scope  Scope
+		// search is true if the index is not sufficient, so that the bucket may be listed.
+		search bool
+		want   map[string]Ref
+		err    error
+	}{
+		{name: "the index names the owners", want: both},
+		{
+			name:   "the names have different owners",
+			change: func(t *testing.T, s *Store) { exporter(t, s, "Other", "Free") },
+			want:   map[string]Ref{"Free": {"Other", "eu-west-1"}, "Vpc": network, "net:subnet": network},
+		},
+		{name: "a damaged index is replaced by a search", change: overwrite("_index/eu-west-1/exports.json", "{"), search: true, want: both},
+		{name: "a stack that is not read hides no owner", change: shadow, scope: Scope{Read: except("Other", nil)}, search: true, want: both},
+		{name: "a stack that does not match hides no owner", change: shadow, scope: Scope{Match: except("Other", nil)}, search: true, want: both},
+		{name: "an owner outside the scope does not count", scope: Scope{Match: except("Network", nil)}, search: true, want: map[string]Ref{}},
+		{name: "unreadable state blocks no name", change: overwrite("Network/eu-west-1/state.json", "{"), want: map[string]Ref{}},
+		{
+			name:   "an export that the state no longer has is free",
+			change: overwrite("Network/eu-west-1/state.json", stateWith("outputs", `{"Vpc":"1","net:subnet":"2"}`, "exportNames", `["Vpc"]`)),
+			want:   map[string]Ref{"Vpc": network},
+		},
+		{
+			name:   "without a list of exports, a name that is valid for an output is free",
+			change: overwrite("Network/eu-west-1/state.json", stateWith("outputs", `{"Vpc":"1","net:subnet":"2"}`)),
+			want:   map[string]Ref{"net:subnet": network},
+		},
+		{name: "the scope fails for an entry of the index", scope: Scope{Read: except("Network", errCrash)}, err: errCrash},
+		{
+			name: "the scope fails during a search", change: overwrite("_index/eu-west-1/exports.json", "{"),
+			scope: Scope{Match: except("Network", errCrash)}, search: true, err: errCrash,
+		},
+		{
+			name: "a search does not match stacks that export other names", change: overwrite("_index/eu-west-1/exports.json", "{"),
+			scope: Scope{Match: except("Unrelated", errCrash)}, search: true, want: both,
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s, _, _ := newStore(t)
+			exporter(t, s, "Network", "Vpc", "net:subnet")
+			exporter(t, s, "App", "Url")
+			exporter(t, s, "Unrelated", "Topic")
+			if c.change != nil {
+				c.change(t, s)
+			}
+			if !c.search {
+				s = failing(s, "list", "", errors.New("the bucket was listed"))
+			}
+			got, err := s.ExportOwnersIn(t.Context(), c.scope, []string{"Free", "Url", "Vpc", "net:subnet"}, self)
+			if !errors.Is(err, c.err) {
+				t.Fatalf("the error is %v, want %v", err, c.err)
+			}
+			wantEqual(t, "the owners", c.want, got)
+		})
+	}
+}
+
+func TestExportOwnersAreOtherStacksOfTheSameAccountAndRegion(t *testing.T) {
+	const ours, other = "111111111111", "222222222222"
+	arn := func(account string) string { return "arn:aws:sqs:eu-west-1:" + account + ":queue" }
+	app := Ref{"App", "EU-west-1"}
+	for _, c := range []struct {
+		name     string
+		resource Resource
+		self     Ref
+		account  string
+		taken    bool
+	}{
+		{"a stack of the same account", Resource{PhysicalID: arn(ours)}, app, ours, true},
+		{"a physical ID of another account", Resource{PhysicalID: arn(other)}, app, ours, false},
+		{"an Arn attribute of another account", Resource{PhysicalID: "p", Attributes: map[string]any{"Arn": arn(other)}}, app, ours, false},
+		{"the owner's account is unknown", Resource{PhysicalID: "p"}, app, ours, true},
+		{"the caller's account is unknown", Resource{PhysicalID: arn(other)}, app, "", true},
+		{"the caller is in another region", Resource{PhysicalID: arn(ours)}, Ref{"App", "us-west-2"}, ours, false},
+		{"the caller is the owner", Resource{PhysicalID: arn(ours)}, Ref{"Network", "EU-west-1"}, ours, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s, _, _ := newStore(t)
+			r := rec("Network", "1")
+			c.resource.ResourceType = "AWS::SQS::Queue"
+			r.Resources["R"], r.Outputs = &c.resource, map[string]any{"net:queue": "1", "Plain": "2"}
+			save(t, s, r, "")
+			updateExports(t, s, "Deleted", "eu-west-1", map[string]any{"old:queue": "3"})
+			want := map[string]Ref{}
+			if c.taken {
+				want["net:queue"] = Ref{"Network", "eu-west-1"}
+			}
+			got, err := s.ExportOwners(t.Context(), "eu-west-1", []string{"old:queue", "Plain", "Free", "net:queue"}, c.self, c.account)
+			if err != nil {
+				t.Fatal(err)
+			}
+			wantEqual(t, "the owners", want, got)
+		})
+	}
+}
