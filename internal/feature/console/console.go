@@ -69,8 +69,10 @@ func New(p plane.Plane, o Options) *Server {
 		"POST /api/runs/{id}/cancel":       s.cancelRun,
 		"GET /api/rollouts":                s.listRollouts,
 		"GET /api/rollouts/{id}":           s.rollout,
+		"GET /api/rollouts/{id}/plans":     s.plans,
 		"POST /api/rollouts/{id}/decision": s.decide,
 		"POST /api/rollouts/{id}/cancel":   s.cancelRollout,
+		"GET /api/versions":                s.versions,
 	} {
 		s.routes.Handle(pattern, s.guarded(h))
 	}
@@ -158,7 +160,7 @@ func (s *Server) about(ctx context.Context, _ *http.Request) (any, error) {
 	account, region, err := s.plane.Identity(ctx)
 	return map[string]any{
 		"place": s.options.Place, "account": account, "region": region, "actions": s.options.AllowActions,
-		"every": max(minPollInterval, s.can.FollowEvery).Milliseconds(),
+		"every": max(minPollInterval, s.can.FollowEvery).Milliseconds(), "rolloutQueries": s.can.RolloutQueries != nil,
 	}, err
 }
 

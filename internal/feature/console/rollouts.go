@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 )
 
@@ -32,7 +34,9 @@ func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, er
 	}
 	w.ID, w.Events = id, append(w.Events, events...)
 	w.Add(events...)
-	return *w, nil
+	current := *w
+	current.Expire(time.UnixMilli(s.now()))
+	return current, nil
 }
 
 func (s *Server) listRollouts(ctx context.Context, _ *http.Request) (any, error) {
@@ -61,6 +65,20 @@ func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 	}
 	w.Events = w.Events[min(number(r, "events"), len(w.Events)):]
 	return w, err
+}
+
+var errNoQueries = clientError{http.StatusNotFound, "This control plane has no plans or versions of rollouts. `slipway bootstrap` upgrades it."}
+
+// versions returns which version each environment has. Each call starts an execution in a control plane, so the page doesn't poll it.
+func (s *Server) versions(ctx context.Context, _ *http.Request) (any, error) {
+	if s.can.RolloutQueries == nil {
+		return nil, errNoQueries
+	}
+	list, err := s.can.RolloutQueries.Versions(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("reading the versions of the environments: %w", err)
+	}
+	return append([]versions.Deployed{}, list...), nil
 }
 
 // decide approves or rejects the request that the page showed, and never a later one.

@@ -40,6 +40,21 @@ type difference struct {
 	Old      string `json:"old"`
 	New      string `json:"new"`
 	Replaces bool   `json:"replaces"`
+	// MayReplace is true if the new value decides whether the resource is replaced.
+	MayReplace bool `json:"mayReplace,omitempty"`
+	// Cause names the resource whose change is propagated to this property.
+	Cause string `json:"cause,omitempty"`
+}
+
+func differenceOf(p diff.PropertyChange) difference {
+	d := difference{
+		Path: p.Path, Old: valueText(p.Old), New: valueText(p.New), Cause: p.Cause,
+		Replaces: p.Replacement == schema.ReplaceAlways, MayReplace: p.Replacement == schema.ReplaceMaybe,
+	}
+	if p.Unknown {
+		d.New = "(known after the deploy)"
+	}
+	return d
 }
 
 func valueText(v any) string {
@@ -67,11 +82,7 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 		for _, c := range changes {
 			key := run.RunID + "/" + c.LogicalID
 			for _, p := range c.Changes {
-				d := difference{p.Path, valueText(p.Old), valueText(p.New), p.Replacement == schema.ReplaceAlways}
-				if p.Unknown {
-					d.New = "(known after the deploy)"
-				}
-				out[key] = append(out[key], d)
+				out[key] = append(out[key], differenceOf(p))
 			}
 		}
 	}

@@ -4,9 +4,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log"
@@ -15,6 +17,9 @@ import (
 	"sync/atomic"
 
 	"github.com/slipway-cdk/slipway/internal/feature/console"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/plane"
@@ -26,15 +31,31 @@ type instruction struct {
 	Events []runlog.Event
 	// Away makes every call to the run log fail until the next instruction.
 	Away bool
+	// Rollout is the ID of the rollout that RolloutEvents are added to.
+	Rollout       string
+	RolloutEvents []eventlog.Event
+	// Request and Versions, if set, are the responses to queries from now on.
+	Request  *review.Request
+	Versions *[]versions.Deployed
 }
 
 type standin struct {
 	plane.Plane
-	away atomic.Bool
+	away     atomic.Bool
+	request  atomic.Pointer[review.Request]
+	versions atomic.Pointer[[]versions.Deployed]
 }
 
-// Capabilities returns none, because the local plane's capabilities would report the test's runs as abandoned.
-func (s *standin) Capabilities() plane.Capabilities { return plane.Capabilities{} }
+// Capabilities returns only the queries, because the local plane's capabilities would report the test's runs as abandoned.
+func (s *standin) Capabilities() plane.Capabilities { return plane.Capabilities{RolloutQueries: s} }
+
+func (s *standin) Plans(context.Context, string) (review.Request, error) {
+	return *s.request.Load(), nil
+}
+
+func (s *standin) Versions(context.Context) ([]versions.Deployed, error) {
+	return *s.versions.Load(), nil
+}
 
 func (s *standin) Log() runlog.Store {
 	return intercept.RunLog(func(_ intercept.Call, do func(runlog.Store) error) error {
@@ -46,12 +67,14 @@ func (s *standin) Log() runlog.Store {
 }
 
 func main() {
-	if err := serve(context.Background()); !errors.Is(err, io.EOF) {
+	allowActions := flag.Bool("allow-actions", false, "enable the page's buttons")
+	flag.Parse()
+	if err := serve(context.Background(), *allowActions); !errors.Is(err, io.EOF) {
 		log.Fatal(err)
 	}
 }
 
-func serve(ctx context.Context) error {
+func serve(ctx context.Context, allowActions bool) error {
 	p, err := local.Open(ctx, local.Options{Dir: ".slipway"})
 	if err != nil {
 		return err
@@ -61,7 +84,9 @@ func serve(ctx context.Context) error {
 		return err
 	}
 	s := &standin{Plane: p}
-	server := console.New(s, console.Options{Address: listener.Addr().String(), Place: "simulated AWS"})
+	s.request.Store(&review.Request{})
+	s.versions.Store(&[]versions.Deployed{})
+	server := console.New(s, console.Options{Address: listener.Addr().String(), Place: "simulated AWS", AllowActions: allowActions})
 	go func() { log.Fatal(server.Serve(ctx, listener)) }()
 	for instructions := json.NewDecoder(os.Stdin); ; {
 		fmt.Println(server.Link(""))
@@ -70,6 +95,11 @@ func serve(ctx context.Context) error {
 			return err
 		}
 		s.away.Store(o.Away)
+		s.request.Store(cmp.Or(o.Request, s.request.Load()))
+		s.versions.Store(cmp.Or(o.Versions, s.versions.Load()))
+		if err := (eventlog.Log{Store: p.Log()}).Append(ctx, o.Rollout, o.RolloutEvents...); err != nil {
+			return err
+		}
 		if o.Header != nil {
 			if _, err := p.Log().CreateRun(ctx, *o.Header); err != nil {
 				return err

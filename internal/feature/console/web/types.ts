@@ -6,6 +6,7 @@ export interface About {
   region: string;
   actions: boolean;
   every: number;
+  rolloutQueries: boolean;
 }
 
 export interface OpError {
@@ -134,6 +135,8 @@ export interface Difference {
   old: string;
   new: string;
   replaces: boolean;
+  mayReplace?: boolean;
+  cause?: string;
 }
 
 export interface Recorded {
@@ -162,6 +165,7 @@ export interface StoryEvent {
   runId?: string;
   result?: string;
   by?: string;
+  versionId?: string;
   steps?: StepData[];
 }
 
@@ -175,5 +179,59 @@ export interface Rollout {
   stage?: StepData;
   approval?: StepData;
   failure?: StepData;
+  approvalUntil?: string;
+  version?: string;
+  reverts?: { environment: string; version: string; error?: string }[];
   events: StoryEvent[];
+}
+
+export interface ApprovalPlans {
+  reply: string;
+  plans: StepPlan[];
+}
+
+export interface StepPlan {
+  step: StepData;
+  version?: string;
+  summary: string;
+  withheld?: boolean;
+  error?: string;
+  stale?: string[];
+  warnings?: string[];
+  destructive?: Change[];
+  permissions?: Permission[];
+  others?: Change[];
+}
+
+export interface Change {
+  stack: string;
+  name: string;
+  type: string;
+  action: string;
+  data?: string;
+  notes?: string[];
+  properties?: Difference[];
+}
+
+export interface Permission {
+  stack: string;
+  name: string;
+  type: string;
+  allows: string;
+  to?: string;
+  on?: string;
+  if?: string;
+  holder?: string;
+}
+
+export interface Deployed {
+  environment: string;
+  account: string;
+  region: string;
+  stacks: string[];
+  version: string;
+  commit?: string;
+  since?: string;
+  status: string;
+  earlier: string[];
 }

@@ -76,3 +76,26 @@ export function useWatch(look, slower, inputs) {
   }, inputs);
   return known;
 }
+
+/**
+ * Sends a request once, and again only when `occasion` changes. It is for queries, each of which starts an execution in a control plane.
+ * The last response stays while the next one loads, and if that fails.
+ * @template T
+ * @param {string} path
+ * @param {string | number} occasion
+ * @returns {Known<T> & { loading: boolean }}
+ */
+export function useQuery(path, occasion) {
+  const [known, setKnown] = useState(/** @type {Known<T> & { occasion?: string | number }} */ ({}));
+  useEffect(() => {
+    let ended = false;
+    ask(path).then(
+      (value) => ended || setKnown({ value, heard: Date.now(), occasion }),
+      (error) => ended || setKnown((last) => ({ ...last, problem: messageOf(error), occasion })),
+    );
+    return () => {
+      ended = true;
+    };
+  }, [path, occasion]);
+  return { ...known, loading: known.occasion !== occasion };
+}

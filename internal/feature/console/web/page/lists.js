@@ -1,7 +1,7 @@
-// The lists of runs and of rollouts.
-/** @import { Heading, Rollout } from "../types.ts" */
+// The lists of runs, of rollouts and of versions.
+/** @import { Deployed, Heading, Rollout } from "../types.ts" */
 import { useState } from "preact/hooks";
-import { ask, useWatch } from "./api.js";
+import { about, ask, useQuery, useWatch } from "./api.js";
 import { badge, freshness, html, joined, moment, Search, span, Title } from "./parts.js";
 import { href, searched } from "./place.js";
 
@@ -57,7 +57,40 @@ export function RunList() {
 /** @param {Rollout} r */
 function rolloutRow(r) {
   const link = html`<a href=${href({ rollout: r.id })}>${r.flow}</a><small>${r.id}</small>`;
-  return [r.id, badge(r.status), link, r.failure?.error ?? r.approval?.reason ?? r.stage?.stage_name, r.caller, moment(r.startedAt)];
+  return [r.id, badge(r.status), link, r.approval?.reason ?? r.failure?.error ?? r.stage?.stage_name, r.caller, moment(r.startedAt)];
+}
+
+/** @param {string} [id] */
+const versionLink = (id) => id && html`<a href=${href({ rollout: id })}>${id}</a>`;
+
+/** @type {Record<string, string>} */
+const meanings = { INCOMPLETE: "its deploy is running or has failed", CHANGED: "deployed or destroyed without a rollout since" };
+
+/** @param {Deployed} d @param {number} i */
+const versionRow = (d, i) => [
+  i,
+  html`<b>${d.environment}</b><small>${joined(" · ", d.account, d.region)}</small>`,
+  html`${versionLink(d.version)}<small>${d.commit?.replace(/^(\w{8})\w+/, "commit $1")}</small>`,
+  html`${badge(d.status)}<small>${meanings[d.status]}</small>`,
+  d.stacks.join(", "),
+  d.since && moment(d.since),
+  versionLink(d.earlier[0]),
+];
+
+/** Shows which version each environment has. @param {{ lastEnd: number }} props when a rollout has last ended */
+function Versions({ lastEnd }) {
+  const [retries, setRetries] = useState(0);
+  /** @type {ReturnType<typeof useQuery<Deployed[]>>} */
+  const { value, problem, loading } = useQuery("versions", `${lastEnd}/${retries}`);
+  const matches = searched();
+  const rows = value
+    ?.filter((d) => matches(d.environment, d.account, d.region, d.version, d.commit, d.status, ...d.stacks))
+    .map(versionRow);
+  const none = value?.length ? "No environment matches." : "No rollout has deployed a version yet.";
+  return html`<section class="group" aria-label="Versions"><h2>Versions</h2>
+    ${problem && html`<p class="notice warn title" role="alert"><span>${problem}</span><button onClick=${() => loading || setRetries(retries + 1)}>Try again</button></p>`}
+    ${rows ? table(["Environment", "Version", "Status", "Stacks", "Since", "Previous"], rows, none) : !problem && html`<p class="card empty">Reading…</p>`}
+  </section><h2>Recent rollouts</h2>`;
 }
 
 export function RolloutList() {
@@ -67,6 +100,8 @@ export function RolloutList() {
   const matches = searched();
   const rows = known.value?.filter((r) => matches(r.id, r.flow, r.status, r.caller)).map(rolloutRow);
   const none = known.value?.length ? "No rollout matches." : "No rollout yet: slipway rollout run starts one.";
+  const ends = known.value?.map((r) => (r.finishedAt ? Date.parse(r.finishedAt) : 0)) ?? [];
   return html`<div class="title"><${Title} text="Rollouts" /><${Search} /></div>
-    ${freshness(known)}${rows && table(["Status", "Rollout", "At", "By", "Started"], rows, none)}`;
+    ${freshness(known)}${ends.length > 0 && about.value?.rolloutQueries && html`<${Versions} lastEnd=${Math.max(...ends)} />`}
+    ${rows && table(["Status", "Rollout", "At", "By", "Started"], rows, none)}`;
 }

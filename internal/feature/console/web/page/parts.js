@@ -20,6 +20,10 @@ const tones = {
   partial: "warn",
   unfinished: "warn",
   cancelled: "warn",
+  expired: "bad",
+  deployed: "good",
+  incomplete: "warn",
+  changed: "warn",
 };
 
 /** @type {Record<string, string>} */
@@ -56,6 +60,18 @@ export const clock = (time) => new Date(time).toTimeString().slice(0, 8);
 /** @param {string} [type] */
 export const shortType = (type) => type?.replace(/^AWS::/, "") ?? "";
 
+/** The readable end of the type of an event or a step. @param {string} [name] */
+export const lastWord = (name) => name?.split(".").at(-1)?.replaceAll("_", " ") ?? "";
+
+/** @type {Record<string, string[]>} */
+const actions = { create: ["+", "good"], update: ["~", "busy"], replace: ["±", "warn"], delete: ["−", "bad"] };
+
+/** What a plan does to a resource, with its symbol and colour. @param {string} action */
+export function actionLabel(action) {
+  const [symbol, shade] = actions[action] ?? ["=", "idle"];
+  return html`<b class="toned ${shade}">${symbol} ${action}</b>`;
+}
+
 /** @param {string} between @param {(string | undefined)[]} texts */
 export const joined = (between, ...texts) => texts.filter(Boolean).join(between);
 
@@ -86,8 +102,11 @@ export function Search() {
   return html`<input id="search" type="search" aria-label="Search" aria-keyshortcuts="/" placeholder="Search  /" value=${place.value.q ?? ""} onInput=${change} />`;
 }
 
-/** A button that changes something. @param {{ label: string, path: string, body?: object, question?: string, kind?: string }} props */
-export function Action({ label, path, body = {}, question, kind }) {
+/**
+ * A button that changes something.
+ * @param {{ label: string, path: string, body?: object, question?: string, kind?: string, disabled?: boolean }} props
+ */
+export function Action({ label, path, body = {}, question, kind, disabled }) {
   const [sent, setSent] = useState(false);
   const [problem, setProblem] = useState("");
   const allowed = about.value?.actions;
@@ -100,6 +119,6 @@ export function Action({ label, path, body = {}, question, kind }) {
       setProblem(messageOf(error));
     });
   }
-  return html`<button class=${kind} disabled=${sent || !allowed} title=${allowed ? undefined : "Needs --allow-actions"} onClick=${act}>${label}${sent && "…"}</button>
+  return html`<button class=${kind} disabled=${disabled || sent || !allowed} title=${allowed ? undefined : "Needs --allow-actions"} onClick=${act}>${label}${sent && "…"}</button>
     ${problem && html`<p class="notice bad" role="alert">${problem}</p>`}`;
 }

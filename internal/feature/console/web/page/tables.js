@@ -2,7 +2,7 @@
 /** @import { Difference, Line, Recorded, Run, Tab, Task } from "../types.ts" */
 import { ask, useWatch } from "./api.js";
 import { taskGrid, textGrid } from "./grid.js";
-import { badge, clock, freshness, html, shortType, tone } from "./parts.js";
+import { actionLabel, badge, clock, freshness, html, shortType, tone } from "./parts.js";
 import { place, searched } from "./place.js";
 import { keyOf } from "./schedule.js";
 import { actionOf } from "./timeline.js";
@@ -58,19 +58,9 @@ function useOfStacks(run, what) {
   ]);
 }
 
-/** @type {Record<string, string[]>} */
-const changes = { create: ["+", "good"], update: ["~", "busy"], replace: ["±", "warn"], delete: ["−", "bad"] };
-
 /** @param {{ task: Task, change?: Partial<Difference> }} row */
 function diffCells({ task: { op, stack }, change }) {
-  const [symbol, shade] = changes[op.action] ?? ["=", "idle"];
-  if (!change)
-    return [
-      html`<b class="toned ${shade}">${symbol} ${op.action}</b>`,
-      html`${op.name} <small>${shortType(op.type)} in ${stack}</small>`,
-      "",
-      "",
-    ];
+  if (!change) return [actionLabel(op.action), html`${op.name} <small>${shortType(op.type)} in ${stack}</small>`, "", ""];
   const path = html`<code class="inner">${change.path}</code> ${change.replaces && html`<small class="toned warn">replaces</small>`}`;
   return ["", path, change.old && html`<del class="bad">${change.old}</del>`, change.new && html`<ins class="good">${change.new}</ins>`];
 }

@@ -63,7 +63,8 @@ export async function serve(program, args, options) {
   };
 }
 
-export const standin = () => serve(".cache/standin", [], { cwd: scratch() });
+/** @param {string[]} args */
+export const standin = (...args) => serve(".cache/standin", args, { cwd: scratch() });
 
 /**
  * Uses the page in a profile of its own. An error in it is a failure, and so is anything that its security policy has had to stop.

@@ -119,7 +119,7 @@ test("a rollout is approved and another rejected, but only with --allow-actions"
   });
   await look(["--allow-actions"], async (page) => {
     await openWaiting(page);
-    await examine(page, "rollout");
+    await page.getByRole("heading", { name: "Plan for production / deploy in production" }).waitFor();
     await page.getByLabel("Comment").fill("<b>fine</b>");
     await page.getByRole("button", { name: "Approve" }).press("Enter");
     await page.getByRole("status").getByText("succeeded").waitFor();
@@ -135,5 +135,79 @@ test("a rollout is approved and another rejected, but only with --allow-actions"
     await page.getByRole("button", { name: "Reject" }).click();
     await page.getByRole("status").getByText("failed").waitFor();
     assert.match(await page.getByLabel("Stages").innerText(), /production\W+skipped/);
+  });
+});
+
+test("the plans of two regions, an alarm, the approval of the revert, a retry, and a revert of its own", async () => {
+  const { dir, slipway, look } = project();
+  const services = { services: { ShopData: {}, ShopApi: {} } };
+  /** @param {string} kind @param {string[]} environments @param {object} [more] */
+  const step = (kind, environments, more) => ({ type: `com.slipway.steps.${kind}`, environments, ...more });
+  /** @param {string} name @param {string[]} to @param {object} [more] */
+  const stage = (name, to, more) => ({
+    type: "com.gitlab.cd.steps.stage",
+    name,
+    steps: [step("deploy", to), step("bake", to, { seconds: 1 })],
+    ...more,
+  });
+  /** @param {object[]} steps */
+  function begin(...steps) {
+    writeFileSync(join(dir, "flow.yaml"), JSON.stringify({ environments: { staging: services, eu: services, us: services }, steps }));
+    return JSON.parse(slipway("rollout run flow.yaml --environments places.yaml --until-approval --json")).id;
+  }
+  writeFileSync(join(dir, "places.yaml"), "staging: {region: eu-west-1}\neu: {region: eu-central-1}\nus: {region: us-east-2}");
+  const first = begin(step("deploy", ["staging", "eu", "us"]));
+  synthesize(dir, 3);
+  const approval = { type: "com.gitlab.cd.steps.approval", reason: "Release the shop to production?" };
+  const second = begin(stage("staging", ["staging"]), approval, stage("production", ["eu", "us"], { on_failure: "revert" }));
+  slipway("sandbox set-alarm errors ALARM --region us-east-2");
+  await look(["--allow-actions"], async (page) => {
+    /** @param {string} name */
+    const plan = (name) => page.getByRole("region", { name: `Plan for ${name}` });
+    const stages = () => page.getByLabel("Stages").innerText();
+    async function openWaiting() {
+      await page.getByRole("link", { name: "Rollouts" }).click();
+      await page.getByRole("row", { name: "waiting" }).first().getByRole("link").click();
+    }
+    /** @type {Promise<string>[]} */
+    const responses = [];
+    page.on("response", (r) => responses.push(r.text().catch(() => "")));
+    await page.setViewportSize({ width: 1366, height: 900 });
+    await page.getByRole("link", { name: "Rollouts" }).click();
+    await page.getByRole("row", { name: new RegExp(`^staging.*${second}.*deployed.*${first}`) }).waitFor();
+    await screenshot(page, "rollouts");
+    await openWaiting();
+    assert.match(
+      await plan("production / deploy in us").innerText(),
+      /Destructive.*delete\s+Receipts.*its data is deleted.*IAM.*Checkout\/Policy.*kms:Decrypt.*Other.*MemorySize\s+256\s+768/s,
+    );
+    await examine(page, "rollout");
+    await page.getByRole("button", { name: "Approve" }).press("Enter");
+
+    assert.match(await plan(`the revert of eu to version ${first}`).innerText(), /Destructive changes\W+delete\s+Archive/);
+    assert.match(await page.getByLabel("Failures").innerText(), /the alarm errors in us .* has fired/);
+    assert.match(await stages(), /production\W+failed.*eu\W+ShopData\W+ShopApi\s+us\W+ShopData.*bake.*revert\W+waiting/s);
+    await page.emulateMedia({ colorScheme: "dark" });
+    await examine(page, "revert");
+    await page.getByRole("button", { name: "Approve" }).press("Enter");
+    await page.getByRole("status").getByText("failed").waitFor();
+    await page.getByText(`eu is back at version ${first}.`).waitFor();
+    assert.match(await stages(), /revert\W+succeeded.*approve by/s);
+    await screenshot(page, "reverted");
+
+    slipway(`rollout retry ${second} --until-approval`);
+    await openWaiting();
+    await page.getByText("This is a retry").getByRole("link", { name: second }).waitFor();
+    assert.match(await stages(), /^approval\W+waiting.*production\W+pending/s);
+
+    slipway("rollout revert staging --until-approval");
+    await openWaiting();
+    await plan(`the revert of staging to version ${first}`).waitFor();
+    assert.match(await stages(), /^revert\W+waiting/);
+    page.once("dialog", (question) => question.accept());
+    await page.getByRole("button", { name: "Reject" }).click();
+    await page.getByText(`staging is not back at version ${first}`).waitFor();
+    assert.match(await stages(), /^revert\W+failed/);
+    assert.doesNotMatch((await Promise.all(responses)).join(), /correct-horse/);
   });
 });

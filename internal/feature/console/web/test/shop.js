@@ -8,19 +8,22 @@ const arn = (/** @type {string} */ id) => ({ "Fn::GetAtt": [id, "Arn"] });
 const policy = (/** @type {object} */ statement) => ({ Version: "2012-10-17", Statement: [{ Effect: "Allow", ...statement }] });
 const lambdaRole = { AssumeRolePolicyDocument: policy({ Action: "sts:AssumeRole", Principal: { Service: "lambda.amazonaws.com" } }) };
 const code = { Runtime: "nodejs22.x", Handler: "index.handler", Code: { ZipFile: "exports.handler = async () => {}" } };
+const table = {
+  BillingMode: "PAY_PER_REQUEST",
+  KeySchema: [{ AttributeName: "id", KeyType: "HASH" }],
+  AttributeDefinitions: [{ AttributeName: "id", AttributeType: "S" }],
+};
+const metric = { Namespace: "AWS/Lambda", MetricName: "Errors", Statistic: "Sum", Period: 60 };
+const alarm = { ...metric, AlarmName: "errors", ComparisonOperator: "GreaterThanThreshold", Threshold: 0, EvaluationPeriods: 1 };
 
-/** @param {number} version the second has a queue whose name is taken @returns {Record<string, Constructs>} */
+/**
+ * @param {number} version the second has a queue whose name is taken; the third deletes the other queue, allows more and has an alarm
+ * @returns {Record<string, Constructs>}
+ */
 const stacks = (version) => ({
   ShopData: {
-    Orders: [
-      "DynamoDB::Table",
-      {
-        BillingMode: "PAY_PER_REQUEST",
-        KeySchema: [{ AttributeName: "id", KeyType: "HASH" }],
-        AttributeDefinitions: [{ AttributeName: "id", AttributeType: "S" }],
-      },
-    ],
-    Receipts: ["SQS::Queue", { QueueName: "receipts" }],
+    Orders: ["DynamoDB::Table", table],
+    ...(version < 3 && { Receipts: ["SQS::Queue", { QueueName: "receipts" }] }),
   },
   ShopApi: {
     Jobs: ["SQS::Queue", { VisibilityTimeout: 60 * version }],
@@ -28,7 +31,11 @@ const stacks = (version) => ({
     "Checkout/Role": ["IAM::Role", lambdaRole],
     "Checkout/Policy": [
       "IAM::Policy",
-      { PolicyName: "jobs", Roles: [{ Ref: "CheckoutRole" }], PolicyDocument: policy({ Action: "sqs:*", Resource: arn("Jobs") }) },
+      {
+        PolicyName: "jobs",
+        Roles: [{ Ref: "CheckoutRole" }],
+        PolicyDocument: policy({ Action: version < 3 ? "sqs:*" : ["sqs:*", "kms:Decrypt"], Resource: arn("Jobs") }),
+      },
     ],
     Checkout: [
       "Lambda::Function",
@@ -37,7 +44,8 @@ const stacks = (version) => ({
     ],
     "Checkout/Url": ["Lambda::Url", { TargetFunctionArn: arn("Checkout"), AuthType: "AWS_IAM" }],
     "Checkout/Jobs": ["Lambda::EventSourceMapping", { FunctionName: { Ref: "Checkout" }, EventSourceArn: arn("Jobs") }],
-    ...(version > 1 && {
+    ...(version === 3 && { Archive: ["DynamoDB::Table", table], Errors: ["CloudWatch::Alarm", alarm] }),
+    ...(version === 2 && {
       "Mail/Templates": ["S3::Bucket", {}],
       "Mail/Outbox": ["SQS::Queue", { QueueName: "receipts" }, "Checkout"],
       "Mail/Alerts": ["SNS::Subscription", { TopicArn: { Ref: "Alerts" }, Protocol: "sqs", Endpoint: arn("MailOutbox") }],

@@ -1,0 +1,148 @@
+package console
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+)
+
+// queries is a plane.RolloutQueries with fixed responses. It records what it was asked for.
+type queries struct {
+	request  review.Request
+	versions []versions.Deployed
+	err      error
+	asked    []string
+}
+
+func (q *queries) Plans(_ context.Context, id string) (review.Request, error) {
+	q.asked = append(q.asked, "plans of "+id)
+	return q.request, q.err
+}
+
+func (q *queries) Versions(context.Context) ([]versions.Deployed, error) {
+	q.asked = append(q.asked, "versions")
+	return q.versions, q.err
+}
+
+func get[T any](w *world, path string) (value T) {
+	w.t.Helper()
+	response := w.ask("GET "+path, "")
+	if err := json.Unmarshal(response.Body.Bytes(), &value); err != nil || response.Code != http.StatusOK {
+		w.t.Fatalf("GET %s: %d %s: %v", path, response.Code, response.Body, err)
+	}
+	return value
+}
+
+func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
+	grant := diff.Broadening{LogicalID: "Role1A", Allows: "s3:*"}
+	stacks := []plan.StackView{
+		{
+			Stack: "Web", Broadened: []diff.Broadening{grant},
+			Changes: []diff.Change{
+				{LogicalID: "Same", Action: diff.ActionNone},
+				{
+					LogicalID: "Role1A", Action: diff.ActionUpdate, Origin: construct.NewOrigin("Web/Role/Resource", ""),
+					Changes: []diff.PropertyChange{{Path: "Size", Old: json.Number("9007199254740993"), Unknown: true}},
+				},
+				{LogicalID: "Topic", Action: diff.ActionDelete},
+			},
+			Outputs: []diff.OutputChange{{Name: "Url", Kind: "modify", New: "b", Withheld: true}},
+		},
+		{Stack: "Data", Changes: []diff.Change{
+			{LogicalID: "Table", Action: diff.ActionReplace, Stateful: true, Changes: []diff.PropertyChange{{Path: "Name", New: "b", Replacement: schema.ReplaceAlways}}},
+			{LogicalID: "Bucket", Action: diff.ActionDelete, Stateful: true, Retain: true},
+			{LogicalID: "Database", Action: diff.ActionDelete, Stateful: true, DeletionPolicy: "Snapshot"},
+		}},
+		{Stack: "Idle", Outputs: []diff.OutputChange{{Name: "Arn", Kind: "modify", Unknown: true}}},
+		{Stack: "Later", Undecided: "it imports from Data"},
+	}
+	w := newWorld(t, false)
+	w.server.can.RolloutQueries = &queries{request: review.Request{Reply: "a", Plans: []review.Plan{
+		{Step: rollout.Data{Environment: "eu"}, Stacks: stacks, Stale: []string{"a hotfix"}, Warnings: diag.Diagnostics{{Summary: "it is slow", Next: "Wait."}}},
+		{Error: "no credentials"},
+		{Summary: "1 to create", Version: "7", Withheld: true},
+	}}}
+	want := approvalPlans{Reply: "a", Plans: []stepPlan{
+		{
+			Step: rollout.Data{Environment: "eu"}, Stale: []string{"a hotfix"},
+			Warnings: []string{"The changes of Later are not known before the deploy: it imports from Data", "it is slow. Wait."},
+			Destructive: []change{
+				{Stack: "Data", Name: "Table", Action: "replace", Data: "its data is deleted", Properties: []difference{{Path: "Name", New: `"b"`, Replaces: true}}},
+				{Stack: "Data", Name: "Bucket", Action: "delete", Data: "the stack loses its data", Notes: []string{"the old resource stays in AWS"}},
+				{Stack: "Data", Name: "Database", Action: "delete", Data: "its policy asks for a final snapshot"},
+				{Stack: "Web", Name: "Topic", Action: "delete"},
+			},
+			Permissions: []permission{{"Web", "Role", grant}},
+			Others: []change{
+				{Stack: "Web", Name: "Role", Action: "update", Properties: []difference{{Path: "Size", Old: "9007199254740993", New: "(known after the deploy)"}}},
+				{Stack: "Web", Name: "Url", Type: "output", Action: "update", Properties: []difference{{Path: "Value", Old: "(withheld: it may be a secret)", New: `"b"`}}},
+			},
+		},
+		{Error: "no credentials"},
+		{Summary: "1 to create", Version: "7", Withheld: true},
+	}}
+	if d := cmp.Diff(want, get[approvalPlans](w, "/api/rollouts/1/plans")); d != "" {
+		t.Errorf("the plans (-want +got):\n%s", d)
+	}
+}
+
+func TestQueriesThatAreMissingEmptyOrFailing(t *testing.T) {
+	for path, empty := range map[string]string{"/api/rollouts/1/plans": `{"reply":"","plans":[]}`, "/api/versions": "[]"} {
+		w, q := newWorld(t, false), &queries{}
+		w.expect(http.StatusNotFound, "GET "+path, "")
+		w.server.can.RolloutQueries = q
+		if got := string(get[json.RawMessage](w, path)); got != empty {
+			t.Errorf("GET %s: %s, want %s", path, got, empty)
+		}
+		q.err = errors.New("throttled")
+		if got := w.ask("GET "+path, ""); got.Code != http.StatusBadGateway || !strings.Contains(got.Body.String(), "throttled") {
+			t.Errorf("GET %s: %d %s, want the plane's error", path, got.Code, got.Body)
+		}
+	}
+}
+
+func TestVersionsAreThoseOfThePlane(t *testing.T) {
+	w, want := newWorld(t, false), []versions.Deployed{{Environment: "eu", Version: "2", Stacks: []string{"Web"}, Earlier: []string{"1"}}}
+	w.server.can.RolloutQueries = &queries{versions: want}
+	if d := cmp.Diff(want, get[[]versions.Deployed](w, "/api/versions")); d != "" {
+		t.Errorf("the versions (-want +got):\n%s", d)
+	}
+}
+
+func TestPollsReportAnExpiredRequestAndSendNoQuery(t *testing.T) {
+	w, q, now := newWorld(t, false), &queries{}, clock.NewFake(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	w.server.can.RolloutQueries, w.server.can.Clock = q, now
+	err := eventlog.Log{Store: &w.log}.Append(t.Context(), "1",
+		eventlog.Event{Number: 1, Type: eventlog.Started, Time: now.Now()},
+		eventlog.Event{Number: 2, Type: rollout.ApprovalRequested, Time: now.Now(), Until: now.Now().Add(time.Hour)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{eventlog.Waiting, eventlog.Expired} {
+		one, listed := get[eventlog.Summary](w, "/api/rollouts/1"), get[[]eventlog.Summary](w, "/api/rollouts")[0]
+		if one.Status != want || listed.Status != want {
+			t.Errorf("the status is %s, and %s in the list, want %s", one.Status, listed.Status, want)
+		}
+		now.Advance(2 * time.Hour)
+	}
+	if len(q.asked) > 0 {
+		t.Errorf("the polls have asked for %v", q.asked)
+	}
+}

@@ -1,0 +1,60 @@
+// The open approval request of a rollout: its plans, and the buttons that decide it.
+/** @import { ApprovalPlans, Rollout } from "../types.ts" */
+import { useState } from "preact/hooks";
+import { about, useQuery } from "./api.js";
+import { Action, clock, html, joined, moment } from "./parts.js";
+import { Plan, risks } from "./plans.js";
+
+/**
+ * The request and its buttons. Both name its reply channel, so they never decide a later request.
+ * @param {{ rollout: Rollout, ready: boolean, question?: string, children?: unknown }} props
+ */
+function Decision({ rollout: { id, approval, approvalUntil }, ready, question, children }) {
+  const [comment, setComment] = useState("");
+  const write = (/** @type {{ currentTarget: HTMLInputElement }} */ e) => setComment(e.currentTarget.value);
+  const path = `rollouts/${id}/decision`;
+  const body = { reply: approval?.reply, comment };
+  return html`<section class="notice warn approval" aria-label="Approval">
+    <div class="title">
+      <h2>${approval?.reason ?? "Go on?"} ${approvalUntil && html`<small>expires ${moment(approvalUntil)}</small>`}</h2>
+      ${about.value?.actions ? html`<input aria-label="Comment" placeholder="Comment" maxlength="1000" value=${comment} onInput=${write} />` : html`<small>To decide here, start the console with --allow-actions.</small>`}
+      <${Action} label="Approve" kind="primary" path=${path} body=${{ ...body, result: "approve" }} disabled=${!ready} question=${question} />
+      <${Action} label="Reject" path=${path} body=${{ ...body, result: "reject" }} question="Reject? That ends the rollout." />
+    </div>${children}
+  </section>`;
+}
+
+/** Loads the plans once, and again when the user asks. @param {{ rollout: Rollout }} props */
+function DecisionOnPlans({ rollout }) {
+  const [refreshes, setRefreshes] = useState(0);
+  /** @type {ReturnType<typeof useQuery<ApprovalPlans>>} */
+  const { value, problem, heard, loading } = useQuery(`rollouts/${rollout.id}/plans`, refreshes);
+  const overtaken = Boolean(value && value.reply !== rollout.approval?.reply);
+  const plans = overtaken ? undefined : value?.plans;
+  function state() {
+    if (loading) return "Loading the plans…";
+    if (overtaken) return "The rollout no longer waits for this request.";
+    return plans && heard && joined(" ", plans.length ? "" : "This request has no plans.", `Checked at ${clock(heard)}.`);
+  }
+  function question() {
+    if (!plans) return "The plans could not be loaded. Approve without seeing them?";
+    return plans.some((p) => p.stale) ? "A plan is stale, so its step will fail. Approve anyway?" : undefined;
+  }
+  return html`<${Decision} rollout=${rollout} ready=${!loading && !overtaken} question=${question()}>
+      <div class="title">${plans && risks(plans)}<small aria-live="polite">${state()}</small>
+        <button aria-disabled=${loading} onClick=${() => loading || setRefreshes(refreshes + 1)}>Refresh plans</button></div>
+      ${problem && !loading && html`<p class="notice bad" role="alert"><b>The plans could not be ${plans ? "refreshed" : "loaded"}.</b> ${problem}</p>`}
+    <//>
+    ${plans?.map((plan) => html`<${Plan} plan=${plan} />`)}`;
+}
+
+/** Its key must be the request's reply channel, so that another request starts without plans. @param {{ rollout: Rollout }} props */
+export function Approval({ rollout }) {
+  const { id, status, approval, approvalUntil } = rollout;
+  if (status === "EXPIRED") {
+    return html`<section class="notice bad" aria-label="Approval"><h2>${approval?.reason}</h2>
+      <p>This request expired on ${moment(approvalUntil ?? "")}, and can't be approved. To end the rollout, run <kbd>slipway rollout watch ${id}</kbd></p></section>`;
+  }
+  if (about.value?.rolloutQueries) return html`<${DecisionOnPlans} rollout=${rollout} />`;
+  return html`<${Decision} rollout=${rollout} ready><p>This control plane makes no plans for approvals. To upgrade it, run <kbd>slipway bootstrap</kbd></p><//>`;
+}
