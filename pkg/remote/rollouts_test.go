@@ -89,6 +89,12 @@ func (s *staging) of(who string) plane.Rollouts {
 	return p.Capabilities().Rollouts
 }
 
+func (s *staging) queries(who string) plane.RolloutQueries {
+	p := s.as(who)
+	p.StartRollout, p.Protocol = s, descriptor.Protocol
+	return p.Capabilities().RolloutQueries
+}
+
 func (s *staging) begin(who string) error {
 	asm := s.synthesized(webApp())
 	if s.order.Stacks == nil {
@@ -104,11 +110,20 @@ func (s *staging) approve(who string) error {
 // stands lets the rollout go on until it waits or has ended. It checks its status or its failure, and how many stacks there are then.
 func (s *staging) stands(want string, stacks int) []eventlog.Event {
 	s.Helper()
-	var next struct{ Kind, Execution, RunID string }
-	for next.Kind != "PARK" && next.Kind != "ENDED" {
+	type launch struct{ Execution, RunID string }
+	for kind := ""; kind != "PARK" && kind != "ENDED"; {
+		var next struct {
+			Kind string
+			launch
+			Runs []launch
+		}
 		out, err := durable.Handle(s.ctx, toJSON(s, durable.Input{Action: "advance", Rollout: s.order.ID, Execution: s.carrier}), s.desk.Do)
-		if s.must(errors.Join(err, format.Unmarshal(out, &next))); next.Kind == "RUN" {
-			s.must(s.world.StartExecution(s.ctx, next.Execution, []byte(`{"runId":"`+next.RunID+`"}`)))
+		s.must(errors.Join(err, format.Unmarshal(out, &next)))
+		if kind = next.Kind; kind == "RUN" {
+			next.Runs = []launch{next.launch}
+		}
+		for _, r := range next.Runs {
+			s.must(s.world.StartExecution(s.ctx, r.Execution, []byte(`{"runId":"`+r.RunID+`"}`)))
 		}
 	}
 	events, err := eventlog.Log{Store: s.plane.Log()}.Events(s.ctx, s.order.ID, 0)

@@ -1,0 +1,166 @@
+package cloudwatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	sdk "github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/acting"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+var since = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+// change is an alarm's move to a state, some minutes after since.
+type change struct {
+	minute int
+	to     types.StateValue
+}
+
+func (c change) time() *time.Time { return aws.Time(since.Add(time.Duration(c.minute) * time.Minute)) }
+
+// account is a CloudWatch API with the changes of each alarm. An alarm is composite if its name says so. Every page has one item.
+type account struct {
+	alarms map[string][]change
+	// summariesOnly leaves out HistoryData, whose format AWS does not document.
+	summariesOnly bool
+	historyErr    error
+}
+
+// listed reports whether a request for some alarm types returns an alarm. A request without types returns metric alarms.
+func listed(name string, wanted []types.AlarmType) bool {
+	if strings.HasPrefix(name, "composite") {
+		return slices.Contains(wanted, types.AlarmTypeCompositeAlarm)
+	}
+	return len(wanted) == 0 || slices.Contains(wanted, types.AlarmTypeMetricAlarm)
+}
+
+func page[T any](all []T, token *string) (items []T, next *string) {
+	at, _ := strconv.Atoi(aws.ToString(token)) // the first page has no token
+	if at+1 < len(all) {
+		next = aws.String(strconv.Itoa(at + 1))
+	}
+	return all[at:min(at+1, len(all))], next
+}
+
+func (a account) DescribeAlarms(_ context.Context, in *sdk.DescribeAlarmsInput, _ ...func(*sdk.Options)) (*sdk.DescribeAlarmsOutput, error) {
+	if len(in.AlarmNames) == 0 || len(in.AlarmNames) > 100 {
+		return nil, fmt.Errorf("the request has %d names", len(in.AlarmNames))
+	}
+	found := slices.DeleteFunc(slices.Clone(in.AlarmNames), func(name string) bool { return a.alarms[name] == nil || !listed(name, in.AlarmTypes) })
+	names, next := page(found, in.NextToken)
+	out := &sdk.DescribeAlarmsOutput{NextToken: next}
+	for _, name := range names {
+		if last := a.alarms[name][len(a.alarms[name])-1]; listed(name, nil) {
+			out.MetricAlarms = append(out.MetricAlarms, types.MetricAlarm{AlarmName: &name, StateValue: last.to, StateUpdatedTimestamp: last.time()})
+		} else {
+			out.CompositeAlarms = append(out.CompositeAlarms, types.CompositeAlarm{AlarmName: &name, StateValue: last.to, StateUpdatedTimestamp: last.time()})
+		}
+	}
+	return out, nil
+}
+
+func (a account) DescribeAlarmHistory(_ context.Context, in *sdk.DescribeAlarmHistoryInput, _ ...func(*sdk.Options)) (*sdk.DescribeAlarmHistoryOutput, error) {
+	var items []types.AlarmHistoryItem
+	from := types.StateValueInsufficientData
+	for _, c := range a.alarms[*in.AlarmName] {
+		item := types.AlarmHistoryItem{Timestamp: c.time(), HistorySummary: aws.String(fmt.Sprint("Alarm updated from ", from, " to ", c.to))}
+		if !a.summariesOnly {
+			item.HistoryData = aws.String(fmt.Sprintf(`{"version":"1.0","oldState":{"stateValue":%q},"newState":{"stateValue":%q}}`, from, c.to))
+		}
+		if from = c.to; listed(*in.AlarmName, in.AlarmTypes) && !c.time().Before(aws.ToTime(in.StartDate)) {
+			items = slices.Insert(items, 0, item)
+		}
+	}
+	items, next := page(items, in.NextToken)
+	return &sdk.DescribeAlarmHistoryOutput{AlarmHistoryItems: items, NextToken: next}, a.historyErr
+}
+
+func TestRead(t *testing.T) {
+	const ok, alarm, noData = types.StateValueOk, types.StateValueAlarm, types.StateValueInsufficientData
+	for name, test := range map[string]struct {
+		changes []change
+		fired   bool
+	}{
+		"it has been OK all the time":           {[]change{{-5, ok}}, false},
+		"it has had no data":                    {[]change{{-5, noData}}, false},
+		"it has got its first data":             {[]change{{1, ok}}, false},
+		"it has been firing since before":       {[]change{{-5, alarm}}, true},
+		"it was cleared before":                 {[]change{{-5, alarm}, {-4, ok}, {1, noData}, {2, ok}}, false},
+		"it was firing at the start":            {[]change{{-5, alarm}, {1, ok}}, true},
+		"it fired and cleared between polls":    {[]change{{-5, ok}, {1, alarm}, {2, ok}}, true},
+		"it fired on a later page of a history": {[]change{{1, alarm}, {2, noData}, {3, ok}, {4, noData}, {5, ok}}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, summariesOnly := range []bool{false, true} {
+				api := account{alarms: map[string][]change{"metric": test.changes, "composite": test.changes}, summariesOnly: summariesOnly}
+				list, err := Read(t.Context(), api, []string{"metric", "absent", "composite"}, since)
+				if err != nil || len(list) != 2 {
+					t.Fatalf("got %+v: %v", list, err)
+				}
+				for _, a := range list {
+					if a.Fired != test.fired || a.State != string(test.changes[len(test.changes)-1].to) {
+						t.Errorf("with summaries only %t: got %+v", summariesOnly, a)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestReadFindsMoreAlarmsThanOneCallTakes(t *testing.T) {
+	api := account{alarms: map[string][]change{}}
+	var want, got []string
+	for i := range 201 {
+		want = append(want, strconv.Itoa(i))
+		api.alarms[want[i]] = []change{{-1, types.StateValueOk}}
+	}
+	list, err := Read(t.Context(), api, want, since)
+	for _, a := range list {
+		got = append(got, a.Name)
+	}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %v: %v", got, err)
+	}
+}
+
+func TestReadFailsWithoutTheHistoryOfAChangedAlarm(t *testing.T) {
+	api := account{alarms: map[string][]change{"metric": {{1, types.StateValueOk}}}, historyErr: io.ErrUnexpectedEOF}
+	if list, err := Read(t.Context(), api, []string{"metric"}, since); !errors.Is(err, api.historyErr) {
+		t.Errorf("got %+v: %v", list, err)
+	}
+}
+
+// status is an HTTP client that gets the same status for every request.
+type status int
+
+func (s status) Do(r *http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: int(s), Header: http.Header{"Smithy-Protocol": {"rpc-v2-cbor"}}, Body: http.NoBody, Request: r}, nil
+}
+
+// A rollout fails on diag.Diagnostics, and retries any other error.
+func TestOnlyADenialIsPermanent(t *testing.T) {
+	for code, permanent := range map[status]bool{http.StatusForbidden: true, http.StatusServiceUnavailable: false} {
+		config := func(_, region string) aws.Config {
+			return aws.Config{Region: region, HTTPClient: code, RetryMaxAttempts: 1}
+		}
+		read := Reader(config, acting.Acting{Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1"}})
+		_, err := read(t.Context(), []string{"metric"}, since)
+		list, denied := errors.AsType[diag.Diagnostics](err)
+		if err == nil || denied != permanent || denied && !strings.Contains(list[0].Next, "cloudwatch:DescribeAlarmHistory") {
+			t.Errorf("status %d gives %#v", code, err)
+		}
+	}
+}
