@@ -70,6 +70,44 @@ func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 	})
 }
 
+// The release stored no baseline for its rollouts, so the time of a change decides whether one is stale.
+func TestUpgradeOfAStaleRollout(t *testing.T) {
+	const production = releases.PartnerAccount + " eu-central-1 service "
+	for name, destroyed := range map[string]bool{"deployed": false, "destroyed": true} {
+		test := func(u *upgrade) {
+			if u.backgroundExit = exitFailed; u.plane != nil {
+				u.openRunsFinish() // This also resumes the rollout's execution.
+			}
+			app := u.appWith("service", "service", releases.PartnerAccount, "eu-central-1")
+			u.change("deploy service --parameters Password=hotfix --app "+app+u.inAccount(releases.PartnerAccount), runlog.Counts{Created: 1})
+			u.wantResource(production + "hotfix")
+			why := "changed by run"
+			if destroyed {
+				why = "destroyed"
+				u.destroyService(releases.PartnerAccount, "eu-central-1")
+			}
+			before := u.resources()
+			u.run("rollout approve latest")
+			code, stdout, stderr := u.try("rollout watch latest")
+			u.background.Wait()
+			if out := stdout + stderr; code != exitFailed || !strings.Contains(out, "the rollout is stale") || !strings.Contains(out, "was "+why) {
+				u.Errorf("the rollout exited with %d:\n%s", code, out)
+			}
+			if after := u.resources(); !slices.Equal(after, before) {
+				u.Errorf("the rollout has changed the resources from %q to %q", before, after)
+			}
+		}
+		t.Run(name+" with --local", func(t *testing.T) { afterUpgrade(t, releases.Local, test) })
+		t.Run(name+" with --direct", func(t *testing.T) {
+			forEachRelease(t, releases.Direct, func(u *upgrade, _ time.Time) {
+				u.startCloud()
+				test(u)
+			})
+		})
+		t.Run(name+" with a control plane", func(t *testing.T) { afterUpgrade(t, releases.ControlPlane, test) })
+	}
+}
+
 func TestUpgradeWithControlPlane(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
 		u.historyIsReadable()

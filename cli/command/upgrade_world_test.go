@@ -50,6 +50,8 @@ type upgrade struct {
 	who string
 	// background counts the commands that stand in for detached processes.
 	background sync.WaitGroup
+	// backgroundExit is the exit code that those commands must have.
+	backgroundExit int
 }
 
 // afterUpgrade runs a test on a fresh copy of each release's data, with the clock set to upgradeDelay after the data was written.
@@ -160,7 +162,7 @@ func (u *upgrade) carry(_ context.Context, id string) (<-chan struct{}, error) {
 	ended := make(chan struct{})
 	u.background.Go(func() {
 		defer close(ended)
-		if code, stdout, stderr := u.try("runs carry " + id); code != exitDone {
+		if code, stdout, stderr := u.try("runs carry " + id); code != u.backgroundExit {
 			u.Errorf("the detached process exited with %d:\n%s%s", code, stdout, stderr)
 		}
 	})

@@ -1,0 +1,110 @@
+//go:build unix && !localonly
+
+package command
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+)
+
+// newJob leaves nothing of the last machine but the AWS account, as a CI system does between two jobs.
+func (u *upgrade) newJob() {
+	u.background.Wait()
+	jobs := filepath.Join(u.dir, "jobs")
+	u.Chdir(u.dir)
+	u.check(errors.Join(os.RemoveAll(jobs), os.Mkdir(jobs, 0o700)))
+	home, err := os.MkdirTemp(jobs, "")
+	u.check(err)
+	u.Setenv("HOME", home)
+	u.Chdir(home)
+	u.check(os.WriteFile("cdk.json", []byte(`{"context": {"slipway": {"stateBucket": "`+fakeplane.StateBucket+`"}}}`), 0o600))
+}
+
+// startStagedRollout deploys an app with an asset and a secret to staging, and leaves its rollout waiting for an approval.
+func startStagedRollout(t *testing.T) *upgrade {
+	u := &upgrade{T: t, mode: releases.Direct, dir: t.TempDir(), clock: clock.Real{}}
+	for _, name := range []string{"XDG_CACHE_HOME", "SLIPWAY_STATE_BUCKET", "CDKD_STATE_BUCKET"} {
+		u.Setenv(name, "")
+	}
+	empty, err := fakeaws.New(fakeplane.StateBucket, "assets-eu-west-1", "assets-eu-central-1").Snapshot()
+	u.check(err)
+	u.check(os.WriteFile(filepath.Join(u.dir, "aws.json"), empty, 0o600))
+	u.startCloud()
+	u.newJob()
+	u.check(os.MkdirAll("app/asset.code/bin", 0o755))
+	for name, text := range map[string]string{
+		"app/manifest.json": `{"version": "48.0.0", "artifacts": {"assets": {"type": "cdk:asset-manifest", "properties": {"file": "assets.json"}},
+			"web": {"type": "aws:cloudformation:stack", "dependencies": ["assets"], "properties": {"templateFile": "web.json"}}}}`,
+		"app/assets.json": `{"version": "48.0.0", "files": {"code": {"source": {"path": "asset.code", "packaging": "zip"},
+			"destinations": {"d": {"bucketName": "assets-${AWS::Region}", "objectKey": "code.zip"}}}}}`,
+		"app/web.json": `{"Parameters": {"Password": {"Type": "String", "NoEcho": true}},
+			"Resources": {"App": {"Type": "AWS::AppConfig::Application", "Properties": {"Name": "web", "Description": {"Ref": "Password"}}}}}`,
+		"app/asset.code/bin/server": "#!/bin/sh\n", "app/asset.code/data.txt": "data",
+		"places.yaml": `{staging: {region: eu-west-1, parameters: {Password: first}}, production: {region: eu-central-1, parameters: {Password: second}}}`,
+		"flow.yaml": `{environments: {staging: &all {services: {web: {}}}, production: *all}, steps: [{type: com.slipway.steps.deploy, environment: staging},
+			{type: com.gitlab.cd.steps.approval}, {type: com.slipway.steps.deploy, environment: production}]}`,
+	} {
+		u.check(os.WriteFile(name, []byte(text), 0o644))
+	}
+	u.check(os.Chmod("app/asset.code/bin/server", 0o755))
+	u.check(os.Symlink("bin/server", "app/asset.code/bootstrap"))
+	u.run("rollout run flow.yaml --environments places.yaml --app app --until-approval")
+	u.wantResource(fakeaws.Account + " eu-west-1 web first")
+	return u
+}
+
+// publishedCode returns the asset that was published in a region, or nil.
+func (u *upgrade) publishedCode(region string) (body []byte) {
+	u.cloud.With(func(c *fakeaws.Contents) { body = c.Buckets["assets-"+region]["code.zip"].Body() })
+	return body
+}
+
+func TestAnotherMachineFinishesADirectRollout(t *testing.T) {
+	u := startStagedRollout(t)
+	u.newJob()
+	u.run("rollout show latest", "production", "1 to create")
+	u.run("rollout approve latest")
+	u.run("rollout watch latest", "SUCCEEDED")
+	u.background.Wait()
+	u.wantResource(fakeaws.Account + " eu-central-1 web second")
+
+	code := u.publishedCode("eu-central-1")
+	if !bytes.Equal(code, u.publishedCode("eu-west-1")) {
+		t.Error("production has another asset than staging")
+	}
+	archive, err := zip.NewReader(bytes.NewReader(code), int64(len(code)))
+	u.check(err)
+	for name, executable := range map[string]bool{"bin/server": true, "bootstrap": true, "data.txt": false} {
+		if info, err := fs.Stat(archive, name); err != nil || (info.Mode()&0o100 != 0) != executable {
+			t.Errorf("%s is %v in the asset: %v", name, info, err)
+		}
+	}
+}
+
+func TestAnotherMachineRejectsADirectRolloutAndAThirdRetriesIt(t *testing.T) {
+	u := startStagedRollout(t)
+	u.newJob()
+	u.backgroundExit = exitFailed
+	u.run("rollout reject latest")
+	if code, stdout, stderr := u.try("rollout watch latest"); code != exitFailed || len(u.resources()) != 1 || len(u.publishedCode("eu-central-1")) > 0 {
+		t.Fatalf("the rollout exited with %d, and has left %q:\n%s%s", code, u.resources(), stdout, stderr)
+	}
+
+	u.newJob()
+	u.backgroundExit = exitDone
+	u.run("rollout retry latest --until-approval")
+	u.run("rollout approve latest")
+	u.run("rollout watch latest", "SUCCEEDED")
+	u.background.Wait()
+	u.wantResource(fakeaws.Account + " eu-central-1 web second")
+}
