@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/planfile"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/feature/tasks"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -212,7 +213,9 @@ var documents = map[string]struct {
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},
 	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},
 	"rollouts":  {[]eventlog.Summary{}, []string{"rollout list"}},
-	"rollout":   {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel"}},
+	"rollout":   {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel", "rollout retry", "rollout revert"}},
+	"deployed":  {[]versions.Deployed{}, []string{"rollout list"}}, // with --versions
+	"alarm":     {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
 	"schemas":   {[]views.SchemaEntry{}, []string{"schema"}},
 	"outputs":   {map[string]map[string]any{}, []string{"outputs"}}, // and --outputs-file
 	"version":   {version{}, []string{"version"}},

@@ -25,7 +25,7 @@ import (
 
 // occasions are when the documents are written whose commands don't say it all.
 var occasions = map[string]string{
-	"plan":    "plan, show; the file of deploy --plan",
+	"plan": "plan, show; the file of deploy --plan", "deployed": "rollout list --versions",
 	"started": "deploy, destroy, rollback with --detach", "failure": "A command that has failed", "event": "A line of --json-into", "outputs": "outputs; the file of --outputs-file",
 }
 
@@ -134,6 +134,9 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 			names = append(names, name)
 		}
 	}
+	if len(names) > 1 && slices.Contains(names, "deployed") { // an empty list fits both
+		names = slices.DeleteFunc(names, func(name string) bool { return (name == "deployed") != slices.Contains(args, "--versions") })
+	}
 	if code != exitDone {
 		names = append(names, "failure", "result")
 	} else if slices.Contains(args, "--detach") {
@@ -164,7 +167,7 @@ var tour = []struct{ document, line string }{
 	{"edits", "state mv line Behind Later --dry-run"}, {"versions", "state versions line"}, {"pruned", "events prune line --all --yes"},
 	{"flow", "rollout validate app/flow.json"}, {"program", "rollout assemble"},
 	{"rollout", "rollout run app/flow.json --until-approval"}, {"rollouts", "rollout list"}, {"rollout", "rollout reject latest"},
-	{"removed", "sandbox reset --yes"},
+	{"deployed", "rollout list --versions"}, {"alarm", "sandbox set-alarm errors ALARM"}, {"removed", "sandbox reset --yes"},
 	{"started", "deploy --yes --detach --sandbox-speed 3"}, {"cancelled", "cancel RUN"}, {"result", "runs watch RUN"},
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
@@ -95,5 +96,19 @@ func TestAPolicyThatDoesNotAnswerLetsNothingPass(t *testing.T) {
 			t.Errorf("it has waited for %s", s.FinishedAt.Sub(s.StartedAt))
 		}
 		w.reported("step_failed")
+	})
+}
+
+func TestAnApprovalExpiresWhileNoProcessRuns(t *testing.T) {
+	play(t, func(w *world) {
+		w.begin(approval)
+		synctest.Wait()
+		w.must(w.executor.Close())
+		time.Sleep(2*time.Hour + time.Second)
+		s, _ := w.story()
+		if s.Expire(time.Now()); s.Status != eventlog.Expired {
+			t.Errorf("it is %s", s.Status)
+		}
+		refused(t, w.decide("reply-1", spec.Approve), "has expired")
 	})
 }

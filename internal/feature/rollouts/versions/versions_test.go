@@ -1,0 +1,107 @@
+package versions
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+var (
+	epoch = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+	tick  = time.Minute
+)
+
+// history plays what happens to a stack in production: "a" deploys the version a, "a!" fails to, "<a" returns to it, and "hotfix" is a
+// deploy without a rollout.
+func history(stack string, events ...string) Observed {
+	o := Observed{Record: Record{Stack: runlog.StackRef{Account: "1", Region: "r", Name: stack}}}
+	for _, event := range events {
+		id := strings.Trim(event, "<!")
+		at := epoch.Add(time.Duration(id[0]) * tick)
+		if event == id && event != "hotfix" || strings.HasSuffix(event, "!") {
+			o.Push(Version{ID: id, Began: at, Fingerprint: o.Fingerprint, Target: spec.Target{Environment: "production", Service: stack}})
+		}
+		switch {
+		case strings.HasSuffix(event, "!"):
+			o.Failed(id, o.Fingerprint)
+		case event == "hotfix":
+			o.Fingerprint = event
+		default:
+			o.Fingerprint = id
+			o.Deployed(id, id, at)
+		}
+	}
+	return o
+}
+
+func describe(returns []spec.Return) string {
+	var parts []string
+	for _, r := range returns {
+		for _, t := range r.Targets {
+			parts = append(parts, t.Service+">"+r.To)
+		}
+		if len(r.Cautions) > 0 {
+			parts = append(parts, "approval")
+		}
+	}
+	return strings.Join(parts, " ")
+}
+
+func TestWhatThePreviousVersionIs(t *testing.T) {
+	for name, test := range map[string]struct {
+		web, data []string
+		want      string
+	}{
+		"it is the one before":                            {[]string{"a", "b"}, []string{"a", "b"}, "web>a data>a"},
+		"a second return goes further back":               {[]string{"a", "b", "c", "<b"}, []string{"a", "b", "c", "<b"}, "web>a data>a"},
+		"a failed version is never returned to":           {[]string{"a", "b!", "c"}, []string{"a", "b", "c"}, "web>a data>b"},
+		"a half-deployed version is undone in all stacks": {[]string{"a", "b!"}, []string{"a", "b"}, "web>a data>a"},
+		"a stack that the last rollout skipped stays":     {[]string{"a", "b", "c"}, []string{"a", "b"}, "web>b"},
+		"a new stack stays":                               {[]string{"b"}, []string{"a", "b"}, "data>a"},
+		"a hotfix after the current version":              {[]string{"a", "b", "hotfix"}, []string{"a", "b"}, "web>a data>a approval"},
+		"a hotfix before the current version":             {[]string{"a", "hotfix", "b"}, []string{"a", "b"}, "web>a data>a approval"},
+		"a hotfix before a failed version":                {[]string{"a", "hotfix", "b!", "c"}, []string{"a", "c"}, "web>a data>a approval"},
+		"a hotfix before the previous version is gone":    {[]string{"a", "hotfix", "b", "c"}, []string{"a", "b", "c"}, "web>b data>b"},
+	} {
+		stacks, err := InEnvironment([]Observed{history("web", test.web...), history("data", test.data...)}, "production", "")
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if returns, _ := Undo(stacks, Latest(stacks)); describe(returns) != test.want {
+			t.Errorf("%s: got %q, want %q", name, describe(returns), test.want)
+		}
+	}
+}
+
+func TestOnlyTheLastVersionsAreRemembered(t *testing.T) {
+	stacks := []Observed{history("web", "a", "b", "c", "d", "e", "f", "g!")}
+	for id, want := range map[string]string{"b": "", "c": "web>c", "f": "web>f", "g": ""} {
+		if got := describe(Restore(stacks, id)); got != want {
+			t.Errorf("the return to %s is %q, want %q", id, got, want)
+		}
+	}
+}
+
+func TestAppsWithTheSameEnvironmentNameAreToldApart(t *testing.T) {
+	all := []Observed{history("web", "a", "c"), history("billing", "b", "d"), history("data", "a")}
+	if _, err := InEnvironment(all, "production", ""); err == nil || !strings.Contains(err.Error(), "1/r/web, 1/r/billing") {
+		t.Errorf("without a stack: %v", err)
+	}
+	if stacks, err := InEnvironment(all, "production", "data"); err != nil || len(stacks) != 2 || Latest(stacks) != "c" {
+		t.Errorf("with a stack: %v, %v", stacks, err)
+	}
+}
+
+func TestStacksAreDescribedTogetherUnlessTheyDiffer(t *testing.T) {
+	var got []string
+	for _, d := range Describe([]Observed{history("a", "x", "y"), history("b", "x", "y"), history("c", "x", "y!"), history("d", "x", "y", "hotfix"), history("e")}) {
+		got = append(got, fmt.Sprint(d.Stacks, d.Version, " ", d.Status, d.Earlier))
+	}
+	if want := "[a b]y DEPLOYED[x], [c]y INCOMPLETE[x], [d]y CHANGED[x]"; strings.Join(got, ", ") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
