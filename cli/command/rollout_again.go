@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -65,10 +66,8 @@ To undo a single failed deploy, use "slipway rollback".`,
 				}
 			}
 			return env.withPlane(ctx, global, func(p Plane) (err error) {
-				if revert.To != "" && !spec.ValidID(revert.To) {
-					if revert.To, err = findRollout(ctx, p, revert.To); err != nil {
-						return err
-					}
+				if revert.To, err = env.versionOf(ctx, p, revert.To); err != nil {
+					return err
 				}
 				return env.beginWithoutApp(ctx, p, f, &spec.Order{Name: "revert " + strings.Join(revert.Environments, " "), Revert: revert})
 			})
@@ -84,6 +83,22 @@ To undo a single failed deploy, use "slipway rollback".`,
 	f.registerWaiting(cmd)
 	jsonFlag(cmd, new(bool), "print one JSON document at the end")
 	return cmd
+}
+
+// versionOf returns the version that a rollout has deployed, which is not its own ID if it is a retry. The run log may have forgotten the
+// rollout of a version that a stack still remembers, so a full ID is always accepted.
+func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id string, err error) {
+	if id = word; word == "" {
+		return "", nil
+	}
+	if !spec.ValidID(word) {
+		if id, err = findRollout(ctx, p, word); err != nil {
+			return "", err
+		}
+	}
+	r := views.NewRolloutDocument(id)
+	err = env.readOn(ctx, p, r)
+	return cmp.Or(r.Version, id), err
 }
 
 // beginWithoutApp starts a rollout of a version that the plane has kept.

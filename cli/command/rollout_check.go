@@ -22,7 +22,7 @@ func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order
 	if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
 		return err
 	}
-	problems := slices.Concat(flowcheck.Problems(o), flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)))
+	problems := slices.Concat(flowcheck.Problems(o), appProblems(ctx, p, o, asm, secrets))
 	if len(problems) == 0 {
 		return nil
 	}
@@ -36,6 +36,11 @@ func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order
 		return nil
 	}
 	return env.streams.FlowRefusal(o.Name, problems)
+}
+
+// appProblems checks the flow and the parameters against the app's templates.
+func appProblems(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) []rollout.Data {
+	return slices.Concat(flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), flowcheck.Bakes(o, asm))
 }
 
 // engineProblems runs the checks of the Starlark engine and the drivers. It returns the first problem, or all.

@@ -44,7 +44,7 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 				if err != nil {
 					return err
 				}
-				problems, err = env.flowProblems(ctx, o, flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), all)
+				problems, err = env.flowProblems(ctx, o, appProblems(ctx, p, o, asm, secrets), all)
 				return err
 			})
 			if err != nil {

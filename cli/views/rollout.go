@@ -98,9 +98,12 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		s.Out.say(s.Out.palette().bold("Plan for "+Clean(title)), 2)
 		warnings := slices.Clone(p.Warnings)
 		switch {
+		case p.Error != "" && p.Version != "":
+			warnings = append(warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "this revert can't be planned, and will fail", Detail: p.Error})
 		case p.Error != "":
 			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Summary: "the changes of this step are not known, and an approval allows any", Detail: p.Error,
+				Severity: diag.Warning, Summary: "the changes of this step are not known yet", Detail: p.Error,
+				Next: "If you approve, the rollout plans the step when it gets there, and fails if that plan deletes or replaces anything.",
 			})
 		case p.Withheld:
 			s.Text("%s. The admission policy lets you neither plan nor approve these stacks, so the details are not shown.", p.Summary)
@@ -183,33 +186,42 @@ func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')
 
 // RolloutResult says where a rollout stands, and why it has failed.
 func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
-	if r.Failure != nil {
+	// The failure of a revert command is that of one of its returns, which are printed below.
+	if ofRevert := r.Version == "" && len(r.Reverts) > 0; r.Failure != nil && (asJSON || !ofRevert) {
 		s.flowFailure("the rollout has failed", *r.Failure)
 	}
 	if asJSON {
 		return WriteJSON(s.Out, r)
 	}
 	s.RolloutPlans(r)
+	reverted := true
 	for _, revert := range r.Reverts {
 		if revert.Error == "" {
-			s.Text("%s is back at version %s.", revert.Environment, revert.Version)
-		} else {
-			s.Text("%s is not back at version %s.", revert.Environment, revert.Version)
+			s.Text("%s", texts.JoinNonEmpty(" ", revert.Environment+" is back at version "+revert.Version+".", revert.Note))
+			continue
 		}
+		reverted = false
+		s.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Error, Summary: revert.Environment + " has not returned to version " + revert.Version, Detail: revert.Error,
+			Next: texts.JoinNonEmpty(" ", revert.Note, "To try again, run `slipway rollout revert "+revert.Environment+" --to "+revert.Version+"`."),
+		}})
 	}
-	if r.Over() && r.Version != "" && r.Failure != nil && !strings.HasSuffix(r.Failure.Reason, ".stale") && r.hasRun() {
+	if reverted && r.canBeRetried() {
 		s.Notice("`slipway rollout retry %s` runs the failed stage again. `slipway rollout list` shows which version is where.", r.ID)
 	}
 	switch {
 	case r.Over():
 		s.Text("Rollout %s: %s after %s.", r.ID, r.Status, Elapsed(r.FinishedAt.Sub(r.StartedAt)))
+	case r.Failure != nil && r.Status == eventlog.Waiting:
+		s.Text("Rollout %s: WAITING for the approval of its revert.", r.ID)
 	default:
 		s.Text("Rollout %s: %s.", r.ID, r.Status)
 	}
 	return nil
 }
 
-// hasRun reports whether a rollout has started a run.
-func (r *RolloutDocument) hasRun() bool {
-	return slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == eventlog.RunStarted })
+// canBeRetried reports whether a rollout has failed after it began, and for a reason that the same flow may not meet again.
+func (r *RolloutDocument) canBeRetried() bool {
+	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
+		slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == rollout.StepStarted })
 }

@@ -121,6 +121,7 @@ func TestWhatKeepsAnAsset(t *testing.T) {
 		"an old run":                         {&state.AssetUse{}, nil, false},
 		"a run that can be rolled back":      {&state.AssetUse{}, map[string]string{"cdkd/web/eu-west-1/rollback-journal.json": run}, true},
 		"a run of an open rollout":           {&state.AssetUse{}, map[string]string{"slipway/rollouts/1/journal/1.json": run, "slipway/rollouts/open/1": "{}"}, true},
+		"a version that a stack remembers":   {&state.AssetUse{}, map[string]string{"slipway/rollouts/versions/1/r/web/versions.json": `{"assets":["` + name + `"]}`}, true},
 		"a run of a finished rollout":        {&state.AssetUse{}, map[string]string{"slipway/rollouts/1/journal/1.json": run}, false},
 		"the deploy before the last":         {previous, nil, false},
 		"the same, with a rollback journal":  {previous, map[string]string{"cdkd/web/eu-west-1/rollback-journal.json": "{}"}, true},

@@ -158,6 +158,15 @@ type Stack struct {
 	// ExpectedState is the ETag that the stack's state must have, or "" if the stack must not exist. The deployment checks it before it
 	// changes anything, and the stack's run checks it again under the lock. If it is nil, any state is accepted.
 	ExpectedState *string `json:"expectedState,omitempty"`
+	// Inherits replaces the last deploy as the source of the parameters that the request has no value for. A revert sets it.
+	Inherits *Inherited `json:"inherits,omitempty"`
+}
+
+// Inherited are the parameters that a stack had after a deploy. All others had their default.
+type Inherited struct {
+	Parameters map[string]string `json:"parameters,omitempty"`
+	// NoEcho has the digests of the NoEcho parameters. Their values are not known, so they keep those of the last deploy.
+	NoEcho map[string]string `json:"noEcho,omitempty"`
 }
 
 // SummaryUnexpectedState is the summary of the failure of a run that did not find a stack's ExpectedState.

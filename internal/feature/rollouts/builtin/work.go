@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -22,6 +23,8 @@ type Work struct {
 	// Version is the rollout whose assembly and parameters are used. Returning is true if the stacks have had it before.
 	Version   string
 	Returning bool
+	// Inherits has the parameters that the stacks of a return had in that version, by runlog.StackRef.String.
+	Inherits map[string]*request.Inherited
 	// StepOptions are the options as the step has them.
 	StepOptions map[string]any
 	run.Submission

@@ -41,6 +41,9 @@ func (t *turn) bake(ctx context.Context, c builtin.Call) error {
 	// The time is read before the alarms, so that the last reading is from after the end.
 	length := time.Duration(c.Inputs.Seconds) * time.Second
 	wait := t.wait(length, cmp.Or(time.Duration(c.Inputs.Interval)*time.Second, defaultBakeInterval))
+	if err := t.checkHeld(ctx, need.Work); err != nil {
+		return err
+	}
 	var noData []string
 	for _, w := range need.Work {
 		groups, err := t.alarmsOf(ctx, w, c.Inputs.Alarms)
@@ -103,7 +106,7 @@ func (t *turn) checkAlarmAccess(ctx context.Context, work []builtin.Work) error 
 	return nil
 }
 
-// alarmsOf finds the alarms of a bake step in one environment. If the step names none, they are all alarms of its stacks.
+// alarmsOf finds the alarms of a bake step in one environment. If the step names none, they are all alarms of its stacks, except those for scaling.
 func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Alarm) ([]watched, error) {
 	var groups []watched
 	add := func(at spec.Target, name string) {
@@ -147,7 +150,7 @@ func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(n
 	}
 	for _, id := range slices.Sorted(maps.Keys(now.record.Resources)) {
 		switch r := now.record.Resources[id]; {
-		case slices.Contains(alarmTypes, r.ResourceType):
+		case slices.Contains(alarmTypes, r.ResourceType) && !scales(now.record, r):
 			found(r.PhysicalID)
 		case r.ResourceType == "AWS::CloudFormation::Stack":
 			nested := stack
@@ -158,4 +161,12 @@ func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(n
 		}
 	}
 	return nil
+}
+
+// scales reports whether an alarm triggers a scaling policy. Such an alarm fires in normal operation, for example whenever the load is low.
+func scales(stack *state.Record, alarm *state.Resource) bool {
+	return strings.Contains(fmt.Sprint(alarm.Properties["AlarmActions"]), ":scalingPolicy:") || slices.ContainsFunc(alarm.Dependencies, func(id string) bool {
+		other := stack.Resources[id]
+		return other != nil && strings.HasSuffix(other.ResourceType, "::ScalingPolicy")
+	})
 }

@@ -91,6 +91,9 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 	if err != nil {
 		return err
 	}
+	if err := t.checkHeld(ctx, need.Work); err != nil {
+		return err
+	}
 	in := c.Inputs
 	if need.Work != nil {
 		value, err := t.output(ctx, need.Work[0].Targets[0], in.Output)

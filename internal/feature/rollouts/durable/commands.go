@@ -50,7 +50,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 		return refusal("rollout "+id+" does not wait for this approval", "", next)
 	case stored.Result == expired:
 		return refusal("the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
-			"`slipway rollout watch "+id+"` ends the rollout, and `slipway rollout retry "+id+"` then asks again.")
+			"`slipway rollout watch "+id+"` ends the rollout, and prints the command that asks again.")
 	case stored.Result != d.Result:
 		return refusal("the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
@@ -40,6 +41,33 @@ type preview struct {
 	own  []spec.Target
 }
 
+// approvedPlan returns the plan that some work of the current step is bound to, or nil if no approval has released the step.
+//
+// If the step could not be planned for the approval, approvedPlan plans it now. It fails if that plan deletes or replaces anything, because
+// nobody has seen it.
+func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*journal.Plan, error) {
+	key := planKey(t.summary.Step.Position, w.Environment())
+	if p := t.planOf(key); p == nil || p.Reply != "" && p.Failure == nil {
+		return p, nil
+	} else if p.Reply != "" {
+		w.Targets = slices.DeleteFunc(t.order.Targets(), func(target spec.Target) bool {
+			return target.Environment != p.Step.Environment || !slices.Contains(p.Stacks, target.Place)
+		})
+		if err := t.makePlans(ctx, []preview{{job{key: key, work: w.Preview(), preview: true}, p.Step, w.Targets}}, ""); err != nil {
+			return nil, err
+		}
+	}
+	p := t.planOf(key)
+	if p.Failure != nil {
+		return nil, p.Failure
+	}
+	shown, err := t.show(ctx, *p)
+	if err == nil && planrisk.Of(shown.Stacks).MayDestroy() {
+		return nil, t.freshness().stale(false, "the changes in %s were not known at the approval, and they delete or replace resources", w.Environment())
+	}
+	return p, err
+}
+
 // planReleased plans the deploy and destroy steps that an approval request would release. It returns a *step until the plans are made.
 func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 	var previews []preview
@@ -55,6 +83,8 @@ func (t *turn) planReleased(ctx context.Context, request rollout.Data) error {
 			key := string(command) + "/" + environment
 			earlier[key] = append(earlier[key], slices.DeleteFunc(slices.Clone(own), func(t spec.Target) bool { return has(earlier[key], t.Place) })...)
 			if w, err := builtin.NewWork(t.order, command, slices.Clone(earlier[key]), s.Options); err == nil {
+				// With an outline, the deploy also fails if a value that it reads has changed. An earlier step may be meant to change one.
+				w.Options.Outline = len(w.Targets) == len(own)
 				previews = append(previews, preview{
 					job:  job{key: planKey(s.Position, environment), work: w.Preview(), preview: true},
 					step: rollout.Data{Position: s.Position, Stage: s.Stage, StepType: s.Type, Environment: environment}, own: own,
@@ -119,10 +149,18 @@ func (e *Engine) show(ctx context.Context, p journal.Plan) (review.Plan, error) 
 	for _, stack := range p.Stacks {
 		shown.Stacks = append(shown.Stacks, planrisk.Family(views, stack)...)
 	}
+	for i := range shown.Stacks {
+		shown.Stacks[i].Outline = nil
+	}
 	h, err := e.header(ctx, p.Run)
 	shown.Warnings = slices.DeleteFunc(slices.Clone(h.Diagnostics), func(d diag.Diagnostic) bool {
 		return d.Stack != "" && !slices.ContainsFunc(p.Stacks, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(d.Stack) })
 	})
+	for i, d := range shown.Warnings {
+		if p.Version != "" && strings.Contains(d.Next, "--force-stateful-recreation") {
+			shown.Warnings[i].Next = "Approving the revert accepts that."
+		}
+	}
 	shown.Summary = review.Summarize(shown.Stacks)
 	return shown, err
 }
@@ -147,8 +185,17 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 		if slices.ContainsFunc(p.Stacks, func(s runlog.StackRef) bool { return !visible(s) }) {
 			shown.Stacks, shown.Withheld = []plan.StackView{}, true
 		}
+		if p.Step.StepType == spec.DestroyType && slices.ContainsFunc(request.Plans, func(earlier review.Plan) bool {
+			return earlier.Step.StepType == spec.DeployType && earlier.Step.Environment == p.Step.Environment
+		}) {
+			shown.Warnings = append(shown.Warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "this step also deletes what the earlier steps create in its stacks"})
+		}
 		for _, stack := range p.Stacks {
-			_, err := freshness{e, o, j.Events}.check(ctx, stack, &p)
+			approved := &p
+			if p.Failure != nil {
+				approved = nil
+			}
+			_, err := freshness{e, o, j}.check(ctx, stack, approved)
 			if stale, ok := errors.AsType[*spec.Failure](err); ok {
 				shown.Stale = append(shown.Stale, stale.Message)
 			} else if err != nil {

@@ -8,7 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -58,16 +61,33 @@ func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
 	})
 }
 
-// observeRecords returns the wanted records with the current fingerprints of their stacks.
+// observeRecords returns the wanted records with what the states of their stacks show.
 func (e *Engine) observeRecords(ctx context.Context, wanted func(*versions.Record) bool) ([]versions.Observed, error) {
 	all, err := e.records(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return readAll(slices.DeleteFunc(all, func(r *versions.Record) bool { return !wanted(r) }), func(r *versions.Record) (versions.Observed, error) {
-		now, err := e.observe(ctx, r.Stack)
-		return versions.Observed{Record: *r, Fingerprint: now.fingerprint}, unlessFailure(err)
+		return e.compare(ctx, r)
 	})
+}
+
+func (e *Engine) observeRecord(ctx context.Context, stack runlog.StackRef) (versions.Observed, error) {
+	r, _, err := e.recordOf(ctx, stack)
+	if err != nil {
+		return versions.Observed{}, err
+	}
+	return e.compare(ctx, r)
+}
+
+// compare compares a record with the state of its stack. Unreadable state counts as changed.
+func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Observed, error) {
+	now, err := e.observe(ctx, r.Stack)
+	if err != nil {
+		return versions.Observed{Record: *r, Changed: true}, unlessFailure(err)
+	}
+	changed, err := e.changed(ctx, r, now)
+	return versions.Observed{Record: *r, Changed: changed, Content: now.Content}, err
 }
 
 // Versions says which version is where, for the stacks that visible accepts.
@@ -93,10 +113,12 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, r := range records {
-		for _, v := range r.Versions {
-			needed[v.ID] = true
-		}
+	remembered, err := readAll(records, func(r *versions.Record) ([]versions.Version, error) { return e.forgetDestroyed(ctx, r, before) })
+	if err != nil {
+		return err
+	}
+	for _, v := range slices.Concat(remembered...) {
+		needed[v.ID] = true
 	}
 	for _, id := range slices.DeleteFunc(old, func(id string) bool { return needed[id] }) {
 		infos, err := e.Runs.Objects.List(ctx, Prefix+id+"/")
@@ -108,6 +130,30 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// forgetDestroyed deletes the record of a stack that was destroyed before a time. It returns the versions that the stack still remembers.
+func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before time.Time) ([]versions.Version, error) {
+	if len(r.Versions) > 0 && r.Versions[0].Began.After(before) {
+		return r.Versions, nil
+	}
+	files, err := e.states().Find(ctx, r.Stack)
+	if err != nil {
+		return r.Versions, unlessFailure(unreadable(err))
+	}
+	if etag, err := files.ETag(ctx); err != nil || etag != "" {
+		return r.Versions, err
+	}
+	if last, err := e.lastRun(ctx, r.Stack); err != nil || last.RunID != "" && (last.FinishedAt.IsZero() || last.FinishedAt.After(before)) {
+		return r.Versions, err
+	}
+	now, etag, err := e.recordOf(ctx, r.Stack)
+	if err == nil && now.Rank == r.Rank && etag != "" {
+		if err = e.Runs.Objects.Delete(ctx, recordKey(r.Stack), objectstore.Condition{IfMatch: etag}); err == nil {
+			return nil, nil
+		}
+	}
+	return now.Versions, err
 }
 
 // openVersions returns the versions that the open rollouts deploy.
@@ -125,4 +171,50 @@ func (e *Engine) openVersions(ctx context.Context) (map[string]bool, error) {
 		open[o.Version()] = true
 	}
 	return open, nil
+}
+
+// recordsIn returns the records of all stacks that the flow has in an environment.
+func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.Record, error) {
+	targets := slices.DeleteFunc(t.order.Targets(), func(target spec.Target) bool { return target.Environment != environment })
+	return readAll(targets, func(target spec.Target) (*versions.Record, error) {
+		r, _, err := t.recordOf(ctx, target.Place)
+		return r, err
+	})
+}
+
+// appOf returns the versions.Record.App for the stacks of an environment.
+func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
+	records, err := t.recordsIn(ctx, environment)
+	if err != nil {
+		return "", err
+	}
+	app := t.order.Version()
+	for _, r := range records {
+		app = min(app, cmp.Or(r.App, app))
+	}
+	return app, nil
+}
+
+// forgetRepeated forgets the previous version of an environment if the current one is equal to it in every stack.
+func (t *turn) forgetRepeated(ctx context.Context, w builtin.Work) error {
+	records, err := t.recordsIn(ctx, w.Environment())
+	if err != nil {
+		return err
+	}
+	previous := records[0].Repeats()
+	if previous == "" || slices.ContainsFunc(records, func(r *versions.Record) bool { return r.Index(w.Version) != 0 || r.Repeats() != previous }) {
+		return nil
+	}
+	return t.updateRecords(ctx, collections.Map(records, func(r *versions.Record) runlog.StackRef { return r.Stack }), func(r *versions.Record) {
+		r.ForgetRepeated(previous)
+	})
+}
+
+func (e *Engine) updateRecords(ctx context.Context, stacks []runlog.StackRef, change func(*versions.Record)) error {
+	for _, stack := range stacks {
+		if err := e.updateRecord(ctx, stack, func(r *versions.Record) error { change(r); return nil }); err != nil {
+			return err
+		}
+	}
+	return nil
 }

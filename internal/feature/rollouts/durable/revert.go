@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,62 +17,78 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // A revert returns environments to an earlier version. It runs after the program, when a stage with "on_failure: revert" has failed, or
 // instead of the program. It is not part of the program, so it also follows a failure that aborts the program.
 
-// revertAfterFailure returns the revert that the failed stage asks for, or nil. It covers the stacks that the stage has begun to deploy.
-func (t *turn) revertAfterFailure(ctx context.Context) (*journal.Revert, error) {
+// afterFailure marks the versions that a failed stage has deployed as unhealthy. It returns the revert that the stage asks for, or nil.
+func (t *turn) afterFailure(ctx context.Context) (*journal.Revert, error) {
 	failure := t.summary.Failure
-	if failure == nil || len(failure.Position) == 0 || t.order.Start == nil {
-		return nil, nil
-	}
-	stage := failure.Position[:1]
-	if !slices.ContainsFunc(t.order.Steps(), func(s spec.Step) bool { return s.Within(stage) && s.RevertsOnFailure }) {
+	if failure == nil || failure.Stage == "" || t.order.Start == nil {
 		return nil, nil
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
 		return nil, err
 	}
-	var environments []string
-	stacks := map[string][]versions.Observed{}
+	stage := failure.Position[:1]
+	deployed := t.begunIn(stage[0], spec.DeployType)
+	err := t.updateRecords(ctx, collections.Map(deployed, func(target spec.Target) runlog.StackRef { return target.Place }), func(r *versions.Record) {
+		if r.Index(t.order.Version()) == 0 {
+			r.Versions[0].Unhealthy = true
+		}
+	})
+	if err != nil || !slices.ContainsFunc(t.order.Steps(), func(s spec.Step) bool { return s.Within(stage) && s.RevertsOnFailure }) {
+		return nil, err
+	}
+	for _, target := range t.begunIn(stage[0], spec.DestroyType) {
+		t.warn("the revert does not bring back %s, which the stage has begun to destroy", target.Place)
+	}
+	return t.revertOf(ctx, deployed)
+}
+
+// begunIn returns the stacks that the steps of a type have begun to work on in a stage, the last one first.
+func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 	for _, e := range slices.Backward(t.j.Events) {
-		if e.Type != rollout.ServiceStarted || e.Data.StepType != spec.DeployType || e.Data.Position[0] != stage[0] {
-			continue
+		if e.Type == rollout.ServiceStarted && e.Data.StepType == stepType && e.Data.Position[0] == stage {
+			if target, err := t.order.Target(e.Data.Environment, e.Data.Service); err == nil && !has(targets, target.Place) {
+				targets = append(targets, target)
+			}
 		}
-		name := e.Data.Environment
-		target, err := t.order.Target(name, e.Data.Service)
-		if err != nil || slices.ContainsFunc(stacks[name], func(o versions.Observed) bool { return o.Stack == target.Place }) {
-			continue
-		}
-		record, _, err := t.recordOf(ctx, target.Place)
+	}
+	return targets
+}
+
+// revertOf returns the revert that takes stacks back from this rollout's version. It skips the environments that the version has not changed.
+func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*journal.Revert, error) {
+	revert := &journal.Revert{}
+	for len(targets) > 0 {
+		environment := targets[0].Environment
+		here := func(target spec.Target) bool { return target.Environment == environment }
+		stacks, err := readAll(slices.DeleteFunc(slices.Clone(targets), func(target spec.Target) bool { return !here(target) }),
+			func(target spec.Target) (versions.Observed, error) { return t.observeRecord(ctx, target.Place) })
 		if err != nil {
 			return nil, err
 		}
-		now, err := t.observe(ctx, target.Place)
-		if unlessFailure(err) != nil {
-			return nil, err
+		targets = slices.DeleteFunc(targets, here)
+		if !slices.ContainsFunc(stacks, func(s versions.Observed) bool { return s.Index(t.order.Version()) == 0 && !s.Versions[0].Untouched }) {
+			continue
 		}
-		if stacks[name] == nil {
-			environments = append(environments, name)
-		}
-		stacks[name] = append(stacks[name], versions.Observed{Record: *record, Fingerprint: now.fingerprint})
-	}
-	revert := &journal.Revert{}
-	for _, name := range environments {
-		returns, first := versions.Undo(stacks[name], t.order.Version())
-		revert.Returns = append(revert.Returns, returns...)
-		if len(first) > 0 {
-			t.warn("%s in %s can't be reverted, because no rollout has deployed an earlier version", strings.Join(first, ", "), name)
+		returns, left := versions.Undo(stacks, t.order.Version())
+		if revert.Returns = append(revert.Returns, returns...); len(returns) == 0 {
+			t.warn("%s can't be reverted, because no rollout has deployed an earlier version of %s", environment, stackNames(left))
 		}
 	}
 	return revert, nil
 }
 
-// returnWork returns the deployment of a return. It has the options with which the version was deployed, except those that allowed a
-// destructive change at that time.
+func stackNames(stacks []runlog.StackRef) string {
+	return strings.Join(collections.Map(stacks, func(s runlog.StackRef) string { return s.Name }), ", ")
+}
+
+// returnWork returns the deployment of a return.
 func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (builtin.Work, error) {
 	if _, err := e.kept().Manifest(ctx, r.To); err != nil {
 		return builtin.Work{}, unavailable(r.To, err)
@@ -89,9 +106,8 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	if err != nil {
 		return builtin.Work{}, err
 	}
-	options := collections.Omit(r.Options, "forceStatefulRecreation", "noRollback", "recreateVia", "replace", "skipFinalSnapshot", "removeProtection")
-	w, err := builtin.NewWork(o, runlog.CommandDeploy, targets, options)
-	w.Version, w.Returning, w.Commit, w.Options.Replace = r.To, true, source.Origin.Commit, r.Replace
+	w, err := builtin.NewWork(o, runlog.CommandDeploy, targets, r.Options)
+	w.Version, w.Returning, w.Inherits, w.Commit, w.Options.Replace = r.To, true, r.Parameters, source.Origin.Commit, r.Replace
 	return w, err
 }
 
@@ -138,6 +154,9 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 // endReturn reports the result of the next return. failed is nil if it has succeeded. The last one ends the rollout of a revert command.
 func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
 	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
+	if len(r.Left) > 0 {
+		e.Message = "These stacks are newer than that version, and stay until you destroy them: " + stackNames(r.Left) + "."
+	}
 	if failed != nil {
 		e.Type, e.Data.Reason, e.Data.Error = eventlog.RevertFailed, failed.Reason, failed.Message
 	}
@@ -177,10 +196,14 @@ func (t *turn) planRevert(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		lostSecrets, err := t.lostSecrets(ctx, r)
+		if err != nil {
+			return err
+		}
 		if names, _ := review.StatefulAtRisk(shown.Stacks); len(names) > 0 {
 			reasons = append(reasons, "In "+r.Environment+" it deletes or replaces stateful resources: "+strings.Join(names, ", ")+".")
 		}
-		for _, caution := range r.Cautions {
+		for _, caution := range slices.Concat(r.Cautions, lostSecrets) {
 			reasons = append(reasons, caution+".")
 		}
 	}
@@ -189,6 +212,27 @@ func (t *turn) planRevert(ctx context.Context) error {
 		t.requestApproval(rollout.Data{Position: []int{}, Reply: eventlog.RevertReply, Reason: reason})
 	}
 	return nil
+}
+
+// lostSecrets describes the NoEcho parameters that a return can't restore: the version inherited their value, and it has changed since.
+func (t *turn) lostSecrets(ctx context.Context, r spec.Return) (lost []string, _ error) {
+	given, err := t.kept().Parameters(ctx, r.To)
+	if err != nil {
+		return nil, unavailable(r.To, err)
+	}
+	for _, target := range r.Targets {
+		now, err := t.observe(ctx, target.Place)
+		if err != nil {
+			return nil, err
+		}
+		was, is := cmp.Or(r.Parameters[target.Place.String()], &request.Inherited{}), cmp.Or(now.parameters, &request.Inherited{})
+		for _, name := range slices.Sorted(maps.Keys(was.NoEcho)) {
+			if _, known := given.Parameters[r.Environment][target.Stack.ID][name]; !known && was.NoEcho[name] != is.NoEcho[name] {
+				lost = append(lost, fmt.Sprintf("The parameter %s of %s does not get its earlier value back, because that rollout was not given it", name, target.Place))
+			}
+		}
+	}
+	return lost, nil
 }
 
 func (t *turn) awaitRevertApproval(ctx context.Context) error {
@@ -231,6 +275,13 @@ func (t *turn) deployReturn(ctx context.Context) error {
 	if _, err := t.runJob(ctx, job{key: key, work: w, approved: made}); err != nil {
 		return err
 	}
-	t.endReturn(r, nil)
-	return nil
+	err = t.updateRecords(ctx, r.Left, func(record *versions.Record) {
+		if len(record.Versions) > 0 && record.Rank <= t.order.Rank() {
+			record.Versions[0].Left = true
+		}
+	})
+	if err == nil {
+		t.endReturn(r, nil)
+	}
+	return err
 }

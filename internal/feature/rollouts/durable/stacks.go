@@ -27,7 +27,11 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := t.runJob(ctx, t.stepJob(need.Work[0]))
+	jobs, err := t.stepJobs(ctx, need.Work)
+	if err != nil {
+		return nil, err
+	}
+	p, err := t.runJob(ctx, jobs[0])
 	if err == nil && c.Function == builtin.Verify {
 		err = t.unchanged(ctx, p.Run)
 	}
@@ -43,11 +47,11 @@ func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var jobs []job
-	for _, w := range need.Work {
-		jobs = append(jobs, t.stepJob(w))
+	jobs, err := t.stepJobs(ctx, need.Work)
+	if err == nil {
+		err = t.runJobs(ctx, jobs, len(jobs))
 	}
-	if err := t.runJobs(ctx, jobs, len(jobs)); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	failures := map[string]map[string]*spec.Failure{}
@@ -64,13 +68,20 @@ func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 	return map[string]any{"failures": failures}, nil
 }
 
-// stepJob returns the job for some work of the current step. It is bound to the step's plan, if an approver has been shown one.
-func (t *turn) stepJob(w builtin.Work) job {
-	j := job{key: w.Environment(), work: w}
-	if t.summary.Step != nil && w.Command != runlog.CommandPlan {
-		j.approved = t.planOf(planKey(t.summary.Step.Position, w.Environment()))
+// stepJobs returns the jobs for the work of the current step. Each is bound to its plan, if an approval has released the step.
+func (t *turn) stepJobs(ctx context.Context, work []builtin.Work) ([]job, error) {
+	var jobs []job
+	for _, w := range work {
+		j := job{key: w.Environment(), work: w}
+		if t.summary.Step != nil && w.Command != runlog.CommandPlan {
+			var err error
+			if j.approved, err = t.approvedPlan(ctx, w); err != nil {
+				return nil, err
+			}
+		}
+		jobs = append(jobs, j)
 	}
-	return j
+	return jobs, nil
 }
 
 // startingStates returns the current states of a job's stacks. It fails if the job would change a stack for which the rollout is stale.
@@ -99,11 +110,11 @@ func (t *turn) submit(ctx context.Context, j job, p *journal.Job, states []obser
 		}
 	}
 	switch {
-	case j.approved == nil || j.approved.Failure != nil:
+	case j.approved == nil:
 	case asPlanned:
 		req.PlanRun = j.approved.Run
-	default:
-		req.ShownIn = j.approved.Run // the rollout itself has changed a stack since, so the plan limits only what is deleted
+	case j.work.Command == runlog.CommandDeploy:
+		req.ShownIn = j.approved.Run // the rollout itself has changed a stack since, so the plan limits only what a deploy deletes
 	}
 	if j.work.Command != runlog.CommandPlan {
 		if req.After, err = t.claimAll(ctx, j.work, req, states); err != nil {
@@ -129,6 +140,7 @@ func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.R
 		if i < 0 || slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return !has(w.Targets, s.StackRef) }) {
 			return req, spec.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", target.Place.Name)
 		}
+		req.Stacks[i].Inherits = w.Inherits[target.Place.String()]
 		if w.Command == runlog.CommandDeploy && !w.Returning {
 			if err := t.checkDependencies(ctx, w, target, req.Stacks[i].DependsOn); err != nil {
 				return req, err
@@ -162,17 +174,26 @@ func unavailable(version string, err error) error {
 
 // claimAll claims the stacks of a run, and returns the run of an older rollout that it has to wait for, or "".
 func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, states []observed) (after string, _ error) {
+	app, err := t.appOf(ctx, w.Environment())
+	if err != nil {
+		return "", err
+	}
 	var unfinished []string
 	for i, target := range w.Targets {
-		var version *versions.Version
+		var push func(*versions.Record) error
 		if w.Command == runlog.CommandDeploy && !w.Returning && t.order.Start != nil {
 			s := req.Stacks[slices.IndexFunc(req.Stacks, func(s request.Stack) bool { return s.StackRef == target.Place })]
-			version = &versions.Version{
-				ID: w.Version, Commit: audit.Commit(t.order.Origin.Commit), Target: target, Options: w.StepOptions, Began: t.j.Pending.Since,
-				Fingerprint: states[i].fingerprint, Assets: s.AssetNames,
+			push = func(r *versions.Record) error {
+				changed, err := t.changed(ctx, r, states[i])
+				r.App = app
+				r.Push(versions.Version{
+					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Options: w.StepOptions, Began: t.j.Pending.Since,
+					Before: states[i].Content, Fingerprint: states[i].fingerprint, Overwrote: changed, Assets: s.AssetNames,
+				})
+				return err
 			}
 		}
-		earlier, err := t.claim(ctx, target.Place, req.RunID, w.Command, version)
+		earlier, err := t.claim(ctx, target.Place, req.RunID, w.Command, push)
 		if err != nil {
 			return "", err
 		}
@@ -206,7 +227,12 @@ func (t *turn) recordResult(ctx context.Context, j job, p *journal.Job, h runlog
 			return err
 		}
 	}
-	if j.approved != nil && j.approved.Failure == nil {
+	if j.work.Command == runlog.CommandDeploy && !j.work.Returning && h.Result != runlog.ResultFailed {
+		if err := t.forgetRepeated(ctx, j.work); err != nil {
+			return err
+		}
+	}
+	if j.approved != nil && j.approved.Reply != "" {
 		return nil
 	}
 	return t.reportWarnings(ctx, h.RunID)
@@ -241,9 +267,9 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 	if unlessFailure(err) != nil {
 		return err
 	}
-	// If somebody else has changed the stack already, its fingerprint is not that of this version.
-	if err != nil {
-		now.fingerprint = "unknown"
+	left := versions.Result{Fingerprint: now.fingerprint, Content: now.Content, Parameters: now.parameters}
+	if err != nil { // somebody else has changed the stack already
+		left = versions.Result{Fingerprint: "unknown", Content: "unknown"}
 	}
 	return t.updateRecord(ctx, stack, func(r *versions.Record) error {
 		switch {
@@ -252,9 +278,9 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 			r.Versions = nil
 		case w.Command == runlog.CommandDestroy:
 		case succeeded:
-			r.Deployed(w.Version, now.fingerprint, t.now())
+			r.Deployed(w.Version, left, t.now())
 		case !w.Returning:
-			r.Failed(w.Version, now.fingerprint)
+			r.Failed(w.Version, left)
 		}
 		return nil
 	})

@@ -9,11 +9,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -35,6 +37,7 @@ type observed struct {
 	fingerprint, writer string
 	modified            time.Time
 	record              *state.Record
+	parameters          *request.Inherited
 }
 
 // observe reads the state of a stack. The error is a *spec.Failure if the state is unreadable.
@@ -58,6 +61,7 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	now := observed{fingerprint: digest, modified: time.UnixMilli(rec.LastModified), record: rec}
 	if g := sidecar.For(digest); g != nil {
 		now.writer, now.fingerprint = g.RunID, hash(g.TemplateDigest, g.Parameters, g.NoEcho)
+		now.parameters = &request.Inherited{Parameters: g.Parameters, NoEcho: g.NoEcho}
 	}
 	// The state has "***" for a secret, so only the fingerprint shows that one has changed.
 	now.State = journal.State{ETag: etag, Content: hash(digest, now.fingerprint)}
@@ -92,11 +96,11 @@ func (e *Engine) baseline(ctx context.Context, targets []spec.Target) (map[strin
 // freshness decides whether the stacks of a rollout are stale.
 type freshness struct {
 	*Engine
-	order  *spec.Order
-	events []eventlog.Event
+	order *spec.Order
+	j     *journal.Journal
 }
 
-func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j.Events} }
+func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j} }
 
 // check returns the current state of a stack, and a *spec.Failure if the rollout must not overwrite it. approved may be nil.
 func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *journal.Plan) (observed, error) {
@@ -112,7 +116,7 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *j
 		return now, err
 	}
 	sinceStart, err := f.changedSinceStart(ctx, stack, now)
-	sincePlan := approved != nil && approved.Failure == nil && approved.States[stack.String()].Content != now.Content
+	sincePlan := approved != nil && approved.States[stack.String()].Content != now.Content
 	if err != nil || !sinceStart && !sincePlan {
 		return now, err
 	}
@@ -140,8 +144,8 @@ func (f freshness) superseded(r *versions.Record) error {
 func (f freshness) stale(newer bool, format string, args ...any) error {
 	next := "Start a new rollout."
 	switch {
-	case f.order.Revert != nil:
-		next = "Run `slipway rollout revert` again."
+	case f.j.Revert.Open():
+		return spec.Failf("stale", "the revert is stale: %s", fmt.Sprintf(format, args...))
 	case f.order.Start == nil:
 	case newer:
 		next = "Start a new rollout, or overwrite that with `slipway rollout retry " + f.order.ID + " --allow-stale`."
@@ -154,18 +158,30 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 // changedSinceStart reports whether a stack has changed since the rollout began. Release 0.2.0 stored no baseline, so for its rollouts the
 // time of the change decides.
 func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef, now observed) (bool, error) {
+	if f.j.Revert.Open() { // a revert asks for an approval of the changes that were made before it was worked out
+		for _, r := range f.j.Revert.Returns {
+			if content, has := r.Baseline[stack.String()]; has {
+				return content != now.Content, nil
+			}
+		}
+	}
 	switch {
 	case f.order.Start != nil:
 		return f.order.Start.Baseline[stack.String()] != now.Content, nil
 	case now.record != nil:
 		return now.modified.After(f.order.CreatedAt), nil
 	}
-	last, err := f.Runs.Log.Head(ctx, stack)
-	if err != nil || last == "" {
-		return false, err
-	}
-	h, err := f.header(ctx, last)
+	h, err := f.lastRun(ctx, stack)
 	return h.Command == runlog.CommandDestroy && h.FinishedAt.After(f.order.CreatedAt) && !f.started(h.Root), err
+}
+
+// lastRun returns the header of the last run that has locked a stack, or an empty one.
+func (e *Engine) lastRun(ctx context.Context, stack runlog.StackRef) (runlog.Header, error) {
+	last, err := e.Runs.Log.Head(ctx, stack)
+	if err != nil || last == "" {
+		return runlog.Header{}, err
+	}
+	return e.header(ctx, last)
 }
 
 // header returns the header of a run, or an empty one if the run log doesn't have it.
@@ -179,7 +195,7 @@ func (e *Engine) header(ctx context.Context, runID string) (runlog.Header, error
 
 // started reports whether the rollout has started a deployment.
 func (f freshness) started(runID string) bool {
-	return runID != "" && slices.ContainsFunc(f.events, func(e eventlog.Event) bool { return e.Type == eventlog.RunStarted && e.Run == runID })
+	return runID != "" && slices.ContainsFunc(f.j.Events, func(e eventlog.Event) bool { return e.Type == eventlog.RunStarted && e.Run == runID })
 }
 
 // writer describes who has last changed a stack.
@@ -191,6 +207,50 @@ type writer struct {
 	change string
 }
 
+// changed reports whether a stack was deployed or destroyed without a rollout after it got its current version.
+func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) (bool, error) {
+	if len(r.Versions) == 0 || r.Versions[0].Fingerprint == now.fingerprint {
+		return false, nil
+	}
+	if r.Versions[0].Complete() || now.writer == "" {
+		return true, nil
+	}
+	h, err := e.deploymentOf(ctx, now.writer) // a rollout that was interrupted has not recorded what its deploy left
+	return h.Audit == nil || h.Audit.Rollout == "", err
+}
+
+// deploymentOf returns the header of the deployment that a run belongs to, or an empty one.
+func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header, error) {
+	h, err := e.header(ctx, runID)
+	if err == nil && h.Root != "" && h.Root != h.RunID {
+		return e.header(ctx, h.Root)
+	}
+	return h, err
+}
+
+// checkHeld fails if one of the stacks that an earlier step has deployed no longer has this rollout's version. A test or a bake would then
+// pass for something else.
+func (t *turn) checkHeld(ctx context.Context, work []builtin.Work) error {
+	if t.order.Start == nil || t.summary.Step == nil {
+		return nil
+	}
+	var deployed []spec.Target
+	for _, w := range work {
+		deployed = append(deployed, slices.DeleteFunc(slices.Clone(w.Targets), func(target spec.Target) bool {
+			return !t.order.DeploysBefore(t.summary.Step.Position, target)
+		})...)
+	}
+	_, err := readAll(deployed, func(target spec.Target) (struct{}, error) {
+		s, err := t.observeRecord(ctx, target.Place)
+		if err == nil && (s.Index(t.order.Version()) != 0 || s.Changed) {
+			err = spec.Failf("stale", "the rollout is stale: something else has been deployed to %s, so this step would not test version %s. Start a new rollout.",
+				target.Place, t.order.Version())
+		}
+		return struct{}{}, err
+	})
+	return err
+}
+
 func (f freshness) writerOf(ctx context.Context, now observed, record *versions.Record) (writer, error) {
 	switch {
 	case now.record == nil && record.Destroyed:
@@ -200,10 +260,7 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 	case now.writer == "":
 		return writer{change: "changed by another tool"}, nil
 	}
-	h, err := f.header(ctx, now.writer)
-	if err == nil && h.Root != "" && h.Root != h.RunID {
-		h, err = f.header(ctx, h.Root)
-	}
+	h, err := f.deploymentOf(ctx, now.writer)
 	by := writer{own: f.started(h.RunID), change: "changed by run " + cmp.Or(h.RunID, now.writer)}
 	if err != nil || by.own || h.Audit == nil {
 		return by, err
@@ -220,9 +277,9 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 	return by, err
 }
 
-// claim records that a run is about to change a stack, unless a newer rollout has claimed it. version is the version that the run deploys,
-// or nil. claim returns the runs of other rollouts that may still change the stack.
-func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, version *versions.Version) (earlier []string, err error) {
+// claim records that a run is about to change a stack, unless a newer rollout has claimed it. push, unless it is nil, adds the
+// run's version to the record. claim returns the runs of other rollouts that may still change the stack.
+func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) (earlier []string, err error) {
 	err = t.updateRecord(ctx, stack, func(r *versions.Record) error {
 		if err := t.freshness().superseded(r); err != nil {
 			return err
@@ -236,10 +293,10 @@ func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, c
 			}
 		}
 		r.Rollout, r.Rank, r.Runs, r.Destroyed = t.order.ID, t.order.Rank(), append(slices.Clone(earlier), runID), command == runlog.CommandDestroy
-		if version != nil {
-			r.Push(*version)
+		if push == nil {
+			return nil
 		}
-		return nil
+		return push(r)
 	})
 	return earlier, err
 }

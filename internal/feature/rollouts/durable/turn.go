@@ -103,7 +103,7 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 		return nil, err
 	}
 	t.j.ProgramEnded, t.j.Pending = true, nil
-	t.j.Revert, err = t.revertAfterFailure(ctx)
+	t.j.Revert, err = t.afterFailure(ctx)
 	return nil, err
 }
 

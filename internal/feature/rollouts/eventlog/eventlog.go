@@ -93,6 +93,8 @@ type Revert struct {
 	Version     string `json:"version"`
 	// Error says why the environment has not returned. It is empty if it has.
 	Error string `json:"error,omitempty"`
+	// Note names the stacks that stay as they are.
+	Note string `json:"note,omitempty"`
 }
 
 // Expire changes the status if the open approval request has timed out. With --local and --direct no process may be there to report that.
@@ -133,7 +135,7 @@ func (s *Summary) Add(events ...Event) {
 		case ApprovalDecided:
 			s.setApproval(nil, time.Time{})
 		case RevertSucceeded, RevertFailed:
-			s.Reverts = append(s.Reverts, Revert{Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error})
+			s.Reverts = append(s.Reverts, Revert{Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error, Note: e.Message})
 			s.setApproval(nil, time.Time{})
 		case rollout.RolloutSucceeded:
 			s.Complete = true

@@ -97,7 +97,8 @@ func (p *Pending) Running() (ids []string) {
 
 // Plan is the plan of a step in one environment, or of a return. The deployment is bound to it.
 type Plan struct {
-	// Key identifies the step and the environment. Reply is the approval request that shows the plan.
+	// Key identifies the step and the environment. Reply is the approval request that shows the plan, or "" if the plan
+	// was made after the approval.
 	Key   string       `json:"key"`
 	Reply string       `json:"reply"`
 	Step  rollout.Data `json:"step"`

@@ -32,7 +32,8 @@ type Plan struct {
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 	// Withheld is true if Stacks is empty because the admission policy lets the caller neither plan nor approve these stacks.
 	Withheld bool `json:"withheld,omitempty"`
-	// Error says why the step could not be planned. The step is then not bound to a plan.
+	// Error says why the step could not be planned. The rollout plans it when it gets there, and fails if that plan deletes or
+	// replaces anything.
 	Error string `json:"error,omitempty"`
 	// Stale says why the step would fail if it ran now.
 	Stale []string `json:"stale,omitempty"`

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Order is the spec of a rollout: everything that defines it except its secrets and the files of its assembly. It never changes after the
@@ -89,10 +91,15 @@ type Start struct {
 // Return is a deployment that takes stacks of one environment back to an earlier version.
 type Return struct {
 	Environment string `json:"environment"`
-	// From is the version that the stacks have, and To is the one that they get.
-	From    string   `json:"from"`
+	// To is the version that the stacks get.
 	To      string   `json:"to"`
 	Targets []Target `json:"targets"`
+	// Baseline is like Start.Baseline, for the time at which the return was worked out. Parameters are those that each stack had in the
+	// version, with the same keys.
+	Baseline   map[string]string             `json:"baseline"`
+	Parameters map[string]*request.Inherited `json:"parameters"`
+	// Left are the stacks of the environment that are newer than the version. They stay as they are.
+	Left []runlog.StackRef `json:"left,omitempty"`
 	// Options are the options of the deploy step that deployed the earlier version.
 	Options map[string]any `json:"options,omitempty"`
 	// Replace is true if a later version was deployed with the option replace, which its return then needs too.

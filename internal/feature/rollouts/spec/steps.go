@@ -89,6 +89,17 @@ func (o *Order) ReleasedBy(request rollout.Data) []Step {
 	return released
 }
 
+// DeploysBefore reports whether the last step before a position that deploys or destroys a target is a deploy.
+func (o *Order) DeploysBefore(position []int, t Target) (deploys bool) {
+	for _, s := range o.Steps() {
+		changes := (s.Type == DeployType || s.Type == DestroyType) && slices.Contains(s.Environments, t.Environment)
+		if changes && slices.Compare(s.Position, position) < 0 && (s.Services == nil || slices.Contains(s.Services, t.Service)) {
+			deploys = s.Type == DeployType
+		}
+	}
+	return deploys
+}
+
 // Location is an environment with one account and region that it deploys to.
 type Location struct{ Environment, Account, Region string }
 

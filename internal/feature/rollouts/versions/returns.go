@@ -7,15 +7,19 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 const seeList = "`slipway rollout list` shows the versions of each environment."
 
-// InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if they remember a common version. If
-// several apps have an environment of that name, stack must name a stack of one of them. The error is diag.Diagnostics.
+// InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if they have the same App or
+// remember a common version. If several apps have an environment of that name, stack must name a stack of one of them. The error is diag.Diagnostics.
 func InEnvironment(all []Observed, environment, stack string) ([]Observed, error) {
 	rest := slices.DeleteFunc(slices.Clone(all), func(o Observed) bool { return len(o.Versions) == 0 || o.Versions[0].Target.Environment != environment })
 	var apps [][]Observed
@@ -41,12 +45,12 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 	return nil, diag.Diagnostics{d}
 }
 
-// related splits stacks into those that are connected to the first one by common versions, and the rest.
+// related splits stacks into those that are connected to the first one by their App or by common versions, and the rest.
 func related(stacks []Observed) (app, rest []Observed) {
 	app, rest = []Observed{stacks[0]}, stacks[1:]
 	for i := 0; i < len(app); i++ {
 		rest = slices.DeleteFunc(rest, func(other Observed) bool {
-			shares := slices.ContainsFunc(app[i].Versions, func(v Version) bool { return other.Index(v.ID) >= 0 })
+			shares := app[i].App != "" && app[i].App == other.App || slices.ContainsFunc(app[i].Versions, func(v Version) bool { return other.Index(v.ID) >= 0 })
 			if shares {
 				app = append(app, other)
 			}
@@ -56,60 +60,93 @@ func related(stacks []Observed) (app, rest []Observed) {
 	return app, rest
 }
 
-// Latest returns the version that was most recently begun among the current versions of some stacks.
+// Latest returns the version that was most recently begun among the current versions of some stacks. It ignores a version from which the
+// other stacks have returned.
 func Latest(stacks []Observed) string {
+	began := func(o Observed) time.Time {
+		if o.Versions[0].Left {
+			return time.Time{}
+		}
+		return o.Versions[0].Began
+	}
 	return slices.MaxFunc(stacks, func(a, b Observed) int {
-		return cmp.Or(a.Versions[0].Began.Compare(b.Versions[0].Began), cmp.Compare(a.Versions[0].ID, b.Versions[0].ID))
+		return cmp.Or(began(a).Compare(began(b)), cmp.Compare(a.Versions[0].ID, b.Versions[0].ID))
 	}).Versions[0].ID
 }
 
-// Undo returns the deployments that take the stacks whose current version is from back to their previous one. It also returns the names of
-// those that have none, and so stay as they are.
-func Undo(stacks []Observed, from string) (returns []spec.Return, first []string) {
+// Undo returns the deployments that take the stacks whose current version is from back to their previous one. It also returns the stacks
+// that have none, and so stay as they are.
+func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.StackRef) {
 	to := map[string][]Observed{}
 	for _, s := range stacks {
 		switch {
 		case s.Index(from) != 0:
-		case len(s.Versions) == 1:
-			first = append(first, s.Stack.Name)
-		default:
+		case len(s.Versions) > 1:
 			to[s.Versions[1].ID] = append(to[s.Versions[1].ID], s)
+		case !s.Versions[0].Untouched:
+			left = append(left, s.Stack)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(to)) {
-		returns = append(returns, returnsTo(to[id], from, id)...)
+		returns = append(returns, returnsTo(to[id], id, left)...)
 	}
-	return returns, first
+	return returns, left
 }
 
 // Restore returns the deployments that take all stacks which remember a version back to it.
 func Restore(stacks []Observed, to string) []spec.Return {
-	from := Latest(stacks)
-	return returnsTo(slices.DeleteFunc(slices.Clone(stacks), func(s Observed) bool {
-		at := s.Index(to)
-		return at < 0 || !s.Versions[at].Complete()
-	}), from, to)
+	var remembering []Observed
+	var left []runlog.StackRef
+	for _, s := range stacks {
+		if at := s.Index(to); at >= 0 && s.Versions[at].Complete() {
+			remembering = append(remembering, s)
+		} else if s.Versions[len(s.Versions)-1].ID > to { // an ID begins with its time
+			left = append(left, s.Stack)
+		}
+	}
+	return returnsTo(remembering, to, left)
 }
 
-// returnsTo returns one deployment for each environment name and set of options with which the stacks got the version.
-func returnsTo(stacks []Observed, from, to string) []spec.Return {
-	slices.SortStableFunc(stacks, func(a, b Observed) int { return a.Versions[a.Index(to)].Began.Compare(b.Versions[b.Index(to)].Began) })
+// oneTime are the options that allowed something for one deploy. A return does not repeat them.
+var oneTime = []string{"forceStatefulRecreation", "noRollback", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
+
+// returnsTo returns one deployment for the stacks, because exports can change only together with their importers. It returns several only
+// if the stacks got different tags, or got the version under different environment names. The stacks that were deployed last then go first.
+func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Return {
+	slices.SortStableFunc(stacks, func(a, b Observed) int { return b.Versions[b.Index(to)].Began.Compare(a.Versions[a.Index(to)].Began) })
 	var returns []spec.Return
 	for _, s := range stacks {
 		at := s.Index(to)
 		v := s.Versions[at]
 		i := slices.IndexFunc(returns, func(r spec.Return) bool {
-			return r.Environment == v.Target.Environment && reflect.DeepEqual(r.Options, v.Options)
+			return r.Environment == v.Target.Environment && reflect.DeepEqual(r.Options["tags"], v.Options["tags"])
 		})
 		if i < 0 {
-			i, returns = len(returns), append(returns, spec.Return{Environment: v.Target.Environment, From: from, To: to, Options: v.Options})
+			i, returns = len(returns), append(returns, spec.Return{
+				Environment: v.Target.Environment, To: to, Left: left,
+				Options: map[string]any{}, Baseline: map[string]string{}, Parameters: map[string]*request.Inherited{},
+			})
 		}
 		r := &returns[i]
-		r.Targets = append(r.Targets, v.Target)
+		maps.Copy(r.Options, collections.Omit(v.Options, oneTime...))
+		r.Targets, r.Cautions = append(r.Targets, v.Target), append(r.Cautions, s.cautions(at)...)
+		r.Baseline[s.Stack.String()], r.Parameters[s.Stack.String()] = s.Content, v.Parameters
 		r.Replace = r.Replace || slices.ContainsFunc(s.Versions[:at], func(later Version) bool { return later.Options["replace"] == true })
-		if s.changed() || slices.ContainsFunc(s.Versions[:at], func(later Version) bool { return later.Overwrote }) {
-			r.Cautions = append(r.Cautions, fmt.Sprintf("%s was deployed without a rollout after version %s, and the return discards that change", s.Stack, to))
-		}
 	}
 	return returns
+}
+
+// cautions returns the reasons to ask a person before the stack returns to the version at an index.
+func (o Observed) cautions(at int) (reasons []string) {
+	to := o.Versions[at]
+	switch {
+	case o.Content == "":
+		reasons = append(reasons, fmt.Sprintf("%s was destroyed after version %s, and the revert creates it again", o.Stack, to.ID))
+	case o.Changed || slices.ContainsFunc(o.Versions[:at], func(later Version) bool { return later.Overwrote }):
+		reasons = append(reasons, fmt.Sprintf("%s was deployed without a rollout after version %s, and the revert discards that change", o.Stack, to.ID))
+	}
+	if to.Unhealthy {
+		reasons = append(reasons, fmt.Sprintf("The stage that deployed version %s to %s failed", to.ID, o.Stack))
+	}
+	return reasons
 }

@@ -7,10 +7,12 @@ package versions
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -20,6 +22,8 @@ const Remembered = 5
 // Record is what rollouts know about one stack.
 type Record struct {
 	Stack runlog.StackRef `json:"stack"`
+	// App is the same for all stacks that rollouts have deployed to an environment together. It is the ID of the first of those rollouts.
+	App string `json:"app,omitempty"`
 	// Rollout is the newest rollout that has begun to change the stack, and Rank is its spec.Order.Rank. Older rollouts are stale.
 	Rollout string `json:"rollout"`
 	Rank    string `json:"rank"`
@@ -41,10 +45,19 @@ type Version struct {
 	Began   time.Time      `json:"began"`
 	// DeployedAt is when the version was last deployed completely. It is zero while its deploy is running, and if that has failed.
 	DeployedAt time.Time `json:"deployedAt,omitzero"`
+	// Untouched is true if the deploy has failed and left the stack as it was. Before identifies the state at that time.
+	Untouched bool   `json:"untouched,omitempty"`
+	Before    string `json:"before,omitempty"`
+	// Unhealthy is true if the stage failed after the deploy. Left is true if the rest of the app has returned from this version, and this
+	// stack had no earlier one.
+	Unhealthy bool `json:"unhealthy,omitempty"`
+	Left      bool `json:"left,omitempty"`
 	// Fingerprint identifies the template and the parameters that the stack had after the deploy. A different one reveals a later deploy
 	// that no rollout made. Overwrote is true if there was such a deploy between the previous version and this one.
 	Fingerprint string `json:"fingerprint,omitempty"`
 	Overwrote   bool   `json:"overwrote,omitempty"`
+	// Parameters are those that the stack had after the deploy, including the ones that it inherited from an earlier deploy.
+	Parameters *request.Inherited `json:"parameters,omitempty"`
 	// Assets are the names of the version's assets, which gc keeps.
 	Assets []string `json:"assets,omitempty"`
 }
@@ -57,48 +70,75 @@ func (r *Record) Index(id string) int {
 	return slices.IndexFunc(r.Versions, func(v Version) bool { return v.ID == id })
 }
 
-// Push makes v the current version before its deploy begins. v.Fingerprint is the one that the stack has at that time. An incomplete version
-// is forgotten, because nobody wants to return to it. Push is idempotent.
+// Push makes v the current version before its deploy begins. An incomplete version is forgotten, because nobody wants to return to it. Push
+// is idempotent.
 func (r *Record) Push(v Version) {
 	if r.Index(v.ID) == 0 {
+		r.Versions[0].Untouched = false
 		return
 	}
-	if len(r.Versions) > 0 {
-		last := r.Versions[0]
-		v.Overwrote = last.Fingerprint != v.Fingerprint || !last.Complete() && last.Overwrote
+	if len(r.Versions) > 0 && !r.Versions[0].Complete() {
+		v.Overwrote = v.Overwrote || r.Versions[0].Overwrote
 	}
 	earlier := slices.DeleteFunc(r.Versions, func(old Version) bool { return old.ID == v.ID || !old.Complete() })
 	r.Versions = append([]Version{v}, earlier[:min(len(earlier), Remembered-1)]...)
 }
 
+// Result is what a deploy has left. Content identifies the state, as Version.Before does.
+type Result struct {
+	Fingerprint, Content string
+	Parameters           *request.Inherited
+}
+
 // Deployed records the successful deploy of a remembered version. After a return, that forgets the versions that came after it.
-func (r *Record) Deployed(id, fingerprint string, now time.Time) {
+func (r *Record) Deployed(id string, left Result, now time.Time) {
 	if at := r.Index(id); at >= 0 {
 		r.Versions = r.Versions[at:]
-		r.Versions[0].DeployedAt, r.Versions[0].Fingerprint = now, fingerprint
+		v := &r.Versions[0]
+		v.DeployedAt, v.Fingerprint, v.Parameters, v.Unhealthy, v.Left = now, left.Fingerprint, left.Parameters, false, false
 	}
 }
 
-// Failed records that the deploy of the current version has failed, and the fingerprint that it has left.
-func (r *Record) Failed(id, fingerprint string) {
+// Failed records that the deploy of the current version has failed.
+func (r *Record) Failed(id string, left Result) {
 	if r.Index(id) == 0 {
-		r.Versions[0].DeployedAt, r.Versions[0].Fingerprint = time.Time{}, fingerprint
+		v := &r.Versions[0]
+		v.DeployedAt, v.Fingerprint, v.Untouched = time.Time{}, left.Fingerprint, v.Before == left.Content
 	}
 }
 
-// Observed is a record with the fingerprint that its stack has now. The fingerprint is "" if the stack does not exist.
+// Repeats returns the previous version if the current one is equal to it, or "".
+func (r *Record) Repeats() string {
+	if len(r.Versions) < 2 || r.Versions[0].Overwrote || r.Versions[0].Fingerprint != r.Versions[1].Fingerprint ||
+		!reflect.DeepEqual(r.Versions[0].Options["tags"], r.Versions[1].Options["tags"]) {
+		return ""
+	}
+	return r.Versions[1].ID
+}
+
+// ForgetRepeated forgets the previous version if it is id, and the current one repeats it. Rollouts without changes thus don't push the
+// versions that differ out of the record.
+func (r *Record) ForgetRepeated(id string) {
+	if id != "" && r.Repeats() == id {
+		r.Versions[0].Overwrote = r.Versions[1].Overwrote
+		r.Versions = slices.Delete(r.Versions, 1, 2)
+	}
+}
+
+// Observed is a record with what the state of its stack shows.
 type Observed struct {
 	Record
-	Fingerprint string
+	// Changed is true if the stack was deployed or destroyed without a rollout after it got its current version.
+	Changed bool
+	// Content identifies the stack's state.
+	Content string
 }
-
-// changed reports whether the stack was deployed or destroyed without a rollout after it got its current version.
-func (o Observed) changed() bool { return o.Versions[0].Fingerprint != o.Fingerprint }
 
 // The values of Deployed.Status.
 const (
 	StatusDeployed   = "DEPLOYED"
 	StatusIncomplete = "INCOMPLETE" // its deploy is running, or has failed
+	StatusUnhealthy  = "UNHEALTHY"  // it was deployed, and then its stage failed
 	StatusChanged    = "CHANGED"    // the stack was deployed or destroyed without a rollout since
 )
 
@@ -112,8 +152,8 @@ type Deployed struct {
 	Version string    `json:"version"`
 	Commit  string    `json:"commit,omitempty"`
 	Since   time.Time `json:"since,omitzero"`
-	// Status is DEPLOYED, INCOMPLETE while the deploy is running or after it has failed, or CHANGED after a deploy or destroy without a
-	// rollout.
+	// Status is DEPLOYED, INCOMPLETE while the deploy is running or after it has failed, UNHEALTHY if a later step of its stage has failed,
+	// or CHANGED after a deploy or destroy without a rollout.
 	Status string `json:"status"`
 	// Earlier are the versions that the stacks can return to, newest first.
 	Earlier []string `json:"earlier"`
@@ -123,6 +163,9 @@ type Deployed struct {
 func Describe(stacks []Observed) []Deployed {
 	out, index := []Deployed{}, map[string]int{}
 	for _, s := range stacks {
+		if len(s.Versions) > 0 && s.Versions[0].Untouched {
+			s.Changed, s.Versions = s.Changed || s.Versions[0].Overwrote, s.Versions[1:]
+		}
 		if len(s.Versions) == 0 {
 			continue
 		}
@@ -132,10 +175,12 @@ func Describe(stacks []Observed) []Deployed {
 			Version: v.ID, Commit: v.Commit, Since: v.DeployedAt, Status: StatusDeployed, Earlier: []string{},
 		}
 		switch {
+		case s.Changed:
+			d.Status = StatusChanged
 		case !v.Complete():
 			d.Status = StatusIncomplete
-		case s.changed():
-			d.Status = StatusChanged
+		case v.Unhealthy:
+			d.Status = StatusUnhealthy
 		}
 		for _, earlier := range s.Versions[1:] {
 			d.Earlier = append(d.Earlier, earlier.ID)

@@ -15,24 +15,25 @@ var (
 	tick  = time.Minute
 )
 
-// history plays what happens to a stack in production: "a" deploys the version a, "a!" fails to, "<a" returns to it, and "hotfix" is a
-// deploy without a rollout.
+// history plays what happens to a stack in production: "a" deploys the version a, "a!" fails to, "a?" fails later in its stage,
+// "<a" returns to it, and "hotfix" is a deploy without a rollout.
 func history(stack string, events ...string) Observed {
 	o := Observed{Record: Record{Stack: runlog.StackRef{Account: "1", Region: "r", Name: stack}}}
 	for _, event := range events {
-		id := strings.Trim(event, "<!")
+		id := strings.Trim(event, "<!?")
 		at := epoch.Add(time.Duration(id[0]) * tick)
-		if event == id && event != "hotfix" || strings.HasSuffix(event, "!") {
-			o.Push(Version{ID: id, Began: at, Fingerprint: o.Fingerprint, Target: spec.Target{Environment: "production", Service: stack}})
+		if event == "hotfix" {
+			o.Changed, o.Content = true, event
+			continue
 		}
-		switch {
-		case strings.HasSuffix(event, "!"):
-			o.Failed(id, o.Fingerprint)
-		case event == "hotfix":
-			o.Fingerprint = event
-		default:
-			o.Fingerprint = id
-			o.Deployed(id, id, at)
+		if !strings.HasPrefix(event, "<") {
+			o.Push(Version{ID: id, Began: at, Before: o.Content, Overwrote: o.Changed, Target: spec.Target{Environment: "production", Service: stack}})
+		}
+		if o.Changed, o.Content = false, id; strings.HasSuffix(event, "!") {
+			o.Failed(id, Result{Content: id})
+		} else {
+			o.Deployed(id, Result{Fingerprint: id, Content: id}, at)
+			o.Versions[0].Unhealthy = strings.HasSuffix(event, "?")
 		}
 	}
 	return o
@@ -61,6 +62,7 @@ func TestWhatThePreviousVersionIs(t *testing.T) {
 		"a failed version is never returned to":           {[]string{"a", "b!", "c"}, []string{"a", "b", "c"}, "web>a data>b"},
 		"a half-deployed version is undone in all stacks": {[]string{"a", "b!"}, []string{"a", "b"}, "web>a data>a"},
 		"a stack that the last rollout skipped stays":     {[]string{"a", "b", "c"}, []string{"a", "b"}, "web>b"},
+		"a version whose stage failed needs an approval":  {[]string{"a", "b?", "c"}, []string{"a", "b?", "c"}, "web>b data>b approval"},
 		"a new stack stays":                               {[]string{"b"}, []string{"a", "b"}, "data>a"},
 		"a hotfix after the current version":              {[]string{"a", "b", "hotfix"}, []string{"a", "b"}, "web>a data>a approval"},
 		"a hotfix before the current version":             {[]string{"a", "hotfix", "b"}, []string{"a", "b"}, "web>a data>a approval"},

@@ -82,13 +82,14 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	// The values that a stack reads must match the approved plan only if no earlier stack of the deployment may have changed them.
 	for _, v := range views.Views {
 		same := v.Stack == s.Name && v.Account == s.Account && v.Region == s.Region && v.Outline != nil && v.Undecided == ""
-		if same && s.Approval != nil && req.PlanRun != "" && len(s.DependsOn) == 0 && v.Outline.Basis.Outside != p.file.Facts.OutsideDigest() {
+		approved := s.Approval != nil || s.ExpectedState != nil // by an admission rule's approver, or in a rollout
+		if same && approved && req.PlanRun != "" && len(s.DependsOn) == 0 && v.Outline.Basis.Outside != p.file.Facts.OutsideDigest() {
 			return notShown(req, s, "", "the plan of stack "+s.Name+" is stale", "an export, output or SSM parameter that it reads has another value"), nil
 		}
 	}
-	approved, listed := views.Deletions[key]
-	known := make(map[runstore.PlannedDeletion]bool, len(approved))
-	for _, d := range approved {
+	shown, listed := views.Deletions[key]
+	known := make(map[runstore.PlannedDeletion]bool, len(shown))
+	for _, d := range shown {
 		known[d] = true
 	}
 	for _, d := range p.deletions() {

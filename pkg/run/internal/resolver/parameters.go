@@ -1,6 +1,7 @@
 package resolver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -64,20 +65,19 @@ func (g Gatherer) parameters(ctx context.Context, root string, s request.Stack, 
 		p.take(s.Passed)
 		return p, nil
 	}
-	if gen == nil {
-		return p, nil
-	}
+	gen = cmp.Or(gen, &state.Generation{})
+	inherited := cmp.Or(s.Inherits, &request.Inherited{Parameters: gen.Parameters, NoEcho: gen.NoEcho})
 	for _, name := range slices.Sorted(maps.Keys(t.Parameters)) {
 		if _, given := p.texts[name]; given {
 			continue
 		}
 		if t.Parameters[name].NoEcho {
-			if gen.NoEcho[name] != "" {
+			if gen.NoEcho[name] != "" && inherited.NoEcho[name] != "" {
 				p.kept = append(p.kept, name)
 			}
 			continue
 		}
-		if text, ok := gen.Parameters[name]; ok && p.valid(name, text) {
+		if text, ok := inherited.Parameters[name]; ok && p.valid(name, text) {
 			p.texts[name] = text
 		}
 	}
