@@ -23,7 +23,7 @@ import (
 // A rollout must not overwrite work that is newer than itself, and must not deploy anything but the plan that was approved. Three
 // mechanisms ensure that.
 //
-//  1. Before each run, checkFresh compares the stack's state with the one at the rollout's start and the one of the approved plan. If it
+//  1. Before each run, freshness.check compares the stack's state with the one at the rollout's start and the one of the approved plan. If it
 //     differs, the run that wrote it decides.
 //  2. The run's request has the ETag that was checked, and the run refuses any other state under the stack's lock.
 //  3. A rollout claims a stack in its versions.Record. That stops an older rollout even if the newer one had nothing to change, and so
@@ -62,6 +62,10 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	if g := sidecar.For(digest); g != nil {
 		now.writer, now.fingerprint = g.RunID, hash(g.TemplateDigest, g.Parameters, g.NoEcho)
 		now.parameters = &request.Inherited{Parameters: g.Parameters, NoEcho: g.NoEcho}
+	} else if current, err := files.ETag(ctx); err != nil {
+		return observed{}, err
+	} else if current != etag {
+		return e.observe(ctx, stack) // a run has saved between the two reads, so the sidecar describes a later state
 	}
 	// The state has "***" for a secret, so only the fingerprint shows that one has changed.
 	now.State = journal.State{ETag: etag, Content: hash(digest, now.fingerprint)}
@@ -277,26 +281,45 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 	return by, err
 }
 
+// submitTime is how long a stack's record remembers a run that has not been submitted. The turn that claimed the stack for it is over by then.
+const submitTime = 24 * time.Hour
+
 // claim records that a run is about to change a stack, unless a newer rollout has claimed it. push, unless it is nil, adds the
 // run's version to the record. claim returns the runs of other rollouts that may still change the stack.
-func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) (earlier []string, err error) {
-	err = t.updateRecord(ctx, stack, func(r *versions.Record) error {
+func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) ([]string, error) {
+	var earlier []string
+	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0) // run IDs sort by time
+	err := t.updateRecord(ctx, stack, func(r *versions.Record) (err error) {
 		if err := t.freshness().superseded(r); err != nil {
 			return err
 		}
-		earlier = nil
-		for _, id := range r.Runs {
-			if h, err := t.header(ctx, id); err != nil {
-				return err
-			} else if id != runID && h.RunID != "" && h.Status != runlog.StatusClosed {
-				earlier = append(earlier, id)
-			}
-		}
+		earlier, err = t.runsWhere(ctx, r.Runs, func(id string, h runlog.Header) bool {
+			return id != runID && h.Status != runlog.StatusClosed && (h.RunID != "" || id > abandoned)
+		})
 		r.Rollout, r.Rank, r.Runs, r.Destroyed = t.order.ID, t.order.Rank(), append(slices.Clone(earlier), runID), command == runlog.CommandDestroy
-		if push == nil {
-			return nil
+		if err != nil || push == nil {
+			return err
 		}
 		return push(r)
 	})
-	return earlier, err
+	if err != nil {
+		return nil, err
+	}
+	// Only now is it safe to ignore a run that doesn't exist: a rollout that submits it later finds the claim, and cancels it.
+	return t.runsWhere(ctx, earlier, func(_ string, h runlog.Header) bool { return h.RunID != "" && h.Status != runlog.StatusClosed })
+}
+
+// runsWhere returns the runs that wanted accepts. The header is empty for a run that the run log doesn't have.
+func (e *Engine) runsWhere(ctx context.Context, ids []string, wanted func(id string, h runlog.Header) bool) ([]string, error) {
+	var found []string
+	for _, id := range ids {
+		h, err := e.header(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		if wanted(id, h) {
+			found = append(found, id)
+		}
+	}
+	return found, nil
 }

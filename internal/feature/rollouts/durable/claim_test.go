@@ -1,0 +1,97 @@
+package durable
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/journal"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}
+
+// claimAs claims the contested stack for a new run of a rollout with a rank. It returns the run, and the runs that it has to wait for.
+func (w *world) claimAs(rank string) (runID string, earlier []string) {
+	w.t.Helper()
+	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &journal.Journal{}}
+	runID = state.DeploymentRunID(t.now(), uint32(t.random()))
+	earlier, err := t.claim(w.t.Context(), contested, runID, runlog.CommandDeploy, nil)
+	w.must(err)
+	return runID, earlier
+}
+
+// interpose returns a store that calls before ahead of each call.
+func interpose(store objectstore.Store, before func(intercept.Call)) objectstore.Store {
+	return intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
+		before(c)
+		return do(store)
+	})
+}
+
+func TestAClaimFindsARunThatIsSubmittedJustBeforeItIsWritten(t *testing.T) {
+	play(t, func(w *world) {
+		older, _ := w.claimAs("1")
+		w.engine.Runs.Objects = interpose(w.engine.Runs.Objects, func(c intercept.Call) {
+			if c.Writes { // the older rollout still finds its own claim, so it starts the run
+				_, err := w.engine.Runs.Log.CreateRun(w.t.Context(), runlog.Header{
+					RunID: older, Root: older, Kind: runlog.KindDeployment, Command: runlog.CommandDeploy, Status: runlog.StatusNew, CreatedAt: time.Now(),
+				})
+				w.must(err)
+			}
+		})
+		if _, earlier := w.claimAs("2"); !slices.Equal(earlier, []string{older}) {
+			t.Errorf("the newer rollout waits for %v, want %s", earlier, older)
+		}
+	})
+}
+
+func TestARunThatIsNeverSubmittedIsNotAwaitedAndIsForgotten(t *testing.T) {
+	play(t, func(w *world) {
+		w.claimAs("1")
+		if _, earlier := w.claimAs("2"); len(earlier) > 0 {
+			t.Errorf("the newer rollout waits for %v", earlier)
+		}
+		time.Sleep(submitTime + time.Second) // virtual time
+		last, _ := w.claimAs("3")
+		record, _, err := w.engine.recordOf(w.t.Context(), contested)
+		if err != nil || !slices.Equal(record.Runs, []string{last}) {
+			t.Errorf("the record is %+v, %v; want only the run %s", record, err, last)
+		}
+	})
+}
+
+func TestSavesBetweenTheReadsOfStateAndSidecarAreNotBlamedOnAnotherTool(t *testing.T) {
+	play(t, func(w *world) {
+		states := &state.Store{Objects: w.engine.Runs.Objects, Account: contested.Account}
+		var saved state.Saved
+		save := func(output string) {
+			rec := &state.Record{StackName: contested.Name, Region: contested.Region, Resources: map[string]*state.Resource{}}
+			rec.Outputs = map[string]any{"Out": output}
+			var err error
+			saved, err = states.SaveWithSidecar(w.t.Context(), state.Save{
+				Record: rec, StateETag: saved.StateETag, Was: saved.Digest, Sidecar: saved.Sidecar, SidecarETag: saved.SidecarETag,
+				Next: state.Generation{RunID: "older", Account: contested.Account},
+			})
+			w.must(err)
+		}
+		save("first")
+		stateRead, overtaken := false, false
+		w.engine.Runs.States = &state.Store{Account: contested.Account, Objects: interpose(states.Objects, func(c intercept.Call) {
+			if stateRead && !overtaken && strings.HasSuffix(c.Of, "/sidecar.json") {
+				overtaken = true
+				save("second")
+				save("third")
+			}
+			stateRead = stateRead || strings.HasSuffix(c.Of, "/state.json")
+		})}
+		if now, err := w.engine.observe(w.t.Context(), contested); err != nil || now.writer != "older" || !overtaken {
+			t.Errorf("the writer is %q, %v; the saves came between the reads: %t", now.writer, err, overtaken)
+		}
+	})
+}
