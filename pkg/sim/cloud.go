@@ -132,6 +132,7 @@ func (c *cloud) make(ctx context.Context, typ string, props map[string]any, toke
 		}
 	}
 	c.checkImports(typ, props)
+	c.w.judgeWrite(ctx)
 	c.serial++
 	c.mutations++
 	id := fmt.Sprintf("%s-%d", strings.ToLower(typ[strings.LastIndex(typ, ":")+1:]), c.serial)
@@ -149,13 +150,15 @@ func (c *cloud) make(ctx context.Context, typ string, props map[string]any, toke
 
 func (c *cloud) get(typ, id string) *thing { return c.live[typ+" "+id] }
 
-func (c *cloud) change(t *thing, props map[string]any) {
+func (c *cloud) change(ctx context.Context, t *thing, props map[string]any) {
+	c.w.judgeWrite(ctx)
 	c.checkImports(t.typ, props)
 	c.mutations++
 	t.props = props
 }
 
-func (c *cloud) remove(t *thing) {
+func (c *cloud) remove(ctx context.Context, t *thing) {
+	c.w.judgeWrite(ctx)
 	if t.name != "" {
 		c.freed[t.typ+" "+t.name] = c.w.s.time()
 	}

@@ -72,7 +72,7 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 }
 
 // UpdateResource implements cloudcontrol.API.
-func (a ccAPI) UpdateResource(_ context.Context, in *cloudcontrol.UpdateResourceInput, _ ...func(*cloudcontrol.Options)) (*cloudcontrol.UpdateResourceOutput, error) {
+func (a ccAPI) UpdateResource(ctx context.Context, in *cloudcontrol.UpdateResourceInput, _ ...func(*cloudcontrol.Options)) (*cloudcontrol.UpdateResourceOutput, error) {
 	ev, err := a.start("UPDATE", *in.TypeName, *in.Identifier, *in.PatchDocument, *in.ClientToken, func(r *request) error {
 		t := a.c.get(r.typ, r.id)
 		if t == nil {
@@ -94,7 +94,7 @@ func (a ccAPI) UpdateResource(_ context.Context, in *cloudcontrol.UpdateResource
 		if r.code == "" && r.refusedBy(a.c.unheard(r.typ, props, t.props)) {
 			return nil
 		}
-		a.c.change(t, props)
+		a.c.change(ctx, t, props)
 		return nil
 	})
 	if err != nil {
@@ -117,7 +117,7 @@ func (a ccAPI) DeleteResource(ctx context.Context, in *cloudcontrol.DeleteResour
 		case a.c.inUse(t):
 			r.code, r.message = "ResourceConflict", "something uses it"
 		default:
-			a.c.remove(t)
+			a.c.remove(ctx, t)
 		}
 		return nil
 	})

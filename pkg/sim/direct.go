@@ -163,7 +163,7 @@ func (d *direct) Update(ctx context.Context, req provider.Request) (provider.Pro
 		if n := kindOf(req.Type).named; n != "" {
 			props[n] = t.name
 		}
-		d.c.change(t, props)
+		d.c.change(ctx, t, props)
 		d.c.tokens["direct "+req.Token] = &request{id: t.id}
 		return nil
 	})
@@ -186,7 +186,7 @@ func (d *direct) Delete(ctx context.Context, req provider.Request) (provider.Pro
 		case d.c.inUse(t):
 			return refusal(provider.KindDependencyViolation, "something uses it")
 		default:
-			d.c.remove(t)
+			d.c.remove(ctx, t)
 			d.c.tokens["direct "+req.Token] = &request{id: t.id}
 			return nil
 		}
@@ -282,7 +282,7 @@ func (d *custom) Update(ctx context.Context, req provider.Request) (provider.Pro
 			t, _ = d.c.make(ctx, req.Type, plain(req.Properties), req.Token)
 			return t, nil
 		}
-		d.c.change(t, maps.Clone(plain(req.Properties)))
+		d.c.change(ctx, t, maps.Clone(plain(req.Properties)))
 		return t, nil
 	})
 }
@@ -298,7 +298,7 @@ func (d *custom) Delete(ctx context.Context, req provider.Request) (provider.Pro
 		if d.c.checkDelete(ctx, t); d.c.protected(t) {
 			return nil, refusal(provider.KindFailed, "it is protected")
 		}
-		d.c.remove(t)
+		d.c.remove(ctx, t)
 		return t, nil
 	})
 }

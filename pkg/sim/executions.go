@@ -239,6 +239,9 @@ func (pl *plane) carry(ctx context.Context, inv *process, function string, paylo
 	out := make(chan answered, 1)
 	go func() {
 		defer pl.over(inv)
+		if function == rolloutFunction {
+			defer inv.ignorePanicIfDead()
+		}
 		body, err := pl.handler(e, inv, function)(ctx, payload)
 		var failed *run.HandlerError
 		if errors.As(err, &failed) {

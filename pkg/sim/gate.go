@@ -150,6 +150,14 @@ func (p *process) crash(v verdict) {
 	runtime.Goexit()
 }
 
+// ignorePanicIfDead must be deferred by the first goroutine of a process. When the process dies, its goroutines exit at their gates. One
+// that waits for them then continues with their missing results, and may panic before it reaches a gate itself.
+func (p *process) ignorePanicIfDead() {
+	if p.isDead() {
+		_ = recover()
+	}
+}
+
 func (p *process) isDead() bool {
 	p.s.mu.Lock()
 	defer p.s.mu.Unlock()

@@ -173,6 +173,7 @@ func (w *world) submit(o order) string {
 	w.runs++
 	id := fmt.Sprintf("20261129T2100%05dZ-%08x", w.runs, w.runs)
 	w.shown[deploymentOf(id)] = o.shown
+	w.noteCommand(id)
 	p := w.process("command-" + number(w.runs))
 	p.steady, p.prompt = w.s.faults.off, true
 	req := run.Request{

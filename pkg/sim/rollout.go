@@ -67,26 +67,31 @@ func (w *world) rollOut() {
 			w.calm()
 		}
 		w.disturb()
-		if s, _ := w.story(); s.Approval != nil {
+		if s, _ := w.story(rolloutID); s.Approval != nil {
 			for range 2 {
 				w.somebody(func(e *durable.Engine) error {
 					return e.Decide(ctx, rolloutID, rollouts.Decision{Reply: s.Approval.Reply, Result: rollouts.Approve})
 				})
 			}
 		}
-		w.lookAfter()
+		w.lookAfter(rolloutID)
 		if round%8 == 7 {
 			w.startSweep(false)
 		}
 		w.pause(time.Duration(1+w.rng.IntN(20+20*round)) * time.Second)
 	}
+	w.finishRollouts(w.judgeRollout)
+}
+
+// finishRollouts ends the faults, lets the late calls arrive, and judges the history.
+func (w *world) finishRollouts(judge func()) {
 	w.quiesce()
 	w.recover()
 	w.next(phaseRedeployed)
 	w.quiesce()
 	w.recover()
 	w.settled("after the rollout")
-	w.judgeRollout()
+	judge()
 	w.s.mu.Lock()
 	w.over = true
 	w.s.mu.Unlock()
@@ -106,7 +111,10 @@ func (w *world) somebody(do func(*durable.Engine) error) bool {
 	done := make(chan bool, 1)
 	go func() {
 		defer pl.over(p)
-		done <- do(pl.rollouts(pl.engine(p), p)) == nil
+		defer p.ignorePanicIfDead()
+		if err := do(pl.rollouts(pl.engine(p), p)); !p.isDead() {
+			done <- err == nil
+		}
 	}()
 	select {
 	case ok := <-done:
@@ -117,12 +125,12 @@ func (w *world) somebody(do func(*durable.Engine) error) bool {
 }
 
 // lookAfter is the sweep of a control plane, or a command that follows the rollout and ends when its execution has failed.
-func (w *world) lookAfter() {
+func (w *world) lookAfter(id string) {
 	w.somebody(func(e *durable.Engine) error {
 		if !w.local {
 			return e.Sweep(context.Background())
 		}
-		_, err := e.Resume(context.Background(), rolloutID, func() error { return nil })
+		_, err := e.Resume(context.Background(), id, func() error { return nil })
 		if err != nil && !errors.Is(err, errStore) {
 			w.plane.kill()
 		}
@@ -145,8 +153,8 @@ func (w *world) disturb() {
 	}
 }
 
-func (w *world) story() (s eventlog.Summary, events []eventlog.Event) {
-	events, err := eventlog.Log{Store: w.log}.Events(context.Background(), rolloutID, 0)
+func (w *world) story(id string) (s eventlog.Summary, events []eventlog.Event) {
+	events, err := eventlog.Log{Store: w.log}.Events(context.Background(), id, 0)
 	if err != nil {
 		panic(err) // memory does not fail
 	}
@@ -156,30 +164,33 @@ func (w *world) story() (s eventlog.Summary, events []eventlog.Event) {
 
 // judgeRollout checks the story: that of the whole flow, or its beginning and one described failure.
 func (w *world) judgeRollout() {
-	s, events := w.story()
+	s, events := w.story(rolloutID)
 	var told []string
 	for _, e := range events {
 		if e.Reported() {
 			told = append(told, strings.TrimPrefix(e.Type, "com.gitlab.cd."))
 		}
 	}
-	stage := "stage_started step_started " + strings.Repeat("service_started service_succeeded ", len(w.stacks)) +
+	stage := "stage_started step_started " + strings.Repeat("service_started ", len(w.stacks)) + strings.Repeat("service_succeeded ", len(w.stacks)) +
 		"step_succeeded step_started step_succeeded step_started step_succeeded stage_succeeded "
 	whole := stage + "step_started approval_requested step_succeeded " + stage + "rollout_succeeded"
 	got, end := strings.Join(told, " "), rollout.RolloutSucceeded
 	good := got == whole && len(w.staged.called) == 2
 	if f := s.Failure; f != nil {
 		before, after, _ := strings.Cut(got, "step_failed")
-		good = strings.HasPrefix(whole, strings.TrimSuffix(before, "service_failed ")) && (after == "" || after == " stage_failed") && f.Error != ""
+		// The stacks of a step are deployed together, so any of them can fail.
+		good = strings.HasPrefix(whole, strings.ReplaceAll(before, "service_failed ", "service_succeeded ")) && (after == "" || after == " stage_failed") && f.Error != ""
 		end = f.Reason
 	}
 	end = end[strings.LastIndexByte(end, '.')+1:]
+	// Another tool may have changed a stack, or somebody who has aborted a run may have destroyed it.
+	overtaken := end == "stale" && (w.s.met[OtherTool] || w.runs > 0)
 	switch {
 	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:
 		w.violate("a rollout succeeds once or describes its failure", "it is %s after %s", s.Status, got)
 	case !slices.Equal(w.staged.receiver.Events, told):
 		w.violate("the receiver has every event once, in order", "it has %v of %v", w.staged.receiver.Events, told)
-	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || w.s.faults.n == 0) && !w.staged.disturbed:
+	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || w.s.faults.n == 0) && !w.staged.disturbed && !overtaken:
 		w.violate("a rollout fails for its work alone", "%+v", s.Failure)
 	}
 	w.s.met["rollout ends with "+end] = true

@@ -9,9 +9,29 @@ import (
 )
 
 func TestRollouts(t *testing.T) {
-	report, _ := playAll(t, cmp.Or(*seed, 1), cmp.Or(*seeds, 30))
-	for _, scenario := range []string{"rollout ends with rollout_succeeded", "receiver away for an hour", "report delivered twice"} {
-		if report.Seeds >= 30 && report.Scenarios[scenario] == 0 {
+	playScenarios(t, 30, "rollout ends with rollout_succeeded", "receiver away for an hour", "report delivered twice")
+}
+
+func TestRolloutsOfOneSeedAreOneHistory(t *testing.T) { playTwice(t) }
+
+func TestRaces(t *testing.T) {
+	playScenarios(t, 80,
+		"the older rollout succeeds", "the newer rollout succeeds", "stale: a newer rollout that has changed nothing",
+		"stale: the newer rollout", "stale: after this rollout began", "stale: after the plan", "a run waits for that of an older rollout",
+		"a failed stage is reverted", "a retry fails: stale", "a retry with --allow-stale overwrites newer work",
+	)
+}
+
+func TestRacesOfOneSeedAreOneHistory(t *testing.T) { playTwice(t) }
+
+// playScenarios plays n histories, or as many as -seeds says. If they are at least n, they must reach the required scenarios.
+func playScenarios(t *testing.T, n int, required ...string) {
+	if *verbose {
+		fmt.Print(play(t, *seed, Options{Faults: *faultsUp}).History())
+	}
+	report, _ := playAll(t, cmp.Or(*seed, 1), cmp.Or(*seeds, n))
+	for _, scenario := range required {
+		if report.Seeds >= n && report.Scenarios[scenario] == 0 {
 			t.Errorf("no history has come to this: %s", scenario)
 		}
 	}
@@ -22,7 +42,7 @@ func TestRollouts(t *testing.T) {
 	}
 }
 
-func TestRolloutsOfOneSeedAreOneHistory(t *testing.T) {
+func playTwice(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		if one, two := play(t, seed, Options{}).History(), play(t, seed, Options{}).History(); one != two {
 			t.Fatalf("seed %d is played in two ways: %s", seed, difference(one, two))

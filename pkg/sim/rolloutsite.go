@@ -28,7 +28,11 @@ func (pl *plane) rollouts(e *run.Engine, p *process) *durable.Engine {
 		p.reads = append(p.reads, of.ref())
 	}
 	e.Vault = &secret.Vault{Sealer: unsealed{}}
-	return &durable.Engine{Runs: e, Site: s, Executions: s, Program: isolated.Here, Web: web.Client{Transport: s}, Random: rand.NewPCG(pl.w.seed, uint64(p.id))}
+	engine := &durable.Engine{Runs: e, Site: s, Executions: s, Program: isolated.Here, Web: web.Client{Transport: s}, Random: rand.NewPCG(pl.w.seed, uint64(p.id))}
+	if pl.w.race != nil {
+		engine.Site = raceSite{s}
+	}
+	return engine
 }
 
 // unsealed keeps secrets as they are: a history has no randomness of its own.
@@ -58,18 +62,25 @@ func (s site) Wake(ctx context.Context, token string) error {
 }
 
 func (s site) Request(ctx context.Context, _ *rollouts.Order, work builtin.Work, runID string) (run.Request, error) {
+	return s.request(ctx, s.pl.w.stacks, work, runID)
+}
+
+// request builds the request for some work from the stacks of one version of the app.
+func (s site) request(ctx context.Context, app []*stack, work builtin.Work, runID string) (run.Request, error) {
 	w := s.pl.w
 	req := run.Request{
 		Version: run.RequestVersion, RunID: runID, Command: work.Command, Of: work.Of, Caller: work.Caller, Region: region, Options: work.Options,
 		CreatedAt: s.p.Now(), Audit: &runlog.Audit{},
 	}
 	for _, t := range work.Targets {
-		of := w.stacks[slices.IndexFunc(w.stacks, func(s *stack) bool { return s.name == t.Stack.ID })]
+		of := app[slices.IndexFunc(app, func(s *stack) bool { return s.name == t.Stack.ID })]
 		body, key := of.template()
 		if _, err := w.objects.Put(ctx, key, body, objectstore.Condition{}); err != nil {
 			return req, err
 		}
-		req.Stacks = append(req.Stacks, run.StackRequest{StackRef: t.Place, DisplayName: of.name, TemplateKey: key, Nested: w.nestedTemplates(of)})
+		req.Stacks = append(req.Stacks, run.StackRequest{
+			StackRef: t.Place, DisplayName: of.name, TemplateKey: key, Nested: w.nestedTemplates(of), DependsOn: of.dependsOn,
+		})
 	}
 	if s.pl.local {
 		req.Holder = s.pl.p.name

@@ -93,6 +93,7 @@ func (w *world) second(s *stack) {
 			}
 			w.s.park(&gate{p: p, method: "works", detail: s.name})
 			w.s.mu.Lock()
+			w.noteOtherTool(p)
 			if !forget(rec, removed) {
 				removed = w.work(s, rec, what, at, tag)
 			}

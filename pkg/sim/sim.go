@@ -64,6 +64,8 @@ type Options struct {
 	Coverage *Coverage
 	// Rollout simulates a rollout.
 	Rollout bool
+	// Race simulates two rollouts and a hotfix that compete for one stack.
+	Race bool
 }
 
 // Result is the outcome of one simulation.
@@ -133,6 +135,7 @@ type world struct {
 	touched   map[string]bool
 	twins     []twin
 	staged    *staged
+	race      *race
 	violation string
 	why       string
 	over      bool
@@ -178,16 +181,21 @@ func Run(seed uint64, opts Options) Result {
 	w.environments, w.clouds, w.access = []environment{home}, map[environment]*cloud{home: newCloud(w, home)}, newAccessLog()
 	w.draw()
 	w.nest(rand.New(rand.NewPCG(seed, 5)))
-	if !opts.Rollout {
+	if opts.Race {
+		w.prepareRace()
+	} else if !opts.Rollout {
 		w.addEnvironments(rand.New(rand.NewPCG(seed, 6)))
 	}
 	w.tellOfThePast(rand.New(rand.NewPCG(seed, 4)))
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if opts.Rollout {
+		switch {
+		case opts.Race:
+			w.playRace()
+		case opts.Rollout:
 			w.rollOut()
-		} else {
+		default:
 			w.direct()
 		}
 	}()
@@ -256,9 +264,12 @@ func (w *world) process(name string) *process {
 	return &process{s: w.s, id: w.ids, name: name, died: make(chan struct{})}
 }
 
+// maxSkew is how far a clock is off at most.
+const maxSkew = 10 * time.Second
+
 // skew is how far a process's clock is off.
 func (w *world) skew(name string) time.Duration {
-	return time.Duration(int64(hashed(w.seed, "skew", name)%20000)-10000) * time.Millisecond
+	return time.Duration(int64(hashed(w.seed, "skew", name)%uint64(2*maxSkew.Milliseconds())))*time.Millisecond - maxSkew
 }
 
 // end lets every goroutine come to its end.

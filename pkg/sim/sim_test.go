@@ -37,9 +37,10 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// play plays one history in a bubble: that of a rollout for the tests of rollouts.
+// play plays one history in a bubble: that of a rollout or of a race, if the test is named so.
 func play(t *testing.T, seed uint64, opts Options) (r Result) {
 	opts.Rollout = strings.HasPrefix(t.Name(), "TestRollouts")
+	opts.Race = strings.HasPrefix(t.Name(), "TestRaces")
 	synctest.Test(t, func(*testing.T) { r = Run(seed, opts) })
 	return r
 }
@@ -79,6 +80,7 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 	for i, r := range failed {
 		if *brief {
 			fmt.Printf("violated by seed %d, history %d: %s\n", r.Seed, r.Seed-first+1, r.Violation)
+			t.Log(r.Why)
 			t.Fail()
 			continue
 		}

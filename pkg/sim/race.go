@@ -1,0 +1,259 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	rollouts "github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// race is the part of a history in which two rollouts and a hotfix compete for one stack. This file plays the people, and raceoracle.go
+// judges the result.
+type race struct {
+	// racers are all rollouts, in the order in which people began them. hotfix stands for every deploy or destroy that no rollout makes.
+	racers []*racer
+	hotfix *racer
+	// deployments are the deploys that anybody has requested, by run ID. writes are the changes to the stack's resources, in order.
+	deployments map[string]deployment
+	writes      []cloudWrite
+	// discarded is the number of writes up to the last one of an approved revert. Somebody has agreed to lose what they changed.
+	discarded int
+	// requested has the IDs of all runs that rollouts have requested, including plans.
+	requested map[string]bool
+	// versions counts the versions of the app, and requests the retries and reverts that people may still ask for.
+	versions, requests int
+}
+
+// racer is a rollout, or the hotfix.
+type racer struct {
+	id, kind string
+	// of is the rollout that a retry repeats.
+	of *racer
+	// app is the version that it deploys. A revert has none.
+	app *stack
+	// age orders the rollouts: a newer one has a greater age. A retry has that of the failed rollout, unless it may overwrite newer work.
+	age int
+	// start is the moment at which the rollout began.
+	start moment
+	// stepPlan and revertPlan are its last plans of a deploy step and of a revert.
+	stepPlan, revertPlan planned
+	// failing is true if its smoke test fails, and retried is true once somebody has run it again.
+	failing, retried bool
+	// deployed is true once a deploy step has succeeded. revertApproved is true once somebody has tried to approve its revert.
+	deployed, revertApproved bool
+}
+
+const forcedRetry = "a retry with --allow-stale"
+
+// String implements fmt.Stringer.
+func (r *racer) String() string { return strings.TrimSpace(r.kind + " " + r.id) }
+
+// prepareRace reduces the app to one small stack. Nobody forces its lock, because then no order of the writes can be guaranteed.
+func (w *world) prepareRace() {
+	s := w.stacks[0]
+	s.resources, s.kid = s.resources[:2], nil
+	w.stacks, w.lagging, w.s.faults.rate[ForceUnlock] = []*stack{s}, w.log, 0
+	// A race has many steps. At their usual rates, these faults would leave few rollouts undisturbed.
+	w.s.faults.rate[SecondWriter] /= 4
+	w.s.faults.rate[Abort] /= 4
+	w.race = &race{hotfix: &racer{kind: "a deploy without a rollout"}, deployments: map[string]deployment{}, requested: map[string]bool{}}
+}
+
+// playRace plays the history of a race.
+func (w *world) playRace() {
+	live := w.stacks[0]
+	if w.rng.IntN(6) > 0 {
+		w.deployFirstVersion(live)
+	}
+	older, newer, hotfix := w.nextVersion(live), w.nextVersion(live), w.nextVersion(live)
+	if len(w.race.racers) > 0 && w.rng.IntN(5) < 2 {
+		newer = live
+	}
+	todo := []func(){func() { w.beginRelease("the older rollout", older) }, func() { w.beginRelease("the newer rollout", newer) }}
+	// A hotfix makes most rollouts stale, so in many histories it comes first, or not before the rollouts have ended.
+	hotfixRound := []int{0, w.rng.IntN(8), w.rng.IntN(16), 60}[w.rng.IntN(4)]
+	w.race.requests = w.rng.IntN(3)
+	for round := 0; len(todo) > 0 || hotfix != nil || w.rolloutOpen(); round++ {
+		if round == 60 {
+			w.calm()
+		}
+		if hotfix != nil && (round == hotfixRound || len(todo) == 0 && !w.rolloutOpen()) {
+			w.deployHotfix(hotfix)
+			hotfix = nil
+			w.pause(time.Duration(w.rng.IntN(2)*w.rng.IntN(10)) * time.Second)
+		}
+		if len(todo) > 0 && w.rng.IntN(4) > 0 {
+			todo[0]()
+			todo = todo[1:]
+		}
+		for _, i := range w.rng.Perm(len(w.race.racers)) {
+			w.attend(w.race.racers[i])
+		}
+		if round%8 == 7 {
+			w.startSweep(false)
+		}
+		// A deploy takes a few seconds, so the short pauses are the ones that make runs overlap.
+		longest := []time.Duration{100 * time.Millisecond, time.Second, 4 * time.Second}[w.rng.IntN(3)]
+		w.pause(time.Duration(1+w.rng.Int64N(int64(longest))) + time.Duration(max(0, round-15)*max(0, round-15))*time.Second)
+	}
+	w.finishRollouts(w.judgeRace)
+}
+
+// deployFirstVersion runs a rollout without faults, so that the stack has a version to return to.
+func (w *world) deployFirstVersion(app *stack) {
+	w.suspendFaults(true)
+	first := &racer{kind: "the first rollout", app: app}
+	w.begin(first, w.raceOrder(raceStage("first", false)))
+	w.quiesce()
+	w.suspendFaults(false)
+}
+
+func (w *world) suspendFaults(off bool) {
+	w.s.mu.Lock()
+	defer w.s.mu.Unlock()
+	w.s.faults.off = off
+}
+
+// nextVersion returns a changed copy of an app. The first resource has another text in every version, and a few versions can't be deployed.
+func (w *world) nextVersion(of *stack) *stack {
+	app := *of
+	app.resources = nil
+	for _, r := range of.resources {
+		copied := *r
+		copied.refs = slices.Clone(r.refs)
+		app.resources = append(app.resources, &copied)
+	}
+	w.race.versions++
+	app.serial += 10 * w.race.versions
+	app.mutate(w.rng)
+	if w.rng.IntN(8) == 0 {
+		app.spoil(w.rng)
+	}
+	app.resources[0].text = 100 * w.race.versions
+	return &app
+}
+
+// raceStage returns a stage that deploys the stack and tests it.
+func raceStage(name string, reverts bool) string {
+	onFailure := ""
+	if reverts {
+		onFailure = `"on_failure":"revert",`
+	}
+	return fmt.Sprintf(`{"type":"com.gitlab.cd.steps.stage","name":%q,%s"steps":[
+		{"type":"com.slipway.steps.deploy","environment":"e","options":{"forceStatefulRecreation":true}},
+		{"type":"com.slipway.steps.smoke","function":"f"}]}`, name, onFailure)
+}
+
+// raceOrder returns the spec of a rollout with the given steps. Without steps it is the spec of a retry or a revert.
+func (w *world) raceOrder(steps ...string) *rollouts.Order {
+	o := &rollouts.Order{Caller: "me@host", Organization: "1", ApprovalTimeout: 1 << 20, Origin: rollouts.Origin{Account: account, Region: region}}
+	if len(steps) == 0 {
+		return o
+	}
+	name := w.stacks[0].name
+	o.Stacks, o.Environments = []rollouts.Stack{{ID: name, Name: name}}, map[string]any{"e": map[string]any{}}
+	o.Functions = map[string]rollouts.Function{"f": {ARN: "f", Repeatable: true}}
+	flow := fmt.Appendf(nil, `{"environments":{"e":{"services":{%q:{}}}},"steps":[%s]}`, name, strings.Join(steps, ","))
+	if err := format.Unmarshal(flow, &o.Flow); err != nil {
+		panic(err) // it is the simulation's
+	}
+	return o
+}
+
+// beginRelease begins a rollout with a random flow. Most flows have an approval, and some deploy the stack twice.
+func (w *world) beginRelease(kind string, app *stack) {
+	const approval, wait = `{"type":"com.gitlab.cd.steps.approval"}`, `{"type":"com.gitlab.cd.steps.wait","seconds":2}`
+	failing := w.rng.IntN(4) == 0
+	stage := raceStage("production", w.rng.IntN(4) > 0)
+	flows := [][]string{{stage}, {wait, stage}, {approval, stage}, {approval, stage}, {approval, stage}, {raceStage("staging", false), approval, stage}}
+	w.begin(&racer{kind: kind, app: app, failing: failing}, w.raceOrder(flows[w.rng.IntN(len(flows))]...))
+}
+
+// begin begins a rollout, and repeats the command until it has succeeded or was rejected. A racer without an age becomes the newest.
+func (w *world) begin(r *racer, o *rollouts.Order) {
+	w.pause(time.Millisecond) // the age of a rollout is its time in milliseconds
+	w.race.racers = append(w.race.racers, r)
+	r.id = fmt.Sprintf("2611292100000000%02d", len(w.race.racers))
+	o.ID, o.CreatedAt = r.id, w.s.time()
+	isNew := r.age == 0
+	if isNew {
+		r.age, r.start = len(w.race.racers), w.moment()
+	}
+	w.s.note("somebody", "begins", r.String())
+	rejected := false
+	for done := false; !done; {
+		done = w.somebody(func(e *durable.Engine) error {
+			attempt := *o
+			err := e.Begin(context.Background(), &attempt, rollouts.Secrets{})
+			if _, rejected = errors.AsType[diag.Diagnostics](err); rejected {
+				w.s.note("somebody", "is rejected", err.Error())
+				return nil
+			}
+			return err
+		})
+	}
+	if rejected {
+		if w.race.racers = w.race.racers[:len(w.race.racers)-1]; o.Revert == nil {
+			w.violate("a rollout can be begun", "%s is rejected", r)
+		}
+		return
+	}
+	if isNew {
+		r.start.writes = len(w.race.writes) // a write during the command may count as before or after it
+	}
+	w.lookAfter(r.id)
+}
+
+// deployHotfix deploys a version without a rollout.
+func (w *world) deployHotfix(app *stack) {
+	w.revive()
+	options := run.Options{ForceStatefulRecreation: true, WaitForLock: 600 * w.rng.IntN(4), NoRollback: w.rng.IntN(4) == 0}
+	w.submit(order{command: runlog.CommandDeploy, stacks: []*stack{app}, options: options})
+}
+
+// attend does what a person may do next about a rollout: approve it, run it again after a failure, or revert it after a success.
+func (w *world) attend(r *racer) {
+	s, _ := w.story(r.id)
+	mayAsk := w.race.requests > 0 && r.app != nil
+	switch n := w.rng.IntN(24); {
+	case s.Approval != nil && n < 12:
+		r.revertApproved = r.revertApproved || s.Approval.Reply == eventlog.RevertReply
+		w.somebody(func(e *durable.Engine) error {
+			return e.Decide(context.Background(), r.id, rollouts.Decision{Reply: s.Approval.Reply, Result: rollouts.Approve})
+		})
+	case !s.Over():
+	case s.Failure != nil && mayAsk && !r.retried && n < 8:
+		o, retry := w.raceOrder(), &racer{kind: "a retry", of: r, app: r.app}
+		if o.Retry = (&rollouts.Retry{Of: r.id, AllowStale: n < 5}); o.Retry.AllowStale {
+			retry.kind = forcedRetry
+		} else {
+			retry.age, retry.start = r.age, r.start
+		}
+		r.retried = true
+		w.race.requests--
+		w.begin(retry, o)
+	case s.Complete && mayAsk && r != w.race.racers[0] && n < 8:
+		o := w.raceOrder()
+		o.Revert = &rollouts.Revert{Environments: []string{"e"}}
+		w.race.requests--
+		w.begin(&racer{kind: "a revert"}, o)
+	}
+	if open, _ := (&durable.Engine{Runs: &run.Engine{Objects: w.objects}}).IsOpen(context.Background(), r.id); open {
+		w.lookAfter(r.id)
+	}
+}
+
+// racer returns the rollout with an ID.
+func (r *race) racer(id string) *racer {
+	return r.racers[slices.IndexFunc(r.racers, func(one *racer) bool { return one.id == id })]
+}

@@ -1,0 +1,261 @@
+package sim
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// The oracle of a race judges by the order in which the simulated cloud was changed, and by what people have asked for. It does not use the
+// engine's ranks, baselines or version records.
+
+// The invariants of a race.
+const (
+	keepsNewerWork = "no rollout writes over a newer rollout, or over a deploy that came after it began"
+	staysDeployed  = "once a newer rollout has deployed, no older one writes"
+	runsAsPlanned  = "an approved deploy never runs on a stack that somebody else has changed since its plan"
+	endsOnNewest   = "the stack ends on the version of the newest rollout that succeeded"
+	noFalseAlarm   = "a rollout that nothing has disturbed does not fail as stale"
+)
+
+// deployment is a deploy that somebody has requested.
+type deployment struct {
+	by        *racer
+	requested time.Time
+	// returning is true for a revert. plan is the plan that was made for the deployment, if any.
+	returning bool
+	plan      planned
+}
+
+// planned is the run of a plan, and the moment at which it was requested.
+type planned struct {
+	runID string
+	moment
+}
+
+// cloudWrite is one change of a resource by a deployment. before describes all resources as they were until then.
+type cloudWrite struct {
+	runID, before string
+}
+
+// moment is a point in a history: the number of writes before it, and the deployments that had ended.
+type moment struct {
+	writes int
+	ended  map[string]bool
+}
+
+func (w *world) moment() moment {
+	m := moment{writes: len(w.race.writes), ended: map[string]bool{}}
+	for id := range w.race.deployments {
+		h, err := w.log.Header(context.Background(), id)
+		m.ended[id] = err == nil && h.Status == runlog.StatusClosed || strings.HasPrefix(id, otherToolRun) && len(w.others) == 0
+	}
+	return m
+}
+
+// noteRequest remembers a run that a rollout is about to submit. A retried turn requests the same run again.
+func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
+	if w.race.requested[runID] {
+		return
+	}
+	w.race.requested[runID] = true
+	plan := &r.stepPlan
+	if work.Returning {
+		plan = &r.revertPlan
+	}
+	if work.Command == runlog.CommandPlan {
+		*plan = planned{runID, w.moment()}
+		return
+	}
+	w.race.deployments[runID] = deployment{by: r, requested: w.s.time(), returning: work.Returning, plan: *plan}
+}
+
+// noteCommand remembers a run that somebody is about to submit without a rollout.
+func (w *world) noteCommand(runID string) {
+	if w.race != nil {
+		w.race.deployments[runID] = deployment{by: w.race.hotfix, requested: w.s.time()}
+	}
+}
+
+// otherToolRun is the prefix of the IDs that the oracle gives to the deploys of another tool.
+const otherToolRun = "cdkd-"
+
+// noteOtherTool is called before another tool works on the stack.
+func (w *world) noteOtherTool(p *process) {
+	if w.race != nil {
+		id := otherToolRun + number(p.id)
+		w.race.deployments[id] = deployment{by: w.race.hotfix, requested: w.s.now}
+		w.race.writes = append(w.race.writes, cloudWrite{id, w.clouds[home].describe()})
+	}
+}
+
+// describe returns a text that changes whenever a resource does.
+func (c *cloud) describe() string {
+	var b strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(c.live)) {
+		b.WriteString(key + ": " + textOf(c.live[key].typ, c.live[key].props) + "\n")
+	}
+	return b.String()
+}
+
+// judgeWrite is called before a run creates, updates or deletes a resource.
+func (w *world) judgeWrite(ctx context.Context) {
+	if w.race == nil {
+		return
+	}
+	w.access.mu.Lock()
+	runID := w.access.requests[run.ActingOf(ctx).RunID].Root
+	w.access.mu.Unlock()
+	d, known := w.race.deployments[runID]
+	if !known {
+		w.violate(keepsNewerWork, "run %q changes a resource, and nobody has requested it", run.ActingOf(ctx).RunID)
+		return
+	}
+	w.race.writes = append(w.race.writes, cloudWrite{runID, w.clouds[home].describe()})
+	r := d.by
+	if r == w.race.hotfix {
+		return
+	}
+	for _, other := range w.race.racers {
+		if other.age > r.age && other.deployed {
+			w.violate(staysDeployed, "%s writes in run %s after %s has deployed", r, runID, other)
+		}
+	}
+	if by := w.race.changedBy(0, func(other *racer) bool { return other.age > r.age }); by != nil {
+		w.violate(keepsNewerWork, "%s writes in run %s over a change of %s", r, runID, by)
+	}
+	isHotfix := func(other *racer) bool { return other == w.race.hotfix }
+	if r.kind == forcedRetry && w.race.changedBy(r.of.start.writes, func(other *racer) bool { return isHotfix(other) || other.age > r.of.age && other != r }) != nil {
+		w.meet("a retry with --allow-stale overwrites newer work")
+	}
+	if d.returning && r.revertApproved {
+		if w.race.changedBy(r.start.writes, isHotfix) != nil {
+			w.meet("an approved revert discards a hotfix")
+		}
+		w.race.discarded = len(w.race.writes)
+	}
+	if by := w.race.changedBy(max(r.start.writes, w.race.discarded), isHotfix); by != nil {
+		w.violate(keepsNewerWork, "%s writes in run %s over a change of %s", r, runID, by)
+	}
+	if d.plan.runID != "" {
+		if by := w.race.changedBy(d.plan.writes, func(other *racer) bool { return other != r }); by != nil {
+			w.violate(runsAsPlanned, "%s writes in run %s, and %s has changed the stack since plan %s", r, runID, by, d.plan.runID)
+		}
+	}
+}
+
+// changedBy returns a matching racer that has changed the stack between the write with the index from and the last write, or nil. A
+// deployment that has rolled everything back has changed nothing.
+func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
+	first := 0
+	for next, write := range r.writes {
+		if write.runID == r.writes[first].runID {
+			continue
+		}
+		by := r.deployments[r.writes[first].runID].by
+		if next > from && matches(by) && write.before != r.writes[first].before && write.before != r.writes[max(first, from)].before {
+			return by
+		}
+		first = next
+	}
+	return nil
+}
+
+// judgeRace checks how each rollout has ended, and which version the stack has.
+func (w *world) judgeRace() {
+	var newest *racer
+	for _, r := range w.race.racers {
+		s, events := w.story(r.id)
+		if !s.Over() || s.Complete == (s.Failure != nil) {
+			w.violate("every rollout ends", "%s is %s", r, s.Status)
+		}
+		if s.Complete && r.app != nil && (newest == nil || r.age >= newest.age) {
+			newest = r
+		}
+		for _, e := range events {
+			w.judgeEvent(r, e)
+		}
+	}
+	if newest == nil {
+		return
+	}
+	if w.race.wrote(func(by *racer) bool { return by == w.race.hotfix || by.age >= newest.age && by != newest }, newest.start.writes) {
+		return // each of these writes was judged
+	}
+	marker := w.stacks[0].name + "/" + newest.app.resources[0].id + " v" + number(newest.app.resources[0].text)
+	if live := w.clouds[home].describe(); !strings.Contains(live, marker) && !w.touched[ownerOf(marker)] {
+		w.violate(endsOnNewest, "%s has succeeded with %q, and the resources are\n%s", newest, marker, live)
+	}
+}
+
+// wrote reports whether a matching racer has made the write with the index from, or a later one.
+func (r *race) wrote(matches func(*racer) bool, from int) bool {
+	return slices.ContainsFunc(r.writes[from:], func(write cloudWrite) bool { return matches(r.deployments[write.runID].by) })
+}
+
+// judgeEvent checks that a failure has a cause, and counts the scenarios.
+func (w *world) judgeEvent(r *racer, e eventlog.Event) {
+	kind := r.kind
+	reason := e.Data.Reason[strings.LastIndexByte(e.Data.Reason, '.')+1:]
+	switch e.Type {
+	case rollout.RolloutSucceeded:
+		w.s.met[kind+" succeeds"] = true
+	case eventlog.RevertSucceeded:
+		if r.app != nil {
+			w.s.met["a failed stage is reverted"] = true
+		}
+	case eventlog.Warned:
+		if strings.Contains(e.Message, "waits for the run") {
+			w.s.met["a run waits for that of an older rollout"] = true
+		}
+	case rollout.StepFailed, eventlog.RevertFailed:
+		if e.Type == eventlog.RevertFailed && r.app != nil {
+			kind = "the revert of a stage"
+		}
+		w.s.met[kind+" fails: "+reason] = true
+		spoiled := slices.ContainsFunc(w.race.racers, func(one *racer) bool {
+			return one.app != nil && slices.ContainsFunc(one.app.resources, func(res *resource) bool { return res.bad })
+		})
+		switch {
+		case reason == "stale":
+			w.judgeStale(r, e)
+		case reason == "function_failed" && r.failing, reason == "run_failed" && (spoiled || w.s.faults.n > 0):
+		default:
+			w.violate("a rollout fails for its work alone", "%s: %s: %s", r, reason, e.Data.Error)
+		}
+	}
+}
+
+// judgeStale checks that some other deployment can have made a rollout stale.
+func (w *world) judgeStale(r *racer, e eventlog.Event) {
+	for _, cause := range []string{"the newer rollout", "after this rollout began", "after the plan"} {
+		if strings.Contains(e.Data.Error, cause) {
+			w.s.met["stale: "+cause] = true
+		}
+	}
+	for _, other := range w.race.racers {
+		if other.age > r.age && strings.Contains(e.Data.Error, other.id) && !w.race.wrote(func(by *racer) bool { return by == other }, 0) {
+			w.s.met["stale: a newer rollout that has changed nothing"] = true
+		}
+	}
+	plan := r.stepPlan
+	if e.Type == eventlog.RevertFailed || r.app == nil {
+		plan = r.revertPlan
+	}
+	for id, d := range w.race.deployments {
+		newer := d.by.age > r.age || d.by == w.race.hotfix && !r.start.ended[id]
+		sincePlan := plan.runID != "" && d.by != r && !plan.ended[id]
+		if (newer || sincePlan) && !d.requested.After(e.Time.Add(maxSkew)) {
+			return
+		}
+	}
+	w.violate(noFalseAlarm, "%s: %s", r, e.Data.Error)
+}

@@ -1,0 +1,45 @@
+package sim
+
+import (
+	"context"
+	"errors"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
+	rollouts "github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+)
+
+// raceSite is the site of a race. It deploys the version that a rollout asks for, and tells the oracle which rollout a run belongs to.
+type raceSite struct{ site }
+
+// Keep stores only the manifest of a version, which the engine looks for before a revert. The templates stay in the simulation's memory.
+func (s raceSite) Keep(ctx context.Context, o *rollouts.Order) error {
+	body, err := rollouts.Documents.Encode(kept.Manifest{})
+	if err == nil {
+		_, err = s.pl.w.objectsOf(s.p).Put(ctx, kept.Prefix+o.Version()+"/manifest.json", body, objectstore.Condition{IfNoneMatch: true})
+	}
+	if errors.Is(err, objectstore.ErrPrecondition) {
+		return nil
+	}
+	return err
+}
+
+func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work builtin.Work, runID string) (run.Request, error) {
+	w := s.pl.w
+	w.noteRequest(w.race.racer(o.ID), work, runID)
+	return s.request(ctx, []*stack{w.race.racer(work.Version).app}, work, runID)
+}
+
+// Function returns the smoke test, which follows each deploy step.
+func (s raceSite) Function(_ context.Context, o *rollouts.Order, _ rollouts.Function) (invoke.Function, error) {
+	r := s.pl.w.race.racer(o.ID)
+	return func(context.Context, []byte) ([]byte, error) {
+		if r.deployed = true; r.failing {
+			return nil, rollouts.Failf("function_failed", "the smoke test has failed")
+		}
+		return nil, nil
+	}, nil
+}
