@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -195,19 +194,24 @@ func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 	return app, nil
 }
 
-// forgetRepeated forgets the previous version of an environment if the current one is equal to it in every stack.
-func (t *turn) forgetRepeated(ctx context.Context, w builtin.Work) error {
-	records, err := t.recordsIn(ctx, w.Environment())
-	if err != nil {
-		return err
+// forgetRepeated forgets the previous version of each environment in which a rollout that has succeeded is equal to it in every stack. A
+// rollout that fails must leave it, or its revert would go back too far.
+func (t *turn) forgetRepeated(ctx context.Context) error {
+	for _, environment := range collections.SortUnique(collections.Map(t.order.Targets(), func(target spec.Target) string { return target.Environment })) {
+		records, err := t.recordsIn(ctx, environment)
+		if err != nil {
+			return err
+		}
+		previous := records[0].Repeats()
+		if previous == "" || slices.ContainsFunc(records, func(r *versions.Record) bool { return r.Index(t.order.Version()) != 0 || r.Repeats() != previous }) {
+			continue
+		}
+		stacks := collections.Map(records, func(r *versions.Record) runlog.StackRef { return r.Stack })
+		if err := t.updateRecords(ctx, stacks, func(r *versions.Record) { r.ForgetRepeated(previous) }); err != nil {
+			return err
+		}
 	}
-	previous := records[0].Repeats()
-	if previous == "" || slices.ContainsFunc(records, func(r *versions.Record) bool { return r.Index(w.Version) != 0 || r.Repeats() != previous }) {
-		return nil
-	}
-	return t.updateRecords(ctx, collections.Map(records, func(r *versions.Record) runlog.StackRef { return r.Stack }), func(r *versions.Record) {
-		r.ForgetRepeated(previous)
-	})
+	return nil
 }
 
 func (e *Engine) updateRecords(ctx context.Context, stacks []runlog.StackRef, change func(*versions.Record)) error {

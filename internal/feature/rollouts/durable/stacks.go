@@ -227,11 +227,6 @@ func (t *turn) recordResult(ctx context.Context, j job, p *journal.Job, h runlog
 			return err
 		}
 	}
-	if j.work.Command == runlog.CommandDeploy && !j.work.Returning && h.Result != runlog.ResultFailed {
-		if err := t.forgetRepeated(ctx, j.work); err != nil {
-			return err
-		}
-	}
 	if j.approved != nil && j.approved.Reply != "" {
 		return nil
 	}

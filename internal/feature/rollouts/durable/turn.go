@@ -103,6 +103,9 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 		return nil, err
 	}
 	t.j.ProgramEnded, t.j.Pending = true, nil
+	if t.summary.Complete {
+		return nil, t.forgetRepeated(ctx)
+	}
 	t.j.Revert, err = t.afterFailure(ctx)
 	return nil, err
 }
