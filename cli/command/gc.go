@@ -23,8 +23,8 @@ func newGC(env *environment, global *globalFlags) *cobra.Command {
 with --delete.
 
 Each deploy records the assets of its stack. Gc keeps those of deployed stacks, retained resources, rollbacks, saved
-plans and open rollouts. If cdkd or an earlier release deployed a stack last, its assets are not known, and gc keeps
-everything.
+plans, open rollouts, and the versions that environments can return to. If cdkd or an earlier release deployed a stack
+last, its assets are not known, and gc keeps everything.
 
 It checks the storage that "slipway bootstrap --assets" or cdkd created for the region, or that of --local. It never
 touches the storage of cdk bootstrap, because CloudFormation stacks use that too.

@@ -14,7 +14,7 @@ var instead = []struct{ flags, advice string }{
 	{"previous-parameters", "Leave it out: parameters that are not given keep their values."},
 	{"asset-parallelism asset-prebuild asset-build-concurrency", "Leave it out: assets are published in parallel."},
 	{"rollback", "Leave it out: a failed deploy is rolled back unless --no-rollback is given."},
-	{"rollback-trigger-alarm-arns monitoring-time-minutes", "Check the alarms in a step of a rollout: `slipway rollout --help`."},
+	{"rollback-trigger-alarm-arns monitoring-time-minutes", "Watch the alarms in the bake step of a rollout: `slipway rollout --help`."},
 	{"color", "Set NO_COLOR=1."},
 	{"build", `Name the command as "build" in cdk.json.`},
 	{"path-metadata version-reporting telemetry", `Set "pathMetadata" or "versionReporting" in cdk.json.`},
