@@ -58,9 +58,6 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if diags.HasErrors() {
 		return e.refuse(ctx, h, diags)
 	}
-	if refused := planner.CheckExpectedStates(req, plans); refused != nil {
-		return e.refuse(ctx, h, refused)
-	}
 	warnings := diags
 	req.Slots = planner.SlotHolders(plans)
 	var cleanups map[string][]string
@@ -165,9 +162,6 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	}
 	if diags = append(diags, more...); diags.HasErrors() {
 		return e.refuse(ctx, h, diags)
-	}
-	if refused := planner.CheckExpectedStates(req, plans); refused != nil {
-		return e.refuse(ctx, h, refused)
 	}
 	views := planner.ViewsToStore(req, plans)
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &views); err != nil {

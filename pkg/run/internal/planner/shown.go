@@ -62,9 +62,6 @@ func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []strin
 // checkShown checks a stack's own run against the plan that was shown for it. The run plans again, under the lock and with the values that
 // other stacks have published since. It is refused if it starts from different state, or would delete something that was not shown.
 func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req request.Request, p *Stack) (diag.Diagnostics, error) {
-	if refused := CheckExpectedStates(req, []*Stack{p}); refused != nil {
-		return refused, nil
-	}
 	s, planRun := req.Stacks[0], cmp.Or(req.PlanRun, req.ShownIn)
 	if planRun == "" || s.Passed != nil && h.Command != runlog.CommandDeploy { // the parent's run has checked the nested stack's removal
 		return nil, nil
@@ -99,16 +96,6 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 		}
 	}
 	return nil, nil
-}
-
-// CheckExpectedStates refuses a run if one of its plans starts from another state than its request expects.
-func CheckExpectedStates(req request.Request, plans []*Stack) diag.Diagnostics {
-	for i, p := range plans {
-		if s := req.Stacks[i]; s.ExpectedState != nil && *s.ExpectedState != p.Binding.StateETag {
-			return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, Summary: request.SummaryUnexpectedState}}
-		}
-	}
-	return nil
 }
 
 // CheckBases refuses a deployment if the state, templates or parameters of its plans differ from those of the plan that was shown.

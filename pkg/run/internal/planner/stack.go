@@ -116,6 +116,10 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, diags.InStack(s.Name), err
 	}
+	// This check comes first, because any other error would be about a state that the caller has not seen.
+	if s.ExpectedState != nil && *s.ExpectedState != ws.StateETag {
+		return nil, diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, Summary: request.SummaryUnexpectedState}}, nil
+	}
 	p := &Stack{
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(command)},
 		Binding: runstore.PlanBinding{StateETag: ws.StateETag, TemplateKey: s.TemplateKey}, leftovers: len(ws.Cleanup) > 0, Occupant: occupant,
