@@ -12,7 +12,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch/schemas"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
+	"github.com/aws/smithy-go/transport/http/protocol/awsjson"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
@@ -34,7 +36,8 @@ type API interface {
 
 // Reader returns a reader for the account and region of as.Stack, under its role. config returns the AWS configuration for them.
 func Reader(config func(account, region string) aws.Config, as acting.Acting) alarms.Reader {
-	client := sdk.NewFromConfig(config(as.Stack.Account, as.Stack.Region))
+	// The SDK's default protocol is CBOR. Like the provider, this client uses JSON, which the emulators speak too.
+	client := sdk.NewFromConfig(config(as.Stack.Account, as.Stack.Region), func(o *sdk.Options) { o.Protocol = awsjson.New10(schemas.GraniteServiceVersion20100801) })
 	return func(ctx context.Context, names []string, since time.Time) ([]alarms.Alarm, error) {
 		list, err := Read(acting.With(ctx, as), client, names, since)
 		if code := awscall.Code(err); code == "AccessDenied" || code == "AccessDeniedException" || awscall.Status(err) == http.StatusForbidden {

@@ -147,7 +147,7 @@ func TestReadFailsWithoutTheHistoryOfAChangedAlarm(t *testing.T) {
 type status int
 
 func (s status) Do(r *http.Request) (*http.Response, error) {
-	return &http.Response{StatusCode: int(s), Header: http.Header{"Smithy-Protocol": {"rpc-v2-cbor"}}, Body: http.NoBody, Request: r}, nil
+	return &http.Response{StatusCode: int(s), Header: http.Header{}, Body: http.NoBody, Request: r}, nil
 }
 
 // A rollout fails on diag.Diagnostics, and retries any other error.
