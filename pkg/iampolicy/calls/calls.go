@@ -58,8 +58,6 @@ func Of(r *http.Request, body []byte, in Place) ([]iampolicy.Call, error) {
 		return q.s3()
 	case "lambda":
 		return q.lambda()
-	case "monitoring":
-		return q.cloudWatch()
 	case "sts", "ec2", "cloudformation":
 		return q.form(s.Service)
 	}
@@ -136,6 +134,11 @@ func (q request) target() ([]iampolicy.Call, error) {
 			entry, _ := entries[0].(map[string]any)
 			return call("events:PutEvents", named("events", "event-bus/", fmt.Sprint(entry["EventBusName"]))), nil
 		}
+	case "GraniteServiceVersion20100801":
+		// Slipway always asks for composite alarms too, and CloudWatch returns those only to a policy for all resources.
+		if operation == "DescribeAlarms" || operation == "DescribeAlarmHistory" {
+			return call("cloudwatch:"+operation, "*"), nil
+		}
 	case "CloudApiService":
 		// None of its actions is on a resource.
 		return call("cloudformation:"+operation, "*"), nil
@@ -184,14 +187,4 @@ func (q request) lambda() ([]iampolicy.Call, error) {
 		name = q.arn("lambda", "function:"+name)
 	}
 	return call("lambda:InvokeFunction", name), nil
-}
-
-// cloudWatch reads the requests for alarms, which name their operation in the path. Slipway always asks for composite alarms too, and
-// CloudWatch returns those only to a policy for all resources.
-func (q request) cloudWatch() ([]iampolicy.Call, error) {
-	_, operation, _ := strings.Cut(q.URL.Path, "/operation/")
-	if operation != "DescribeAlarms" && operation != "DescribeAlarmHistory" {
-		return nil, fmt.Errorf("the request %s %s to cloudwatch is not known", q.Method, q.URL.Path)
-	}
-	return call("cloudwatch:"+operation, "*"), nil
 }

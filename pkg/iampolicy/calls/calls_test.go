@@ -13,7 +13,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
-	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	ddb "github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
@@ -28,6 +27,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	ststypes "github.com/aws/aws-sdk-go-v2/service/sts/types"
+
+	"github.com/slipway-cdk/slipway/pkg/provider/cloudwatch"
 )
 
 // nothing answers every request with a status and nothing else.
@@ -58,8 +59,8 @@ func TestEveryRequestOfTheSDKIsKnown(t *testing.T) {
 			_, _ = s3.NewFromConfig(cfg).GetObject(ctx, &s3.GetObjectInput{Bucket: str("b"), Key: str("a/k"), ExpectedBucketOwner: str("2")})
 		},
 			[]string{"s3:GetObject arn:aws:s3:::b/a/k aws:ResourceAccount=2"}},
-		{200, func(cfg aws.Config) { _, _ = cloudwatch.NewFromConfig(cfg).DescribeAlarms(ctx, nil) }, []string{"cloudwatch:DescribeAlarms *"}},
-		{200, func(cfg aws.Config) { _, _ = cloudwatch.NewFromConfig(cfg).DescribeAlarmHistory(ctx, nil) }, []string{"cloudwatch:DescribeAlarmHistory *"}},
+		{200, func(cfg aws.Config) { _, _ = cloudwatch.NewClient(cfg).DescribeAlarms(ctx, nil) }, []string{"cloudwatch:DescribeAlarms *"}},
+		{200, func(cfg aws.Config) { _, _ = cloudwatch.NewClient(cfg).DescribeAlarmHistory(ctx, nil) }, []string{"cloudwatch:DescribeAlarmHistory *"}},
 		{404, func(cfg aws.Config) {
 			_, _ = s3.NewFromConfig(cfg).HeadObject(ctx, &s3.HeadObjectInput{Bucket: str("b"), Key: str("k")})
 		},
