@@ -7,8 +7,10 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
@@ -30,8 +32,8 @@ func (u *upgrade) newJob() {
 	u.check(os.WriteFile("cdk.json", []byte(`{"context": {"slipway": {"stateBucket": "`+fakeplane.StateBucket+`"}}}`), 0o600))
 }
 
-// startStagedRollout deploys an app with an asset and a secret to staging, and leaves its rollout waiting for an approval.
-func startStagedRollout(t *testing.T) *upgrade {
+// newStagedApp writes an app with an asset and a secret, and a flow with an approval between staging and production.
+func newStagedApp(t *testing.T) *upgrade {
 	u := &upgrade{T: t, mode: releases.Direct, dir: t.TempDir(), clock: clock.Real{}}
 	for _, name := range []string{"XDG_CACHE_HOME", "SLIPWAY_STATE_BUCKET", "CDKD_STATE_BUCKET"} {
 		u.Setenv(name, "")
@@ -58,7 +60,14 @@ func startStagedRollout(t *testing.T) *upgrade {
 	}
 	u.check(os.Chmod("app/asset.code/bin/server", 0o755))
 	u.check(os.Symlink("bin/server", "app/asset.code/bootstrap"))
-	u.run("rollout run flow.yaml --environments places.yaml --app app --until-approval")
+	return u
+}
+
+const runStaged = "rollout run flow.yaml --environments places.yaml --app app --until-approval"
+
+func startStagedRollout(t *testing.T) *upgrade {
+	u := newStagedApp(t)
+	u.run(runStaged)
 	u.wantResource(fakeaws.Account + " eu-west-1 web first")
 	return u
 }
@@ -107,4 +116,35 @@ func TestAnotherMachineRejectsADirectRolloutAndAThirdRetriesIt(t *testing.T) {
 	u.run("rollout watch latest", "SUCCEEDED")
 	u.background.Wait()
 	u.wantResource(fakeaws.Account + " eu-central-1 web second")
+}
+
+// The documented policy for --direct allows the encryption key only to users of NoEcho parameters.
+func TestADirectRolloutNeedsTheKeyOnlyForSecrets(t *testing.T) {
+	u := newStagedApp(t)
+	u.cloud.Handle("ssm", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fakeaws.ServeJSON(w, r, func(string, struct{}) (any, *fakeaws.Error) {
+			return nil, &fakeaws.Error{Code: "AccessDeniedException"}
+		})
+	}))
+	u.check(os.WriteFile("places.yaml", []byte(`{staging: {region: eu-west-1}, production: {region: eu-central-1}}`), 0o600))
+	const resources = `"Resources": {"App": {"Type": "AWS::AppConfig::Application", "Properties": {"Name": "web"}}}}`
+	u.check(os.WriteFile("app/web.json", []byte(`{"Parameters": {"Password": {"Type": "String", "NoEcho": true, "Default": "secret"}}, `+resources), 0o600))
+	if code, _, stderr := u.try(runStaged); code == exitDone || !strings.Contains(stderr, "AccessDeniedException") {
+		t.Errorf("the rollout with a secret exited with %d:\n%s", code, stderr)
+	}
+	u.cloud.With(func(c *fakeaws.Contents) {
+		for key := range c.Buckets[fakeplane.StateBucket] {
+			if strings.HasPrefix(key, "slipway/rollouts/") {
+				t.Errorf("the rollout with a secret has stored %s", key)
+			}
+		}
+	})
+
+	u.check(os.WriteFile("app/web.json", []byte("{"+resources), 0o600))
+	u.run(runStaged)
+	u.newJob()
+	u.run("rollout approve latest")
+	u.run("rollout watch latest", "SUCCEEDED")
+	u.background.Wait()
+	u.wantResource(fakeaws.Account + " eu-central-1 web")
 }

@@ -3,8 +3,8 @@
 //
 // A version has an archive of its manifests and templates. With --local and --direct it has a second one that also has the sources of its
 // assets. An archive is a compressed tar file. It is stored in parts, because the object store takes whole objects, and each part is
-// encrypted, because a template can have the default value of a NoEcho parameter. The manifest is written last, so a version without one
-// is incomplete.
+// encrypted, because a template can have the default value of a NoEcho parameter. plain.go has the one exception. The manifest is written
+// last, so a version without one is incomplete.
 package kept
 
 import (
@@ -42,6 +42,8 @@ type Manifest struct {
 	// Whole is 0 if the sources of the assets are not stored. A control plane does not need them, because it has published the assets of
 	// every version that an environment can return to.
 	Whole int `json:"whole,omitempty"`
+	// Plain is true if the parts are not encrypted. See mayStorePlain.
+	Plain bool `json:"plain,omitempty"`
 }
 
 func manifestKey(id string) string   { return Prefix + id + "/manifest.json" }
@@ -55,7 +57,12 @@ func partKey(id, archive string, n int) string {
 func (s Store) PutAssembly(ctx context.Context, id string, asm *assembly.Assembly, whole fs.FS) error {
 	var m Manifest
 	var body []byte
-	err := s.putArchive(ctx, id, "documents", &m.Documents, func(w *tar.Writer) error { return addDocuments(w, asm) })
+	documents := func(w *tar.Writer) error { return addDocuments(w, asm) }
+	err := s.putArchive(ctx, id, "documents", &m.Documents, documents)
+	if mayStorePlain(err, asm, whole) {
+		m, s.Sealer = Manifest{Plain: true}, unencrypted{}
+		err = s.putArchive(ctx, id, "documents", &m.Documents, documents)
+	}
 	if err == nil && whole != nil {
 		err = s.putArchive(ctx, id, "whole", &m.Whole, func(w *tar.Writer) error { return w.AddFS(whole) })
 	}
@@ -109,6 +116,9 @@ func (s Store) Extract(ctx context.Context, id, dir string, assets bool) (whole 
 	m, err := s.Manifest(ctx, id)
 	if err != nil {
 		return false, err
+	}
+	if m.Plain {
+		s.Sealer = unencrypted{}
 	}
 	archive, parts, n := "documents", m.Documents, 0
 	if whole = assets && m.Whole > 0; whole {

@@ -1,0 +1,40 @@
+package kept
+
+import (
+	"bytes"
+	"context"
+	"io/fs"
+	"path"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+)
+
+// mayStorePlain reports whether an assembly may be stored without encryption, after an attempt with it has returned err. Users of --direct
+// need permission for the key only if they have NoEcho parameters. A control plane, which stores no whole assembly, always has a key.
+func mayStorePlain(err error, asm *assembly.Assembly, whole fs.FS) bool {
+	hasSecret := func(body []byte) bool { return bytes.Contains(body, []byte("NoEcho")) }
+	if whole == nil || awscall.Code(err) != "AccessDeniedException" ||
+		slices.ContainsFunc(asm.Stacks, func(s *assembly.Stack) bool { return hasSecret(s.Template) }) {
+		return false
+	}
+	// Nested templates, and templates that an earlier synthesis has left, are stored too.
+	found := false
+	err = fs.WalkDir(whole, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() || path.Ext(name) != ".json" {
+			return err
+		}
+		body, err := fs.ReadFile(whole, name)
+		found = found || hasSecret(body)
+		return err
+	})
+	return err == nil && !found
+}
+
+// unencrypted is the Sealer of a version that is stored in plain text. It computes no digests.
+type unencrypted struct{ secret.Sealer }
+
+func (unencrypted) Seal(_ context.Context, plain []byte, _ string) ([]byte, error) { return plain, nil }
+func (unencrypted) Open(_ context.Context, plain []byte, _ string) ([]byte, error) { return plain, nil }
