@@ -3,6 +3,7 @@ package remote_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,6 +44,8 @@ type staging struct {
 	desk    hosted.Admitter
 	order   *spec.Order
 	carrier string
+	// deaths are the errors with which the executions of the next runs end before their first step.
+	deaths []string
 }
 
 func newStaging(t *testing.T, steps ...string) *staging {
@@ -107,6 +110,18 @@ func (s *staging) approve(who string) error {
 	return s.of(who).Decide(s.ctx, s.order.ID, spec.Decision{Reply: "reply-1", Result: spec.Approve, Name: "somebody", ID: "forged"})
 }
 
+func (s *staging) execute(execution, runID string) {
+	s.Helper()
+	if len(s.deaths) == 0 {
+		s.must(s.world.StartExecution(s.ctx, execution, []byte(`{"runId":"`+runID+`"}`)))
+		return
+	}
+	died := run.SettleOrder{RunID: runID, Dead: execution, Error: &run.Refusal{Error: s.deaths[0], Cause: "it has died"}}
+	s.deaths = s.deaths[1:]
+	_, err := s.plane.Engine.HandleJanitor(s.ctx, toJSON(s, run.SettleInput{Action: run.ActionSettle, RunID: runID, Asked: &died}))
+	s.must(err)
+}
+
 // stands lets the rollout go on until it waits or has ended. It checks its status or its failure, and how many stacks there are then.
 func (s *staging) stands(want string, stacks int) []eventlog.Event {
 	s.Helper()
@@ -123,7 +138,7 @@ func (s *staging) stands(want string, stacks int) []eventlog.Event {
 			next.Runs = []launch{next.launch}
 		}
 		for _, r := range next.Runs {
-			s.must(s.world.StartExecution(s.ctx, r.Execution, []byte(`{"runId":"`+r.RunID+`"}`)))
+			s.execute(r.Execution, r.RunID)
 		}
 	}
 	events, err := eventlog.Log{Store: s.plane.Log()}.Events(s.ctx, s.order.ID, 0)
@@ -187,6 +202,27 @@ func TestWhatThePolicyForbidsEndsARolloutBeforeItsFirstStep(t *testing.T) {
 		s := newStaging(t, toStaging, step)
 		s.must(s.begin(ann))
 		s.stands(why, 0)
+	}
+}
+
+func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
+	for name, test := range map[string]struct {
+		deaths []string
+		want   string
+		stacks int
+	}{
+		"the planner crashes twice":          {[]string{"Runtime.ExitError", "Sandbox.Timedout"}, "SUCCEEDED", 1},
+		"the planner crashes every time":     {slices.Repeat([]string{"Runtime.ExitError"}, 11), "the run was interrupted", 0},
+		"somebody has stopped its execution": {[]string{"ABORTED"}, "the run was interrupted", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStaging(t, toStaging)
+			s.deaths = test.deaths
+			s.must(s.begin(ann))
+			if s.stands(test.want, test.stacks); len(s.deaths) > 0 {
+				t.Errorf("the rollout has ended before the errors %v", s.deaths)
+			}
+		})
 	}
 }
 

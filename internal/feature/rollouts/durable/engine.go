@@ -14,6 +14,7 @@
 //   - turn.go: replaying the program and recording its calls.
 //   - builtin.go, functions.go, bake.go: built-in functions, the user's functions, and watching alarms.
 //   - stacks.go: deploying, destroying and verifying stacks. jobs.go follows their runs, and stale.go keeps them from overwriting newer work.
+//     crashes.go recognizes the runs that are worth repeating.
 //   - gates.go, policies.go: sleeps, approvals and policies. plans.go makes the plans that approvers see.
 //   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had.
 //   - outbox.go: delivering events to the run log and the receiver.

@@ -123,6 +123,10 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *journal.Job) error {
 	if err := t.recordResult(ctx, j, p, h); err != nil {
 		return err
 	}
+	crashed, err := t.crashed(ctx, h)
+	if err != nil {
+		return err
+	}
 	interrupted := h.Epoch > 0 && p.Execution != t.runner.Execution
 	switch {
 	case h.Result == runlog.ResultSucceeded:
@@ -133,6 +137,10 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *journal.Job) error {
 		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
 	case interrupted:
 		return errAgain // a new run continues from the saved state
+	case crashed && p.Crashes < maxCrashes:
+		p.Crashes++
+		t.warn("a function crashed during run %s, so a new run continues from the saved state", h.RunID)
+		return errAgain
 	case h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState && p.Attempts < maxAttempts:
 		p.Attempts++
 		return errAgain // the next attempt finds out whether that change makes the rollout stale

@@ -60,10 +60,11 @@ type Pending struct {
 type Job struct {
 	Key string `json:"key"`
 	// Run is the ID of the current run, and Execution is the name of the execution that submitted it. Attempts counts the runs that were
-	// refused because another run came first.
+	// refused because another run came first, and Crashes those that a crash of a function has ended.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"execution,omitempty"`
 	Attempts  int    `json:"attempts,omitempty"`
+	Crashes   int    `json:"crashes,omitempty"`
 	// States are the states that the run starts from, by runlog.StackRef.String.
 	States map[string]State `json:"states,omitempty"`
 	// Done is true once the job has its result. Failure is nil if it has succeeded. Deployed lists the services that a failed deployment has

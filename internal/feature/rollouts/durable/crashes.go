@@ -1,0 +1,43 @@
+package durable
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// maxCrashes is how often a job gets a new run after a crash. The limit ends a job that crashes its function every time.
+const maxCrashes = 10
+
+// crashErrors are the errors with which Lambda reports that a function's process has died or timed out. The run's state machine does not
+// retry the planner after them. A run whose execution somebody has stopped has another cause, and fails its step.
+var crashErrors = []string{"Runtime.ExitError", "Sandbox.Timedout", "Lambda.Unknown"}
+
+// crashed reports whether a run has failed only because a function crashed, in the run itself or in the runs of its stacks.
+func (e *Engine) crashed(ctx context.Context, h runlog.Header) (bool, error) {
+	if h.Result != runlog.ResultFailed {
+		return false, nil
+	}
+	if name, _, _ := strings.Cut(h.Cause, ":"); slices.Contains(crashErrors, name) {
+		return true, nil
+	}
+	ops, err := e.Runs.Log.Ops(ctx, h.RunID)
+	if err != nil {
+		return false, err
+	}
+	crashed := false
+	for _, op := range slices.DeleteFunc(ops, func(op runlog.Op) bool { return op.ChildRun == "" }) {
+		child, err := e.header(ctx, op.ChildRun)
+		if err != nil {
+			return false, err
+		}
+		if child.Result == runlog.ResultFailed {
+			if crashed, err = e.crashed(ctx, child); err != nil || !crashed {
+				return false, err
+			}
+		}
+	}
+	return crashed, nil
+}
