@@ -142,8 +142,8 @@ func TestWhatKeepsDataIsEncryptedAndOutlivesTheStack(t *testing.T) {
 }
 
 // allResources are the actions that support no narrower resource than all, because AWS lists no resource type for them
-// in its service authorization reference; and those on network interfaces, for which Lambda asks so.
-var allResources = regexp.MustCompile(`^(states:SendTaskSuccess$|ecr:GetAuthorizationToken$|xray:(Put|Get)|logs:(Create|Get|Update|Delete|List)LogDeliver|logs:PutResourcePolicy|logs:Describe|ec2:(DescribeAvailabilityZones$|DescribeNetworkInterfaces$|DescribeSubnets$|(Create|Delete)NetworkInterface$|(Una|A)ssignPrivateIpAddresses$)|cloudformation:(Create|Update|Delete|Get)Resource)`)
+// in its service authorization reference; and those on network interfaces, for which Lambda asks so; and those that read composite alarms.
+var allResources = regexp.MustCompile(`^(states:SendTaskSuccess$|cloudwatch:DescribeAlarm(s|History)$|ecr:GetAuthorizationToken$|xray:(Put|Get)|logs:(Create|Get|Update|Delete|List)LogDeliver|logs:PutResourcePolicy|logs:Describe|ec2:(DescribeAvailabilityZones$|DescribeNetworkInterfaces$|DescribeSubnets$|(Create|Delete)NetworkInterface$|(Una|A)ssignPrivateIpAddresses$)|cloudformation:(Create|Update|Delete|Get)Resource)`)
 
 func TestRolesAllowNoMoreThanTheyNeed(t *testing.T) {
 	f := readTemplate(t)

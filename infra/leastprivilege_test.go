@@ -235,8 +235,9 @@ var everything = map[string][]string{
 		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",
 		"cloudformation:DeleteResource", "cloudformation:GetResource", "cloudformation:GetResourceRequestStatus",
 	},
-	"https://docs.aws.amazon.com/step-functions/latest/dg/cw-logs.html":   {"logs:"},
-	"https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html": {"ec2:"},
+	"https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html": {"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"},
+	"https://docs.aws.amazon.com/step-functions/latest/dg/cw-logs.html":                        {"logs:"},
+	"https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html":                      {"ec2:"},
 }
 
 // sourceFor is the page that says why an action is allowed on everything, "" for none.

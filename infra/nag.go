@@ -32,9 +32,9 @@ func check(app awscdk.App) {
 		pattern, reason string
 		in              []string
 	}{
-		{`^Resource::\*$`, "X-Ray, ECR authorization tokens, task token responses, the delivery of state machine logs, availability zones, composite alarms and Cloud Control's actions support no narrower resource; docs/control-plane.md lists each with its source.",
+		{`^Resource::\*$`, "X-Ray, ECR authorization tokens, task token responses, the delivery of state machine logs, availability zones, composite alarms and Cloud Control's actions support no narrower resource; infra/README.md lists each with its source.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RunMachineRole", "SettleMachineRole", "DiedMachineRole", "RolloutRole", "RolloutMachineRole"}},
-		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|stacks|templates|inbox/notices)|custom-resource-responses)/\*$`, "The keys of state files, runs and responses contain the names of stacks, runs and requests.",
+		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/(cdkd|_cdkd-registry|slipway|slipway/(runs|rollouts|stacks|prefixes/cdkd/_accounts|templates|inbox/notices)|custom-resource-responses)/\*$`, "The keys of state files, runs and responses contain the names of stacks, runs and requests.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "TriggerRole", "ResponsesRole", "RolloutRole"}},
 		{`^Resource::arn:<AWS::Partition>:s3:::<StateBucketName>/slipway/keys/digest\*$`, "Each control plane that shares the state bucket has its own key for digests.",
 			[]string{"ProvisionerRole", "RolloutRole"}},

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // statement is one statement of a policy. Effect is Allow when empty.
@@ -92,9 +93,10 @@ const (
 	ownObjects      = "slipway/*"
 	runObjects      = "slipway/runs/*"
 	digestKeyObject = "slipway/keys/digest*"
-	// A sidecar names the account of a stack under cdkd's keys.
-	sidecarObjects  = "slipway/stacks/*"
-	responseObjects = custom.ResponsesPrefix + "*"
+	// A sidecar names the account of a stack under cdkd's keys, and the run that wrote its state. Stacks of other accounts have their own prefix.
+	sidecarObjects        = "slipway/stacks/*"
+	accountSidecarObjects = "slipway/prefixes/cdkd/" + state.AccountsFolder + "/*"
+	responseObjects       = custom.ResponsesPrefix + "*"
 )
 
 // stateObjects lets objects of the state bucket be read or written.

@@ -28,7 +28,8 @@ func newRolloutFunction(s settings, kept stores, undelivered awssqs.CfnQueue, fo
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
 		s.stateObjects("Rollouts", readWriteDelete, "slipway/rollouts/*"),
 		s.stateObjects("AskForRuns", []string{"s3:GetObject", "s3:PutObject"}, runObjects), s.stateObjects("Templates", []string{"s3:PutObject"}, "slipway/templates/*"),
-		s.stateObjects("Read", []string{"s3:GetObject"}, recordObjects, sidecarObjects, admission.PolicyKey), s.stateBucketListing(), s.readStorageMarkers(),
+		s.stateObjects("Read", []string{"s3:GetObject"}, recordObjects, sidecarObjects, accountSidecarObjects, admission.PolicyKey),
+		s.stateBucketListing(), s.readStorageMarkers(),
 		// The names of the executions that it starts are derived from this key.
 		s.stateObjects("DigestKey", []string{"s3:GetObject", "s3:PutObject"}, digestKeyObject),
 		journal(kept, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), vault(kept, "kms:GenerateDataKey", "kms:Decrypt"),

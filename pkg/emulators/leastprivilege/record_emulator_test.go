@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -259,6 +261,12 @@ func (w *world) dieInTheMidst(deployment string) string {
 	return child
 }
 
+// These parts of names differ in every recording, and no policy looks at them.
+var (
+	auditTime     = regexp.MustCompile(`/audit/\d{4}/\d\d/\d\d/[\d.]+-`)
+	executionHash = regexp.MustCompile(`-[0-9a-f]{12}-([a-z]+-\{run\})`)
+)
+
 // compare holds what was recorded against the recording in the repository.
 func (w *world) compare() {
 	w.Helper()
@@ -267,7 +275,15 @@ func (w *world) compare() {
 	key := calls.General(iampolicy.Call{Resource: w.vaultKey}).Resource
 	for i := range got {
 		got[i].Resource = strings.ReplaceAll(got[i].Resource, key, "arn:aws:kms:"+region+":"+account+":key/vault")
+		got[i].Resource = executionHash.ReplaceAllString(auditTime.ReplaceAllString(got[i].Resource, "/audit/{time}-"), "-{hash}-$1")
 	}
+	seen := map[string]bool{}
+	got = slices.DeleteFunc(got, func(c calls.Recorded) bool {
+		text := fmt.Sprint(c)
+		known := seen[text]
+		seen[text] = true
+		return known
+	})
 	var made bytes.Buffer
 	w.must(calls.Write(&made, got))
 	if os.Getenv("SLIPWAY_RECORD_CALLS") != "" {

@@ -4,20 +4,37 @@ package leastprivilege
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
+
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/format"
+	cwprovider "github.com/slipway-cdk/slipway/pkg/provider/cloudwatch"
 	"github.com/slipway-cdk/slipway/pkg/remote"
 )
 
-const rolloutMachine = "arn:aws:states:" + region + ":" + account + ":stateMachine:slipway-rollout"
+const (
+	rolloutMachine = "arn:aws:states:" + region + ":" + account + ":stateMachine:slipway-rollout"
+	otherAccount   = "333333333333"
+	alarm          = "job-errors"
+)
 
 // bothExecutions are those of rollouts: Step Functions is asked for the recording's sake, and then this process.
 type bothExecutions struct {
@@ -47,10 +64,11 @@ func (x bothExecutions) Wake(ctx context.Context, token string) error {
 
 // rollout takes a stack through every kind of step, and an approval.
 func (w *world) rollout() {
-	ctx, cfg, p := w.Context(), w.config("rollout"), w.caller()
+	cfg, p := w.config("rollout"), w.caller()
 	w.rollouts = hosted.New(controlplane.Stores(cfg, w.env, nil), cfg, w.env)
 	both := bothExecutions{theirs: w.rollouts.Engine.Executions, ours: durable.InProcess{Executor: w.executor, Machine: rolloutMachine}, callers: p.StartRollout}
 	w.rollouts.Engine.Executions, w.rollouts.Engine.Program, p.StartRollout = both, isolated.Here, both
+	p.Protocol = descriptor.Protocol
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[
 		{"principals":["*"],"stacks":["*"],"commands":["deploy","destroy","approve"],"functions":["*"],"roles":["`+role+`"]}]}`))
 
@@ -63,21 +81,70 @@ func (w *world) rollout() {
 		{"type":"com.slipway.steps.deploy","environment":"e"},{"type":"com.slipway.steps.verify","environment":"e"},
 		{"type":"com.slipway.steps.smoke","function":"f"},{"type":"com.gitlab.cd.steps.approval"},
 		{"type":"com.slipway.steps.destroy","environment":"e"}]}}`), o))
-	rollouts := p.Capabilities().Rollouts
-	w.must(rollouts.Begin(ctx, o, spec.Secrets{Parameters: map[string]map[string]map[string]string{"e": {"web": {"Secret": "correct-horse"}}}}, asm))
+	if s := w.follow(p, o, asm); !s.Complete {
+		w.Errorf("the rollout has failed: %+v", s.Failure)
+	}
+	w.call("rollout", durable.Input{Action: "admit", Upload: admission.RolloutKey(userID, "gone")}, &struct{}{})
+	w.revert(p)
+}
+
+// revert deploys two versions to two accounts at once. The second one fails its bake and is reverted. The rule for the own account has no
+// role, so the function reads the alarm with its own permissions.
+func (w *world) revert(p *remote.Plane) {
+	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["*"]},
+		{"principals":["*"],"stacks":["*"],"accounts":["`+otherAccount+`"],"roles":["`+strings.Replace(role, account, otherAccount, 1)+`"]}]}`))
 	var s eventlog.Summary
+	for i, bake := range []string{"", `,{"type":"com.slipway.steps.bake","environment":"own","alarms":["` + alarm + `"],"seconds":3,"interval":1}`} {
+		asm := w.synthesized(map[string]string{
+			"manifest.json": `{"version":"48.0.0","artifacts":{"jobs":{"type":"aws:cloudformation:stack","properties":{"templateFile":"jobs.json"}}}}`,
+			"jobs.json": fmt.Sprintf(`{"Parameters":{"Secret":{"Type":"String","NoEcho":true}},"Resources":{
+				"Jobs":{"Type":"AWS::SQS::Queue","Properties":{"VisibilityTimeout":%d,"Tags":[{"Key":"k","Value":{"Ref":"Secret"}}]}}}}`, 30+i),
+		})
+		o := &spec.Order{ID: fmt.Sprint("26112921312500000", i), Organization: "1", CreatedAt: time.Now(), ApprovalTimeout: 600, Stacks: spec.StacksOf(asm)}
+		w.must(format.Unmarshal([]byte(`{"environments":{"own":{},"other":{"account":"`+otherAccount+`"}},"flow":{
+			"environments":{"own":{"services":{"jobs":{}}},"other":{"services":{"jobs":{}}}},
+			"steps":[{"type":"com.gitlab.cd.steps.stage","name":"s","on_failure":"revert","steps":[
+				{"type":"com.slipway.steps.deploy","environments":["own","other"]}`+bake+`]}]}}`), o))
+		s = w.follow(p, o, asm)
+	}
+	list, err := p.Capabilities().RolloutQueries.Versions(w.Context())
+	if w.must(err); s.Failure == nil || s.Failure.Reason != "com.slipway.reason.alarm_no_data" || len(list) != 2 ||
+		slices.ContainsFunc(list, func(d versions.Deployed) bool { return d.Version == s.Version }) {
+		w.Errorf("the versions are %+v after the failure %+v and the reverts %+v", list, s.Failure, s.Reverts)
+	}
+}
+
+// follow begins a rollout, approves its plans and returns when it has ended. The alarm is updated all the time, so a bake reads its history.
+func (w *world) follow(p *remote.Plane, o *spec.Order, asm *assembly.Assembly) (s eventlog.Summary) {
+	ctx, rollouts := w.Context(), p.Capabilities().Rollouts
+	admin := emulators.Config(w.T)
+	admin.Region = region
+	alarms := cwprovider.NewClient(admin)
+	_, err := alarms.PutMetricAlarm(ctx, &cloudwatch.PutMetricAlarmInput{
+		AlarmName: aws.String(alarm), Namespace: aws.String("jobs"), MetricName: aws.String("Errors"), Statistic: types.StatisticSum, Period: aws.Int32(60),
+		EvaluationPeriods: aws.Int32(1), Threshold: aws.Float64(0), ComparisonOperator: types.ComparisonOperatorGreaterThanThreshold,
+	})
+	w.must(err)
+	secrets := spec.Secrets{Parameters: map[string]map[string]map[string]string{}}
+	for name := range spec.Members(o.Environments) {
+		secrets.Parameters[name] = map[string]map[string]string{asm.Stacks[0].ID: {"Secret": "correct-horse"}}
+	}
+	w.must(rollouts.Begin(ctx, o, secrets, asm))
 	for open := true; open; time.Sleep(100 * time.Millisecond) {
+		_, err := alarms.SetAlarmState(ctx, &cloudwatch.SetAlarmStateInput{
+			AlarmName: aws.String(alarm), StateValue: types.StateValueInsufficientData, StateReason: aws.String("no traffic"),
+		})
+		w.must(err)
 		infos, err := w.rollouts.Engine.Runs.Objects.List(ctx, durable.Prefix+"open/")
 		w.must(err)
 		events, err := eventlog.Log{Store: p.Log()}.Events(ctx, o.ID, 0)
 		w.must(err)
+		s = eventlog.Summary{}
 		if s.Add(events...); s.Approval != nil {
-			w.must(rollouts.Decide(ctx, o.ID, spec.Decision{Reply: s.Approval.Reply, Result: spec.Approve}))
+			_, err := p.Capabilities().RolloutQueries.Plans(ctx, o.ID)
+			w.must(errors.Join(err, rollouts.Decide(ctx, o.ID, spec.Decision{Reply: s.Approval.Reply, Result: spec.Approve})))
 		}
 		open = len(infos) > 0
 	}
-	if !s.Complete {
-		w.Errorf("the rollout has failed: %+v", s.Failure)
-	}
-	w.call("rollout", durable.Input{Action: "admit", Upload: admission.RolloutKey(userID, "gone")}, &struct{}{})
+	return s
 }
