@@ -45,8 +45,9 @@ type racer struct {
 	age int
 	// start is the moment at which the rollout began.
 	start moment
-	// stepPlan and revertPlan are its last plans of a deploy step and of a revert.
+	// stepPlan and revertPlan are its last plans of a deploy step and of a revert. planFailed is true if an earlier one has failed.
 	stepPlan, revertPlan planned
+	planFailed           bool
 	// failing is true if its smoke test fails, and retried is true once somebody has run it again.
 	failing, retried bool
 	// deployed is true once a deploy step has succeeded. revertApproved is true once somebody has tried to approve its revert.

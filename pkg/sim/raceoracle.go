@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // The oracle of a race judges by the order in which the simulated cloud was changed, and by what people have asked for. It does not use the
@@ -50,15 +51,30 @@ type cloudWrite struct {
 type moment struct {
 	writes int
 	ended  map[string]bool
+	// absent is true if the stack had no state.
+	absent bool
 }
 
 func (w *world) moment() moment {
 	m := moment{writes: len(w.race.writes), ended: map[string]bool{}}
+	_, _, err := w.states.Load(context.Background(), w.stacks[0].name, region)
+	m.absent = state.IsNotFound(err)
 	for id := range w.race.deployments {
 		h, err := w.log.Header(context.Background(), id)
 		m.ended[id] = err == nil && h.Status == runlog.StatusClosed || strings.HasPrefix(id, otherToolRun) && len(w.others) == 0
 	}
 	return m
+}
+
+// since returns the index of the first write that counts as a change after a moment. A stack that was absent then, and has been created
+// and destroyed since, is unchanged.
+func (r *race) since(m moment) int {
+	for i := len(r.writes) - 1; m.absent && i > m.writes; i-- {
+		if r.writes[i].before == "" {
+			return i
+		}
+	}
+	return m.writes
 }
 
 // noteRequest remembers a run that a rollout is about to submit. A retried turn requests the same run again.
@@ -72,6 +88,9 @@ func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
 		plan = &r.revertPlan
 	}
 	if work.Command == runlog.CommandPlan {
+		if h, err := w.log.Header(context.Background(), plan.runID); err == nil && h.Result == runlog.ResultFailed {
+			r.planFailed = true
+		}
 		*plan = planned{runID, w.moment()}
 		return
 	}
@@ -142,11 +161,11 @@ func (w *world) judgeWrite(ctx context.Context) {
 		}
 		w.race.discarded = len(w.race.writes)
 	}
-	if by := w.race.changedBy(max(r.start.writes, w.race.discarded), isHotfix); by != nil {
+	if by := w.race.changedBy(max(w.race.since(r.start), w.race.discarded), isHotfix); by != nil {
 		w.violate(keepsNewerWork, "%s writes in run %s over a change of %s", r, runID, by)
 	}
 	if d.plan.runID != "" {
-		if by := w.race.changedBy(d.plan.writes, func(other *racer) bool { return other != r }); by != nil {
+		if by := w.race.changedBy(w.race.since(d.plan.moment), func(other *racer) bool { return other != r }); by != nil {
 			w.violate(runsAsPlanned, "%s writes in run %s, and %s has changed the stack since plan %s", r, runID, by, d.plan.runID)
 		}
 	}
@@ -249,6 +268,9 @@ func (w *world) judgeStale(r *racer, e eventlog.Event) {
 	plan := r.stepPlan
 	if e.Type == eventlog.RevertFailed || r.app == nil {
 		plan = r.revertPlan
+	}
+	if r.planFailed && strings.Contains(e.Data.Error, "were not known") {
+		return // the approver saw no plan, so the step may delete nothing
 	}
 	for id, d := range w.race.deployments {
 		newer := d.by.age > r.age || d.by == w.race.hotfix && !r.start.ended[id]
