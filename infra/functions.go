@@ -107,7 +107,9 @@ func newFunctions(s settings, kept stores, undelivered awssqs.CfnQueue, found ar
 			"Janitor", "janitor", "Recovers runs whose execution was interrupted", 1769,
 			// Twenty operations at a time, each for four minutes.
 			longest, 0,
-		}, []condition{s.stateKeyUse(), s.tableKeyUse()}, withAll(append(listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), tellFailure(undelivered))...)...),
+		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey")},
+			// A run that it closes reports its outputs, or the result of its state command, to the caller.
+			withAll(append(listRuns(kept, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), writeReports(kept), tellFailure(undelivered))...)...),
 		trigger: newFunction(s, kept, found, size{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
 			// It makes three calls, and is invoked again if they fail.

@@ -238,7 +238,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"TriggerRole", "sqs", map[string]string{"[Undelivered.Arn]": " SendMessage"}},
 		{"TriggerRole", "sts", map[string]string{}},
 		{"PlannerRole", "sts", roles}, {"ProvisionerRole", "sts", roles}, {"PublisherRole", "sts", roles}, {"JanitorRole", "sts", roles},
-		{"JanitorRole", "s3", all},
+		{"JanitorRole", "s3", with(all, map[string]string{uploads + "/uploads/*/reports/*": " PutObject"})},
 		{"ProvisionerRole", "s3", with(one, map[string]string{bucket + "/slipway/keys/digest*": " GetObject PutObject"})},
 		{"ResponsesRole", "s3", map[string]string{bucket + "/custom-resource-responses/*": " PutObject"}},
 		{"ResponsesRole", "kms", map[string]string{"[StateBucketKeyArn]": " GenerateDataKey"}},

@@ -146,6 +146,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"janitor", "cloudformation:DeleteResource", "*", "as the planner"},
 	{"janitor", "s3:*", "*/custom-resource-responses/*", "as the planner: settles a dead run in the midst of a request to a handler"},
 	{"janitor", "states:SendTaskSuccess", "*", "as the planner: closes the run of a stack whose deployment waits for it"},
+	{"janitor", "s3:PutObject", "*/reports/*", "as the planner: closes a dead run whose work is done, and reports its outputs"},
 	{"janitor", "kms:*", "*:key/vault", "settles a dead run of a stack that has NoEcho values"},
 	{"janitor", "s3:*", "*/_cdkd-registry/*", "closes a dead run that has destroyed a stack"},
 	{"janitor", "s3:DeleteObject", "*/slipway/*", "sweeps the vaults, and the places in the line, that closed runs have left"},

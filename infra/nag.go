@@ -43,7 +43,7 @@ func check(app awscdk.App) {
 		{`^Resource::arn:<AWS::Partition>:iam::\*:role/<ExecutionRoleNames>$`, "The execution roles in any account. They must match the name pattern of the installation, and trust this control plane.",
 			[]string{"PlannerRole", "ProvisionerRole", "PublisherRole", "JanitorRole", "RolloutRole"}},
 		{`^Resource::<Uploads.Arn>/(uploads|inbox|uploads/\*/reports)/\*$`, "The keys of uploads contain the IDs of callers and the names of inboxes.",
-			[]string{"PlannerRole", "PublisherRole", "TriggerRole", "RolloutRole"}},
+			[]string{"PlannerRole", "PublisherRole", "JanitorRole", "TriggerRole", "RolloutRole"}},
 		{`^Resource::arn:<AWS::Partition>:ssm:\*:(:parameter/aws/service|<AWS::AccountId>:parameter/cdk-bootstrap)/\*$`, "The public parameters of AWS and of CDK's bootstrap, in the regions of the stacks.",
 			[]string{"PlannerRole"}},
 		{`^Resource::arn:<AWS::Partition>:s3:::(cdk-\*|cdkd)-assets-<AWS::AccountId>-\*(/\*)?$`, "The asset buckets of this account alone, in any region: Slipway's own, and those of CDK's bootstrap with any qualifier.",
