@@ -51,6 +51,7 @@ type Bridge struct {
 	clock clock.Clock
 	codes codes
 	book  book
+	kills kills
 
 	base    context.Context // ends when the bridge is closed
 	closing context.CancelFunc
@@ -185,7 +186,7 @@ func (b *Bridge) invoke(f Function, dir string, e Event) (Result, error) {
 			return b.cold(f, dir, e)
 		}
 		// A process that has died since it was last used has not seen the event: another one may.
-		if r, delivered := p.serve(b.base, e); delivered {
+		if r, delivered := b.serve(p, e); delivered {
 			return b.settle(f, p, r)
 		}
 	}
@@ -205,7 +206,7 @@ func (b *Bridge) cold(f Function, dir string, e Event) (Result, error) {
 			return Result{}, ErrClosed
 		case failure == nil:
 			init := p.initTook
-			r, delivered := p.serve(b.base, e)
+			r, delivered := b.serve(p, e)
 			if !delivered {
 				r = p.exitFailure(e.RequestID)
 			}

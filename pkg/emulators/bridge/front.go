@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -22,6 +23,7 @@ import (
 //	PUT    /bridge/functions/{name}                   puts a Function
 //	POST   /bridge/invoke                             {"function": …, "requestId": …, "payload": …}: of whoever keeps functions itself
 //	GET    /bridge/book, DELETE /bridge/book          invocations and calls
+//	PUT    /bridge/kills?at=N&at=M                    Bridge.KillAt
 //
 // Everything else goes to the emulator.
 type Front struct {
@@ -46,6 +48,7 @@ func NewFront(b *Bridge, rest *Gateway, logger *slog.Logger) *Front {
 	f.mux.HandleFunc("POST /bridge/invoke", f.invokeAny)
 	f.mux.HandleFunc("GET /bridge/book", func(w http.ResponseWriter, _ *http.Request) { reply(w, http.StatusOK, b.Book()) })
 	f.mux.HandleFunc("DELETE /bridge/book", func(w http.ResponseWriter, _ *http.Request) { b.Forget(); w.WriteHeader(http.StatusNoContent) })
+	f.mux.HandleFunc("PUT /bridge/kills", f.putKills)
 	f.mux.HandleFunc("/", f.other)
 	return f
 }
@@ -213,6 +216,20 @@ func (f *Front) putFunction(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	f.Put(fn)
+	w.WriteHeader(http.StatusNoContent)
+}
+
+func (f *Front) putKills(w http.ResponseWriter, r *http.Request) {
+	var calls []int
+	for _, text := range r.URL.Query()["at"] {
+		n, err := strconv.Atoi(text)
+		if err != nil {
+			refuseAPI(w, http.StatusBadRequest, "InvalidParameterValueException", err.Error())
+			return
+		}
+		calls = append(calls, n)
+	}
+	f.bridge.KillAt(calls...)
 	w.WriteHeader(http.StatusNoContent)
 }
 

@@ -30,6 +30,7 @@ type Gateway struct {
 
 	mu      sync.Mutex
 	book    *book
+	kills   *kills
 	servers map[string]*http.Server
 	urls    map[string]string
 }
@@ -60,11 +61,11 @@ func (g *Gateway) Guard() { g.guard = newGuard(g.target.String(), g.next) }
 // call comes.
 func (g *Gateway) Through(proxy *url.URL) { g.next.Proxy = http.ProxyURL(proxy) }
 
-// Record has the calls written into a bridge's book.
+// Record has the calls written into a bridge's book, and counted for its KillAt.
 func (g *Gateway) Record(b *Bridge) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.book = &b.book
+	g.book, g.kills = &b.book, &b.kills
 }
 
 // Endpoint returns the address of AWS for a function.
@@ -113,7 +114,7 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	c.Service, c.Operation = faultproxy.Name(r, sent)
 	asked := r.Clone(r.Context()) // what the book tells of, whatever becomes of its signature
 	g.mu.Lock()
-	book := g.book
+	book, kills := g.book, g.kills
 	g.mu.Unlock()
 	denied := func(int) *denial { return nil }
 	if g.guard != nil {
@@ -138,6 +139,7 @@ func (g *Gateway) pass(w http.ResponseWriter, r *http.Request, function string) 
 	}
 	c.authorize(r, sent)
 	book.called(c)
+	kills.called(function)
 }
 
 // authorize notes what the call needs to be allowed. A function's own access key is the id of its account (environment).

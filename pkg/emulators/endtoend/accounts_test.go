@@ -53,7 +53,7 @@ func newEstate(t *testing.T) *estate {
 	}
 	rule := map[string]any{
 		"principals": []string{"*"}, "stacks": []string{"*"}, "accounts": threeAccounts, "roles": e.roles, "options": []string{"*"},
-		"commands": []string{"deploy", "destroy", "rollback", "drift"},
+		"commands": []string{"deploy", "destroy", "rollback", "drift", "approve"},
 	}
 	_, err := w.plane.Engine.Objects.Put(t.Context(), admission.PolicyKey, []byte(e.text(map[string]any{"version": 1, "rules": []any{rule}})), objectstore.Condition{})
 	e.check(err)
