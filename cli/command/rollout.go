@@ -34,12 +34,12 @@ ROLLOUT is a rollout ID, its last digits, or "latest".`,
 	return cmd
 }
 
-// rolloutsOf returns the rollouts of a plane that has them.
-func rolloutsOf(p Plane) (plane.Rollouts, error) {
-	if r := p.Capabilities().Rollouts; r != nil {
-		return r, nil
+// requireRollouts returns an error if a plane has no rollouts.
+func requireRollouts(p Plane) error {
+	if p.Capabilities().Rollouts != nil {
+		return nil
 	}
-	return nil, usage("this control plane has no rollouts", "`slipway bootstrap` upgrades it.")
+	return usage("this control plane has no rollouts", "`slipway bootstrap` upgrades it.")
 }
 
 // rolloutQueriesOf returns the queries of a plane that remembers versions.
@@ -56,7 +56,7 @@ func (env *environment) aboutRollout(cmd *cobra.Command, global *globalFlags, do
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx := cmd.Context()
 		return env.withPlane(ctx, global, func(p Plane) error {
-			if _, err := rolloutsOf(p); err != nil {
+			if err := requireRollouts(p); err != nil {
 				return err
 			}
 			id, err := findRollout(ctx, p, args[0])

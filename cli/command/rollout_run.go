@@ -109,7 +109,7 @@ func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
 }
 
 func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, f *rolloutRunFlags, o *spec.Order, token string) error {
-	if _, err := rolloutsOf(p); err != nil {
+	if err := requireRollouts(p); err != nil {
 		return err
 	}
 	asm, secrets, err := env.addApp(ctx, p, g, &f.flow, o)

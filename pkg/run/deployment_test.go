@@ -30,6 +30,7 @@ type appStack struct {
 	protected bool
 	values    map[string]string
 	nested    map[string]run.NestedTemplate
+	expected  *string
 }
 
 // submitApp submits a deployment and makes its execution.
@@ -42,6 +43,7 @@ func (w *world) submitApp(a app) *machine {
 	known := map[string]bool{}
 	for _, s := range a.stacks {
 		r := run.StackRequest{StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Assets: s.assets, TerminationProtection: s.protected}
+		r.ExpectedState = s.expected
 		if s.template != nil {
 			r.TemplateKey, r.Nested = w.store(s.template), s.nested
 			var err error

@@ -138,7 +138,7 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 	}
 	if req.DeferCleanup {
 		s, second := req.Stacks[0], req
-		s.Unchanged, s.Displaces, s.AccountPrefix, s.ExpectedState = false, "", s.AccountPrefix || moved, nil
+		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
 		second.RunID, second.Stacks, second.DeferCleanup, second.Cleanup = scheduler.CleanupRun(req.SaltedRoot(), s.StackRef), []request.Stack{s}, false, true
 		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", cmp.Or(req.PlanRun, req.ShownIn), planned.NestedWithCleanup(), nil
 		second = second.Versioned()

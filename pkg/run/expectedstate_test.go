@@ -5,6 +5,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 func TestAnUnexpectedStateIsReportedInsteadOfTheErrorsOfItsPlan(t *testing.T) {
@@ -17,5 +18,26 @@ func TestAnUnexpectedStateIsReportedInsteadOfTheErrorsOfItsPlan(t *testing.T) {
 	h := w.deployWith(broken, nil, func(r *run.Request) { r.Stacks[0].ExpectedState = new(string) })
 	if h.Failure == nil || h.Failure.Summary != request.SummaryUnexpectedState {
 		t.Errorf("with another expected state, the failure is %+v", h.Failure)
+	}
+}
+
+func TestADeferredCleanupDoesNotOverwriteADeployThatCameBetween(t *testing.T) {
+	for _, hotfix := range []bool{false, true} {
+		w := imported(t)
+		etag := must(w.states.ETag(w.Context(), "Producer", region))(w)
+		changed := resources(object{"P": topic(object{"DisplayName": "release"})})
+		m := w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{
+			{name: "Producer", template: changed, expected: &etag},
+			{name: "Consumer", template: resources(object{"C": queue(object{})}), dependsOn: []string{"Producer"}},
+		}})
+		for w.children(m.runID)["Producer"].Status != runlog.StatusClosed && w.stepAll() {
+		}
+		if hotfix {
+			w.succeeded(w.finishOnly(w.submit(order{stack: "Producer", template: producer(true)})))
+		}
+		h := w.finish(m)
+		if refused := h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState; refused != hotfix || !hotfix && h.Failure != nil {
+			t.Errorf("with a hotfix: %t; the failure is %+v", hotfix, h.Failure)
+		}
 	}
 }

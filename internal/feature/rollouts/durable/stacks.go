@@ -104,9 +104,9 @@ func (t *turn) submit(ctx context.Context, j job, p *journal.Job, states []obser
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
 		// The ETag is the one that the run's first submission has checked, because an earlier attempt may have stored the request.
-		if was, known := p.States[s.StackRef.String()]; known {
+		if was, known := p.States[s.String()]; known {
 			s.ExpectedState = &was.ETag
-			asPlanned = asPlanned && j.approved != nil && j.approved.States[s.StackRef.String()].ETag == was.ETag
+			asPlanned = asPlanned && j.approved != nil && j.approved.States[s.String()].ETag == was.ETag
 		}
 	}
 	switch {

@@ -98,6 +98,20 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	return nil, nil
 }
 
+// checkExpectedState refuses a stack whose state has another ETag than its request expects. The run of a deferred cleanup also accepts the
+// state that the stack's first run has left.
+func (planner Planner) checkExpectedState(ctx context.Context, req request.Request, s request.Stack, etag string) (diag.Diagnostics, error) {
+	if s.ExpectedState == nil || *s.ExpectedState == etag {
+		return nil, nil
+	}
+	if req.Cleanup {
+		if first, err := planner.Runs.Header(ctx, runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)); err != nil || first.StateETag == etag {
+			return nil, err
+		}
+	}
+	return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, Summary: request.SummaryUnexpectedState}}, nil
+}
+
 // CheckBases refuses a deployment if the state, templates or parameters of its plans differ from those of the plan that was shown.
 func (planner Planner) CheckBases(ctx context.Context, req request.Request, now runstore.PlanViews) (diag.Diagnostics, error) {
 	if req.PlanRun == "" {

@@ -117,8 +117,8 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		return nil, diags.InStack(s.Name), err
 	}
 	// This check comes first, because any other error would be about a state that the caller has not seen.
-	if s.ExpectedState != nil && *s.ExpectedState != ws.StateETag {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, Summary: request.SummaryUnexpectedState}}, nil
+	if unexpected, err := planner.checkExpectedState(ctx, req, s, ws.StateETag); err != nil || unexpected != nil {
+		return nil, unexpected, err
 	}
 	p := &Stack{
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(command)},
