@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -223,6 +224,20 @@ func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
 				t.Errorf("the rollout has ended before the errors %v", s.deaths)
 			}
 		})
+	}
+}
+
+func TestTheSweepLeavesTheRolloutsOfOtherModesAlone(t *testing.T) {
+	s := newStaging(t, approval)
+	s.must(s.begin(ann))
+	// Both rollouts lack an execution. The first has its events in another run log, as with --direct.
+	for _, id := range []string{"261227095953269693", s.order.ID} {
+		s.carrier = ""
+		_, err := s.plane.Engine.Objects.Put(s.ctx, durable.Prefix+"open/"+id, []byte(`{"version":1}`), objectstore.Condition{})
+		s.must(errors.Join(err, s.desk.Engine.Sweep(s.ctx)))
+		if started := s.carrier != ""; started != (id == s.order.ID) {
+			t.Errorf("for rollout %s the sweep has started %q", id, s.carrier)
+		}
 	}
 }
 

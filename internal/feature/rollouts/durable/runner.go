@@ -89,11 +89,17 @@ func (e *Engine) Reconcile(ctx context.Context, id string) error {
 	return e.takeOver(ctx, id, c, etag)
 }
 
-// Sweep reconciles all open rollouts. It continues after an error.
+// Sweep reconciles the open rollouts that have events in this engine's run log. The others belong to --direct or to another control plane
+// with the same state bucket. Sweep continues after an error.
 func (e *Engine) Sweep(ctx context.Context) error {
 	infos, err := e.Runs.Objects.List(ctx, openPrefix)
 	for _, info := range infos {
-		err = errors.Join(err, e.Reconcile(ctx, strings.TrimPrefix(info.Key, openPrefix)))
+		id := strings.TrimPrefix(info.Key, openPrefix)
+		events, failed := e.log().Events(ctx, id, 0)
+		if failed == nil && len(events) > 0 {
+			failed = e.Reconcile(ctx, id)
+		}
+		err = errors.Join(err, failed)
 	}
 	return err
 }
