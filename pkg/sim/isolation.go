@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -211,19 +212,30 @@ func (w *world) newestProcess() int {
 }
 
 // writerOf returns the account for which a process writes a file under the shared keys, or "" if it acts for no stack that may be there.
-// A process that recovers runs can act for both accounts. The first sidecar that it writes then says whose run it is recovering.
+// A process that recovers runs can act for both accounts. The first sidecar that it writes then says whose run it is recovering, and a new
+// file of the history belongs to the account of the run that it describes.
 func (w *world) writerOf(p *process, r rights, f stackFile, body []byte) string {
 	legacy := f.in(second.account)
 	forOwn, forLegacy := slices.Contains(r.writes, f.in(account)), w.isLegacy(legacy) && slices.Contains(r.writes, legacy)
 	switch owner := cmp.Or(w.tenant(f.stack, f.region), w.creator(f.key)); {
 	case forOwn && owner == "" && f.name == sidecarName && accountIn(body) == account:
 		return account
+	case forLegacy && owner == "" && f.isHistory() && w.accountOfRunIn(f.name+string(body)) == second.account:
+		return second.account
 	case forLegacy && (!forOwn || owner == second.account || owner == "" && w.recovers(p, legacy)):
 		return second.account
 	case forOwn:
 		return account
 	}
 	return ""
+}
+
+var anyRunID = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
+
+// accountOfRunIn returns the account of the first run that a text names, or "".
+func (w *world) accountOfRunIn(text string) string {
+	h, _ := w.log.Header(context.Background(), anyRunID.FindString(text)) // an unknown run has no account
+	return h.Stack.Account
 }
 
 // wasTenant reports whether a process acts for a legacy stack that had the shared keys when the process started. A run that does not get
