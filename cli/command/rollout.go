@@ -96,6 +96,7 @@ func (env *environment) readOn(ctx context.Context, p Plane, r *views.RolloutDoc
 	events, err := eventlog.Log{Store: p.Log()}.Events(ctx, r.ID, len(r.Events))
 	r.Events = append(r.Events, events...)
 	r.Add(events...)
+	r.Reverts = append(r.Reverts, eventlog.Reverts(events)...)
 	r.Expire(cmp.Or(p.Capabilities().Clock, env.clock).Now())
 	return err
 }

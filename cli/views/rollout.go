@@ -17,6 +17,8 @@ import (
 // RolloutDocument is a rollout with its events.
 type RolloutDocument struct {
 	eventlog.Summary
+	// Reverts are the finished returns of environments to an earlier version.
+	Reverts []eventlog.Revert `json:"reverts,omitempty"`
 	// Plans are the plans of the approval that the rollout waits for. In the output of approve, they are those that were approved.
 	Plans  []review.Plan    `json:"plans,omitempty"`
 	Events []eventlog.Event `json:"events"`

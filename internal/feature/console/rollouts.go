@@ -18,7 +18,8 @@ const rolloutsListed = 50
 
 type watchedRollout struct {
 	eventlog.Summary
-	Events []eventlog.Event `json:"events"`
+	Reverts []eventlog.Revert `json:"reverts,omitempty"`
+	Events  []eventlog.Event  `json:"events"`
 }
 
 // readRollout reads the new events of a rollout and returns everything that is known about it.
@@ -34,6 +35,7 @@ func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, er
 	}
 	w.ID, w.Events = id, append(w.Events, events...)
 	w.Add(events...)
+	w.Reverts = append(w.Reverts, eventlog.Reverts(events)...)
 	current := *w
 	current.Expire(time.UnixMilli(s.now()))
 	return current, nil

@@ -65,8 +65,9 @@ type release struct {
 // rolloutOutput is the JSON that the rollout commands print.
 type rolloutOutput struct {
 	eventlog.Summary
-	Plans  []review.Plan
-	Events []eventlog.Event
+	Reverts []eventlog.Revert
+	Plans   []review.Plan
+	Events  []eventlog.Event
 }
 
 func TestAnAlarmReturnsProductionToItsPreviousVersion(t *testing.T) {

@@ -110,7 +110,7 @@ func (w *world) revert(p *remote.Plane) {
 	list, err := p.Capabilities().RolloutQueries.Versions(w.Context())
 	if w.must(err); s.Failure == nil || s.Failure.Reason != "com.slipway.reason.alarm_no_data" || len(list) != 2 ||
 		slices.ContainsFunc(list, func(d versions.Deployed) bool { return d.Version == s.Version }) {
-		w.Errorf("the versions are %+v after the failure %+v and the reverts %+v", list, s.Failure, s.Reverts)
+		w.Errorf("the versions are %+v after the failure %+v", list, s.Failure)
 	}
 }
 

@@ -181,7 +181,7 @@ export interface Rollout {
   failure?: StepData;
   approvalUntil?: string;
   version?: string;
-  reverts?: { environment: string; version: string; error?: string }[];
+  reverts?: { environment: string; version: string; error?: string; note?: string }[];
   events: StoryEvent[];
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
@@ -17,15 +18,18 @@ func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
 		keep := func(id string) {
 			w.must(store.PutParameters(ctx, id, spec.Secrets{Parameters: map[string]map[string]map[string]string{"e": nil}}))
 		}
-		for _, id := range []string{"ended-lately", "remembered", "retried", "unneeded"} {
+		w.engine.Runs.States = &state.Store{Objects: w.engine.Runs.Objects, Account: contested.Account}
+		_, err := w.engine.Runs.States.Save(ctx, &state.Record{StackName: contested.Name, Region: contested.Region, Resources: map[string]*state.Resource{}}, "")
+		w.must(err)
+		for _, id := range []string{"destroyed", "ended-lately", "remembered", "retried", "unneeded"} {
 			keep(id)
 		}
 		time.Sleep(retryTime + time.Hour)
 		keep("new")
-		w.must(w.engine.updateRecord(ctx, runlog.StackRef{Name: "web"}, func(r *versions.Record) error {
-			r.Push(versions.Version{ID: "remembered"})
-			return nil
-		}))
+		for id, name := range map[string]string{"remembered": contested.Name, "destroyed": "Gone"} {
+			stack := runlog.StackRef{Account: contested.Account, Region: contested.Region, Name: name}
+			w.must(w.engine.updateRecords(ctx, []runlog.StackRef{stack}, func(r *versions.Record) { r.Push(versions.Version{ID: id}) }))
+		}
 		_, late := write(ctx, w.engine, stopKey("ended-lately"), &spec.Failure{}, "")
 		_, order := write(ctx, w.engine, orderKey("retry"), &spec.Order{Start: &spec.Start{Version: "retried"}}, "")
 		_, open := write(ctx, w.engine, openKey("retry"), &runner{}, "")

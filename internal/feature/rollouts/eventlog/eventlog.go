@@ -79,10 +79,8 @@ type Summary struct {
 	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
 	// Version is the ID of the rollout whose assembly this one deploys. It differs from ID in a retry, and a revert has none.
 	Version string `json:"version,omitempty"`
-	// Reverts are the finished returns of environments to an earlier version.
-	Reverts []Revert `json:"reverts,omitempty"`
-	// services are all services in progress.
-	services []rollout.Data
+	// services are all services in progress. It is a pointer because summaries are comparable, as they were in release 0.2.0.
+	services *[]rollout.Data
 	// Complete is true if all steps have succeeded.
 	Complete bool `json:"-"`
 }
@@ -95,6 +93,16 @@ type Revert struct {
 	Error string `json:"error,omitempty"`
 	// Note names the stacks that stay as they are.
 	Note string `json:"note,omitempty"`
+}
+
+// Reverts returns the results of the returns that some events report.
+func Reverts(events []Event) (list []Revert) {
+	for _, e := range events {
+		if e.Type == RevertSucceeded || e.Type == RevertFailed {
+			list = append(list, Revert{Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error, Note: e.Message})
+		}
+	}
+	return list
 }
 
 // Expire changes the status if the open approval request has timed out. With --local and --direct no process may be there to report that.
@@ -125,9 +133,9 @@ func (s *Summary) Add(events ...Event) {
 			s.Step, s.Failure = nil, &e.Data
 			s.setApproval(nil, time.Time{})
 		case rollout.ServiceStarted:
-			s.setServices(append(slices.Clone(s.services), e.Data))
+			s.setServices(append(s.inProgress(), e.Data))
 		case rollout.ServiceSucceeded, rollout.ServiceFailed:
-			s.setServices(slices.DeleteFunc(slices.Clone(s.services), func(d rollout.Data) bool {
+			s.setServices(slices.DeleteFunc(s.inProgress(), func(d rollout.Data) bool {
 				return d.Environment == e.Data.Environment && d.Service == e.Data.Service
 			}))
 		case rollout.ApprovalRequested:
@@ -135,7 +143,6 @@ func (s *Summary) Add(events ...Event) {
 		case ApprovalDecided:
 			s.setApproval(nil, time.Time{})
 		case RevertSucceeded, RevertFailed:
-			s.Reverts = append(s.Reverts, Revert{Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error, Note: e.Message})
 			s.setApproval(nil, time.Time{})
 		case rollout.RolloutSucceeded:
 			s.Complete = true
@@ -151,8 +158,16 @@ func (s *Summary) setApproval(request *rollout.Data, until time.Time) {
 	}
 }
 
+// inProgress returns a copy of the services in progress.
+func (s *Summary) inProgress() []rollout.Data {
+	if s.services == nil {
+		return nil
+	}
+	return slices.Clone(*s.services)
+}
+
 func (s *Summary) setServices(services []rollout.Data) {
-	if s.services, s.Service = services, nil; len(services) > 0 {
+	if s.services, s.Service = &services, nil; len(services) > 0 {
 		s.Service = &services[0]
 	}
 }
@@ -166,7 +181,7 @@ func (s *Summary) CloseOut(reason, message string) []Event {
 		data.Reason, data.Error = reason, message
 		out = append(out, Event{Type: event, Data: data})
 	}
-	for _, service := range s.services {
+	for _, service := range s.inProgress() {
 		failed(rollout.ServiceFailed, &service)
 	}
 	switch {

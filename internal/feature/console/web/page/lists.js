@@ -64,7 +64,11 @@ function rolloutRow(r) {
 const versionLink = (id) => id && html`<a href=${href({ rollout: id })}>${id}</a>`;
 
 /** @type {Record<string, string>} */
-const meanings = { INCOMPLETE: "its deploy is running or has failed", CHANGED: "deployed or destroyed without a rollout since" };
+const meanings = {
+  INCOMPLETE: "its deploy is running or has failed",
+  UNHEALTHY: "a later step of its stage has failed",
+  CHANGED: "deployed or destroyed without a rollout since",
+};
 
 /** @param {Deployed} d @param {number} i */
 const versionRow = (d, i) => [

@@ -43,7 +43,7 @@ export function Plan({ plan }) {
   const subject = version
     ? `the revert of ${step.environment} to version ${version}`
     : joined(" / ", step.stage_name, joined(" in ", lastWord(step.step_type), step.environment));
-  const consequence = version ? "this revert will fail" : "an approval allows any change in this step";
+  const consequence = version ? "this revert will fail" : "the step will fail if it deletes or replaces anything";
   const shown = all ? plan.others : plan.others?.slice(0, othersShown);
   return html`<section class="card plan" aria-label="Plan for ${subject}">
     <div class="title"><h2>Plan for ${subject}</h2><small>${plan.summary}</small></div>

@@ -22,8 +22,8 @@ const versionLink = (id) => html`<a href=${href({ rollout: id })}>${id}</a>`;
 /** @param {NonNullable<Rollout["reverts"]>} reverts */
 function revertResults(reverts) {
   const lines = reverts.map(
-    ({ environment, version, error }) =>
-      html`<p>${mark(error ? "failed" : "succeeded")}${environment} is ${error && "not "}back at version ${versionLink(version)}${error ? `: ${error}` : "."}</p>`,
+    ({ environment, version, error, note }) =>
+      html`<p>${mark(error ? "failed" : "succeeded")}${environment} is ${error && "not "}back at version ${versionLink(version)}${error ? `: ${error}` : "."}${note && ` ${note}`}</p>`,
   );
   return html`<section class="notice ${reverts.some((r) => r.error) ? "bad" : "good"}" aria-label="Reverts">${lines}</section>`;
 }
