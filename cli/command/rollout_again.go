@@ -46,7 +46,7 @@ func newRolloutRevert(env *environment, global *globalFlags) *cobra.Command {
 the app. The revert is a rollout of its own. It waits for "slipway rollout approve" if its plan deletes or replaces a stateful
 resource, or if it discards a deploy that no rollout made. "slipway rollout list" shows the versions.
 
-To undo a single failed deploy, use "slipway rollback".`,
+To roll back a single failed deploy, use "slipway rollback".`,
 		Example: `  slipway rollout revert production --local
 
   # Choose the version, and read the plan first

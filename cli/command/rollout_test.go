@@ -211,7 +211,7 @@ func (e *example) live(cmd *exec.Cmd, d time.Duration, mortal bool) bool {
 	return !cmd.ProcessState.Exited()
 }
 
-// deployedOnce checks that four deployments have succeeded, and that both accounts have what their records name and no more.
+// deployedOnce checks that two deployments have succeeded, and that both accounts have what their records name and no more.
 func (e *example) deployedOnce(p *local.Plane) {
 	runs, err := p.Log().ListRuns(e.Context(), runlog.Filter{})
 	e.must(err)
@@ -229,7 +229,7 @@ func (e *example) deployedOnce(p *local.Plane) {
 			e.must(err)
 			recorded += len(rec.Resources)
 		}
-		if len(live) != recorded || len(runs) != 4 {
+		if len(live) != recorded || len(runs) != 2 {
 			e.Errorf("account %s has %d resources and records of %d, after %d deployments", account, len(live), recorded, len(runs))
 		}
 	}

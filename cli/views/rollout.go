@@ -208,6 +208,9 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 			Next: texts.JoinNonEmpty(" ", revert.Note, "To try again, run `slipway rollout revert "+revert.Environment+" --to "+revert.Version+"`."),
 		}})
 	}
+	if r.Over() && r.Failure != nil && lastWord(r.Failure.Reason) == "cancelled" && lastWord(r.Failure.StepType) == "deploy" {
+		s.Notice("The cancelled deploy may have updated a stack in part. `slipway rollback STACK` rolls that back, and `slipway rollout revert ENVIRONMENT` returns all stacks.")
+	}
 	if reverted && r.canBeRetried() {
 		s.Notice("`slipway rollout retry %s` runs the failed stage again. `slipway rollout list` shows which version is where.", r.ID)
 	}
