@@ -68,7 +68,7 @@ test("plans that are stale, failed, withheld, long or oddly named are loaded onc
     assert.match(shown, /Stale.*Destructive.*its data is deleted.*forces replacement.*IAM.*Warnings.*Part49\b/s);
     assert.doesNotMatch(shown, /Part50|part-0/);
     assert.equal(await page.locator("#x").count(), 0);
-    assert.ok((await page.getByRole("region", { name: "deploy in us" }).innerText()).includes(`any change in this step. ${text}`));
+    assert.ok((await page.getByRole("region", { name: "deploy in us" }).innerText()).includes(`replaces anything. ${text}`));
     assert.match(await page.getByRole("region", { name: "deploy in ap" }).innerText(), /details are not shown/);
     assert.match(await page.getByLabel("Approval").innerText(), /1 stale plan\s+1 failed plan\s+1 withheld plan\s+1 destructive change/);
     await accessible(page);
