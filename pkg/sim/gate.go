@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -36,7 +37,7 @@ type process struct {
 	// moving is true while it holds the lock at the new address of a stack that it moves.
 	moving bool
 	// closing: it has just closed the run of a stack, and has not made another call.
-	closing bool
+	closing atomic.Bool
 	// began: it has gone past a gate; ended: it has come to its end. machine is the process that it dies with.
 	began, ended bool
 	machine      *plane

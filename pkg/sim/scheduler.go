@@ -281,9 +281,7 @@ func (s *scheduler) release(chosen *gate) {
 
 // sweptWhile chooses calls to be held back while the sweep comes round: those that follow the end of a run.
 func (s *scheduler) sweptWhile(g *gate) bool {
-	closing := g.p.closing
-	g.p.closing = false
-	return closing && s.punctual && !g.late && !g.p.steady && !g.p.prompt
+	return g.p.closing.Swap(false) && s.punctual && !g.late && !g.p.steady && !g.p.prompt
 }
 
 // drain ends everything that waits.

@@ -73,7 +73,7 @@ func (w *world) logOf(p *process) runlog.Store {
 			return err
 		})
 		h, _ := c.Entry.(runlog.Header)
-		p.closing = err == nil && h.Status == runlog.StatusClosed && h.Kind == runlog.KindStack
+		p.closing.Store(err == nil && h.Status == runlog.StatusClosed && h.Kind == runlog.KindStack)
 		return err
 	})
 }

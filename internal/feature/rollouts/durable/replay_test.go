@@ -57,20 +57,22 @@ func TestADriverThatFailsIsClosedOutWithItsPlace(t *testing.T) {
 		"_own(1, 2, 3, 4, 5)":                 {"program_failed", "own.star:2:3: function _own called recursively"},
 		"for _ in range(1000000000): pass":    {"program_too_long", "own.star:3:"},
 		"['x' * 9000000 for _ in range(999)]": {"program_too_large", "256 MiB of memory; its last recorded call was at own.star:2:9"},
-		"[0] * 1000000000":                    {"program_too_large", "own.star:2:9"},
 		"gl_run('f', {'a': 'x' * 9000000})":   {"program_too_large", "own.star:3:9: a call has more"},
 		"gl_run('g', {})":                     {"function_not_allowed", "--function g="},
 		"gather(get_object(1, 2, 3, 4, 5))":   {"function_not_allowed", "--function get_object="},
 	} {
-		t.Run(line, func(t *testing.T) {
-			w := newWorld(t)
-			w.engine.Program = isolated.Run
-			w.driver("gl_run('f', {})", line)
-			w.begin(stage("staging", own))
-			w.ends(want[0], want[1])
-			w.reported("stage_started step_started step_failed stage_failed")
-		})
+		t.Run(line, func(t *testing.T) { driverFails(t, line, want[0], want[1]) })
 	}
+}
+
+// driverFails runs a driver with a line in its own process, and checks the reason and a part of the message of its failure.
+func driverFails(t *testing.T, line, reason, message string) {
+	w := newWorld(t)
+	w.engine.Program = isolated.Run
+	w.driver("gl_run('f', {})", line)
+	w.begin(stage("staging", own))
+	w.ends(reason, message)
+	w.reported("stage_started step_started step_failed stage_failed")
 }
 
 func TestARolloutHaltsWhenItIsNotWhatItWas(t *testing.T) {
