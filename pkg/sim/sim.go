@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -325,8 +326,9 @@ func (w *world) meanwhile() {
 	}
 	if f.happens(KillProcess) && w.plane.local && !w.plane.p.dead && !w.plane.p.steady {
 		w.s.note(w.plane.p.name, "kill", "the process is gone")
-		w.plane.kill()
 		w.s.met["dead process"] = true
+		w.plane.kill()
+		synctest.Wait() // the history may be waiting for that process, and must not go on at the same time as this function
 	}
 	if f.happens(ForceUnlock) {
 		w.forceUnlock()
