@@ -14,7 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -341,11 +341,11 @@ func inAccount(list diag.Diagnostics, account string) diag.Diagnostics {
 
 // expectation counts the operations that each stack's plan announces.
 func expectation(list []plan.StackView) views.Expectation {
-	e, names := views.Expectation{}, addrs.OfPlans(list)
+	e, names := views.Expectation{}, planaddrs.Set(list)
 	for _, v := range list {
 		for _, c := range v.Changes {
 			if c.Action != diff.ActionNone || c.RecordOnly {
-				e[names.Key(addrs.Planned(v))]++
+				e[names.Key(planaddrs.Stack(v))]++
 			}
 		}
 	}

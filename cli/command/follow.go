@@ -11,7 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/timeleft"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -72,7 +72,7 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 func (env *environment) follower(plane Plane, title string, expect views.Expectation, plans ...plan.StackView) (*views.Follower, views.ProgressView) {
 	forecast := timeleft.New(plane.Log(), plans)
 	view := env.streams.Progress(title, expect, forecast.Estimate)
-	views.SetStacks(view, addrs.OfPlans(plans))
+	views.SetStacks(view, planaddrs.Set(plans))
 	env.warned = shownWarnings{}
 	renderers := []views.Renderer{forecast, view, env.warned}
 	if env.reports.wanted {

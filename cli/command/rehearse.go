@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -74,7 +75,7 @@ Use rehearse before a large or first deploy. To see the changes property by prop
 func resolveFailAt(plans []plan.StackView, d desired, address string) (string, error) {
 	var changed []addrs.Resource
 	for _, v := range plans {
-		stack, outermost := addrs.Planned(v), addrs.Planned(v)
+		stack, outermost := planaddrs.Stack(v), planaddrs.Stack(v)
 		outermost.Name = state.OutermostStack(stack.Name)
 		path := ""
 		if i := position(d.stacks, outermost); i < len(d.stacks) {
@@ -93,7 +94,7 @@ func resolveFailAt(plans []plan.StackView, d desired, address string) (string, e
 	if !ok {
 		return address, err
 	}
-	return addrs.OfPlans(plans).Label(r.Stack) + "/" + r.LogicalID, nil
+	return planaddrs.Set(plans).Label(r.Stack) + "/" + r.LogicalID, nil
 }
 
 // rehearsalFile is where the rehearsal of a plan waits for its deploy.

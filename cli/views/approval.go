@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -55,12 +55,12 @@ func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
 // Security prints only the IAM and security group changes of plans, and the stacks that may have some and were not compared.
 func (s *Streams) Security(to Stream, list []plan.StackView) {
 	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: Detail, verbose: s.Verbose}
-	among := addrs.OfPlans(list)
+	among := planaddrs.Set(list)
 	for _, v := range list {
 		if len(v.Broadened) > 0 {
 			heading := p.bold("Stack " + title(v))
 			if among.SeveralAccounts() {
-				heading += p.dim(" (" + Clean(among.Environment(addrs.Planned(v))) + ")")
+				heading += p.dim(" (" + Clean(among.Environment(planaddrs.Stack(v))) + ")")
 			}
 			p.line(heading)
 			p.broadened(v.Broadened)

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
-	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -69,8 +69,8 @@ type Result struct {
 }
 
 // SecretPaths are the positions in the properties of a resource that derive from secrets.
-func (r Result) SecretPaths(id string) []secret.Path {
-	paths := make([]secret.Path, len(r.Secrets[id]))
+func (r Result) SecretPaths(id string) []jsonvalue.Path {
+	paths := make([]jsonvalue.Path, len(r.Secrets[id]))
 	for i, m := range r.Secrets[id] {
 		paths[i] = m.Path
 	}

@@ -8,10 +8,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -128,7 +128,7 @@ func (o *outputs) value(out *template.Output) {
 	}
 	for _, m := range marks {
 		if !m.Past {
-			v = secret.Replace(v, m.Path, Mask)
+			v = jsonvalue.Replace(v, m.Path, Mask)
 		}
 	}
 	if len(intrinsic.HasUnknown(v)) > 0 {

@@ -7,7 +7,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // Mask stands for a value that is never shown or stored.
@@ -49,7 +48,7 @@ func (d *differ) conceal(id string, desired map[string]any, marks []intrinsic.Ma
 			d.result.Secrets[id] = append(d.result.Secrets[id], m)
 			if d.in.Kept != nil && d.in.recorded(id) != nil {
 				as, same := d.asRecorded(id, m, desired)
-				if desired = secret.ReplaceIn(desired, m.Path, as); same {
+				if desired = jsonvalue.ReplaceIn(desired, m.Path, as); same {
 					continue
 				}
 			}
@@ -68,7 +67,7 @@ func (d *differ) asRecorded(id string, m intrinsic.Mark, desired map[string]any)
 	if len(m.Waits) > 0 {
 		return intrinsic.Unknown{Refs: m.Waits}, false
 	}
-	value, _ = secret.At(desired, m.Path)
+	value, _ = jsonvalue.At(desired, m.Path)
 	fromAttribute := slices.ContainsFunc(m.Secrets, func(name string) bool { return strings.Contains(name, ".") })
 	if fromAttribute && len(intrinsic.HasUnknown(value)) == 0 {
 		return anotherSecret, false

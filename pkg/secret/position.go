@@ -1,12 +1,8 @@
 package secret
 
 import (
-	"maps"
-	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
@@ -14,14 +10,8 @@ import (
 const Mask = "***"
 
 // Path is a position in a JSON value: keys, and indexes of lists in decimal.
-type Path []string
-
-// Key writes the path as one text, for maps: segments joined by dots, with "~1" for a dot inside of one and "~0"
-// for "~".
-func (p Path) Key() string {
-	escape := strings.NewReplacer("~", "~0", ".", "~1")
-	return strings.Join(collections.Map(p, escape.Replace), ".")
-}
+// Its method Key returns it as one string.
+type Path = jsonvalue.Path
 
 // ParsePath reads what Key has written.
 func ParsePath(key string) Path {
@@ -44,32 +34,12 @@ func At(v any, p Path) (any, bool) {
 // Replace returns the value with another one at the position. What is on the way is copied, the rest shared; where
 // there is no such position the value comes back as it is.
 func Replace(v any, p Path, with any) any {
-	if len(p) == 0 {
-		return with
-	}
-	if _, ok := At(v, p); !ok {
-		return v
-	}
-	switch in := v.(type) {
-	case map[string]any:
-		out := maps.Clone(in)
-		out[p[0]] = Replace(in[p[0]], p[1:], with)
-		return out
-	case []any:
-		out := slices.Clone(in)
-		i, _ := strconv.Atoi(p[0])
-		out[i] = Replace(in[i], p[1:], with)
-		return out
-	}
-	return v
+	return jsonvalue.Replace(v, p, with)
 }
 
 // ReplaceIn is Replace for properties.
 func ReplaceIn(properties map[string]any, p Path, with any) map[string]any {
-	if out, ok := Replace(properties, p, with).(map[string]any); ok {
-		return out
-	}
-	return properties
+	return jsonvalue.ReplaceIn(properties, p, with)
 }
 
 // Leaves rebuilds a value with every leaf replaced by what f says. Keys are visited in order.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -90,7 +91,7 @@ func (r *Report) Problem(d diag.Diagnostic) {
 
 // stacks returns the stacks that were planned or have run.
 func (r *Report) stacks() *addrs.Set {
-	stacks := addrs.OfPlans(r.Plans)
+	stacks := planaddrs.Set(r.Plans)
 	for _, o := range r.Stacks {
 		stacks.Add(o.Header.Stack)
 	}

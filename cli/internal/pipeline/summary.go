@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -58,7 +58,7 @@ func (r *Report) Summary(room int) string {
 	}
 	for _, v := range r.Plans {
 		for _, b := range v.Broadened {
-			allowed = append(allowed, row(code(names.Label(addrs.Planned(v))+"/"+b.LogicalID), code(b.Allows), code(b.To), code(b.On), code(b.If), code(b.Holder)))
+			allowed = append(allowed, row(code(names.Label(planaddrs.Stack(v))+"/"+b.LogicalID), code(b.Allows), code(b.To), code(b.On), code(b.If), code(b.Holder)))
 		}
 	}
 	for _, n := range views.RisksOf(r.Plans).NotCompared {
@@ -98,7 +98,7 @@ func (r *Report) changeRows() (losses, others []string) {
 			case c.Stateful:
 				action += ", <strong>stateful</strong>"
 			}
-			*into = append(*into, row(action, code(names.Label(addrs.Planned(v))), code(c.Label(""), c.LogicalID), code(c.Type), code(strings.Join(paths, ", "))))
+			*into = append(*into, row(action, code(names.Label(planaddrs.Stack(v))), code(c.Label(""), c.LogicalID), code(c.Type), code(strings.Join(paths, ", "))))
 		}
 	}
 	return losses, others

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -80,9 +81,9 @@ func byRisk(p review.Plan) stepPlan {
 		out.Warnings = append(out.Warnings, texts.JoinNonEmpty(". ", strings.TrimSuffix(w.Error(), "."), w.Next))
 	}
 	var stateful, stateless []change
-	among := addrs.OfPlans(p.Stacks)
+	among := planaddrs.Set(p.Stacks)
 	for _, v := range p.Stacks {
-		stack, names := addrs.Title(among.Label(addrs.Planned(v))), map[string]string{}
+		stack, names := addrs.Title(among.Label(planaddrs.Stack(v))), map[string]string{}
 		for _, c := range v.Changes {
 			names[c.LogicalID] = c.Label(c.LogicalID)
 			switch shown := resourceChange(stack, c); {

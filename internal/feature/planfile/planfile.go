@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -111,10 +111,10 @@ func (f File) CheckFresh(now []plan.StackView) error {
 		saved[key(v)] = v
 	}
 	var diags diag.Diagnostics
-	names := addrs.OfPlans(f.Plan)
+	names := planaddrs.Set(f.Plan)
 	refuse := func(v plan.StackView, id, why string) {
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, Stack: v.Stack, Account: names.Account(addrs.Planned(v)), LogicalID: id,
+			Severity: diag.Error, Stack: v.Stack, Account: names.Account(planaddrs.Stack(v)), LogicalID: id,
 			Summary: "the plan is stale", Detail: why, Next: planAgain,
 		})
 	}

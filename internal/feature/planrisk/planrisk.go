@@ -4,7 +4,7 @@ package planrisk
 import (
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -37,9 +37,9 @@ type NotCompared struct {
 // Of finds the risks in the plans of all stacks.
 func Of(list []plan.StackView) Risks {
 	var r Risks
-	among := addrs.OfPlans(list)
+	among := planaddrs.Set(list)
 	for _, v := range list {
-		stack := among.Label(addrs.Planned(v))
+		stack := among.Label(planaddrs.Stack(v))
 		r.Broadened += len(v.Broadened)
 		for _, c := range v.Changes {
 			if c.Destructive() {

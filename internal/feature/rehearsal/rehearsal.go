@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -122,15 +122,15 @@ func Play(in Input) (Rehearsal, error) {
 // resource identifies a resource by the keyOf of its stack and its logical ID.
 type resource struct{ stack, id string }
 
-func keyOf(v plan.StackView) string { return addrs.Planned(v).String() }
+func keyOf(v plan.StackView) string { return planaddrs.Stack(v).String() }
 
 // failing finds the resource that FailAt names.
 func (in Input) failing() (resource, error) {
 	var found []resource
 	var names []string
-	among := addrs.OfPlans(in.Plan)
+	among := planaddrs.Set(in.Plan)
 	for _, v := range in.Plan {
-		label := among.Label(addrs.Planned(v))
+		label := among.Label(planaddrs.Stack(v))
 		id, labelled := strings.CutPrefix(in.FailAt, label+"/")
 		if !labelled {
 			id = strings.TrimPrefix(id, v.Stack+"/")

@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -31,20 +30,6 @@ func OfRuns(runs []runlog.Header) *Set {
 		s.Add(h.Stack)
 	}
 	return s
-}
-
-// OfPlans returns the set of the planned stacks.
-func OfPlans(plans []plan.StackView) *Set {
-	s := &Set{}
-	for _, v := range plans {
-		s.Add(Planned(v))
-	}
-	return s
-}
-
-// Planned returns the stack that a plan is for.
-func Planned(v plan.StackView) runlog.StackRef {
-	return runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}
 }
 
 // OfEvent returns the stack that an event is about. Events of release 0.2.0 and earlier have no account.

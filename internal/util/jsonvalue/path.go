@@ -1,9 +1,24 @@
 package jsonvalue
 
 import (
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 )
+
+// Path is a position in a JSON value. Its segments are object keys, and list indexes in decimal.
+type Path []string
+
+// Key returns the path as one string, for use in maps. It joins the segments with dots, and escapes "~" as "~0" and "." as "~1".
+func (p Path) Key() string {
+	escape := strings.NewReplacer("~", "~0", ".", "~1")
+	segments := make([]string, len(p))
+	for i, segment := range p {
+		segments[i] = escape.Replace(segment)
+	}
+	return strings.Join(segments, ".")
+}
 
 // At returns the value at a path of object keys and list indexes, and whether it exists.
 func At(v any, path []string) (any, bool) {
@@ -45,4 +60,35 @@ func Attribute(object map[string]any, name string) any {
 		return nil
 	}
 	return Attribute(inner, rest)
+}
+
+// Replace returns v with another value at a path, or v itself if the path does not exist. It copies the objects and lists along the
+// path, and shares everything else with v.
+func Replace(v any, path []string, with any) any {
+	if len(path) == 0 {
+		return with
+	}
+	if _, ok := At(v, path); !ok {
+		return v
+	}
+	switch in := v.(type) {
+	case map[string]any:
+		out := maps.Clone(in)
+		out[path[0]] = Replace(in[path[0]], path[1:], with)
+		return out
+	case []any:
+		out := slices.Clone(in)
+		i, _ := strconv.Atoi(path[0]) // At has checked the index.
+		out[i] = Replace(in[i], path[1:], with)
+		return out
+	}
+	return v
+}
+
+// ReplaceIn is Replace for an object. It returns the object unchanged if the result would not be an object.
+func ReplaceIn(object map[string]any, path []string, with any) map[string]any {
+	if out, ok := Replace(object, path, with).(map[string]any); ok {
+		return out
+	}
+	return object
 }
