@@ -34,8 +34,11 @@ func (s *StackTurn) followNested(ctx context.Context) (again []step.Item, err er
 		h, err := s.Runs.Header(ctx, op.ChildRun)
 		if errors.Is(err, runlog.ErrNotFound) {
 			// The turn that began the operation stopped before it created the run.
-			if op, err = s.execute(ctx, op.Wave, id); err != nil || op.Status.Ended() {
+			if op, err = s.execute(ctx, op.Wave, id); err != nil {
 				return nil, err
+			}
+			if op.Status.Ended() {
+				continue
 			}
 			h, err = s.Runs.Header(ctx, op.ChildRun)
 		}
