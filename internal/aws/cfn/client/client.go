@@ -146,19 +146,23 @@ func (c Client) Owner(ctx context.Context, typeName, physicalID string) (string,
 
 // Failure implements cfn.Service. It returns the first failure since the last operation began.
 func (c Client) Failure(ctx context.Context, stack string) (logicalID, reason string, err error) {
-	out, err := c.API.DescribeStackEvents(ctx, &sdk.DescribeStackEventsInput{StackName: &stack})
-	if err != nil {
-		return "", "", WrapError("cloudformation:DescribeStackEvents", err)
-	}
-	for _, e := range out.StackEvents { // newest first
-		message, own := aws.ToString(e.ResourceStatusReason), aws.ToString(e.PhysicalResourceId) == aws.ToString(e.StackId)
-		switch {
-		case own && message == "User Initiated":
-			return logicalID, reason, nil
-		case own && reason == "":
-			reason = message
-		case !own && strings.HasSuffix(string(e.ResourceStatus), "_FAILED"):
-			logicalID, reason = aws.ToString(e.LogicalResourceId), message
+	pages := sdk.NewDescribeStackEventsPaginator(c.API, &sdk.DescribeStackEventsInput{StackName: &stack})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return "", "", WrapError("cloudformation:DescribeStackEvents", err)
+		}
+		for _, e := range page.StackEvents { // newest first
+			message := aws.ToString(e.ResourceStatusReason)
+			own := aws.ToString(e.PhysicalResourceId) == aws.ToString(e.StackId)
+			switch {
+			case own && message == "User Initiated":
+				return logicalID, reason, nil
+			case own && reason == "":
+				reason = message
+			case !own && strings.HasSuffix(string(e.ResourceStatus), "_FAILED"):
+				logicalID, reason = aws.ToString(e.LogicalResourceId), message
+			}
 		}
 	}
 	return logicalID, reason, nil
