@@ -91,13 +91,13 @@ type FactSet struct {
 	// clear has the values of the NoEcho parameters and of the secrets from other stacks. Given has the other parameters, as the strings
 	// that were given.
 	clear map[string]any
-	Given map[string]string
+	Given map[string]string `json:"-"`
 	// unknown lists the parameters whose value depends on the deploy of another stack. Undecided is the reason why the template can't be
 	// planned without one of them. Both are only set in a plan that is displayed and not executed.
 	unknown   []string
-	Undecided string
+	Undecided string `json:"-"`
 	// Reads lists the IDs of the earlier stacks of the deployment that values come from.
-	Reads []string
+	Reads []string `json:"-"`
 	// outside has the current values that were read from other stacks and from SSM parameters. None of them is in clear text if it is
 	// secret.
 	outside []any

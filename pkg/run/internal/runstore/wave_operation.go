@@ -103,7 +103,7 @@ type OperationInput struct {
 	Signals *provider.Signals `json:"signals,omitempty"`
 
 	// Repeats is true if an earlier call for this operation may already have had an effect. The executor sets it.
-	Repeats bool
+	Repeats bool `json:"-"`
 	// Sources are the hidden attributes that secret properties are built from. A service may quote one of them on its own.
 	Sources []any `json:"-"`
 }
