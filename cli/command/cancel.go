@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -38,10 +37,10 @@ the output then has the command that does.`,
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
 				h, err := env.findRun(ctx, plane, args[0])
-				if err == nil {
-					err = env.cancel(ctx, plane, h, asJSON)
+				if err != nil {
+					return recoverIfNoRun(ctx, plane, err)
 				}
-				return recoverIfNothingCancelled(ctx, plane, err)
+				return env.cancel(ctx, plane, h, asJSON)
 			})
 		},
 	}
@@ -54,10 +53,10 @@ func (env *environment) cancel(ctx context.Context, plane Plane, h runlog.Header
 	by := caller(env.getenv)
 	switch err := plane.Cancel(ctx, h.RunID, by); {
 	case errors.Is(err, run.ErrEnded):
-		return fmt.Errorf("%w: %w", run.ErrEnded, diag.Diagnostics{{
+		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "run " + h.RunID + " can't be cancelled any more", Detail: err.Error(),
 			Next: "`slipway runs show " + h.RunID + "` shows its result.",
-		}})
+		}}
 	case err != nil:
 		return err
 	}
@@ -73,12 +72,11 @@ func (env *environment) cancel(ctx context.Context, plane Plane, h runlog.Header
 	return nil
 }
 
-// recoverIfNothingCancelled recovers interrupted runs if err says that there was nothing to cancel. A process may have died before it
-// began the stack's run, or after that run's last operation, and nothing else would close its runs or release their locks. It returns err,
-// unless the recovery fails.
-func recoverIfNothingCancelled(ctx context.Context, plane Plane, err error) error {
+// recoverIfNoRun recovers interrupted runs if err says that the stack has no run. A process may have died before it began the stack's run,
+// and nothing else would close its deployment. It returns err, unless the recovery fails.
+func recoverIfNoRun(ctx context.Context, plane Plane, err error) error {
 	recoverDead := plane.Capabilities().SettleDead
-	if recoverDead == nil || !errors.Is(err, errNoRun) && !errors.Is(err, run.ErrEnded) {
+	if recoverDead == nil || !errors.Is(err, errNoRun) {
 		return err
 	}
 	return cmp.Or(recoverDead(ctx), err)

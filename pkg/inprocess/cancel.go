@@ -1,18 +1,24 @@
 package inprocess
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Cancel asks a run to end. The process that carries it sees that at its next decision; where that process is gone
-// there is nobody to see it, and the run is settled here.
+// Cancel asks a run to end. The run's process sees the request at its next decision. If that process has died, Cancel recovers the run,
+// even if it has nothing left to cancel and the error is run.ErrEnded.
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
-	if err := p.Engine.Cancel(ctx, runID, by); err != nil {
+	switch err := p.Engine.Cancel(ctx, runID, by); {
+	case errors.Is(err, run.ErrEnded):
+		return cmp.Or(p.settleDead(ctx), err)
+	case err != nil:
 		return err
 	}
 	if err := p.settleDead(ctx); err != nil {

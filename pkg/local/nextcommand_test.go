@@ -1,6 +1,7 @@
 package local
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -85,6 +86,37 @@ func TestCancelRecoversADeployThatDiedBeforeItsStacksBegan(t *testing.T) {
 			}
 			v.follow(t, nextCommand{"cancel", []string{"cancel", ph.asm.Stacks[0].Name}, []int{1}})
 		})
+	}
+}
+
+// The console calls Cancel without the cancel command.
+func TestCancelRecoversADeadRunThatHasNothingLeftToCancel(t *testing.T) {
+	asm := crashPhases(t)[0].asm
+	dir := t.TempDir()
+	p := openPlane(t, Options{Dir: dir})
+	// This plane can't detach, so the run has no execution.
+	runID, err := p.Submit(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
+	if runID == "" || err == nil {
+		t.Fatalf("Submit returned %q and %v, want a run that was not started", runID, err)
+	}
+	h, err := p.Log().Header(t.Context(), runID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The process dies after it has stored the result, and before it closes the run.
+	h.Status = runlog.StatusOpen
+	h.Result = runlog.ResultSucceeded
+	_, err = p.Log().UpdateHeader(t.Context(), h)
+	if err := errors.Join(err, p.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	p = openPlane(t, Options{Dir: dir})
+	if err := p.Cancel(t.Context(), runID, "test"); !errors.Is(err, run.ErrEnded) {
+		t.Errorf("Cancel returned %v, want %v", err, run.ErrEnded)
+	}
+	if h, err := p.Log().Header(t.Context(), runID); err != nil || h.Status != runlog.StatusClosed {
+		t.Errorf("the run is %s, want it closed: %v", h.Status, err)
 	}
 }
 
