@@ -42,6 +42,7 @@ func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []st
 // ExportOwnersIn returns the other stacks in the scope that export these names. It uses the index of the region of self: a name that is
 // not in the index is free. An index holds one entry for a name, so the state is searched where an entry is out of scope.
 func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string, self Ref) (map[string]Ref, error) {
+	self.Region = Region(self.Region)
 	x, err := s.storedExports(ctx, self.Region)
 	if err != nil {
 		return nil, err

@@ -133,3 +133,14 @@ func TestExportOwnersAreOtherStacksOfTheSameAccountAndRegion(t *testing.T) {
 		})
 	}
 }
+
+func TestExportOwnersInIgnoresTheCaseOfTheRegion(t *testing.T) {
+	s, _, _ := newStore(t)
+	exporter(t, s, "Network", "Vpc")
+	exporter(t, s, "App", "Url")
+	got, err := s.ExportOwnersIn(t.Context(), Scope{}, []string{"Url", "Vpc"}, Ref{"App", "EU-West-1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantEqual(t, "the owners", map[string]Ref{"Vpc": {"Network", "eu-west-1"}}, got)
+}

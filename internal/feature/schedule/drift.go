@@ -44,9 +44,11 @@ func Drift(ctx context.Context, e *run.Engine, own string) (started []string, er
 			continue
 		}
 		id, err := start(ctx, e, run.StackRequest{StackRef: ref.StackRef, DisplayName: ref.Name, Role: role}, now, gap*time.Duration(len(started)))
-		if started = append(started, id); err != nil {
+		if err != nil {
 			failures = append(failures, fmt.Errorf("starting the drift check of stack %s: %w", ref.Name, err))
+			continue
 		}
+		started = append(started, id)
 	}
 	return started, errors.Join(failures...)
 }

@@ -96,7 +96,7 @@ func (e Executor) removeRemnant(ctx context.Context, p provider.Provider, req pr
 	req.Token += remnantToken
 	progress, err := p.Delete(ctx, req)
 	for err == nil && !progress.Done {
-		if progress.Handle == nil || e.Clock.Now().Add(progress.RetryAfter).After(until) {
+		if progress.Handle == nil || e.Clock.Now().Add(clock.Wall(e.Clock)(progress.RetryAfter)).After(until) {
 			return errRemains
 		}
 		if err = e.Clock.Sleep(ctx, progress.RetryAfter); err == nil {

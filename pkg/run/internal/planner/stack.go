@@ -215,7 +215,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 	src, err := planner.Macros.Source(ctx, req, s, ws.Generation)
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
-		return nil, diags.InStack(s.Name), err
+		return nil, append(warnings, diags...).InStack(s.Name), err
 	}
 	p.Binding.Macros, p.Binding.Expanded = src.Macros, src.Expanded
 	warnings = append(warnings, src.Warnings...)

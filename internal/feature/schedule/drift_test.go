@@ -1,0 +1,49 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+func TestDriftListsOnlyTheChecksThatHaveStarted(t *testing.T) {
+	const account = "123456789012"
+	objects := &memory.Objects{}
+	states := &state.Store{Objects: objects, Account: account}
+	files := map[string]string{admission.PolicyKey: `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "commands": ["deploy", "drift"]}]}`}
+	for _, name := range []string{"First", "Second"} {
+		files[states.StateKey(name, "us-east-1")] = `{"version": 8, "stackName": "` + name + `", "region": "us-east-1", "resources": {}, "outputs": {}}`
+	}
+	for key, body := range files {
+		if _, err := objects.Put(t.Context(), key, []byte(body), objectstore.Condition{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	throttled := errors.New("throttled")
+	var inputs []string
+	e := &run.Engine{Objects: objects, States: states, Log: &memory.RunLog{}, Clock: clock.NewFake(time.Unix(1e9, 0))}
+	e.Start = func(_ context.Context, _ string, input []byte) error {
+		inputs = append(inputs, string(input))
+		if len(inputs) == 1 {
+			return throttled
+		}
+		return nil
+	}
+
+	started, err := Drift(t.Context(), e, account)
+	if !errors.Is(err, throttled) || len(inputs) != 2 {
+		t.Fatalf("Drift tried %d starts and returned %v, want 2 starts and the error of the first", len(inputs), err)
+	}
+	if len(started) != 1 || !strings.Contains(inputs[1], started[0]) {
+		t.Errorf("Drift lists %q, want only the run of %s", started, inputs[1])
+	}
+}
