@@ -68,9 +68,10 @@ linters:
           deny:
             - pkg: github.com/slipway-cdk/slipway
               desc: the graph knows nodes and edges and nothing of this project
+        # These rules see only direct imports. internal/tools/api/imports_test.go bounds the transitive ones.
         engine:
           list-mode: lax
-          files: ["**/pkg/run/*.go", "!$test"]
+          files: ["**/pkg/run/*.go", "**/pkg/run/**/*.go", "!$test"]
           deny:
             - pkg: github.com/slipway-cdk/slipway/pkg/sandbox
               desc: the engine must not know whether its AWS is real

@@ -44,7 +44,7 @@ func TestWhatScriptsRelyOnStays(t *testing.T) {
 	now = slices.Compact(now)
 	added := now
 	releases, err := os.ReadDir(releasedDir)
-	if err != nil || len(releases) < 2 {
+	if err != nil || len(releases) < 3 {
 		t.Fatalf("%s has %d releases: %v", releasedDir, len(releases), err)
 	}
 	for _, release := range releases {
@@ -56,6 +56,7 @@ func TestWhatScriptsRelyOnStays(t *testing.T) {
 				strings.TrimSuffix(release.Name(), ".txt"), strings.Join(gone, "\n  "))
 		}
 	}
+	added = withoutUnpromisedTargets(added, strings.Join(linesOf(t, "../../README.md"), "\n"))
 	if golden.Update() {
 		if err := os.WriteFile(unreleasedFile, []byte(strings.Join(append(added, ""), "\n")), 0o600); err != nil {
 			t.Fatal(err)
@@ -313,4 +314,23 @@ func targetLines(t *testing.T) []string {
 		lines = append(lines, "make "+string(m[1]))
 	}
 	return lines
+}
+
+// withoutUnpromisedTargets removes the make targets that the README does not name from the lines that no release has.
+func withoutUnpromisedTargets(added []string, readme string) []string {
+	var promised []string
+	for _, m := range regexp.MustCompile("(?m)(?:^ *|`|\\$ )(make [a-z-]+)").FindAllStringSubmatch(readme, -1) {
+		promised = append(promised, m[1])
+	}
+	return slices.DeleteFunc(added, func(line string) bool {
+		return strings.HasPrefix(line, "make ") && !slices.Contains(promised, line)
+	})
+}
+
+func TestANewMakeTargetIsPromisedOnlyIfTheREADMENamesIt(t *testing.T) {
+	const readme = "```sh\nmake serve  # starts it\n```\nRun `make check-all` after you make changes."
+	got := withoutUnpromisedTargets([]string{"command slipway new", "make changes", "make check", "make check-all", "make serve"}, readme)
+	if want := []string{"command slipway new", "make check-all", "make serve"}; !slices.Equal(got, want) {
+		t.Errorf("the promised lines are %q, want %q", got, want)
+	}
 }

@@ -26,13 +26,17 @@ var (
 	engine020 string
 	//go:embed released/0.2.0/stacks.star
 	stacks020 string
+	//go:embed released/0.3.0/engine.star
+	engine030 string
+	//go:embed released/0.3.0/stacks.star
+	stacks030 string
 )
 
 // current is the program that new rollouts start with.
 var current = Release{engine: engineSource, stacks: stacksSource}
 
 // releases lists the oldest release first, so that an upgrade never changes which release a hash selects.
-var releases = []Release{{"0.2.0", engine020, stacks020}, current}
+var releases = []Release{{"0.2.0", engine020, stacks020}, {"0.3.0", engine030, stacks030}, current}
 
 // Select returns the release whose program has the given hash when it is combined with the user's drivers. userDrivers does not
 // include the built-in driver. Select reports false if no release matches.

@@ -13,6 +13,10 @@ func TestReleasedProgramsNeverChange(t *testing.T) {
 			"bc5decc0179796808c1cd01b6e2e04dee8b685abad45e1ba33e046f6cf07964f",
 			"4bc9237739279b9bc85cb2f692d9a77efe178da17bc05aee17266d5372b9ccce",
 		},
+		"0.3.0": {
+			"1c4202ad44313a7b598c13a85889d8027c6f9a2210b53132cc226cd0e57e361f",
+			"4e379b86977c86bc19e2bb49d3529592c15f3b684e95b2dca575097fa40325e5",
+		},
 	}
 	if len(releases) != len(digests)+1 {
 		t.Errorf("there are %d kept releases, and digests for %d", len(releases)-1, len(digests))

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// releaseVariable names the directory in which release.sh has built release 0.2.0.
+// releaseVariable names the directory in which release.sh has built a release.
 const releaseVariable = "SLIPWAY_TEST_RELEASE"
 
 // One run has a long chain of waves when the upgrade begins. The other waits for a lock until the upgrade is over, so that all of its waves
